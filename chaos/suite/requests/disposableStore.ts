@@ -16,8 +16,8 @@ const startsMax = 2;
 
 export class DisposableStore implements Store, AsyncDisposable {
   readonly isOwn = true;
-  /** Whether each request is sent only when the one before it has ended no member. */
-  isWatched = false;
+  /** After so many more requests, each is sent only when the one before it has ended no member. */
+  unwatched = Infinity;
 
   client: EtcdClient;
 
@@ -42,9 +42,10 @@ export class DisposableStore implements Store, AsyncDisposable {
     return this.cluster.unexpectedExits()[0];
   }
 
-  /** Present while `isWatched`. */
+  /** Present when requests are to be watched, now or later. */
   get survives(): (() => Promise<boolean>) | undefined {
-    return this.isWatched ? async () => (await this.endedSoon()) === undefined : undefined;
+    if (this.unwatched === Infinity) return undefined;
+    return async () => --this.unwatched >= 0 || (await this.endedSoon()) === undefined;
   }
 
   /** The same, for a member that is about to end. */

@@ -58,8 +58,9 @@ export class Search {
   }
 
   /**
-   * Adds what shows within that time to `findings`. `first` is played before all that is drawn.
-   * Telling has time of its own, as much again at most.
+   * Adds what shows within that time to `findings`. `first` is played before all that is drawn,
+   * and to its end, so that no finding in it uses up the time of the next. Telling has time of its
+   * own, as much again at most.
    */
   async find(
     drawn: fc.Arbitrary<readonly Step[]>,
@@ -72,26 +73,28 @@ export class Search {
     const begunMs = performance.now();
     const shareMs = Math.max(shrinkMsMin, Math.min(shrinkMsMax, seconds * 1_000 * shrinkShare));
     const limitMs = this.options.shrinkMs ?? shareMs;
+    const waiting = [...first];
     let tellingMs = 0;
     const isOver = (): boolean => {
       const endMs = begunMs + seconds * 1_000 + Math.min(tellingMs, seconds * 1_000);
       const isEnough = this.findings.length >= findingsMax;
-      return performance.now() >= endMs || signal.aborted || trials.isSilent || isEnough;
+      const isLate = waiting.length === 0 && performance.now() >= endMs;
+      return isLate || signal.aborted || trials.isSilent || isEnough;
     };
-    const waiting = [...first];
     while (!isOver()) {
       onProgress();
       const chosen = waiting[0];
       const found = await (chosen === undefined
         ? this.drawTrouble(drawn, play, isOver)
         : this.troubleOf(chosen, play));
-      // What comes behind a finding in it is still to be played.
-      if (found === undefined) waiting.shift();
-      else {
+      // What comes behind a finding in it, or behind a request without an answer, is still
+      // to be played.
+      if (found !== undefined) {
         const startedMs = performance.now();
         await this.tell(found, play, limitMs);
         tellingMs += performance.now() - startedMs;
-      }
+      } else if (chosen === undefined || trials.cutAt === undefined) waiting.shift();
+      else waiting[0] = this.known.without(chosen).slice(trials.cutAt);
     }
     if (trials.isUnanswered && !trials.isSilent && !signal.aborted) await trials.askOnceMore();
   }

@@ -34,6 +34,14 @@ it('finds at once that the last request is enough, and keeps what it needs', asy
   expect((await shrunkIn(Infinity, found, needsPut)).map(({ f }) => f)).toEqual(['put', 'compact']);
 });
 
+it('finds within two tries that the two ends of a long sequence are enough', async () => {
+  const first = op.put('first', '1');
+  const found = [first, ...Array.from({ length: 200 }, (_, i) => op.put('a', String(i))), compact];
+  const needsFirst = (steps: readonly Step[]): boolean =>
+    steps.includes(first) && steps.includes(compact);
+  expect(await shrunkIn(2, found, needsFirst)).toHaveLength(8);
+});
+
 it('leaves of a transaction the one option that matters', async () => {
   const inner = op.range('b', { end: 'c', limit: 2, keysOnly: true });
   const found = op.txn({ success: [op.put('c', '7'), op.txn({ failure: [inner] })] });

@@ -33,6 +33,7 @@ import {
 import { hasOperations, isOperation } from './shrinkList';
 import { compatible, transactions } from './transactions';
 import { withoutOpenOrder } from './unordered';
+import { withoutHugeTexts } from './calls/text';
 
 /** One request of a client, or something that happens to the whole store. */
 export type Step =
@@ -53,7 +54,9 @@ export function isForModel(step: Step): step is ForModel {
 
 export function describeStep(step: Step): string {
   if (step.f === 'restart') return 'killed and started again';
-  if (step.f === 'call') return `${step.rpc} ${describeFields(plainMessage(step.request), true)}`;
+  if (step.f === 'call') {
+    return withoutHugeTexts(`${step.rpc} ${describeFields(plainMessage(step.request), true)}`);
+  }
   if (step.f !== 'watch') return describeRequest(step, true);
   return describeRequest({
     ...everything,

@@ -29,6 +29,12 @@ export interface Told {
 /** Some defects take luck. */
 const repeatsMax = 4;
 
+/** The likeliest short forms are tried however busy the machine is: a long one is slow to repeat. */
+const triesMin = 3;
+
+/** After each of the last requests there is a wait for the end of a member, to name the right one. */
+const watchedMax = 10;
+
 const afterItsEnd = {
   serves: '',
   ends: ', and again after each start',
@@ -48,6 +54,7 @@ export async function told(
   const anew = async (steps: readonly Step[]): Promise<Trouble | undefined> => {
     if (signal.aborted) return undefined;
     await store.renew();
+    store.unwatched = first.lastWords === undefined ? Infinity : steps.length - watchedMax;
     return trials.trouble(steps, play, '');
   };
   const repeated = async (steps: readonly Step[]): Promise<Trouble | undefined> => {
@@ -57,7 +64,6 @@ export async function told(
     }
     return undefined;
   };
-  store.isWatched = first.lastWords !== undefined;
   try {
     let again = await repeated(small.steps);
     if (again === undefined && small.steps !== found) {
@@ -73,7 +79,7 @@ export async function told(
       isUnrepeated: again === undefined && !signal.aborted,
     };
   } finally {
-    store.isWatched = false;
+    store.unwatched = Infinity;
     // Its keys have no prefix, and its members may differ for good.
     if (!signal.aborted) await store.renew();
   }
@@ -88,9 +94,11 @@ async function smallest(
 ): Promise<{ readonly steps: readonly Step[]; readonly trouble: Trouble }> {
   const endMs = performance.now() + limitMs;
   let trouble = first;
+  let tries = 0;
   trials.awaitsEnd = first.lastWords !== undefined;
   const fails = async (candidate: readonly Step[]): Promise<boolean> => {
-    if (performance.now() >= endMs) return false;
+    tries += 1;
+    if (tries > triesMin && performance.now() >= endMs) return false;
     const other = await troubleOf(candidate);
     if (other?.wrong !== first.wrong) return false;
     trouble = other;

@@ -64,6 +64,8 @@ export class Trials {
   silencedBy: Unanswered | undefined;
   /** The last sequence that came to its end: what it did to a member may show only in the next. */
   previous: readonly Step[] = [];
+  /** How many steps of the last sequence were asked, if it ended before its last one. */
+  cutAt: number | undefined;
   /** Whether a member may be about to end when a sequence is over. */
   awaitsEnd = false;
   private readonly leaseRoot: bigint;
@@ -97,6 +99,7 @@ export class Trials {
     const { store, signal, known } = this.options;
     if (signal.aborted || this.isSilent) return undefined;
     this.sequences += 1;
+    this.cutAt = undefined;
     const trouble = await this.play(drawn, play, prefix);
     if (trouble === undefined || !known.has(trouble)) return trouble;
     this.repeated += 1;
@@ -123,6 +126,8 @@ export class Trials {
       return result.difference;
     } catch (error) {
       if (!(error instanceof Unanswered)) throw error;
+      const { length } = error.asked;
+      if (length > 0 && length < drawn.length) this.cutAt = length;
       return this.end(error, prefix);
     }
   }

@@ -1,33 +1,35 @@
 /**
- * Every call of the API with each of its fields odd in turn: each value of an enum and one that it
- * does not have, an absent message, an empty text, the numbers at both ends.
+ * Every call of the API with each of its fields odd in turn: each value of an enum and those next
+ * to them, an absent message, an empty and a huge text, a huge list, the numbers at both ends.
  *
  * Random calls meet each of these once in a hundred times, and a short run sends fewer.
  */
 import fc from 'fast-check';
-import { KVService } from '../../../../src/api';
 import { plainMessage } from '../../../../src/client';
 import type { Step } from '../steps';
 import { rpcs } from './rpcs';
-import { messageTraits, simplerMessages } from './text';
+import { extremeMessages, messageTraits, simplerMessages } from './text';
 
 type Call = Extract<Step, { readonly f: 'call' }>;
 
-const samples = 300;
-const callsMax = 50;
+const samples = 150;
 /** What stands deeper in a message is the same once more. */
-const depthMax = 4;
+const depthMax = 5;
 
-/** The simplest request with each trait that requests of this call have. */
+/** The simplest request with each trait that requests of this call have, and their extremes. */
 function callsOf(rpc: string): readonly Call[] {
   const drawn = fc.sample(rpcs[rpc]!.requests, { numRuns: samples, seed: 1 });
   const found = new Map<string, object>([['', simplest(drawn[0]!, () => true)]]);
+  const isNew = (trait: string): boolean =>
+    !found.has(trait) && trait.split('.').length <= depthMax + 1;
   for (const request of drawn) {
     for (const trait of messageTraits(request, '')) {
-      if (found.has(trait) || trait.split('.').length > depthMax + 1) continue;
       const hasIt = (one: object): boolean => messageTraits(one, '').includes(trait);
-      found.set(trait, simplest(request, hasIt));
+      if (isNew(trait)) found.set(trait, simplest(request, hasIt));
     }
+  }
+  for (const [what, request] of [...found.values()].flatMap((one) => extremeMessages(one))) {
+    if (isNew(`extreme ${what}`)) found.set(`extreme ${what}`, request);
   }
   const byText = new Map(
     [...found.values()].map((request) => [JSON.stringify(plainMessage(request)), request]),
@@ -40,26 +42,27 @@ function simplest(request: object, isFit: (request: object) => boolean): object 
   return next === undefined ? request : simplest(next, isFit);
 }
 
-const restart: Step = { f: 'restart' };
-const forgotten = / (?:outside its enum|absent|empty)$/;
+/** What programs forget to look for. */
+const forgotten = / (?:outside its enum|absent|empty|huge)$/;
+const usualLease = { TTL: 600n, ID: 1n };
 
-/** What programs forget to look for comes first, and what takes long comes last. */
-function rankOf({ rpc, request }: Call): number {
-  if (rpcs[rpc]!.isSlow === true) return 3;
-  if (messageTraits(request, '').some((trait) => forgotten.test(trait))) return 0;
-  // Requests about keys are drawn by the other searches, too.
-  return rpc in KVService ? 2 : 1;
-}
-
-/** In sequences that end like those that are drawn. */
+/** Two sequences that end like those that are drawn; the one that ends members more often first. */
 export function oddCalls(): readonly (readonly Step[])[] {
-  const [putting] = callsOf('put');
-  const all = Object.keys(rpcs)
-    .flatMap(callsOf)
-    .sort((a, b) => rankOf(a) - rankOf(b));
-  return Array.from({ length: Math.ceil(all.length / callsMax) }, (_, i) => [
-    putting!,
-    ...all.slice(i * callsMax, (i + 1) * callsMax),
-    restart,
+  const byRpc = new Map(Object.keys(rpcs).map((rpc) => [rpc, callsOf(rpc)]));
+  // Without a key, a lease, a role and a user most calls are refused before they look further.
+  const setting: readonly Call[] = [
+    ...['put', 'roleAdd', 'userAdd'].map((rpc) => byRpc.get(rpc)![0]!),
+    { f: 'call', rpc: 'leaseGrant', request: usualLease },
+  ];
+  const isLast = ({ rpc }: Call): number => Number(/Delete$|^leaseRevoke$/.test(rpc));
+  const all = [...byRpc.values()].flat().sort((a, b) => isLast(a) - isLast(b));
+  const isForgotten = ({ request }: Call): boolean =>
+    messageTraits(request, '').some((trait) => forgotten.test(trait));
+  return [all.filter(isForgotten), all.filter((one) => !isForgotten(one))].map((calls) => [
+    ...setting,
+    ...calls,
+    // The calls have deleted the key, and a restart needs one that it could lose.
+    setting[0]!,
+    { f: 'restart' },
   ]);
 }

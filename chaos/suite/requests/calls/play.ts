@@ -15,11 +15,14 @@ import type { Place } from '../place';
 import { describeStep, type Step } from '../steps';
 import { Unanswered, type Store } from '../store';
 import { rpcs } from './rpcs';
+import { withoutHugeTexts } from './text';
 
 export type Call = Extract<Step, { readonly f: 'call' }>;
 
 const timeoutMs = 3_000;
 const callsMax = 25;
+/** A store that lets so many calls of a sequence wait would take minutes for the others. */
+const timeoutsMax = 3;
 
 /** Puts more often than the rest: without keys most calls have nothing to do. */
 const call = fc
@@ -56,7 +59,7 @@ class CallPlayer {
   private readonly asked: Step[] = [];
   private answered = 0;
   /** What was not answered in time may change the store between two looks. */
-  private isCertain = true;
+  private timeouts = 0;
   private kept = 0;
   private difference: Difference | undefined;
 
@@ -81,12 +84,13 @@ class CallPlayer {
     const answer = outcome.type === 'ok' ? 'ok' : `${outcome.code} (${outcome.error})`;
     this.lines.push(`${this.lines.pop()} -> ${answer}`);
     this.answered += 1;
-    this.isCertain &&= outcome.type === 'ok' || outcome.code !== 'deadlineExceeded';
+    if (outcome.type !== 'ok' && outcome.code === 'deadlineExceeded') this.timeouts += 1;
+    if (this.timeouts === timeoutsMax) throw this.unanswered(answer);
     return true;
   }
 
   async restart(): Promise<boolean> {
-    const before = this.isCertain ? await this.lastingKeys() : undefined;
+    const before = this.timeouts === 0 ? await this.lastingKeys() : undefined;
     this.tell('all members', { f: 'restart' });
     await this.store.restart?.();
     await this.untilSure();
@@ -123,7 +127,7 @@ class CallPlayer {
     if (outcome.type !== 'ok') throw this.unanswered(outcome.error);
     const kept = outcome.value.kvs.filter(({ lease }) => lease === undefined);
     const texts = kept.map(({ key, value, mod }) => {
-      return `${quoted(key)} = ${toBuffer(value).length} bytes (${mod})`;
+      return `${withoutHugeTexts(quoted(key))} = ${toBuffer(value).length} bytes (${mod})`;
     });
     return { count: kept.length, text: texts.join(', ') || 'no keys' };
   }

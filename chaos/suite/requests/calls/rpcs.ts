@@ -41,7 +41,7 @@ function unary<Request extends object, Response extends { header: ResponseHeader
 }
 
 /** Long enough for a lock that is free. */
-const waitMs = 200;
+const waitMs = 40;
 
 /** A call that may wait for ever, and leaves only keys with a lease when it is given up. */
 function waiting<Request extends object, Response extends { header: ResponseHeader | undefined }>(
@@ -86,7 +86,7 @@ const kv = {
 } satisfies Record<keyof typeof KVService, Rpc>;
 
 /** Long enough for a watch to be made and to catch up. */
-const watchMs = 30;
+const watchMs = 15;
 
 const watches = {
   watch: {

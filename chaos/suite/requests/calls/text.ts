@@ -1,5 +1,5 @@
 /**
- * Protobuf messages of any RPC: their traits, and simpler variants of them.
+ * Protobuf messages of any RPC: their traits, and simpler and extreme variants of them.
  *
  * A variant is simpler when it says less, not when it is stranger: an absent message or an empty
  * name is what programs forget to look for, so neither is made of one that was there.
@@ -31,6 +31,10 @@ const usualText = 'a';
 const usualTexts = /^[\x20-\x7e]+$/;
 /** No store gets there by counting. */
 const huge = 2n ** 53n;
+/** More than a length of 16 bits holds, and more than databases take as a key. */
+const hugeText = usualText.repeat(70_000);
+/** More than the 128 operations that etcd takes in a transaction. */
+const hugeListLength = 200;
 
 function isMessage(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Buffer.isBuffer(value);
@@ -56,7 +60,8 @@ export function messageTraits(message: object, path: string): readonly string[] 
 
 function valueTraits(name: string, value: unknown, path: string): readonly string[] {
   if (Array.isArray(value)) {
-    return value.flatMap((one: unknown) => valueTraits(name, one, path));
+    const traits = value.flatMap((one: unknown) => valueTraits(name, one, path));
+    return value.length < hugeListLength ? traits : [`${path} huge`, ...new Set(traits)];
   }
   if (isMessage(value)) {
     const { $case: which } = value;
@@ -65,6 +70,7 @@ function valueTraits(name: string, value: unknown, path: string): readonly strin
   }
   if (value === undefined) return expectedMessages.has(name) ? [`${path} absent`] : [];
   const text = textOf(value);
+  if (text === hugeText) return [`${path} huge`];
   if (text !== undefined && expectedTexts.has(name)) {
     if (text === '') return [`${path} empty`];
     return usualTexts.test(text) ? [] : [`${path} odd`];
@@ -75,13 +81,51 @@ function valueTraits(name: string, value: unknown, path: string): readonly strin
   ];
 }
 
+function enumSizeOf(name: string): number | undefined {
+  return (enumSizes as Readonly<Record<string, number>>)[name];
+}
+
 function numberTrait(name: string, value: number | bigint, path: string): string {
-  const size = enumSizes[name as keyof typeof enumSizes] as number | undefined;
+  const size = enumSizeOf(name);
   if (size !== undefined) {
     return value > 0 && value < size ? `${path} ${value}` : `${path} outside its enum`;
   }
   if (value < 0) return `${path} below 0`;
   return value >= huge ? `${path} huge` : path;
+}
+
+/** A variant, and the place and kind of what is extreme in it. */
+type Extreme<Value> = readonly [what: string, variant: Value];
+
+/** Each with one text or list huge, or with one enum at one of its values or just outside them. */
+export function extremeMessages(message: object, path = ''): readonly Extreme<object>[] {
+  const inner = '$case' in message ? `${path}.${String(message.$case)}` : path;
+  return fieldsOf(message).flatMap(([name, value]) =>
+    extremeValues(name, value, `${inner}.${name}`).map(
+      ([what, extreme]) => [what, { ...message, [name]: extreme }] as const,
+    ),
+  );
+}
+
+function extremeValues(name: string, value: unknown, path: string): readonly Extreme<unknown>[] {
+  if (Array.isArray(value)) {
+    if (value.length === 0) return [];
+    const first: unknown = value[0];
+    const inner = extremeValues(name, first, path).map(([what, one]) => [what, [one]] as const);
+    return [[`${path} long`, Array.from({ length: hugeListLength }, () => first)], ...inner];
+  }
+  if (isMessage(value)) return extremeMessages(value, path);
+  if (textOf(value) !== undefined) {
+    return [[`${path} huge`, typeof value === 'string' ? hugeText : Buffer.from(hugeText)]];
+  }
+  const size = enumSizeOf(name);
+  if (size === undefined) return [];
+  return Array.from({ length: size + 2 }, (_, i) => [`${path} ${i - 1}`, i - 1]);
+}
+
+/** A description in which huge texts stand by their length. */
+export function withoutHugeTexts(text: string): string {
+  return text.replaceAll(hugeText, `<${hugeText.length} times ${usualText}>`);
 }
 
 /** Each with one field less, or with one field simpler. */
@@ -104,6 +148,7 @@ function simplerValues(name: string, value: unknown): readonly unknown[] {
   if (Array.isArray(value)) {
     const simpler = (one: unknown) =>
       simplerValues(name, one).filter((other) => other !== undefined);
+    if (value.length >= hugeListLength) return [[], value.slice(0, 1)];
     return [...(value.length > 1 ? [[]] : []), ...simplerLists(value, simpler)];
   }
   if (!isMessage(value)) return [defaultOf(value)];
