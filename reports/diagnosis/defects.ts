@@ -204,6 +204,12 @@ export const defects = {
       'Clients that resume a watch from a notification miss changes; the caches of Kubernetes do.',
     rules: ['watch-bookmarkable', 'kubernetes-progress'],
   },
+  regress: {
+    harm: 'reads',
+    title: 'Progress notifications go back behind events',
+    effect: 'Lists of Kubernetes have objects that are newer than their resourceVersion.',
+    rules: ['kubernetes-progress-order'],
+  },
   disorder: {
     harm: 'events',
     title: 'Watches deliver events out of order',

@@ -68,7 +68,7 @@ export const watchParts: readonly Part[] = [
   },
   {
     name: 'notifications of progress',
-    rules: ['watch-bookmarkable', 'kubernetes-progress'],
+    rules: ['watch-bookmarkable', 'kubernetes-progress', 'kubernetes-progress-order'],
     needsRule: true,
     without: (subject) =>
       withWatches(subject, (log) => {

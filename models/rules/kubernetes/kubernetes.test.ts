@@ -100,6 +100,17 @@ it('progress that overtakes an event is found', () => {
   );
 });
 
+it('progress may repeat the revision of the last event, and not go behind it', () => {
+  const after = (revision: number) =>
+    judged(story, [behind(4, response(added('b', 4, 'b1'), deleted), progress(revision))]);
+  expect(after(5)).toEqual({});
+  expect(after(4)).toEqual({
+    'kubernetes-progress-order':
+      'watch w is notified of progress up to revision 4 after the delete of /registry/pods/a at ' +
+      'revision 5',
+  });
+});
+
 describe('events', () => {
   const name = 'kubernetes-events';
 

@@ -3,9 +3,10 @@
  * of the list at revision R, applies every event from R + 1 on, and answers from that. Nothing ever
  * looks again whether it is right, so one missing event stays missing until the next list.
  *
- * Three rules: list and watch together show each known change once and in order; after a
- * notification of progress nothing older comes; an event about an object that was there brings what
- * it was, because that is the object of a deletion.
+ * Four rules: list and watch together show each known change once and in order; after a
+ * notification of progress nothing older comes; no notification is older than an event before it,
+ * since the cache takes its revision for that of its objects; an event about an object that was
+ * there brings what it was, because that is the object of a deletion.
  */
 
 import { covers } from '../../../src/history';
@@ -30,11 +31,17 @@ const progressRule: Rule = {
   promise: 'After a notification of progress a watch shows nothing that is older',
   needs: 'watches',
 };
+const progressOrderRule: Rule = {
+  rule: 'kubernetes-progress-order',
+  promise: 'A notification of progress is not older than an event that the watch has shown',
+  needs: 'watches',
+};
 const eventsRule: Rule = {
   rule: 'kubernetes-events',
   promise: 'Events about an object that was there bring what it was before',
   needs: 'watches',
 };
+const noProgress = 'no watch was notified of progress';
 const noEvents = 'no watch showed an event';
 
 /** What one watch does wrong, with the responses up to there. */
@@ -75,7 +82,8 @@ export function checkWatchCache(
   const isDoubtful = fit === undefined && facts.isInUse;
   return [
     isDoubtful ? inDoubt(fitting, 'etcd sets no limit for the delay of a watch') : fitting,
-    ruleResult(progressRule, notified.length, early, 'no watch was notified of progress'),
+    ruleResult(progressRule, notified.length, early, noProgress),
+    ruleResult(progressOrderRule, notified.length, first(logs, setBack), noProgress),
     ruleResult(eventsRule, events, bare, noEvents),
   ];
 }
@@ -224,6 +232,18 @@ function overtaken({ responses }: WatchLog): Fault | undefined {
       return { why, responses: i + 1 };
     }
     if (isProgress === true) notified = Math.max(notified, rev);
+  }
+  return undefined;
+}
+
+function setBack({ responses }: WatchLog): Fault | undefined {
+  let shown: WatchEvent | undefined;
+  for (const [i, { events, rev, isProgress }] of responses.entries()) {
+    if (isProgress === true && shown !== undefined && rev < shown.rev) {
+      const why = `is notified of progress up to revision ${rev} after ${name(shown)}`;
+      return { why, responses: i + 1 };
+    }
+    shown = events.at(-1) ?? shown;
   }
   return undefined;
 }
