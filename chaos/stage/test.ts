@@ -11,6 +11,8 @@ export type Tag =
   | 'measured'
   /** Can keep to the requests of Kubernetes, and is played for that profile too. */
   | 'kubernetes'
+  /** Finds a defect of a released etcd that has no issue upstream, and so none in `found`. */
+  | 'unreported'
   /** Is about users and roles, which it creates itself. */
   | 'permissions';
 

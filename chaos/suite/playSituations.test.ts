@@ -132,6 +132,30 @@ describe('a situation', () => {
   });
 });
 
+it('time goes to known finds, to luck where a defect is expected, and then to the rest', async () => {
+  const order: string[] = [];
+  const failsAt = (name: string, play: number, found: readonly string[]): ClusterTest => {
+    const run = (): Promise<Judgement> => {
+      order.push(name);
+      const isNow = order.filter((one) => one === name).length >= play;
+      return Promise.resolve(isNow ? broken('a', 'b') : held({ things: 1 }));
+    };
+    // One at a time, so that the order is certain.
+    return situation(run, { name, found, tags: ['measured'] });
+  };
+  await playSituations({
+    situations: [failsAt('sure', 1, ['#1']), failsAt('lucky', 3, ['#2']), failsAt('new', 9, [])],
+    isExpectedToFail: ({ found }) => found!.length > 0,
+    seconds: 10_000,
+    seed: 'test',
+    directory,
+    makeCluster: () => Promise.resolve(pretended({})),
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+  });
+  expect(order).toEqual(['sure', 'lucky', 'lucky', 'lucky', 'sure', 'lucky', 'new']);
+});
+
 it('stops when the store cannot be started several times in a row', async () => {
   const many = Array.from({ length: 9 }, (_, i) => ({ ...failing, name: `s${i}` }));
   const results = await played(many, { startError: 'no leader' });

@@ -1,10 +1,10 @@
 /**
- * Plays situations, each on a cluster of its own, two at a time; those that measure come last and
- * alone.
+ * Plays situations, each on a cluster of its own, two at a time; those that measure are alone.
  *
- * Time that is left goes to another play of what has held. One that fails is played again on a new
- * cluster: the evidence says how often it was seen. A member that exits unexpectedly fails the
- * situation, whatever else it showed.
+ * Time goes first to what finds most: situations with known finds, more plays of those whose defect
+ * this store is known to have, then all others. A failure is played again on a new cluster, as
+ * whether it comes back tells how to look for it; what has held, for as long as there is time. A
+ * member that exits unexpectedly fails the situation, whatever else it showed.
  */
 import { join } from 'node:path';
 
@@ -21,7 +21,7 @@ import {
   type PlayOptions,
 } from '../stage';
 import { whyNotAllowed, type Cluster, type UnexpectedExit } from '../target';
-import { secondsForAll } from './timetable';
+import { findsOf, secondsForAll } from './timetable';
 
 export interface PlaySituationsOptions extends PlayOptions {
   /** In the order in which they are played: what finds most for its time comes first. */
@@ -30,6 +30,8 @@ export interface PlaySituationsOptions extends PlayOptions {
   readonly seconds: number;
   /** How often one that holds is played while there is time. Default 5. */
   readonly playsMax?: number;
+  /** Whether this store is known to have a defect that the situation finds. Default: none. */
+  readonly isExpectedToFail?: (situation: ClusterTest) => boolean;
   readonly directory: string;
   readonly signal: AbortSignal;
   readonly onProgress: (text: string) => void;
@@ -58,9 +60,10 @@ const logLinesMax = 40;
 export async function playSituations(
   options: PlaySituationsOptions,
 ): Promise<readonly PropertyResult[]> {
-  const { situations, seconds, playsMax = playsMaxDefault, signal } = options;
+  const { situations, seconds, signal } = options;
   const endMs = performance.now() + seconds * 1_000;
   const played = new Map<ClusterTest, readonly Played[]>();
+  const playsOf = (one: ClusterTest): readonly Played[] => played.get(one) ?? [];
   const playing = new Set<string>();
   let startFailures = 0;
   const whyEnded = (): string | undefined => {
@@ -76,28 +79,23 @@ export async function playSituations(
       if (isOver(next)) continue;
       playing.add(next.name);
       options.onProgress(`situations: ${[...playing].join(', ')}`);
-      played.set(next, await playMore(options, next, played.get(next) ?? []));
-      startFailures = played.get(next)!.at(-1)!.isUnstarted ? startFailures + 1 : 0;
+      const play = await playOnce(options, next, playsOf(next).length + 1);
+      played.set(next, [...playsOf(next), play]);
+      startFailures = play.isUnstarted ? startFailures + 1 : 0;
       playing.delete(next.name);
     }
   };
   const isMeasured = (one: ClusterTest): boolean => hasTag(one, 'measured');
-  const together = async (chosen: readonly ClusterTest[]): Promise<void> => {
-    const waiting = [...chosen];
-    await Promise.all(Array.from({ length: lanes }, () => lane(waiting)));
+  const whileAnyIs = async (isDue: Due): Promise<void> => {
+    for (;;) {
+      const due = situations.filter((one) => !isOver(one) && isDue(one, playsOf(one)));
+      if (due.length === 0) return;
+      const waiting = due.filter((one) => !isMeasured(one));
+      await Promise.all(Array.from({ length: lanes }, () => lane(waiting)));
+      await lane(due.filter(isMeasured));
+    }
   };
-  await together(situations.filter((one) => !isMeasured(one)));
-  await lane(situations.filter(isMeasured));
-  // What needs luck has more of it each time.
-  const hasHeld = (one: ClusterTest): boolean => {
-    const plays = played.get(one) ?? [];
-    return plays.length < playsMax && plays.some(isHeld) && !plays.some(isBad);
-  };
-  for (;;) {
-    const again = situations.filter((one) => !isMeasured(one) && hasHeld(one) && !isOver(one));
-    if (again.length === 0) break;
-    await together(again);
-  }
+  for (const isDue of turnsOf(options)) await whileAnyIs(isDue);
   const results = [...played].map(([one, plays]) => resultOf(one, plays));
   const left = situations.filter((one) => !played.has(one));
   const inOrder = situations.flatMap((one) => results.filter(({ id }) => id === idOf(one)));
@@ -108,6 +106,27 @@ export async function playSituations(
     options.onLeftOut?.(left.length, secondsForAll(all, lanes));
   }
   return [...inOrder, leftOut(left, whyEnded())];
+}
+
+/** Whether a situation is to be played now, after these plays of it. */
+type Due = (situation: ClusterTest, plays: readonly Played[]) => boolean;
+
+function turnsOf(options: PlaySituationsOptions): readonly Due[] {
+  const { playsMax = playsMaxDefault, isExpectedToFail = () => false } = options;
+  const hasFailedJustNow: Due = (_, plays) =>
+    plays.length > 0 && plays.findIndex(isBad) === plays.length - 1;
+  const hasLuckLeft = (plays: readonly Played[]): boolean =>
+    plays.length < playsMax && !plays.some(isBad);
+  const wasPlayed = ({ judgement, isUnstarted }: Played): boolean =>
+    judgement.verdict !== 'skipped' && !isUnstarted;
+  return [
+    (one, plays) => plays.length === 0 && findsOf(one) > 0,
+    (one, plays) => plays.some(wasPlayed) && hasLuckLeft(plays) && isExpectedToFail(one),
+    (one, plays) => plays.length === 0 || hasFailedJustNow(one, plays),
+    (one, plays) =>
+      hasFailedJustNow(one, plays) ||
+      (plays.some(isHeld) && hasLuckLeft(plays) && !hasTag(one, 'measured')),
+  ];
 }
 
 /** Those that the target allows. */
@@ -129,18 +148,6 @@ async function possibleOf(
     if (target !== undefined && whyNotAllowed(needs, target) === undefined) possible.push(one);
   }
   return possible;
-}
-
-/** One play more; a failure is played twice, as whether it comes back tells how to look for it. */
-async function playMore(
-  options: PlaySituationsOptions,
-  situation: ClusterTest,
-  before: readonly Played[],
-): Promise<readonly Played[]> {
-  const first = await playOnce(options, situation, before.length + 1);
-  const plays = [...before, first];
-  if (!isBad(first) || options.signal.aborted) return plays;
-  return [...plays, await playOnce(options, situation, plays.length + 1)];
 }
 
 function idOf({ name }: ClusterTest): string {

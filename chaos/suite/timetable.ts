@@ -3,6 +3,11 @@ import { hasTag, type ClusterTest } from '../stage';
 
 type Timed = Pick<ClusterTest, 'seconds' | 'tags'>;
 
+/** How many defects of released stores it is known to find. */
+export function findsOf(one: Pick<ClusterTest, 'found' | 'tags'>): number {
+  return (one.found?.length ?? 0) + Number(hasTag(one, 'unreported'));
+}
+
 /** A failure is played twice, and a busy machine takes longer. */
 const reserve = 1.2;
 

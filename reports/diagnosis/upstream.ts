@@ -70,6 +70,20 @@ export function upstreamOf(rule: string, said: string, store: Store): Upstream |
   return { ...first, condition: first.condition ?? `or ${second.id}, which looks the same` };
 }
 
+/**
+ * Whether this store is likely to have the defect of one of these issues. A release that is newer
+ * than all of its line in which defects were seen is taken for the newest of these.
+ */
+export function mayHaveAnyOf(ids: readonly string[], store: Store): boolean {
+  const { version = '' } = store;
+  const ofLine = upstreamIssues
+    .flatMap(({ seenIn = [] }) => seenIn)
+    .filter((seen) => lineOf(seen) === lineOf(version));
+  const [taken] = [version, ofLine.sort(compare).at(-1) ?? version].sort(compare);
+  const tested = { ...store, version: taken! };
+  return upstreamIssues.some((issue) => ids.includes(issue.id) && inStore(issue, tested));
+}
+
 /** What follows the id of the issue in a sentence. */
 export function upstreamDetails({ versions, condition }: Upstream): string {
   return condition === undefined ? versions : `${versions} (${condition})`;

@@ -126,6 +126,7 @@ export const lockingUserSituations: readonly ClusterTest[] = [
     ...base,
     name: 'permissions-abandoned-locks',
     seconds: 9,
+    tags: ['unreported'],
     run: playGivenUp,
     promise: 'Users who give up waiting for a lock do not block it',
   },

@@ -99,4 +99,4 @@ export const permissionSituations: readonly ClusterTest[] = [
   ...matrices.map(matrixSituation),
   ...memberSituations,
   ...lockingUserSituations,
-].map((test) => ({ ...test, tags: ['permissions'] }));
+].map((test) => ({ ...test, tags: [...(test.tags ?? []), 'permissions'] }));

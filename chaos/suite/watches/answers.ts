@@ -165,6 +165,7 @@ const idsAgain: ClusterTest = {
   needs: ['ownStore'],
   wishes: { memberCount: 1 },
   seconds: 12,
+  tags: ['unreported'],
   run: async (stage) => {
     const { client, random } = stage;
     const rounds = 200;

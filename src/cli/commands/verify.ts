@@ -30,6 +30,8 @@ interface VerifyOptions extends ApiServerOptions, RunOptions {
 const SECONDS_DEFAULT = 45;
 const SITUATION_SECONDS_DEFAULT = 15;
 const REQUEST_SECONDS_DEFAULT = 15;
+/** Two plays, and time for a busy machine. */
+const PLAYS_OF_NAMED = 3;
 const CLIENTS_DEFAULT = 10;
 const partNames = ['simulation', 'requests', 'situations', 'workloads'];
 
@@ -76,7 +78,7 @@ export function verifyCommand(): Command {
     .option(
       '--situation-seconds <n>',
       'time for situations, each on a cluster of its own, 0: none ' +
-        `(default: ${SITUATION_SECONDS_DEFAULT})`,
+        `(default: ${SITUATION_SECONDS_DEFAULT}, or enough for those of --situation)`,
       notNegative,
     )
     .option('--situation <names>', 'situations to play, by name (default: all)', situationList)
@@ -93,7 +95,7 @@ async function verify(options: VerifyOptions): Promise<void> {
   using interrupt = onInterrupt((text) => progress.line(text));
   const minutes = options.minutes === undefined ? undefined : options.minutes * 60;
   const runs = (part: string): boolean => options.only?.includes(part) ?? true;
-  const shared = minutes === undefined ? SITUATION_SECONDS_DEFAULT : minutes * SITUATION_SHARE;
+  const shared = minutes === undefined ? usualSeconds(options) : minutes * SITUATION_SHARE;
   const situationSeconds = runs('situations') ? (options.situationSeconds ?? shared) : 0;
   const sharesSeconds = minutes !== undefined && options.situationSeconds === undefined;
   const ofMinutes = sharesSeconds ? minutes - situationSeconds : minutes;
@@ -143,6 +145,13 @@ function plannedParts(request: VerifyRequest): readonly PlannedPart[] {
     { name: 'situations', seconds: situationSeconds - unused },
     ...workloads.map((name) => ({ name, seconds: chaosSeconds / workloads.length })),
   ].filter(({ seconds }) => seconds > 0);
+}
+
+/** Situations that are named get the time to be played, and once more if they fail. */
+function usualSeconds({ situation: names = [] }: VerifyOptions): number {
+  const named = situations.filter(({ name }) => names.includes(name));
+  const seconds = named.reduce((sum, one) => sum + one.seconds, 0);
+  return Math.max(SITUATION_SECONDS_DEFAULT, PLAYS_OF_NAMED * seconds);
 }
 
 function commandLine(options: VerifyOptions): string {

@@ -27,6 +27,7 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../../reports';
+import { mayHaveAnyOf } from '../../../reports/diagnosis/upstream';
 import type { Announcements } from '../announce';
 import { keepRun, type KeptRun } from '../keepRun';
 import { markKnown } from '../runOutput';
@@ -184,7 +185,12 @@ async function situationsPart(
   const isChosen = (one: ClusterTest): boolean =>
     chosen?.includes(one.name) ?? (!isOfUsers || hasTag(one, 'permissions'));
   const isPlayed = (one: ClusterTest): boolean => isOfProfile(one, profile) && isChosen(one);
+  let store: TargetReport | undefined;
   const played = await playSituations({
+    isExpectedToFail: (one) =>
+      store !== undefined &&
+      (mayHaveAnyOf(one.found ?? [], store) ||
+        (store.name === 'etcd' && hasTag(one, 'unreported'))),
     situations: situations.filter(isPlayed),
     seconds: situationSeconds,
     seed,
@@ -193,7 +199,7 @@ async function situationsPart(
     makeCluster: (part, wishes) => makeTarget(withoutUsers(target), part, wishes, signal),
     onProgress: (text) => progress.update(text),
     onNotice: (text) => progress.line(text),
-    onTarget: request.onTarget,
+    onTarget: (told) => request.onTarget((store = told)),
     onLeftOut: (left, seconds) =>
       note(`${left} more situations: --minutes ${Math.ceil(seconds / SITUATION_SHARE / 60)}`),
   });
