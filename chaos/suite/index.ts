@@ -16,7 +16,10 @@ import { kubernetesSituations } from './kubernetes';
 import { leases } from './leases/manyLeases';
 import { leaseSituations } from './leases/renewals';
 import { lockSituations } from './locks/locks';
+import { longLifeSituations } from './longLives/longLives';
+import { memberListSituations } from './members/lists';
 import { membershipSituations } from './members/membership';
+import { outsiderSituations } from './members/outsiders';
 import { removedLeaderSituations } from './members/removedLeaders';
 import { upgradeSituations } from './members/upgrades';
 import { permissionSituations } from './permissions/permissions';
@@ -31,6 +34,8 @@ import { lag } from './snapshots/lag';
 import { alarmSituations } from './space/alarms';
 import { fullDiskSituations } from './space/fullDisks';
 import { maintenance } from './space/maintenance';
+import { acceptedValueSituations } from './stored/acceptedValues';
+import { findsOf } from './timetable';
 import { watchAnswerSituations } from './watches/answers';
 import { compactionSituations } from './watches/compactions';
 import { sharedConnectionSituations } from './watches/sharedConnections';
@@ -54,7 +59,11 @@ const areas: readonly (readonly ClusterTest[])[] = [
   kubernetesSituations,
   alarmSituations,
   fullDiskSituations,
+  acceptedValueSituations,
   removedLeaderSituations,
+  outsiderSituations,
+  memberListSituations,
+  longLifeSituations,
   leftoverSituations,
   pairSituations,
   permissionSituations,
@@ -64,7 +73,7 @@ const areas: readonly (readonly ClusterTest[])[] = [
   memorySituations,
 ];
 
-const yieldOf = ({ found = [], seconds }: ClusterTest): number => found.length / seconds;
+const yieldOf = (one: ClusterTest): number => findsOf(one) / one.seconds;
 
 /** What found most for its time comes first: a short run plays only those. */
 export const situations: readonly ClusterTest[] = areas

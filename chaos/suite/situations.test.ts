@@ -48,6 +48,7 @@ describe('the reference', () => {
       'watch-from-compaction',
       'nested-writes-without-space',
       'learner-after-an-update',
+      'stored-peer-urls',
       'permissions-that-change',
     ];
     const given = await verdicts({ kind: 'reference', runtime: 'process' }, names);
@@ -69,6 +70,7 @@ describeWithEtcd('an etcd with known defects', () => {
     const names = [
       'progress-before-the-start',
       'nested-writes-without-space',
+      'stored-peer-urls',
       'permissions-that-change',
     ];
     const given = await verdicts({ kind: 'etcd', runtime: 'process' }, names);

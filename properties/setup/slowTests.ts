@@ -28,6 +28,7 @@ export const slowTests: Readonly<Record<string, string>> = {
   'chaos/targets/containerCluster.test.ts': 'starts clusters of containers',
   'src/cli/commands/memoryAfterLoad.test.ts': 'loads a real member several times, and lets it rest',
   'chaos/suite/situations.test.ts': 'plays situations on real members',
+  'chaos/suite/members/outsiders.test.ts': 'cuts off members of a cluster with a defect',
   'reports/checkPage.test.ts': 'drives a browser',
   'properties/property/classics.test.ts':
     'looks for fifteen bugs in stores, and for none in the same stores without them',

@@ -230,6 +230,12 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     seenIn: ['3.4.23', '3.5.16'],
   },
   {
+    id: 'etcd-io/etcd#9173',
+    title: 'An update of a member stores peer URLs that are none',
+    rules: ['stored-peer-urls'],
+    seenIn: ['3.4.23', '3.5.36', '3.6.17', '3.7.4'],
+  },
+  {
     id: 'k3s-io/kine#731',
     title: 'Progress notifications overtake events',
     rules: ['kubernetes-progress', 'watch-bookmarkable'],

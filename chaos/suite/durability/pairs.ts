@@ -10,7 +10,7 @@ import { broken, held, undecided, type ClusterTest, type Judgement, type Stage }
 import { wholeStore } from '../../storeScope';
 import type { Capability } from '../../target';
 import type { ClusterWishes } from '../../targets/makeTarget';
-import { fill } from '../filling';
+import { fill, putOften } from '../filling';
 import { cutOff, leaveBehind, shortLog, untilHas, untilServes } from '../snapshots/leftBehind';
 
 /** What takes a while at a member. */
@@ -27,6 +27,7 @@ interface Work {
 interface Strike {
   readonly words: string;
   readonly needs: readonly Capability[];
+  readonly wishes?: ClusterWishes;
   /** Strikes, and heals what it did. `isOver` says whether the work has ended. */
   run(stage: Stage, victim: number, isOver: () => boolean): Promise<Outcome<unknown> | void>;
 }
@@ -48,8 +49,8 @@ function defragment(stage: Stage, endpoint: number): Promise<Outcome<unknown>> {
 }
 
 const works = {
-  compaction: { words: 'a compaction', needs: ['compaction'], run: compactAll },
-  defragmentation: { words: 'a defragmentation', needs: ['defragment'], run: defragment },
+  compaction: { words: 'a compaction runs', needs: ['compaction'], run: compactAll },
+  defragmentation: { words: 'a defragmentation runs', needs: ['defragment'], run: defragment },
   saving: {
     words: 'a client saves a snapshot',
     needs: [],
@@ -105,6 +106,17 @@ const strikes = {
     needs: ['compaction'],
     run: (stage, victim) => compactAll(stage, (victim + 1) % stage.names.length),
   },
+  truncate: {
+    words: 'the log is cut',
+    needs: [],
+    wishes: shortLog,
+    run: async (stage, victim, isOver) => {
+      const endpoint = (victim + 1) % stage.names.length;
+      // Members take a snapshot and cut their logs several times in so many entries.
+      do await putOften(stage, { key: 'busy', count: 200, endpoint });
+      while (!isOver());
+    },
+  },
 } as const satisfies Record<string, Strike>;
 
 interface Pair {
@@ -119,6 +131,7 @@ const table: readonly Pair[] = [
   { work: 'snapshot', strike: 'kill' },
   { work: 'snapshot', strike: 'compact' },
   { work: 'snapshot', strike: 'pause' },
+  { work: 'snapshot', strike: 'truncate' },
   { work: 'compaction', strike: 'kill' },
   { work: 'compaction', strike: 'defragment' },
   { work: 'compaction', strike: 'pause' },
@@ -127,6 +140,7 @@ const table: readonly Pair[] = [
   { work: 'defragmentation', strike: 'pause' },
   { work: 'saving', strike: 'defragment' },
   { work: 'saving', strike: 'compact' },
+  { work: 'saving', strike: 'truncate' },
 ];
 
 function situationOf({ work, strike, found = [] }: Pair): ClusterTest {
@@ -136,7 +150,7 @@ function situationOf({ work, strike, found = [] }: Pair): ClusterTest {
     name: `${strike}-during-${work}`,
     promise: `Nothing is lost when ${second.words} while ${first.words}`,
     needs: [...new Set([...first.needs, ...second.needs, 'stop', 'ownStore', 'leader'] as const)],
-    ...(first.wishes === undefined ? {} : { wishes: first.wishes }),
+    wishes: first.wishes ?? second.wishes ?? {},
     seconds: work === 'snapshot' ? 20 : 14,
     found,
     run: (stage) => playPair(stage, first, second),

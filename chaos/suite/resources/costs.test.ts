@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { play, type ClusterTest, type Judgement, type Stage } from '../../stage';
 import { anonymousMiB } from '../../stage/gauges/memorySampler';
 import { planted, type Plant } from '../testing/plants';
-import { oneKeyOf } from './costs';
+import { costsOf, keyGrowth } from './costs';
 import { memoryAfter, type Memory } from './heldMemory';
 
 let directory: string;
@@ -31,7 +31,8 @@ it('a member that looks at all keys for one is found', async () => {
     first: "if (given[0].rangeEnd === '') this.range({ ...given[0], key: 'k', rangeEnd: 'l' });",
   };
   const given = expect.stringMatching(/^get: .* times the processor time/) as string;
-  expect(await playedOn(plant, oneKeyOf(6_000, 10, 8))).toMatchObject({ verdict: 'fail', given });
+  const situation = costsOf({ ...keyGrowth, few: 10, many: 6_000, batchSize: 4 });
+  expect(await playedOn(plant, situation)).toMatchObject({ verdict: 'fail', given });
 }, 300_000);
 
 it('a member that keeps something of each stream is found', async () => {

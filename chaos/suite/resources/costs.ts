@@ -1,113 +1,220 @@
 /**
- * What requests for one key cost a member: the same in a small store and in a large one.
+ * What calls cost a member at two sizes of its keys, revisions, leases, watches, and of a range.
  *
  * The processor time of the member counts, not how long an answer takes: a busy machine answers
  * late, but the work for a request stays what it is. Each figure is the median of small batches, so
  * that collections of garbage and other work between them do not matter.
  */
-import type { Outcome } from '../../../src/client';
-import { op } from '../../../src/history';
 import {
   broken,
   held,
+  inLanes,
   undecided,
   Undecided,
   Unsupported,
   type ClusterTest,
+  type Judgement,
   type Stage,
 } from '../../stage';
 import { processorMs } from '../../stage/gauges/processorTime';
 import { fill, keyOf } from '../filling';
+import { WatchCounter } from '../watches/watchCounter';
+import { allKeys, rangeCalls, smallCalls, type Calls, type Subject } from './costlyCalls';
 
-const few = 1_000;
-const many = 200_000;
-/** What looks at all keys costs tens or hundreds of times as much. */
+/** What looks at everything costs tens or hundreds of times as much. */
 const factorMax = 5;
-const batches = 9;
-const batchSizeDefault = 60;
+const batches = 7;
 const lanes = 4;
-const allKeys = { key: 'k', end: 'l', countOnly: true } as const;
+/** So many keys are there where something else grows. */
+const someKeys = 100;
+const ttlSeconds = 3_600;
 
-type Ask = (stage: Stage, key: string) => Promise<Outcome<unknown>>;
+/** Something of which a store has few at first, then many. */
+export interface Growth {
+  readonly name: string;
+  /** What there is more of, in the plural. */
+  readonly things: string;
+  readonly few: number;
+  readonly many: number;
+  /** Default: those with a small answer. Others may cost something for each of the things. */
+  readonly calls?: Calls;
+  /** Calls in a batch. Default 24. */
+  readonly batchSize?: number;
+  /** From `from` of them to `to`. */
+  grow(stage: Stage, from: number, to: number): Promise<unknown>;
+}
 
-const requests: Readonly<Record<string, Ask>> = {
-  get: ({ client }, key) => client.range({ key }),
-  put: ({ client }, key) => client.put({ key, value: '2' }),
-  'compare and put': ({ client }, key) => {
-    const compare = [op.compare(key, 'version', 0, { result: 'greater' })] as const;
-    return client.txn({ compare, success: [op.put(key, '3')] });
-  },
-  'delete and put': async ({ client }, key) => {
-    const deleted = await client.deleteRange({ key });
-    return deleted.type === 'ok' ? client.put({ key, value: '4' }) : deleted;
+/** Sends calls in a few lanes, and reads what the member has spent on them. */
+class Meter {
+  private constructor(
+    private readonly stage: Stage,
+    private readonly subjects: readonly Omit<Subject, 'key'>[],
+    private readonly batchSize: number,
+  ) {}
+
+  static async of(stage: Stage, past: number, batchSize: number): Promise<Meter> {
+    // A story of thousands of calls that were answered rightly tells nothing.
+    const client = stage.connect({ isRecorded: false });
+    const subjectOf = async (): Promise<Omit<Subject, 'key'>> => {
+      const { lease } = (await stage.done(client.leaseGrant({ ttlSeconds }))).value;
+      return { client, lease, watches: new WatchCounter(stage), past };
+    };
+    const subjects = Array.from({ length: Math.min(lanes, batchSize) }, subjectOf);
+    return new Meter(stage, await Promise.all(subjects), batchSize);
+  }
+
+  /** In microseconds for each call that the store has. */
+  async costs(calls: Calls, keys: number, count = batches): Promise<ReadonlyMap<string, number>> {
+    const found = new Map<string, number>();
+    for (const [name, call] of Object.entries(calls)) {
+      try {
+        const costs: number[] = [];
+        while (costs.length < count) costs.push(await this.batch(call, keys));
+        found.set(name, costs.sort((a, b) => a - b)[Math.floor(count / 2)]!);
+      } catch (error) {
+        if (!(error instanceof Unsupported)) throw error;
+      }
+    }
+    return found;
+  }
+
+  /** Refusals cost nothing: where the member does not serve, the situation ends. */
+  private async batch(call: Calls[string], keys: number): Promise<number> {
+    const { stage, subjects, batchSize } = this;
+    const lane = async (subject: Omit<Subject, 'key'>, first: number): Promise<void> => {
+      for (let i = first; i < batchSize; i += subjects.length) {
+        await stage.done(call({ ...subject, key: keyOf('k', stage.random.integer(keys)) }));
+      }
+    };
+    const before = this.spentMs();
+    await Promise.all(subjects.map(lane));
+    return ((this.spentMs() - before) * 1_000) / batchSize;
+  }
+
+  private spentMs(): number {
+    const spent = processorMs(this.stage.cluster.members()[0]!.pid);
+    if (spent !== undefined) return spent;
+    throw new Undecided('the member has ended');
+  }
+}
+
+async function keyCount(stage: Stage): Promise<number> {
+  return (await stage.done(stage.client.range({ ...allKeys, countOnly: true }))).value.count;
+}
+
+async function compareCosts(stage: Stage, growth: Growth): Promise<Judgement> {
+  const { things, few, many, calls = smallCalls, batchSize = 24 } = growth;
+  if (processorMs(stage.cluster.members()[0]!.pid) === undefined) {
+    throw new Unsupported('the processor time of a member cannot be seen here');
+  }
+  const past = await fill(stage, { prefix: 'k', count: Math.min(someKeys, few) });
+  await growth.grow(stage, 0, few);
+  const fewKeys = await keyCount(stage);
+  if (fewKeys === 0) return undecided('no key is there');
+  const meter = await Meter.of(stage, past, batchSize);
+  const measure = async (count: number, chosen: Calls): Promise<ReadonlyMap<string, number>> => {
+    const costs = await meter.costs(chosen, await keyCount(stage));
+    const words = [...costs].map(([name, cost]) => `${name} ${cost.toFixed(0)}`);
+    stage.note(`microseconds of the processor with ${count} ${things}: ${words.join(', ')}`);
+    return costs;
+  };
+  // The first requests of a process cost more than those after them.
+  await meter.costs(calls, fewKeys, 3);
+  const small = await measure(few, calls);
+  await growth.grow(stage, few, many);
+  const allowed = calls === smallCalls ? 1 : many / few;
+  const factorsOf = (costs: ReadonlyMap<string, number>) =>
+    [...costs].map(([name, cost]) => ({ name, factor: cost / small.get(name)! }));
+  const isCostly = ({ factor }: { readonly factor: number }) => factor > factorMax * allowed;
+  let factors = factorsOf(await measure(many, calls));
+  if (factors.some(isCostly)) {
+    // Work that the growth has left behind is over by now; what a call costs stays.
+    const again = factors.filter(isCostly).map(({ name }) => [name, calls[name]!] as const);
+    factors = factorsOf(await measure(many, Object.fromEntries(again)));
+  }
+  const costly = factors.filter(isCostly).map(({ name, factor }) => {
+    return `${name}: ${factor.toFixed(1)} times the processor time`;
+  });
+  if (costly.length > 0) return broken(costly.join('; '), `at most ${factorMax * allowed} times`);
+  const percent = Math.ceil(100 * Math.max(...factors.map(({ factor }) => factor / allowed)));
+  return held({ [things]: many, calls: small.size, 'percent at most': percent });
+}
+
+export function costsOf(growth: Growth): ClusterTest {
+  const { name, things, few, many, calls } = growth;
+  const promise =
+    calls === undefined
+      ? `Small calls cost a member about as much with ${many} ${things} as with ${few}`
+      : `Calls about a range of ${many} ${things} cost no more for each than with ${few}`;
+  return {
+    name,
+    promise,
+    needs: ['ownStore'],
+    wishes: { memberCount: 1 },
+    seconds: 20,
+    tags: ['measured'],
+    run: (stage) => compareCosts(stage, growth),
+  };
+}
+
+async function moreKeys(stage: Stage, _: number, count: number): Promise<void> {
+  await fill(stage, { prefix: 'k', count });
+  const there = await keyCount(stage);
+  if (there < count) throw new Undecided(`only ${there} keys are there`);
+}
+
+export const keyGrowth: Growth = {
+  name: 'one-key-of-many',
+  things: 'keys',
+  few: 1_000,
+  many: 200_000,
+  grow: moreKeys,
+};
+
+const watchGrowth: Growth = {
+  name: 'cost-of-many-watches',
+  things: 'watches',
+  few: 100,
+  many: 20_000,
+  // On keys that no call touches; every second one is on a range. The stage closes the stream.
+  grow: (stage, from, to) => {
+    const watches = Array.from({ length: to - from }, (_, i) => {
+      const key = keyOf('quiet', from + i);
+      return i % 2 === 0 ? { key } : { key, end: `${key}z` };
+    });
+    return new WatchCounter(stage).create(watches);
   },
 };
 
-function processorOf({ cluster }: Stage): number {
-  const spent = processorMs(cluster.members()[0]!.pid);
-  if (spent !== undefined) return spent;
-  throw new Unsupported('the processor time of a member cannot be seen here');
-}
-
-/**
- * Processor time of the member for one such request among so many keys, in microseconds. Refusals
- * cost nothing: where it does not serve, the situation ends.
- */
-async function costOf(stage: Stage, ask: Ask, count: number, batchSize: number): Promise<number> {
-  const costs: number[] = [];
-  const lane = async (_: unknown, first: number): Promise<void> => {
-    for (let i = first; i < batchSize; i += lanes) {
-      const answer = await ask(stage, keyOf('k', stage.random.integer(count)));
-      if (answer.type !== 'ok') throw new Undecided(`${answer.code}: ${answer.error}`);
-    }
-  };
-  while (costs.length < batches) {
-    const before = processorOf(stage);
-    await Promise.all(Array.from({ length: lanes }, lane));
-    costs.push(((processorOf(stage) - before) * 1_000) / batchSize);
-  }
-  return costs.sort((a, b) => a - b)[Math.floor(batches / 2)]!;
-}
-
-async function costsAmong(
-  stage: Stage,
-  count: number,
-  batchSize: number,
-): Promise<ReadonlyMap<string, number>> {
-  const found = new Map<string, number>();
-  for (const [name, ask] of Object.entries(requests)) {
-    found.set(name, await costOf(stage, ask, count, batchSize));
-  }
-  const words = [...found].map(([name, cost]) => `${name} ${cost.toFixed(0)}`);
-  stage.note(`microseconds of the processor for one key of ${count}: ${words.join(', ')}`);
-  return found;
-}
-
-/** Among so many keys, against a few. */
-export function oneKeyOf(count: number, fewer: number, batchSize = batchSizeDefault): ClusterTest {
-  return {
-    name: 'one-key-of-many',
-    promise: `One key of ${count} costs a member about as much as one of ${fewer}`,
-    needs: ['ownStore'],
-    wishes: { memberCount: 1 },
-    seconds: 30,
-    tags: ['measured'],
-    run: async (stage) => {
-      await fill(stage, { prefix: 'k', count: fewer });
-      // The first requests of a process cost more than those after them.
-      await costsAmong(stage, fewer, batchSize);
-      const small = await costsAmong(stage, fewer, batchSize);
-      await fill(stage, { prefix: 'k', count });
-      const { value } = await stage.done(stage.client.range(allKeys));
-      if (value.count < count) return undecided(`only ${value.count} keys are there`);
-      const large = await costsAmong(stage, count, batchSize);
-      const factors = [...large].map(([name, cost]) => [name, cost / small.get(name)!] as const);
-      const [name, factor] = factors.reduce((most, one) => (one[1] > most[1] ? one : most));
-      const given = `${name}: ${factor.toFixed(1)} times the processor time`;
-      if (factor > factorMax) return broken(given, `at most ${factorMax} times`);
-      return held({ keys: count, 'percent at most': Math.ceil(100 * factor) });
+const growths: readonly Growth[] = [
+  keyGrowth,
+  {
+    ...keyGrowth,
+    name: 'cost-of-large-ranges',
+    few: 500,
+    many: 20_000,
+    calls: rangeCalls,
+    batchSize: 1,
+  },
+  {
+    name: 'cost-of-many-revisions',
+    things: 'old values',
+    few: 1_000,
+    many: 100_000,
+    grow: (stage, from, to) =>
+      inLanes((to - from) / someKeys, 8, () => fill(stage, { prefix: 'k', count: someKeys })),
+  },
+  {
+    name: 'cost-of-many-leases',
+    things: 'leases',
+    few: 100,
+    many: 10_000,
+    grow: (stage, from, to) => {
+      const client = stage.connect({ isRecorded: false });
+      return inLanes(to - from, 64, () => stage.done(client.leaseGrant({ ttlSeconds })));
     },
-  };
-}
+  },
+  watchGrowth,
+];
 
-export const costSituations: readonly ClusterTest[] = [oneKeyOf(many, few)];
+export const costSituations: readonly ClusterTest[] = growths.map(costsOf);

@@ -1,0 +1,150 @@
+/** What happens to a store in months, in seconds: many leaders and compactions, ids used up. */
+import { broken, held, undecided, type ClusterTest, type Judgement, type Stage } from '../../stage';
+import { keyOf } from '../filling';
+import { grant, valueOf } from '../leases/leasedKeys';
+import { shortLog } from '../snapshots/leftBehind';
+import { disorderIn, Listener } from '../watches/listener';
+import { WatchCounter } from '../watches/watchCounter';
+
+/** More terms than one byte of a varint holds. */
+const days = 130;
+const daysInMonth = 40;
+const renewalsInDay = 8;
+const ttlSeconds = 600;
+
+/** @returns whether the leader has handed over. */
+async function moveLeader(stage: Stage): Promise<boolean> {
+  const { client, cluster, names } = stage;
+  const endpoint = names.indexOf(await stage.leader());
+  const { memberId } = await cluster.status(names[(endpoint + 1) % names.length]!);
+  // A request that is dropped in a handover would wait for its whole time.
+  return (await client.moveLeader(memberId, { endpoint, timeoutMs: 2_000 })).type === 'ok';
+}
+
+/** The first member keeps the watch, so it is one of the others that is rewritten and killed. */
+async function maintain(stage: Stage): Promise<void> {
+  const endpoint = 1 + stage.random.integer(stage.names.length - 1);
+  await stage.client.defragment({ endpoint });
+  await stage.restart([stage.names[endpoint]!], 'kill');
+  await stage.untilHealed();
+}
+
+async function judgeWatch(
+  listener: Listener,
+  revisions: readonly number[],
+): Promise<Judgement | undefined> {
+  const isTold = (): boolean => listener.of('event').at(-1)?.revision === revisions.at(-1);
+  await listener.untilStill(isTold);
+  const events = listener.of('event');
+  const disorder = disorderIn(events, 0);
+  if (disorder !== undefined)
+    return broken(`the watch was told ${disorder}`, 'each once, in order');
+  const told = new Set(events.map(({ revision }) => revision));
+  const lost = revisions.find((revision) => !told.has(revision));
+  if (lost === undefined) return undefined;
+  // A member that falls behind and gets a snapshot has a reason to end its watches.
+  const [end] = [...listener.of('canceled'), ...listener.of('ended')];
+  if (end !== undefined) return undecided(`the watch was ${end.text}`);
+  return broken(`the watch was told nothing of revision ${lost}`, 'its event');
+}
+
+const months: ClusterTest = {
+  name: 'months-in-seconds',
+  promise: `A watch and a renewed lease outlive ${days} leaders, compactions and some kills`,
+  needs: ['moveLeader', 'compaction', 'defragment', 'kill', 'leader', 'ownStore'],
+  wishes: shortLog,
+  seconds: 40,
+  run: async (stage) => {
+    const { client, names } = stage;
+    const lease = await grant(stage, ttlSeconds, 'leased');
+    using listener = new Listener(stage);
+    if (!(await listener.create(1, { key: 'day', end: 'daz' }))) return undecided('no watch');
+    const revisions: number[] = [];
+    let leaders = 0;
+    for (let day = 1; day <= days; day += 1) {
+      const on = (attempt: number) => ({ endpoint: (day + attempt) % names.length });
+      const put = { key: keyOf('day', day % 7), value: String(day) };
+      revisions.push((await stage.retried((attempt) => client.put(put, on(attempt)))).revision);
+      for (let i = 0; i < renewalsInDay; i += 1) {
+        const { value } = await stage.retried(() => client.leaseKeepAlive(lease.id, on(i)));
+        if (value.ttlSeconds <= 0) return broken(`no such lease on day ${day}`, 'it is renewed');
+      }
+      const revision = listener.of('event').at(-1)?.revision;
+      if (revision !== undefined) await client.compact({ revision }, on(0));
+      if (await moveLeader(stage)) leaders += 1;
+      if (day % daysInMonth === 0) await maintain(stage);
+    }
+    const left = await stage.retried(() => client.leaseTimeToLive({ lease: lease.id }));
+    // A new leader adds an election timeout; renewals and leaders must not add up.
+    if (left.value.ttlSeconds > 1.1 * ttlSeconds) {
+      return broken(`${left.value.ttlSeconds} s left`, `about ${ttlSeconds} s at most`);
+    }
+    for (const [endpoint, name] of names.entries()) {
+      const given = await valueOf(stage, 'leased', endpoint);
+      if (given !== '1') return broken(`${name}: "leased" = ${given}`, '1');
+    }
+    const wrong = await judgeWatch(listener, revisions);
+    return wrong ?? held({ leaders, events: revisions.length, renewals: days * renewalsInDay });
+  },
+};
+
+/** More than an id of 16 bits can tell apart. */
+const watchCount = 66_000;
+const watchesAtOnce = 1_000;
+const restarts = 3;
+/** More than the counter of 8 bits that etcd puts behind the time in its ids. */
+const leasesInLife = 300;
+
+async function watchIdsComeRound(stage: Stage): Promise<Judgement | undefined> {
+  using watches = new WatchCounter(stage);
+  const [first] = await watches.create([{ key: 'first' }]);
+  const others = Array.from({ length: watchesAtOnce }, () => ({ key: 'other' }));
+  for (let made = 0; made < watchCount; made += watchesAtOnce) {
+    const ids = await watches.create(others);
+    if (ids.includes(first!) || new Set(ids).size < ids.length) {
+      return broken(`after ${made} watches one gets the id of another`, 'an id of its own');
+    }
+    await watches.cancel(ids);
+  }
+  stage.note(`${watchCount} watches were made and canceled beside the one on "first"`);
+  await watches.untilEvent(first!, () => stage.client.put({ key: 'first', value: '1' }));
+  return undefined;
+}
+
+const idsComeRound: ClusterTest = {
+  name: 'ids-that-come-round',
+  promise: 'No watch or lease gets the id, or the deadline, of another one',
+  needs: ['kill', 'ownStore'],
+  wishes: { memberCount: 1, electionMs: 100 },
+  seconds: 25,
+  run: async (stage) => {
+    const { client } = stage;
+    const ids = new Set<string>();
+    for (let life = 0; life < restarts; life += 1) {
+      await stage.restart(stage.names, 'kill');
+      await stage.untilHealed();
+      for (let i = 0; i < leasesInLife; i += 1) {
+        const { lease } = (await stage.retried(() => client.leaseGrant({ ttlSeconds }))).value;
+        if (ids.has(lease)) return broken(`lease ${lease} a second time`, 'an id of its own');
+        ids.add(lease);
+      }
+    }
+    const shortSeconds = 5;
+    const old = await grant(stage, shortSeconds, 'of the first', '7');
+    await stage.done(client.leaseRevoke(old.id));
+    // Later, the end of the first lease may be on its way already, and names only the id.
+    if (performance.now() > old.aliveUntilMs) return undecided('the revocation came too late');
+    await grant(stage, ttlSeconds, 'of the second', old.id);
+    const [wrong] = await Promise.all([
+      watchIdsComeRound(stage),
+      stage.rest((shortSeconds + 2) * 1_000),
+    ]);
+    if (wrong !== undefined) return wrong;
+    if ((await valueOf(stage, 'of the second', 0)) === 'nothing') {
+      return broken('"of the second" is gone', `it lasts ${ttlSeconds} s`);
+    }
+    return held({ leases: ids.size, watches: watchCount });
+  },
+};
+
+export const longLifeSituations: readonly ClusterTest[] = [months, idsComeRound];

@@ -1,0 +1,125 @@
+/** Linearizable member lists while the membership changes and members fail. */
+import { checkMembership } from '../../../models/rules/membership';
+import type { Member } from '../../../src/api';
+import type { Ok, Outcome } from '../../../src/client';
+import type { HistoryRecorder, MemberListOutput } from '../../../src/history';
+import { broken, held, Unsupported, type ClusterTest, type Stage } from '../../stage';
+import { cutOff, untilServes } from '../snapshots/leftBehind';
+
+/** Long enough for a request to arrive at a member that cannot answer yet. */
+const arrivalMs = 300;
+
+/** Adds and removes a learner that never starts, and records that beside all lists. */
+class MemberHistory {
+  readonly recorder: HistoryRecorder;
+  changes = 0;
+  private processes = 0;
+
+  constructor(private readonly stage: Stage) {
+    this.recorder = stage.record('members');
+  }
+
+  /** Until the learner is added or removed, by a change that was acknowledged or not. */
+  async change(endpoint: number, isWanted: boolean): Promise<void> {
+    const { stage } = this;
+    await stage.retried(async (): Promise<Outcome<unknown>> => {
+      const list = await this.list(endpoint);
+      if (list.type !== 'ok') return list;
+      const learner = list.value.members.find(({ isLearner }) => isLearner);
+      if (isWanted === (learner !== undefined)) return list;
+      const outcome = await (learner ? this.remove(endpoint, learner.ID) : this.add(endpoint));
+      if (outcome.type === 'ok') this.changes += 1;
+      return outcome;
+    });
+  }
+
+  listEverywhere(): Promise<unknown> {
+    return Promise.all(this.stage.names.map((_, endpoint) => this.list(endpoint)));
+  }
+
+  private list(endpoint: number): Promise<Outcome<{ readonly members: readonly Member[] }>> {
+    const ask = () => this.stage.client.memberList({ linearizable: true }, { endpoint });
+    return this.recorded('memberList', null, endpoint, ask, ({ value }): MemberListOutput => ({
+      members: value.members.map(({ ID, peerURLs: peerUrls, isLearner }) => {
+        return { id: ID.toString(16), peerUrls, isLearner };
+      }),
+    }));
+  }
+
+  private add(endpoint: number): Promise<Outcome<unknown>> {
+    const { client, cluster, names } = this.stage;
+    // No member listens there, and no store does by custom.
+    const url = `${new URL(cluster.peerUrl(names[0]!)).protocol}//127.0.0.2:9`;
+    const input = { peerUrls: [url], isLearner: true };
+    const ask = () => client.memberAdd(input, { endpoint });
+    return this.recorded('memberAdd', input, endpoint, ask, ({ value }) => {
+      return { id: value.member?.ID.toString(16) };
+    });
+  }
+
+  private remove(endpoint: number, id: bigint): Promise<Outcome<unknown>> {
+    const ask = () => this.stage.client.memberRemove(id, { endpoint });
+    return this.recorded('memberRemove', { id: id.toString(16) }, endpoint, ask, () => ({}));
+  }
+
+  private async recorded<T>(
+    f: string,
+    value: unknown,
+    endpoint: number,
+    ask: () => Promise<Outcome<T>>,
+    outputOf: (answer: Ok<T>) => unknown,
+  ): Promise<Outcome<T>> {
+    const member = this.stage.names[endpoint]!;
+    const id = this.recorder.invoke({ process: this.processes++, member, f, value });
+    const outcome = await ask();
+    const { type } = outcome;
+    this.recorder.complete(id, type === 'ok' ? { type, value: outputOf(outcome) } : { type });
+    return outcome;
+  }
+}
+
+/** Before 3.5 the field is unknown, and each member answers from its own state. */
+async function requireLinearizableLists(stage: Stage): Promise<void> {
+  const versions = await Promise.all(stage.names.map((name) => stage.cluster.status(name)));
+  const old = versions.find(({ version }) => /^3\.[0-4]\./.test(version));
+  if (old === undefined || stage.isReference) return;
+  throw new Unsupported(`version ${old.version} has no linearizable member lists`);
+}
+
+const listsUnderFaults: ClusterTest = {
+  name: 'member-lists-under-faults',
+  promise: 'Linearizable member lists show each acknowledged change, whatever fails meanwhile',
+  needs: ['kill', 'pause', 'partition', 'leader', 'ownStore'],
+  seconds: 25,
+  run: async (stage) => {
+    const { cluster, names, random } = stage;
+    await untilServes(stage, 0);
+    await requireLinearizableLists(stage);
+    const history = new MemberHistory(stage);
+    for (const isLeader of random.shuffled([false, true])) {
+      await history.change(random.integer(names.length), true);
+      await history.listEverywhere();
+      const { leader, followers } = await stage.roles();
+      const victim = isLeader ? leader : random.pick(followers);
+      await cutOff(stage, victim);
+      await cluster.pause(names[victim]!);
+      await history.change((victim + 1) % names.length, false);
+      const listing = history.listEverywhere();
+      await cluster.resume(names[victim]!);
+      await stage.rest(arrivalMs);
+      await cluster.mendAll();
+      await listing;
+      await stage.untilHealed();
+    }
+    await history.change(random.integer(names.length), true);
+    await stage.restart(names, 'kill');
+    await stage.untilHealed();
+    await history.listEverywhere();
+    const results = checkMembership(history.recorder.history().operations);
+    const wrong = results.find(({ violation }) => violation !== undefined);
+    if (wrong !== undefined) return broken(wrong.violation!.message, 'the members as they are');
+    return held({ changes: history.changes, lists: results[0]!.looked });
+  },
+};
+
+export const memberListSituations: readonly ClusterTest[] = [listsUnderFaults];

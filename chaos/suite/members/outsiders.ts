@@ -1,0 +1,227 @@
+/** What a member answers when the others go on without it: cut off, or removed without knowing. */
+import { AuthService, ElectionService } from '../../../src/api';
+import { toBuffer, toText, type Outcome, type RequestOptions } from '../../../src/client';
+import { op } from '../../../src/history';
+import { broken, held, undecided, type ClusterTest, type Judgement, type Stage } from '../../stage';
+import { TargetError } from '../../target';
+import { grant, valueOf } from '../leases/leasedKeys';
+import { cutOff, untilServes } from '../snapshots/leftBehind';
+import { listed } from './membership';
+
+/** Whether an answer shows the state `old`; undefined without an answer. */
+type Read = (stage: Stage, options: RequestOptions) => Promise<boolean | undefined>;
+
+async function shows<T>(
+  asked: Promise<Outcome<T>>,
+  isOld: (value: T) => boolean,
+): Promise<boolean | undefined> {
+  const outcome = await asked;
+  return outcome.type === 'ok' ? isOld(outcome.value) : undefined;
+}
+
+const election = toBuffer('election');
+const key = 'election/1';
+const isOldValue = ({ kvs }: { readonly kvs: readonly { readonly value: string }[] }): boolean =>
+  kvs[0]?.value === 'old';
+
+/**
+ * All that is linearizable by default. The time left of a lease and the list of leases are not:
+ * etcd answers them from the memory of one member.
+ */
+const reads: Readonly<Record<string, Read>> = {
+  get: ({ client }, options) => shows(client.range({ key }, options), isOldValue),
+  'streamed get': ({ client }, options) => shows(client.rangeStream({ key }, options), isOldValue),
+  count: ({ client }, options) =>
+    shows(client.range({ key: 'gone', countOnly: true }, options), ({ count }) => count > 0),
+  comparison: ({ client }, options) => {
+    const txn = { compare: [op.compare(key, 'value', 'old')], success: [op.range(key)] };
+    return shows(client.txn(txn, options), ({ succeeded }) => succeeded);
+  },
+  'leader of an election': ({ client }, options) =>
+    shows(client.call(ElectionService.leader, { name: election }, options), ({ kv }) => {
+      return kv !== undefined && toText(kv.value) === 'old';
+    }),
+  'list of roles': ({ client }, options) =>
+    shows(client.call(AuthService.roleList, {}, options), ({ roles }) => roles?.includes('old')),
+};
+
+/** Makes the state `old`. @returns the reads that the store has, as they show it. */
+async function makeOld(stage: Stage): Promise<readonly string[]> {
+  const { client } = stage;
+  await stage.retried(() => client.txn({ success: [op.put(key, 'old'), op.put('gone', '')] }));
+  await client.call(AuthService.roleAdd, { name: 'old' });
+  const answers = await Promise.all(Object.values(reads).map((read) => read(stage, {})));
+  return Object.keys(reads).filter((_, i) => answers[i] === true);
+}
+
+/** @returns those of the reads for which the change was acknowledged. */
+async function makeNew(
+  stage: Stage,
+  endpoint: number,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  const { client } = stage;
+  await untilServes(stage, endpoint);
+  const success = [op.put(key, 'new'), op.delete('gone')];
+  await stage.retried(() => client.txn({ success }, { endpoint }));
+  const deleted = await client.call(AuthService.roleDelete, { role: 'old' }, { endpoint });
+  return names.filter((name) => deleted.type === 'ok' || name !== 'list of roles');
+}
+
+/** Asks a member all at once. `answered`: how many it answered rightly. */
+async function askAll(
+  stage: Stage,
+  names: readonly string[],
+  options: { readonly endpoint: number; readonly timeoutMs: number },
+): Promise<{ readonly stale: Judgement | undefined; readonly answered: number }> {
+  const answers = await Promise.all(names.map((name) => reads[name]!(stage, options)));
+  const old = names.filter((_, i) => answers[i] === true);
+  const given = `${stage.names[options.endpoint]} shows what was replaced: ${old.join(', ')}`;
+  return {
+    stale: old.length === 0 ? undefined : broken(given, 'what is there now, or no answer'),
+    answered: answers.filter((one) => one === false).length,
+  };
+}
+
+/** So long a member answers alone after its pause; it still takes itself for what it was. */
+const aloneMs = 700;
+
+/** Cuts a member off and pauses it during `change`; `ask` meets it when it wakes. */
+async function askedOnWaking<Changed, Answer>(
+  stage: Stage,
+  victim: number,
+  change: (other: number) => Promise<Changed>,
+  ask: (changed: Changed) => Promise<Answer>,
+): Promise<Answer> {
+  const { cluster, names } = stage;
+  await cutOff(stage, victim);
+  await cluster.pause(names[victim]!);
+  const changed = await change((victim + 1) % names.length);
+  await cluster.resume(names[victim]!);
+  await stage.rest(aloneMs / 7);
+  const asking = ask(changed);
+  await stage.rest(aloneMs);
+  await cluster.mendAll();
+  const answer = await asking;
+  await stage.untilHealed();
+  return answer;
+}
+
+const cutOffReads: ClusterTest = {
+  name: 'reads-at-a-cut-off-member',
+  promise: 'A member that is cut off gives no old answer to any linearizable read',
+  needs: ['partition', 'pause', 'leader', 'ownStore'],
+  seconds: 12,
+  run: async (stage) => {
+    let [kinds, answered] = [0, 0];
+    for (const isLeader of [true, false]) {
+      const names = await makeOld(stage);
+      const { leader, followers } = await stage.roles();
+      const endpoint = isLeader ? leader : stage.random.pick(followers);
+      const found = await askedOnWaking(
+        stage,
+        endpoint,
+        (other) => makeNew(stage, other, names),
+        (changed) => askAll(stage, changed, { endpoint, timeoutMs: 5_000 }),
+      );
+      if (found.stale !== undefined) return found.stale;
+      kinds = Math.max(kinds, names.length);
+      answered += found.answered;
+    }
+    return held({ 'kinds of reads': kinds, answered });
+  },
+};
+
+/** Its holder would go on as if it had the lock that hangs on the lease. */
+const cutOffRenewals: ClusterTest = {
+  name: 'renewals-at-a-cut-off-leader',
+  promise: 'A leader that is cut off renews no lease that the others have revoked',
+  needs: ['partition', 'pause', 'leader', 'ownStore'],
+  seconds: 5,
+  tags: ['unreported'],
+  run: async (stage) => {
+    const { client, names } = stage;
+    await untilServes(stage, 0);
+    const { id } = await grant(stage, 600, 'held');
+    const { leader } = await stage.roles();
+    const renew = () => client.leaseKeepAlive(id, { endpoint: leader });
+    if ((await stage.done(renew())).value.ttlSeconds <= 0) return undecided('it was never renewed');
+    const revoke = async (endpoint: number): Promise<void> => {
+      await untilServes(stage, endpoint);
+      await stage.done(client.leaseRevoke(id, { endpoint }));
+    };
+    const renewed = await askedOnWaking(stage, leader, revoke, renew);
+    if (renewed.type !== 'ok' || renewed.value.ttlSeconds <= 0) return held({ renewals: 2 });
+    const given = `${names[leader]} renews it for ${renewed.value.ttlSeconds} s`;
+    return broken(given, 'no such lease, or no answer');
+  },
+};
+
+/** More than two election timeouts: a member that hears nothing has asked for votes by then. */
+const askingMs = 2_500;
+const returns = 3;
+
+/** A removed member may end by itself at any moment. */
+async function startAgain({ cluster }: Stage, name: string): Promise<void> {
+  await cluster.kill(name).catch((error: unknown) => {
+    if (!(error instanceof TargetError && error.code === 'wrongState')) throw error;
+  });
+  await cluster.start(name);
+  cluster.allowExit(name);
+}
+
+const removedAsksOn: ClusterTest = {
+  name: 'removed-member-asks-on',
+  promise: 'A member that was removed without knowing it serves nothing old, and unseats no leader',
+  needs: ['partition', 'kill', 'leader', 'ownStore'],
+  seconds: 25,
+  run: async (stage) => {
+    const { client, cluster, names } = stage;
+    const old = await makeOld(stage);
+    const { leader, followers } = await stage.roles();
+    const endpoint = stage.random.pick(followers);
+    const name = names[endpoint]!;
+    const others = names.filter((one) => one !== name);
+    const { memberId } = await cluster.status(name);
+    const isListed = async () => (await listed(stage, leader)).some(({ ID }) => ID === memberId);
+    cluster.allowExit(name);
+    await cutOff(stage, endpoint);
+    await stage.retried(async () => {
+      const removed = await client.memberRemove(memberId, { endpoint: leader });
+      // A removal that got no answer may have been made, and is then refused for ever.
+      const isSettled = removed.type === 'ok' || (await isListed());
+      return isSettled ? removed : client.memberList({}, { endpoint: leader });
+    });
+    const changed = await makeNew(stage, leader, old);
+    const hasElection = async (work: () => Promise<unknown>): Promise<boolean> => {
+      const term = await stage.highest('raftTerm', others);
+      await Promise.all([work(), stage.rest(askingMs)]);
+      return (await stage.highest('raftTerm', others)) !== term;
+    };
+    // On a busy machine there are elections without any cause.
+    let isAlwaysUnseated = !(await hasElection(() => Promise.resolve()));
+    for (let i = 0; i < returns; i += 1) {
+      const options = { endpoint, timeoutMs: askingMs };
+      let found: Judgement | undefined;
+      const isUnseated = await hasElection(async () => {
+        await (i === 0 ? cluster.mendAll() : startAgain(stage, name));
+        const put = client.put({ key: `from-outside-${i}`, value: '1' }, options);
+        found = (await askAll(stage, changed, options)).stale;
+        if ((await put).type !== 'ok') return;
+        if ((await valueOf(stage, `from-outside-${i}`, leader)) !== 'nothing') return;
+        found = broken(`${name} acknowledged a put that the cluster lacks`, 'no acknowledgement');
+      });
+      if (found !== undefined) return found;
+      isAlwaysUnseated &&= isUnseated;
+    }
+    if (await isListed()) return broken(`${name} is listed again`, 'it stays removed');
+    if (isAlwaysUnseated) return broken(`an election at each return of ${name}`, 'none');
+    return held({ 'kinds of reads': changed.length, returns });
+  },
+};
+
+export const outsiderSituations: readonly ClusterTest[] = [
+  cutOffReads,
+  cutOffRenewals,
+  removedAsksOn,
+];

@@ -1,0 +1,187 @@
+/**
+ * Odd values that a store keeps: peer URLs, permissions, leases, alarms. It may refuse each when it
+ * is to be stored. What it accepts has to work when it is used, which may be days and a restart
+ * later, when the request is forgotten.
+ */
+import {
+  AlarmRequest_AlarmAction,
+  AlarmType,
+  AuthService,
+  ClusterService,
+  LeaseService,
+  MaintenanceService,
+  Permission_Type,
+} from '../../../src/api';
+import { toBuffer, toText } from '../../../src/client';
+import { op } from '../../../src/history';
+import { broken, held, undecided, type ClusterTest, type Judgement, type Stage } from '../../stage';
+import { valueOf } from '../leases/leasedKeys';
+import { listed } from '../members/membership';
+import { GuardedStore } from '../permissions/store';
+
+const alone = { needs: ['ownStore', 'stop'], wishes: { memberCount: 1 } } as const;
+
+async function restart(stage: Stage): Promise<void> {
+  await stage.restart(stage.names);
+  await stage.until('the member to serve again', () => stage.client.healthy());
+}
+
+const peerUrls: ClusterTest = {
+  ...alone,
+  name: 'stored-peer-urls',
+  promise: 'Peer URLs that are refused for a new member are refused in an update, too',
+  seconds: 2,
+  found: ['etcd-io/etcd#9173'],
+  run: async (stage) => {
+    const { client } = stage;
+    const [member] = await listed(stage, 0);
+    if (member === undefined) return undecided('the store lists no member');
+    let refused = 0;
+    for (const peerURLs of [['127.0.0.2:9'], ['http://127.0.0.2'], ['ftp://127.0.0.2:9'], []]) {
+      // A learner, so that the member keeps its majority where the URL is taken.
+      const added = await stage.answered(client.memberAdd({ peerUrls: peerURLs, isLearner: true }));
+      if (added.type === 'ok' || added.code !== 'invalidArgument') continue;
+      const request = { ID: member.ID, peerURLs };
+      const updated = await stage.answered(client.call(ClusterService.memberUpdate, request));
+      const now = (await listed(stage, 0)).find(({ ID }) => ID === member.ID)?.peerURLs;
+      if (updated.type !== 'ok') refused += 1;
+      else if (String(now) === String(peerURLs)) {
+        return broken(`the member is listed with ${JSON.stringify(now)}`, 'refused, as above');
+      }
+    }
+    return held({ refused });
+  },
+};
+
+/** None covers a key. The usual permission lies between them in any order of ranges. */
+const emptyRanges = [
+  ['', ''],
+  ['z', 'a'],
+  ['c', 'b'],
+  ['bb', 'bb'],
+] as const;
+
+/** Grants, lists and revokes a permission, and leaves it granted. `false`: it was refused. */
+async function grantTwice(stage: Stage, key: string, end: string): Promise<Judgement | boolean> {
+  const { client } = stage;
+  const range = { key: toBuffer(key), rangeEnd: toBuffer(end) };
+  const perm = { ...range, permType: Permission_Type.READWRITE };
+  const grant = () => client.call(AuthService.roleGrantPermission, { name: 'r', perm });
+  const isListed = async (): Promise<boolean> => {
+    const { value } = await stage.done(client.call(AuthService.roleGet, { role: 'r' }));
+    return value.perm.some((one) => toText(one.key) === key && toText(one.rangeEnd) === end);
+  };
+  if ((await stage.answered(grant())).type !== 'ok') return false;
+  if (!(await isListed())) return undecided('a permission that was granted is not listed');
+  await stage.answered(client.call(AuthService.roleRevokePermission, { role: 'r', ...range }));
+  if (await isListed()) return broken('the role still has it', 'revoked, or never granted');
+  await stage.done(grant());
+  return true;
+}
+
+const permissions: ClusterTest = {
+  ...alone,
+  name: 'stored-permissions',
+  promise: 'A permission for no keys is refused, or can be revoked and changes no access',
+  seconds: 5,
+  tags: ['permissions'],
+  run: async (stage) => {
+    await stage.done(stage.client.call(AuthService.roleAdd, { name: 'r' }));
+    for (const [key, end] of emptyRanges) {
+      const granted = await grantTwice(stage, key, end);
+      if (typeof granted !== 'boolean') return granted;
+    }
+    const store = new GuardedStore(stage);
+    await store.begin();
+    await store.grant('r', { access: 'read', key: 'b', end: 'bb' });
+    await store.addUser('u', ['r']);
+    const due = { a: 'denied', b: 'served', bb: 'denied', c: 'denied', d: 'denied' } as const;
+    for (const isRestarted of [false, true]) {
+      if (isRestarted) {
+        await stage.restart(stage.names);
+        await stage.until('the member to answer root', async () => (await store.contents()) !== '');
+      }
+      for (const [key, type] of Object.entries(due)) {
+        const answer = await store.ask('u', op.range(key));
+        if (answer.type === 'lost' || answer.type === 'refused') return undecided(answer.text);
+        if (answer.type !== type) return broken(`"${key}" is ${answer.type}`, type);
+      }
+    }
+    return held({ permissions: emptyRanges.length, reads: 2 * Object.keys(due).length });
+  },
+};
+
+const greatest = 2n ** 63n - 1n;
+const oddLeases = [
+  { ID: greatest, TTL: 600n },
+  { ID: -greatest - 1n, TTL: 600n },
+  { ID: -1n, TTL: 600n },
+  { ID: 1n, TTL: 9_000_000_000n },
+  { ID: 2n, TTL: 9_223_372_037n },
+  { ID: 3n, TTL: greatest },
+] as const;
+
+const leases: ClusterTest = {
+  ...alone,
+  name: 'stored-leases',
+  promise: 'A lease with an extreme id or TTL is refused, or keeps its keys until it is revoked',
+  seconds: 4,
+  run: async (stage) => {
+    const { client } = stage;
+    const granted: string[] = [];
+    for (const request of oddLeases) {
+      const answer = await stage.answered(client.call(LeaseService.leaseGrant, request));
+      // A store may grant another TTL than was asked for.
+      if (answer.type !== 'ok' || !(answer.value.TTL >= 600n)) continue;
+      const lease = String(answer.value.ID);
+      await stage.done(client.put({ key: `of ${lease}`, value: '1', lease }));
+      granted.push(lease);
+    }
+    await restart(stage);
+    for (const lease of granted) {
+      const key = `of ${lease}`;
+      if ((await valueOf(stage, key, 0)) !== '1') return broken(`no "${key}"`, 'its lease lasts');
+      const revoked = await stage.answered(client.leaseRevoke(lease));
+      if ((await valueOf(stage, key, 0)) === 'nothing') continue;
+      if (revoked.type === 'info') return undecided(revoked.error);
+      return broken(`"${key}" is still there`, 'it goes with its lease');
+    }
+    return held({ leases: granted.length });
+  },
+};
+
+const alarms: ClusterTest = {
+  ...alone,
+  name: 'stored-alarms',
+  promise: 'An alarm for a member that is not there is refused, or can be disarmed after a restart',
+  seconds: 4,
+  run: async (stage) => {
+    const { client } = stage;
+    const { ACTIVATE, DEACTIVATE, GET } = AlarmRequest_AlarmAction;
+    const send = (action: AlarmRequest_AlarmAction, memberID: bigint, alarm = AlarmType.NOSPACE) =>
+      client.call(MaintenanceService.alarm, { action, memberID, alarm });
+    const raised = async () => (await stage.done(send(GET, 0n, AlarmType.NONE))).value.alarms;
+    const put = { key: 'a', value: '1' };
+    await stage.retried(() => client.put(put));
+    const strangers = [0n, 1n, 2n ** 63n, 2n ** 64n - 1n];
+    for (const id of strangers) await stage.answered(send(ACTIVATE, id));
+    await restart(stage);
+    for (const { memberID, alarm } of await raised()) {
+      await stage.answered(send(DEACTIVATE, memberID, alarm));
+    }
+    await restart(stage);
+    const [left] = await raised();
+    if (left !== undefined) return broken(`an alarm of member ${left.memberID}`, 'no alarm');
+    const written = await stage.answered(client.put(put));
+    if (written.type === 'fail') return broken(written.error, 'ok: no alarm is listed');
+    const isThere = (await valueOf(stage, put.key, 0)) === put.value;
+    return held({ alarms: strangers.length, 'keys read': Number(isThere) });
+  },
+};
+
+export const acceptedValueSituations: readonly ClusterTest[] = [
+  peerUrls,
+  permissions,
+  leases,
+  alarms,
+];

@@ -1,0 +1,74 @@
+/**
+ * A stream for tens of thousands of watches. It keeps no responses and adds nothing to the story,
+ * and its callers wait for a response without polling.
+ */
+import type { WatchResponse } from '../../../src/api';
+import type { Outcome, WatchInit, WatchStream } from '../../../src/client';
+import { Undecided, type Stage } from '../../stage';
+
+const limitMs = 30_000;
+
+export class WatchCounter implements Disposable {
+  private readonly stream: WatchStream;
+  private onResponse: (response: WatchResponse) => void = () => undefined;
+  private onEnd: (why: string) => void = () => undefined;
+
+  constructor(private readonly stage: Stage) {
+    this.stream = stage.connect({ isRecorded: false }).watch({
+      onResponse: (response) => this.onResponse(response),
+      onEnd: ({ error }) => this.onEnd(error),
+    });
+  }
+
+  /** @returns the ids that the store has given them. */
+  async create(watches: readonly WatchInit[]): Promise<readonly bigint[]> {
+    const made = this.responses(watches.length, ({ created }) => created);
+    for (const init of watches) this.stream.create(init);
+    const responses = await made;
+    const refused = responses.find(({ canceled }) => canceled);
+    if (refused !== undefined) throw new Undecided(`a watch was refused: ${refused.cancelReason}`);
+    return responses.map(({ watchId }) => watchId);
+  }
+
+  async cancel(ids: readonly bigint[]): Promise<void> {
+    const ended = this.responses(ids.length, ({ canceled }) => canceled);
+    for (const id of ids) this.stream.cancel(id);
+    await ended;
+  }
+
+  /** Makes a change, and waits until that watch tells of one. */
+  async untilEvent(id: bigint, change: () => Promise<Outcome<unknown>>): Promise<void> {
+    const told = this.responses(1, ({ watchId, events }) => watchId === id && events.length > 0);
+    await Promise.all([told, this.stage.done(change())]);
+  }
+
+  [Symbol.dispose](): void {
+    this.onEnd('the stream was closed');
+    this.stream.close();
+  }
+
+  /** The next responses of a kind; one caller waits at a time. */
+  private responses(
+    count: number,
+    isMeant: (response: WatchResponse) => boolean,
+  ): Promise<readonly WatchResponse[]> {
+    const { signal } = this.stage;
+    signal.throwIfAborted();
+    const found: WatchResponse[] = [];
+    const interrupt = (): void => this.onEnd('the test has ended');
+    const timer = setTimeout(() => this.onEnd(`no more in ${limitMs / 1_000} s`), limitMs);
+    signal.addEventListener('abort', interrupt);
+    return new Promise<readonly WatchResponse[]>((resolve, reject) => {
+      this.onEnd = (why) =>
+        reject(new Undecided(`${found.length} of ${count} responses to watches: ${why}`));
+      this.onResponse = (response) => {
+        if (found.length < count && isMeant(response) && found.push(response) === count) {
+          resolve(found);
+        }
+      };
+    }).finally(() => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', interrupt);
+    });
+  }
+}
