@@ -1,29 +1,29 @@
 /**
- * What `crucible verify` finds in released versions of etcd, as the table of docs/verify.md.
+ * What `crucible verify` finds in released versions of etcd and kine: docs/track-record.md.
  *
- *   npm run track-record -- [--minutes N] [--out DIRECTORY] [--write] BINARY...
+ *   npm run track-record -- [--minutes N] [--out DIRECTORY] [--write] [RELEASE...]
  *
- * Each binary is tested twice: by a run without options, and by one of N minutes. Results are kept
- * in the directory by version, and what is there already is not run again, so that a version can be
- * added to the table. `--write` puts the table into the page; without it, it is printed.
- * `.ci/buildEtcd DIRECTORY VERSION...` makes binaries.
+ * A release is a binary, or a name like `etcd-3.7.4` or `kine-0.17.8`, which is built with Go.
+ * Without any, these are the newest releases (`trackRecord/releases.ts`). Results are kept in the
+ * directory by version, and what is there already is not run again, so that a new release takes
+ * only its own time. `--write` puts the tables into the page; without it, they are printed.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import type { PropertyResult } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
-import { trackRecordTable, type VersionRecord } from './trackRecord/table';
+import { newestReleases, pathWith, releaseOf, type Release } from './trackRecord/releases';
+import { etcdTable, kineTable } from './trackRecord/table';
 
 const root = join(__dirname, '..');
 const script = join(root, 'dist', 'src', 'cli', 'main.js');
-const page = join(root, 'docs', 'verify.md');
-/** What stands between these lines of the page is the table. */
-const marks = ['<!-- made by: npm run track-record -->\n', '<!-- end of the track record -->\n'];
+const page = join(root, 'docs', 'track-record.md');
 const outputBytesMax = 256 * 2 ** 20;
 
-const { values: flags, positionals: binaries } = parseArgs({
+const { values: flags, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     minutes: { type: 'string', default: '8' },
@@ -32,48 +32,64 @@ const { values: flags, positionals: binaries } = parseArgs({
   },
 });
 
-function versionOf(binary: string): string {
-  const told = execFileSync(binary, ['--version'], { encoding: 'utf8' });
-  return /etcd Version: (\S+)/.exec(told)?.[1] ?? binary;
-}
-
-/** The result of a run, or the one that is kept of it. */
-function verify(binary: string, name: string, options: readonly string[]): StoredResult {
+/** The properties of a run, or of the one that is kept. */
+function verify(release: Release, run: string, options: readonly string[]): PropertyResult[] {
+  const name = `${release.store}-${release.version}-${run}`;
   const kept = join(flags.out, `${name}.json`);
   if (!existsSync(kept)) {
     process.stderr.write(`${name}: crucible verify ${options.join(' ')}\n`);
-    const target = ['--target', `etcd:${binary}`, '--out', join(flags.out, name), '--json'];
-    const run = spawnSync(process.execPath, [script, 'verify', ...target, ...options], {
+    const argv = [script, 'verify', ...options, '--out', join(flags.out, name), '--json'];
+    const { status, signal, stdout } = spawnSync(process.execPath, argv, {
       encoding: 'utf8',
+      env: { ...process.env, PATH: pathWith(release, flags.out) },
       maxBuffer: outputBytesMax,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     // 1: a promise is broken, which is what this looks for.
-    if (run.status !== 0 && run.status !== 1) {
-      throw new Error(`verify of ${binary} ended with ${run.status ?? run.signal}`);
-    }
-    writeFileSync(kept, run.stdout);
+    if (status !== 0 && status !== 1) throw new Error(`${name} ended with ${status ?? signal}`);
+    writeFileSync(kept, stdout);
   }
-  return JSON.parse(readFileSync(kept, 'utf8')) as StoredResult;
+  return [...(JSON.parse(readFileSync(kept, 'utf8')) as StoredResult).properties];
 }
 
-function recordOf(binary: string): VersionRecord {
-  const version = versionOf(binary);
-  const byDefault = verify(binary, `${version}-default`, []);
-  const long = verify(binary, `${version}-${flags.minutes}-minutes`, ['--minutes', flags.minutes]);
-  return { version, byDefault: byDefault.properties, long: long.properties };
+function etcdRecord(release: Release) {
+  const target = ['--target', 'etcd'];
+  return {
+    version: release.version,
+    byDefault: verify(release, 'default', target),
+    long: verify(release, `${flags.minutes}-minutes`, [...target, '--minutes', flags.minutes]),
+  };
 }
 
-function writeInto(text: string, table: string): string {
-  const [from, to] = marks.map((mark) => text.indexOf(mark));
-  if (from === undefined || to === undefined || from < 0 || to < from) {
-    throw new Error(`${page} lacks the lines ${marks.map((mark) => mark.trim()).join(' and ')}`);
-  }
-  return `${text.slice(0, from + marks[0]!.length)}\n${table}\n${text.slice(to)}`;
+/** The profile has few situations and one workload, which a quarter of the time is enough for. */
+function kineRecord(release: Release) {
+  const minutes = String(Number(flags.minutes) / 4);
+  const options = ['--profile', 'kubernetes', '--minutes', minutes];
+  const on = (database: string): PropertyResult[] =>
+    verify(release, `${database}-${minutes}-minutes`, [
+      ...options,
+      `--target=cluster:kine-${database}`,
+    ]);
+  return { version: release.version, sqlite: on('sqlite'), postgres: on('postgres') };
 }
 
-if (binaries.length === 0) throw new Error('name at least one binary of etcd');
+/** What stands between the two marks of a store is its table. */
+function withTable(text: string, store: string, table: string): string {
+  const [first, last] = [`<!-- made by: npm run track-record (${store}) -->\n`, '<!-- end -->\n'];
+  const from = text.indexOf(first);
+  const to = text.indexOf(last, from);
+  if (from < 0 || to < 0) throw new Error(`${page} lacks ${first.trim()} or ${last.trim()}`);
+  return `${text.slice(0, from + first.length)}\n${table}\n${text.slice(to)}`;
+}
+
 mkdirSync(flags.out, { recursive: true });
-const table = trackRecordTable(binaries.map(recordOf));
-if (flags.write) writeFileSync(page, writeInto(readFileSync(page, 'utf8'), table));
-else process.stdout.write(table);
+const releases = (names.length > 0 ? names : newestReleases())
+  .map((name) => releaseOf(name, flags.out))
+  .sort((a, b) => a.version.localeCompare(b.version, 'en', { numeric: true }));
+for (const store of ['etcd', 'kine'] as const) {
+  const own = releases.filter((one) => one.store === store);
+  if (own.length === 0) continue;
+  const table = store === 'etcd' ? etcdTable(own.map(etcdRecord)) : kineTable(own.map(kineRecord));
+  if (flags.write) writeFileSync(page, withTable(readFileSync(page, 'utf8'), store, table));
+  else process.stdout.write(`${table}\n`);
+}

@@ -1,68 +1,98 @@
-/** The track record as a table: a row for each defect, a column for each version. */
+/** The track record of a store as a table: a row for each defect, a column for each version. */
 import { diagnose, type PropertyResult } from '../../reports';
 import { ruleOf } from '../../reports/diagnosis/classify';
+import { lineOf } from '../../reports/diagnosis/upstream';
+import { upstreamIssues } from '../../reports/diagnosis/upstreamIssues';
 import { plainTitle } from '../../reports/promises';
 
-/** What two runs of `crucible verify` found in one version. */
-export interface VersionRecord {
-  readonly version: string;
-  readonly byDefault: readonly PropertyResult[];
-  readonly long: readonly PropertyResult[];
-}
+type Run = readonly PropertyResult[];
 
-/** A defect that a row is about. */
-interface Defect {
+interface Found {
   readonly title: string;
-  readonly upstream: readonly string[];
+  readonly upstream: string | undefined;
   /** The id of the property that it breaks. */
   readonly id: string;
-}
-
-interface Found extends Defect {
   readonly seconds: number | undefined;
 }
 
-const keyOf = ({ id, upstream }: Defect): string => upstream[0] ?? id;
+/** By upstream issue, or by property where there is none. */
+type Findings = ReadonlyMap<string, Found>;
+
+/** One version, by its two runs. */
+interface Column {
+  readonly version: string;
+  readonly runs: readonly [Findings, Findings];
+}
 
 /** The causes of what is broken; of each defect the first. */
-function findingsOf(
-  properties: readonly PropertyResult[],
-  version: string,
-): ReadonlyMap<string, Found> {
-  const found = diagnose({ properties, target: { name: 'etcd', version } }).map(
+function findingsOf(properties: Run, name: string, version: string): Findings {
+  const found = diagnose({ properties, target: { name, version } }).map(
     ({ witness, upstream }): Found => ({
       // The title of the cause would publish a crash that upstream may not know yet.
       title: plainTitle(witness).replace(/ \(\d+\)$/, ''),
-      upstream: upstream === undefined ? [] : [upstream.id.replace('etcd-io/etcd', '')],
+      upstream: upstream?.id,
       id: ruleOf(witness),
       seconds: witness.evidence.seconds,
     }),
   );
-  return new Map(found.reverse().map((one) => [keyOf(one), one]));
+  return new Map(found.reverse().map((one) => [one.upstream ?? one.id, one]));
 }
 
-/** The seconds until it was found, in bold when a default run finds it too. */
-function cellOf(quick: Found | undefined, slow: Found | undefined): string {
-  const found = slow ?? quick;
-  if (found === undefined) return '';
-  const text = found.seconds === undefined ? 'yes' : String(Math.ceil(found.seconds));
-  return quick === undefined ? text : `**${text}**`;
+/** What upstream says; else the first version from which on no run has found it. */
+function repairOf({ upstream }: Found, versions: readonly string[], last: number): string {
+  const { fixedIn } = upstreamIssues.find(({ id }) => id === upstream) ?? {};
+  if (fixedIn !== undefined) return fixedIn.join(', ');
+  const next = versions[last + 1];
+  if (next === undefined) return 'no';
+  return `not seen from ${lineOf(next) === lineOf(versions[last]!) ? next : lineOf(next)} on`;
 }
 
-export function trackRecordTable(records: readonly VersionRecord[]): string {
-  const found = records.map(({ byDefault, long, version }) => {
-    return { quick: findingsOf(byDefault, version), slow: findingsOf(long, version) };
+function tableOf(
+  columns: readonly Column[],
+  cellOf: (first: Found | undefined, second: Found | undefined) => string,
+): string {
+  const versions = columns.map(({ version }) => version);
+  const defects = new Map(columns.flatMap(({ runs }) => runs.flatMap((run) => [...run])));
+  const rows = [...defects].map(([key, found]) => {
+    const cells = columns.map(({ runs }) => cellOf(runs[0].get(key), runs[1].get(key)));
+    const [first, last] = [cells.findIndex(Boolean), cells.findLastIndex(Boolean)];
+    const since = first === 0 ? `${versions[0]} or before` : versions[first]!;
+    const { title, upstream = '', id } = found;
+    const names = [title, upstream.replace(/^.*#/, '#'), `\`${id}\``];
+    return { text: [...names, ...cells, since, repairOf(found, versions, last)], first, last };
   });
-  const defects = new Map(found.flatMap(({ quick, slow }) => [...quick, ...slow]));
-  const rows = [...defects].map(([key, { title, upstream, id }]) => {
-    const cells = found.map(({ quick, slow }) => cellOf(quick.get(key), slow.get(key)));
-    return { text: [title, upstream.join(', '), `\`${id}\``, ...cells], cells };
-  });
-  // What most versions have comes first.
-  const versionsWith = ({ cells }: { readonly cells: readonly string[] }): number =>
-    cells.filter((cell) => cell !== '').length;
-  rows.sort((a, b) => versionsWith(b) - versionsWith(a));
-  const head = ['broken promise', 'upstream', 'found by', ...records.map((one) => one.version)];
+  // What the newest version still has comes first.
+  rows.sort((a, b) => b.last - a.last || a.first - b.first);
+  const head = ['broken promise', 'upstream', 'found by', ...versions, 'seen since', 'repaired'];
   const lines = [head, head.map(() => '---'), ...rows.map(({ text }) => text)];
   return lines.map((cells) => `| ${cells.join(' | ')} |\n`).join('');
+}
+
+/** A cell has the seconds until the verdict, in bold when a default run finds it too. */
+export function etcdTable(
+  records: readonly { readonly version: string; readonly byDefault: Run; readonly long: Run }[],
+): string {
+  const columns = records.map(({ version, byDefault, long }): Column => {
+    const of = (run: Run): Findings => findingsOf(run, 'etcd', version);
+    return { version, runs: [of(byDefault), of(long)] };
+  });
+  return tableOf(columns, (quick, slow) => {
+    const found = slow ?? quick;
+    if (found === undefined) return '';
+    const text = found.seconds === undefined ? 'yes' : String(Math.ceil(found.seconds));
+    return quick === undefined ? text : `**${text}**`;
+  });
+}
+
+/** A cell names the databases on which it was found. */
+export function kineTable(
+  records: readonly { readonly version: string; readonly sqlite: Run; readonly postgres: Run }[],
+): string {
+  const columns = records.map(({ version, sqlite, postgres }): Column => {
+    const on = (run: Run, database: string) => findingsOf(run, `kine on ${database}`, version);
+    return { version, runs: [on(sqlite, 'SQLite'), on(postgres, 'PostgreSQL')] };
+  });
+  return tableOf(columns, (sqlite, postgres) =>
+    sqlite && postgres ? 'both' : ((sqlite && 'SQLite') ?? (postgres && 'PostgreSQL') ?? ''),
+  );
 }

@@ -1,0 +1,65 @@
+/** Released versions of etcd and kine: which are the newest, and their binaries. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+
+import { findOnPath } from '../../chaos/targets/etcdProcess';
+import { compare, lineOf } from '../../reports/diagnosis/upstream';
+
+export interface Release {
+  readonly store: 'etcd' | 'kine';
+  readonly version: string;
+  readonly binary: string;
+}
+
+const builders = { etcd: 'buildEtcd', kine: 'buildKine' } as const;
+const kineCount = 3;
+/** Of the year in which many clusters were set up: most repairs of 3.5 came after it. */
+const oldEtcd = 'etcd-3.5.16';
+
+function versionsOf(module: string): readonly string[] {
+  const listed = execFileSync('go', ['list', '-m', '-versions', module], { encoding: 'utf8' });
+  return (listed.match(/(?<= v)\d+\.\d+\.\d+(?=\s)/g) ?? []).sort(compare);
+}
+
+/** The newest of each line of etcd and kine's last three. 3.4 is no Go module: PATH may have it. */
+export function newestReleases(): readonly string[] {
+  const byLine = new Map(versionsOf('go.etcd.io/etcd/server/v3').map((one) => [lineOf(one), one]));
+  const installed = findOnPath('etcd');
+  return [
+    ...(installed !== undefined && ofBinary(installed).version.startsWith('3.4')
+      ? [installed]
+      : []),
+    oldEtcd,
+    ...[...byLine.values()].map((version) => `etcd-${version}`),
+    ...versionsOf('github.com/k3s-io/kine')
+      .slice(-kineCount)
+      .map((version) => `kine-${version}`),
+  ];
+}
+
+/** Of a binary, or of a name like `etcd-3.7.4`, which is built in the directory once. */
+export function releaseOf(name: string, directory: string): Release {
+  if (existsSync(name)) return ofBinary(resolve(name));
+  const [, store, version] = /^(etcd|kine)-(\d+\.\d+\.\d+)$/.exec(name) ?? [];
+  if (version === undefined)
+    throw new Error(`${name} is no file, nor like etcd-3.7.4, kine-0.17.8`);
+  const builder = join(__dirname, '..', '..', '.ci', builders[store as Release['store']]);
+  return ofBinary(execFileSync(builder, [directory, version], { encoding: 'utf8' }).trim());
+}
+
+function ofBinary(binary: string): Release {
+  const told = execFileSync(binary, ['--version'], { encoding: 'utf8' });
+  const [, store, version] = /^(etcd|kine) version:? v?(\d\S+)/i.exec(told) ?? [];
+  if (version === undefined) throw new Error(`${binary} names no release of etcd or kine: ${told}`);
+  return { store: store as Release['store'], version, binary };
+}
+
+/** A PATH on which the name of the store is this release. */
+export function pathWith({ store, version, binary }: Release, directory: string): string {
+  const folder = resolve(directory, `${store}-${version}-path`);
+  mkdirSync(folder, { recursive: true });
+  rmSync(join(folder, store), { force: true });
+  symlinkSync(binary, join(folder, store));
+  return `${folder}${delimiter}${process.env['PATH']}`;
+}
