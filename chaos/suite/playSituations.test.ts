@@ -132,7 +132,7 @@ describe('a situation', () => {
   });
 });
 
-it('time goes to known finds, to luck where a defect is expected, and then to the rest', async () => {
+it('time goes to known finds, to luck where a defect is expected, then to the rest', async () => {
   const order: string[] = [];
   const failsAt = (name: string, play: number, found: readonly string[]): ClusterTest => {
     const run = (): Promise<Judgement> => {

@@ -29,10 +29,10 @@ export interface Told {
 /** Some defects take luck. */
 const repeatsMax = 4;
 
-/** The likeliest short forms are tried however busy the machine is: a long one is slow to repeat. */
+/** The likeliest short forms are tried however busy the machine is: long ones repeat slowly. */
 const triesMin = 3;
 
-/** After each of the last requests there is a wait for the end of a member, to name the right one. */
+/** So many last requests are each followed by a wait for a member's end, to name the right one. */
 const watchedMax = 10;
 
 const afterItsEnd = {
