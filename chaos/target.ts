@@ -282,3 +282,8 @@ export class TargetError extends Error {
     this.name = 'TargetError';
   }
 }
+
+/** Whether the target turned out to lack what it was asked for. */
+export function isNotCapable(error: unknown): error is TargetError {
+  return error instanceof TargetError && error.code === 'notCapable';
+}

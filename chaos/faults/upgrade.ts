@@ -9,7 +9,7 @@
 import type { Random } from '../random';
 import type { RunningCluster } from '../target';
 import type { Fault } from './fault';
-import { runNemesis, type NemesisOptions, type NemesisResult, type NemesisStep } from './nemesis';
+import type { NemesisStep } from './nemesis';
 import { changeVersion } from './upgradeFaults';
 
 export interface Upgrade {
@@ -70,32 +70,4 @@ export function restOf({ ends }: Upgrade, cluster: RunningCluster): readonly Nem
     .members()
     .filter(({ name }) => !isThere(name))
     .map(({ name }) => ({ quietMs: 0, fault: (ends === 'newer' ? up : back)(name), holdMs: 0 }));
-}
-
-/**
- * The faults of a run, then the rest of the upgrade, which `signal` ends but not the end of the
- * run's time: clients go on meanwhile.
- */
-export async function runUpgrade(
-  options: NemesisOptions,
-  upgrade: Upgrade,
-  signal: AbortSignal | undefined,
-): Promise<NemesisResult> {
-  const first = await runNemesis(options);
-  const plan = restOf(upgrade, options.cluster);
-  if (signal?.aborted || first.notHealed.length > 0 || plan.length === 0) return first;
-  const rest = await runNemesis({ ...options, plan, signal });
-  const counts = new Map(first.counts);
-  for (const [name, count] of rest.counts) counts.set(name, (counts.get(name) ?? 0) + count);
-  return {
-    counts,
-    notHealed: rest.notHealed,
-    impossible: first.impossible,
-    isUnseen: first.isUnseen || rest.isUnseen,
-  };
-}
-
-/** Every step that an upgrade of these members can have, for their place in a report. */
-export function upgradeSteps(names: readonly string[]): readonly Fault[] {
-  return names.flatMap((name) => [up(name), back(name)]);
 }

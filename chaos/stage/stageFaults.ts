@@ -5,35 +5,22 @@
 import type { FaultKind } from '../../reports';
 import { resolveAim } from '../faults/aim';
 import { makeFault, type Fault } from '../faults/fault';
+import { Injector } from '../faults/injector';
 import {
   planNemesis,
   runNemesis,
   type NemesisOptions,
   type NemesisPlanOptions,
-  type NemesisResult,
-  type NotHealed,
 } from '../faults/nemesis';
-import {
-  interleave,
-  planUpgrade,
-  runUpgrade,
-  upgradeStepMs,
-  upgradeSteps,
-} from '../faults/upgrade';
-import { TargetError, type RunningCluster } from '../target';
+import { interleave, planUpgrade, restOf, upgradeStepMs } from '../faults/upgrade';
+import { isNotCapable, type RunningCluster } from '../target';
 import { Unsupported } from './errors';
 import type { Session } from './session';
 
 export type RandomFaults = Omit<NemesisPlanOptions, 'random'> &
   Pick<NemesisOptions, 'signal' | 'onFault'>;
 
-export class StageFaults implements NemesisResult {
-  readonly counts = new Map<string, number>();
-  readonly notHealed: NotHealed[] = [];
-  readonly impossible = new Map<string, string>();
-  /** Names of faults that were injected and had no effect. They are not counted. */
-  readonly missed: string[] = [];
-  isUnseen = false;
+export class StageFaults extends Injector {
   private readonly known = new Map<string, Fault>();
   /** The members of each fault that `during` holds now. */
   private readonly active = new Set<readonly string[]>();
@@ -41,8 +28,11 @@ export class StageFaults implements NemesisResult {
   /** `cluster` is not the session's: a fault is one step of the story, whatever it is made of. */
   constructor(
     private readonly session: Session,
-    private readonly cluster: RunningCluster,
-  ) {}
+    cluster: RunningCluster,
+  ) {
+    const { recordings: recorder, healLimitMs, patience } = session;
+    super({ cluster, recorder, healLimitMs, patience });
+  }
 
   get count(): number {
     return [...this.counts.values()].reduce((sum, count) => sum + count, 0);
@@ -61,30 +51,20 @@ export class StageFaults implements NemesisResult {
 
   async during<T>(fault: Fault, work: (members: readonly string[]) => T | Promise<T>): Promise<T> {
     const { session, cluster } = this;
-    const { name } = fault;
     session.signal.throwIfAborted();
     session.require(fault.needs);
     const targets = await resolveAim(fault.aim, cluster, session.random, session.signal);
-    this.known.set(name, fault);
+    this.known.set(fault.name, fault);
     this.active.add(targets);
     let result: T;
     try {
-      session.recordings.fault({ fault: name, phase: 'inject', targets });
-      await fault.inject(cluster, targets);
-      session.recordings.fault({ fault: name, phase: 'injected', targets });
-      this.add(name, 1);
-      result = await work(targets);
-      if ((await fault.hasStruck?.(cluster, targets)) === false) {
-        this.add(name, -1);
-        this.missed.push(name);
-      }
+      result = await this.inject(fault, targets, () => work(targets));
     } catch (error) {
       // The first error is the cause; one of the healing is kept in `notHealed`.
-      await this.heal(fault, targets).catch(() => undefined);
-      const isImpossible = error instanceof TargetError && error.code === 'notCapable';
-      throw isImpossible ? new Unsupported(error.message) : error;
+      await this.end(fault, targets).catch(() => undefined);
+      throw isNotCapable(error) ? new Unsupported(error.message) : error;
     }
-    await this.heal(fault, targets);
+    await this.end(fault, targets);
     return result;
   }
 
@@ -108,51 +88,34 @@ export class StageFaults implements NemesisResult {
       random: random.stream('plan'),
       totalMs: restMs,
     });
-    const nemesis: NemesisOptions = {
+    const plan = upgrade ? interleave(upgrade, others, random.stream('upgrade')) : others;
+    const nemesis = {
       ...options,
       cluster,
-      plan: upgrade ? interleave(upgrade, others, random.stream('upgrade')) : others,
-      recorder: { fault: (step) => session.recordings.fault(step) },
-      patience: session.patience,
+      recorder: session.recordings,
       random: random.stream('nemesis'),
-      healLimitMs: session.healLimitMs,
     };
-    const { counts, impossible, notHealed, isUnseen } = upgrade
-      ? await runUpgrade(nemesis, upgrade, session.signal)
-      : await runNemesis(nemesis);
-    const upgraded = upgradeSteps(names).filter(({ name }) => counts.has(name));
-    for (const fault of [...faults, ...upgraded]) this.known.set(fault.name, fault);
-    for (const [name, count] of counts) this.add(name, count);
-    for (const [name, reason] of impossible) this.impossible.set(name, reason);
-    this.notHealed.push(...notHealed);
-    this.isUnseen ||= isUnseen;
+    await runNemesis({ ...nemesis, plan }, this);
+    const rest = upgrade && this.notHealed.length === 0 ? restOf(upgrade, cluster) : [];
+    // The end of the run's time does not end an upgrade: clients go on meanwhile.
+    const { signal } = session;
+    if (!signal.aborted) await runNemesis({ ...nemesis, plan: rest, signal }, this);
+    const steps = [...plan, ...rest].map(({ fault }) => fault);
+    const injected = steps.filter(({ name }) => this.counts.has(name));
+    for (const fault of [...faults, ...injected]) this.known.set(fault.name, fault);
   }
 
-  private add(name: string, count: number): void {
-    this.counts.set(name, (this.counts.get(name) ?? 0) + count);
-  }
-
-  private async heal(fault: Fault, targets: readonly string[]): Promise<void> {
-    const { session, cluster } = this;
-    const { healLimitMs: limitMs, patience: signal } = session;
-    const { name } = fault;
+  private async end(fault: Fault, targets: readonly string[]): Promise<void> {
+    const { active } = this;
     try {
       // Healing would start members of a cluster that is disposed of.
-      if (session.isClosed) return;
-      session.recordings.fault({ fault: name, phase: 'heal', targets });
-      await fault.heal(cluster, targets);
-      this.active.delete(targets);
-      // The cluster need not work while another fault lasts.
-      if (this.active.size === 0) await fault.verifyHealed(cluster, targets, { limitMs, signal });
-      session.recordings.fault({ fault: name, phase: 'healed', targets });
+      if (this.session.isClosed) return;
+      await this.heal(fault, targets, () => active.delete(targets) && active.size === 0);
     } catch (error) {
-      const reason = (error as Error).message;
-      session.recordings.fault({ fault: name, phase: 'failed', targets, detail: reason });
-      if (signal.aborted) this.isUnseen = true;
-      else this.notHealed.push({ fault: name, members: targets, reason });
+      this.failed(fault.name, targets, error);
       throw error;
     } finally {
-      this.active.delete(targets);
+      active.delete(targets);
     }
   }
 }

@@ -17,8 +17,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-import { Stage, Unsupported } from '../../chaos/stage';
-import { TargetError } from '../../chaos/target';
+import { play, Unsupported, type Stage } from '../../chaos/stage';
+import { isNotCapable } from '../../chaos/target';
 import { forgetDirectory, rememberDirectory } from '../../chaos/targets/processRegistry';
 import { asError, describeCluster, withParagraphs, writeReport } from './failure';
 import { checkOptions, type Schema } from './options';
@@ -76,7 +76,11 @@ class TestRun {
   private readonly seed: string;
   private readonly directory: string;
   private readonly interruption = new AbortController();
+  /** What the failure says after its message. */
+  private readonly paragraphs: string[] = [];
   private state: TestState | undefined;
+  /** Of the script: an error in closing the stage does not hide it. */
+  private failure: Error | undefined;
 
   constructor(
     private readonly options: ClusterOptions,
@@ -95,14 +99,19 @@ class TestRun {
   }
 
   async run(body: Body): Promise<void> {
-    const { runner, directory } = this;
+    const { options, runner, seed, directory } = this;
+    const { healLimitMs, checkLimitMs } = options;
     const { signal } = this.interruption;
+    const makeCluster = () => targetOf(options, directory, signal);
+    const run = (stage: Stage): Promise<void> => this.script(stage, body);
     const unwatch = this.watchTime();
-    const caught = (error: unknown): Error => asError(signal.aborted ? signal.reason : error);
-    const error = await this.play(body).then(() => undefined, caught);
+    const { stop } = await play(
+      { name: 'test', promise: runner.name, needs: [], seconds: 0, tags: [], run },
+      { makeCluster, seed, directory, signal, healLimitMs, checkLimitMs },
+    );
     unwatch();
-    const cannot =
-      error instanceof Unsupported || (error instanceof TargetError && error.code === 'notCapable');
+    const error = this.failure ?? (stop && this.causeOf(stop.error));
+    const cannot = error instanceof Unsupported || isNotCapable(error);
     const skip = process.env['CRUCIBLE_NO_SKIP'] === '1' ? undefined : runner.skip;
     if (error && !cannot) throw await this.explained(error);
     await this.state?.close();
@@ -113,30 +122,39 @@ class TestRun {
     skip(error.message);
   }
 
-  private async play(body: Body): Promise<void> {
-    const { options, seed, directory } = this;
-    const { healLimitMs, checkLimitMs, memoryBytesMax } = options;
+  private async script(stage: Stage, body: Body): Promise<void> {
     const { signal } = this.interruption;
-    const target = await targetOf(options, directory, signal);
-    const stage = await Stage.open(target, {
-      name: 'test',
-      seed,
-      directory,
-      signal,
-      healLimitMs,
-      checkLimitMs,
-    });
     const state = new TestState(stage);
     this.state = state;
-    signal.throwIfAborted();
     const whole = async (): Promise<void> => {
-      await body(new TestCluster(state, memoryBytesMax));
+      await body(new TestCluster(state, this.options.memoryBytesMax));
       await state.conclude();
     };
-    // The body may wait for something that no signal ends.
-    const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
-    await Promise.race([whole(), aborted]);
-    signal.throwIfAborted();
+    try {
+      signal.throwIfAborted();
+      // The body may wait for something that no signal ends.
+      const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await Promise.race([whole(), aborted]);
+      signal.throwIfAborted();
+    } catch (error) {
+      this.failure = this.causeOf(error);
+      await this.attempt('describe the cluster', () =>
+        this.paragraphs.push(...describeCluster(stage)),
+      );
+    }
+  }
+
+  private causeOf(thrown: unknown): Error {
+    const { signal } = this.interruption;
+    return asError(signal.aborted ? signal.reason : thrown);
+  }
+
+  private async attempt(what: string, work: () => unknown): Promise<void> {
+    try {
+      await work();
+    } catch (other) {
+      this.paragraphs.push(`Could not ${what}: ${asError(other).message}`);
+    }
   }
 
   /** @returns what ends the watch. */
@@ -159,22 +177,13 @@ class TestRun {
     };
   }
 
-  /** Ends the cluster and keeps the folder. No further error hides the first one. */
+  /** Keeps the folder. No further error hides the first one. */
   private async explained(error: Error): Promise<Error> {
-    const { state, directory, options } = this;
-    const paragraphs: string[] = [];
+    const { state, directory, options, paragraphs } = this;
     const places: string[] = [];
-    const attempt = async (what: string, work: () => unknown): Promise<void> => {
-      try {
-        await work();
-      } catch (other) {
-        paragraphs.push(`Could not ${what}: ${asError(other).message}`);
-      }
-    };
     if (state !== undefined) {
-      await attempt('describe the cluster', () => paragraphs.push(...describeCluster(state.stage)));
-      await attempt('end the cluster', () => state.close());
-      await attempt('write the report', () =>
+      await this.attempt('end the cluster', () => state.close());
+      await this.attempt('write the report', () =>
         places.push(`Report: ${writeReport(state, this.runner.name, error)}`),
       );
     } else if (options.command && !options.ready) {
