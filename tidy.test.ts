@@ -102,7 +102,9 @@ function importProblems(layer: Layer, source: Source): string[] {
     }
     if (specifier.startsWith('.')) {
       const target = resolve(source, specifier);
-      const allowed = [layer.folder, ...layer.from].some((folder) => isBelow(target, folder));
+      const allowed = [layer.folder, 'src/basics', ...layer.from].some((folder) =>
+        isBelow(target, folder),
+      );
       return allowed ? [] : [`${source.path} imports ${target}`];
     }
     const known = layer.packages.some((name) => isBelow(specifier, name));
@@ -154,6 +156,7 @@ describe('imports', () => {
 });
 
 const PURE = [
+  'src/basics',
   'src/bytes',
   'src/raft',
   'src/kv',

@@ -2,6 +2,7 @@
  * Compares the answers of an etcd store with the expected ones and says what differs.
  */
 
+import { counted, shortened } from '../src/basics/words';
 import { shownValue } from '../src/history';
 import type { EtcdKeyValue, EtcdOutput, RangeOutput, TxnOutput } from '../src/history';
 import { describeKv } from './etcdDescribe';
@@ -9,8 +10,7 @@ import { describeKv } from './etcdDescribe';
 const shownMax = 120;
 
 function shown(value: unknown): string {
-  const text = value === undefined ? 'nothing' : shownValue(value);
-  return text.length <= shownMax ? text : `${text.slice(0, shownMax)}...`;
+  return shortened(value === undefined ? 'nothing' : shownValue(value), shownMax);
 }
 
 export function isRange(output: EtcdOutput): output is RangeOutput {
@@ -28,7 +28,7 @@ export function differenceOf(expected: EtcdOutput, actual: unknown): string | un
   if ('deleted' in expected) {
     const { deleted } = actual as { readonly deleted?: number };
     if (deleted === expected.deleted) return undefined;
-    return `it would delete ${expected.deleted} keys, not ${shown(deleted)}`;
+    return `it would delete ${counted(expected.deleted, 'key')}, not ${shown(deleted)}`;
   }
   if (isTxn(expected)) return txnDifference(expected, actual);
   return undefined;
@@ -46,7 +46,7 @@ function rangeDifference(expected: RangeOutput, actual: Partial<RangeOutput>): s
   // How many keys the store held before the history is unknown, unless it was empty.
   if (Number.isNaN(expected.count)) return undefined;
   if (count !== undefined && count !== expected.count) {
-    return `it would count ${expected.count} keys, not ${count}`;
+    return `it would count ${counted(expected.count, 'key')}, not ${count}`;
   }
   if (more !== undefined && more !== expected.more) {
     return expected.more ? 'there would be more keys' : 'there would be no more keys';

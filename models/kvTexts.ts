@@ -7,6 +7,7 @@
  * one is taken apart already.
  */
 
+import { addTo } from '../src/basics/lists';
 import type { Part } from './checker/decider';
 import type { Conflict } from './checker/refusal';
 import type { Operation } from '../src/history';
@@ -38,9 +39,7 @@ export function piecesOf({ operations }: Part): Pieces | Conflict | undefined {
     const { f, input, output } = operation;
     if (f === 'get') {
       const text = textOf(operation, output ?? '');
-      const same = gets.get(text);
-      if (same === undefined) gets.set(text, [i]);
-      else same.push(i);
+      addTo(gets, text, i);
       continue;
     }
     if (f === 'delete') return undefined;

@@ -6,6 +6,7 @@
  * next.
  */
 
+import { addTo } from '../src/basics/lists';
 import type { Operation } from '../src/history';
 import { NEVER } from './checker/decider';
 import type { Decider, Decision, Part } from './checker/decider';
@@ -33,9 +34,7 @@ function holdsOf(part: Part, ownerOf: Describe): Hold[] {
   operations.forEach((operation, i) => {
     if (operation.f !== 'release' || operation.outcome === 'fail') return;
     const owner = ownerOf(operation);
-    const list = releases.get(owner);
-    if (list === undefined) releases.set(owner, [i]);
-    else list.push(i);
+    addTo(releases, owner, i);
   });
   const passed = new Map<string, number>();
   return operations.flatMap((operation, by): readonly Hold[] => {

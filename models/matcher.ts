@@ -7,6 +7,7 @@
  * for neither.
  */
 
+import { counted } from '../src/basics/words';
 import { requireHistory, requireModel, withAnswers } from '../src/history';
 import type { History, Operation } from '../src/history';
 import type { CheckOptions } from './checker/linearizability';
@@ -60,7 +61,7 @@ function judge<State>(
   const verdict = mute === undefined ? answer : 'unknown';
   const reason = mute ?? found.verdict.reason;
   const why = found.counterexamples[0]?.message ?? explanation?.message;
-  const what = `the history of ${operations} operations`;
+  const what = `the history of ${counted(operations, 'operation')}`;
   switch (verdict) {
     case 'ok':
       return {

@@ -6,6 +6,7 @@
  * the set as it was are placed. An order that is found is one; that none is found says nothing.
  */
 
+import { addTo } from '../src/basics/lists';
 import type { Operation } from '../src/history';
 import { NEVER } from './checker/decider';
 import type { Decider, Part } from './checker/decider';
@@ -37,9 +38,7 @@ function changesIn({ operations }: Part): ReadonlyMap<RegisterValue, readonly nu
   operations.forEach((operation, i) => {
     if (isLook(operation)) return;
     const element = registerValue(operation.input);
-    const list = found.get(element);
-    if (list === undefined) found.set(element, [i]);
-    else list.push(i);
+    addTo(found, element, i);
   });
   return found;
 }

@@ -4,6 +4,7 @@
  * judged.
  */
 
+import { shortened } from '../src/basics/words';
 import { sameValue, shownValue } from '../src/history';
 import type { Operation } from '../src/history';
 import type { Model } from './model';
@@ -37,14 +38,9 @@ export function unjudgedAnswers<State>(
     // What is allowed in every state can have any answer.
     const isFree = what === 'overwrite' || what === 'update';
     if (isFree && tells(output, input))
-      found.set(f, `what ${f} answered, such as ${shown(output)}`);
+      found.set(f, `what ${f} answered, such as ${shortened(shownValue(output), shownMax)}`);
   }
   return [...found.values()].map((what) => `not judged: ${what}`);
 }
 
 const shownMax = 60;
-
-function shown(output: unknown): string {
-  const text = shownValue(output);
-  return text.length <= shownMax ? text : `${text.slice(0, shownMax)}...`;
-}

@@ -1,5 +1,5 @@
 /** What the memory of a running store is made of, and what to change: for a terminal, as a page. */
-import { bytesText, countText, memoryText, partNames } from '../src/advice';
+import { amountText, bytesText, countText, memoryText, partNames } from '../src/advice';
 import { remedyText, sharedAdvice } from '../src/advice';
 import type { Estimate, MemberAdvice, MemoryParts, SharedAdvice } from '../src/advice';
 import type { KeyWrites, StoreAdvice, WriteSummary } from '../src/advice';
@@ -41,7 +41,7 @@ function keyRow({ key, writes, bytes }: KeyWrites, seconds: number): Row {
   const short = key.length > keyWidthMax ? `${key.slice(0, keyWidthMax - 1)}…` : key;
   const perMinute = 60 / seconds;
   const times =
-    seconds === 0 ? `${countText(writes)} times` : `${countText(writes * perMinute)} a minute`;
+    seconds === 0 ? `${amountText(writes, 'time')}` : `${countText(writes * perMinute)} a minute`;
   const all = seconds === 0 ? bytesText(bytes) : `${bytesText(bytes * perMinute)} a minute`;
   return [JSON.stringify(short).slice(1, -1), bytesText(bytes / writes), times, all];
 }
@@ -60,7 +60,7 @@ function membersOf({ urls }: SharedAdvice, { members, missing }: StoreAdvice): s
 function notes({ notSeen, keysSeen, keys }: StoreAdvice): readonly string[] {
   const part =
     keys !== undefined && keysSeen < keys && notSeen === undefined
-      ? [`${countText(keysSeen)} of ${countText(keys)} keys were read, to spare the member work`]
+      ? [`${countText(keysSeen)} of ${amountText(keys, 'key')} were read, to spare the member work`]
       : [];
   return notSeen === undefined ? part : [...part, `Not seen: ${notSeen}`];
 }

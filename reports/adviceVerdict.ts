@@ -3,8 +3,9 @@
  * codes and metrics mean the same as for `verify`.
  */
 import { bytesText, durationText, ruleNames, sharedAdvice, type StoreAdvice } from '../src/advice';
+import { counted } from '../src/basics/words';
 import { targetText } from './promises';
-import { counted, type PropertyResult, type RunReport, type TargetReport } from './runReport';
+import { type PropertyResult, type RunReport, type TargetReport } from './runReport';
 
 export type AdviceVerdict = Pick<RunReport, 'target' | 'properties' | 'notes'>;
 

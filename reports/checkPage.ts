@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 
 import type { Picture, PicturedPart, RuleResult } from '../models';
+import { plural } from '../src/basics/words';
 import type { History, Operation } from '../src/history';
 import { scaleOf } from './clock';
 import { encodeColumns } from './columns';
@@ -144,7 +145,7 @@ function header(page: CheckPage): Markup {
     <div class="facts">
       <span><b>${history.operations.length}</b> operations</span>
       <span>model <b>${model}</b></span>
-      <span><b>${parts.length}</b> ${parts.length === 1 ? 'part' : 'parts'}${broken}</span>
+      <span><b>${parts.length}</b> ${plural(parts.length, 'part')}${broken}</span>
     </div>
   </header>`;
 }

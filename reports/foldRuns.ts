@@ -1,4 +1,5 @@
 /** Several runs as one: results with one id become one line, and no failure is lost. */
+import { groupBy } from '../src/basics/lists';
 import { worstOf } from './promises';
 import type { Evidence, FaultKind, PropertyResult, RunReport } from './runReport';
 
@@ -24,12 +25,10 @@ interface Found {
 }
 
 export function foldRuns(runs: readonly NamedRun[], are: RunsAre): Folded {
-  const groups = new Map<string, Found[]>();
-  for (const { name, properties } of runs) {
-    for (const property of properties) {
-      groups.set(property.id, [...(groups.get(property.id) ?? []), { run: name, property }]);
-    }
-  }
+  const found = runs.flatMap(({ name: run, properties }) =>
+    properties.map((property) => ({ run, property })),
+  );
+  const groups = groupBy(found, ({ property }) => property.id);
   return {
     seconds: runs.reduce((sum, { seconds }) => sum + seconds, 0),
     properties:

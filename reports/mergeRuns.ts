@@ -9,6 +9,7 @@
 import { cpSync, existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
+import { counted } from '../src/basics/words';
 import { foldRuns, type NamedRun } from './foldRuns';
 import { promiseOf, slugOf, targetLabels } from './promises';
 import {
@@ -219,7 +220,7 @@ export async function mergeRuns(runs: readonly string[], directory: string): Pro
     seed: joined(reports.map(({ seed }) => seed)),
     properties: [...properties, ...folded.properties],
     notes: [
-      `merged from ${reports.length} runs: ${parts.map(({ name }) => name).join(', ')}`,
+      `merged from ${counted(reports.length, 'run')}: ${parts.map(({ name }) => name).join(', ')}`,
       ...folded.notes,
     ],
     ...(missing.length === 0 ? {} : { missing }),

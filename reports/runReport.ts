@@ -4,6 +4,7 @@
  * It holds plain data only, so that a stored run can be read back and written anew by a later
  * version. Times are seconds since the start of the run unless a name says otherwise.
  */
+import { counted, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 
 /** `skipped` is never as good as `ok`: it says why nothing was checked. */
@@ -229,17 +230,17 @@ export function headline(properties: readonly PropertyResult[]): string {
   const known = properties.filter((one) => one.known !== undefined).length;
   if (known > 0) {
     const others = headline(properties.filter((one) => one.known === undefined));
-    return `${others}; ${known} known ${known === 1 ? 'failure' : 'failures'}`;
+    return `${others}; ${counted(known, 'known failure')}`;
   }
   const count = (verdict: Verdict): number =>
     properties.filter((property) => property.verdict === verdict).length;
   const checked = properties.length - count('skipped');
-  const named = (n: number): string => `${n} ${n === 1 ? 'property' : 'properties'}`;
+  const named = (n: number): string => counted(n, 'property', 'properties');
   if (checked === 0) return 'Nothing was checked';
   const failed = count('fail');
   if (failed > 0) {
     const causes = properties.filter((one) => one.verdict === 'fail' && !one.symptomOf).length;
-    const why = causes === failed ? '' : `, for ${causes} ${causes === 1 ? 'reason' : 'reasons'}`;
+    const why = causes === failed ? '' : `, for ${counted(causes, 'reason')}`;
     return `${failed} of ${named(checked)} failed${why}`;
   }
   const undecided = count('unknown');
@@ -258,19 +259,20 @@ export function reportHeadline({
 
 /** The evidence as short phrases: `12 345 operations`, `6 faults`, `30.2 s`. */
 export function evidencePhrases(evidence: Evidence): readonly string[] {
-  const phrases: string[] = [];
-  const { operations, faults, seconds, counts = {} } = evidence;
-  if (operations !== undefined) phrases.push(counted(operations, 'operation'));
-  if (faults !== undefined) phrases.push(counted(faults, 'fault'));
-  for (const [name, count] of Object.entries(counts)) {
-    phrases.push(`${groupDigits(count)} ${name}`);
-  }
-  if (seconds !== undefined) phrases.push(formatSeconds(seconds));
-  return phrases;
+  const { operations, faults, seconds, counts } = evidence;
+  const phrases = Object.entries({ operations, faults })
+    .concat(Object.entries(counts ?? {}))
+    .flatMap(([name, count]) =>
+      count === undefined ? [] : `${groupDigits(count)} ${plural(count, singular(name), name)}`,
+    );
+  return seconds === undefined ? phrases : [...phrases, formatSeconds(seconds)];
 }
 
-export function counted(count: number, noun: string): string {
-  return `${groupDigits(count)} ${noun}${count === 1 ? '' : 's'}`;
+/** Stored results name their counts in the plural: `keys read`, `renewed leases`, `watches`. */
+function singular(name: string): string {
+  return name.replace(/(?<=ch|sh|ss)es\b|ies\b|(?<=[a-z]{2}[^su\W])s\b/, (end) =>
+    end === 'ies' ? 'y' : '',
+  );
 }
 
 /** Thin groups of three, independent of the locale: `12 345`. */

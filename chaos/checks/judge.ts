@@ -3,6 +3,7 @@ import { join, relative } from 'node:path';
 
 import { judge as judgeHistory } from '../../models';
 import { countRacing, faultWindows, type PropertyResult } from '../../reports';
+import { sum } from '../../src/basics/lists';
 import type { History } from '../../src/history';
 import { checkExercised } from './exercised';
 import { propertyOfModel, surroundings } from './linearizable';
@@ -39,7 +40,7 @@ export function judge(
   const { history, nemesis, ending, exits, workedSeconds, refusal } = observed;
   const { operations } = history;
   const racing = countRacing(operations, faultWindows(history.faults));
-  const faults = [...nemesis.counts.values()].reduce((sum, count) => sum + count, 0);
+  const faults = sum(nemesis.counts.values());
   const healLimitMs = options.healLimitMs ?? chaosDefaults.healLimitMs;
   const isStarted = target.description.target !== 'endpoints';
   const faultsPossible = options.faults.some(

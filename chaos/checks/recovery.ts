@@ -1,5 +1,6 @@
 /** Properties of the members, from the results of the nemesis and of the final phase. */
 import { checkAgreement as checkMemberAgreement } from '../../models';
+import { sum } from '../../src/basics/lists';
 import type { History } from '../../src/history';
 import { formatSeconds, isAnswered, type PropertyResult } from '../../reports';
 import type { MemberEnding, FinalPhaseResult } from './readBack/finalPhase';
@@ -9,10 +10,6 @@ import { differingKeys } from './readBack/memberDifference';
 import type { UnexpectedExit } from '../target';
 
 const endedFirst = 'the run was ended before that was seen';
-
-function total(counts: ReadonlyMap<string, number>): number {
-  return [...counts.values()].reduce((sum, count) => sum + count, 0);
-}
 
 /** Requests in a row without an answer that are no chance. */
 const silenceMin = 5;
@@ -41,7 +38,7 @@ export function checkHealed(
   limitMs: number,
   history?: Pick<History, 'operations' | 'faults'>,
 ): PropertyResult {
-  const faults = total(nemesis.counts);
+  const faults = sum(nemesis.counts.values());
   const base = {
     id: 'recovers',
     title: `After each fault all members follow one leader again within ${limitMs / 1_000} s`,

@@ -5,6 +5,7 @@
  *
  * It is no fault of the store: it may promise less, and says so.
  */
+import { groupBy } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import type { PropertyResult } from '../../reports';
 
@@ -16,13 +17,7 @@ const refusedShare = 0.5;
 
 /** Undefined where the store takes what it is asked. */
 export function checkRefused(operations: readonly Operation[]): PropertyResult | undefined {
-  const kinds = new Map<string, Operation[]>();
-  for (const operation of operations) {
-    const { f } = operation;
-    const same = kinds.get(f);
-    if (same === undefined) kinds.set(f, [operation]);
-    else same.push(operation);
-  }
+  const kinds = groupBy(operations, ({ f }) => f);
   const reasons = [...kinds].flatMap(([f, asked]) => refusalOf(f, asked) ?? []);
   if (reasons.length === 0) return undefined;
   return {

@@ -9,6 +9,7 @@
 import { createHash, type Hash } from 'node:crypto';
 
 import { KVService } from '../../src/api';
+import { counted } from '../../src/basics/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/client';
 import { TargetError } from '../target';
 import { waitFor, WaitTimeout } from '../wait';
@@ -161,7 +162,9 @@ export function differences(
 ): readonly string[] {
   const found: string[] = [];
   if (before.hashes.get(noLease) !== now.hashes.get(noLease)) {
-    found.push(`keys without a lease differ (${before.keys} keys before, ${now.keys} now)`);
+    found.push(
+      `keys without a lease differ (${counted(before.keys, 'key')} before, ${now.keys} now)`,
+    );
   }
   const alive = new Set(now.leases);
   for (const [lease, endMs] of ends) {

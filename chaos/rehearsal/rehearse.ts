@@ -5,6 +5,7 @@
 import { closeSync, mkdirSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { counted } from '../../src/basics/words';
 import { clientOf } from '../storeClient';
 import { TargetError, type RunningCluster } from '../target';
 import { etcdProcess } from '../targets/etcdProcess';
@@ -70,7 +71,7 @@ async function upgrade(options: RehearseOptions, way: Hop): Promise<boolean> {
   }
   await using cluster = running;
   const first = (keys: number): RehearsalStep => {
-    const what = `restored ${keys} keys into 3 members of etcd ${way.older.version}`;
+    const what = `restored ${counted(keys, 'key')} into 3 members of etcd ${way.older.version}`;
     return { what, seconds: since(began) };
   };
   const hasHeld = await upgradeMembers(cluster, { versions: cluster.versions!, first }, options);

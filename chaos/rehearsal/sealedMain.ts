@@ -4,6 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 
+import { counted } from '../../src/basics/words';
 import { TargetError } from '../target';
 import { RunningVersions } from '../targets/runningVersions';
 import { CopiedMembers } from './copiedMembers';
@@ -32,7 +33,7 @@ async function rehearseOn({ copies, plan, directory }: SealedWork, to: Telling):
         members.setCommand(name, (version === newer.version ? newer : older).command),
       );
       const first = (keys: number) => {
-        const what = `${keys} keys in ${names.join(', ')} of etcd ${older.version}`;
+        const what = `${counted(keys, 'key')} in ${names.join(', ')} of etcd ${older.version}`;
         return { what, seconds: since(began), standIns };
       };
       const isFull = copies.some(({ records }) => records.alarms.includes('NOSPACE'));

@@ -10,6 +10,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 
+import { bareHost } from '../../src/basics/hosts';
 import { TargetError } from '../target';
 
 /** Users often lack the folders of `ip` on their PATH. */
@@ -53,7 +54,7 @@ export function claimAddresses(
       throw new TargetError('notCapable', `${program} ${words.join(' ')}: ${stderr}`);
   };
   run('ip', 'link', 'set', 'lo', 'up');
-  const hostOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
+  const hostOf = (url: string): string => bareHost(new URL(url).hostname);
   const hosts = [...new Set(peerUrls.map(hostOf))];
   for (const address of hosts.filter((one) => isIP(one) !== 0 && !/^(?:127\.|::1$)/.test(one))) {
     run('ip', 'address', 'add', address, 'dev', 'lo');

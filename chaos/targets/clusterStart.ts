@@ -1,4 +1,5 @@
 /** Starts clusters of members with etcd's flags: common to processes and containers. */
+import { counted, listed } from '../../src/basics/words';
 import {
   TargetError,
   type ClusterDescription,
@@ -123,7 +124,7 @@ export async function untilReady<Unit extends MemberUnit>(
     const known = answers.every((one) => one.status === 'fulfilled' && one.value.leaderId !== 0n);
     return known && (await running.leader()) !== undefined ? true : undefined;
   };
-  const what = `${memberCount} members of ${target} to be ready`;
+  const what = `${counted(memberCount, 'member')} of ${target} to be ready`;
   const isFinal = (error: unknown): boolean => error instanceof TargetError;
   try {
     await waitFor(attempt, { what, limitMs, intervalMs: 50, signal, isFinal });
@@ -155,10 +156,13 @@ function leaderlessAmong(
   if (leaderless.length === 0) return [];
   const verbs = leaderless.length === 1 ? 'answers, and names' : 'answer, and name';
   const hint = leaderHint === undefined ? '' : `: ${leaderHint}`;
-  return [`${inWords(leaderless)} ${verbs} no leader${hint}`];
+  return [`${listed(leaderless)} ${verbs} no leader${hint}`];
 }
 
-function inWords(names: readonly string[]): string {
-  if (names.length === 1) return names[0]!;
-  return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+/** Why a cluster did not start; `logs` are the last lines of its members. */
+export function startError(error: unknown, signal: AbortSignal | undefined, logs?: string): Error {
+  if (signal?.aborted) return new TargetError('aborted', 'aborted while the cluster started');
+  if (error instanceof TargetError && error.code === 'notFound') return error;
+  const message = [(error as Error).message, logs].filter(Boolean).join('\n');
+  return new TargetError('notReady', message, { cause: error });
 }

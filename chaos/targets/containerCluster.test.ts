@@ -19,7 +19,7 @@ import { clusterLabel, labelsOf, sweepDeadRunners } from './containers/sweep';
 import type { RunningCluster } from '../target';
 import { quickTimings } from '../testing';
 import { waitFor } from '../wait';
-import { containerCluster, etcdContainers } from './containerCluster';
+import { ContainerCluster, etcdContainers } from './containerCluster';
 
 /** Why the tests with containers cannot run here; undefined when they can. */
 function whyNot(): string | undefined {
@@ -86,7 +86,7 @@ describe('a runner', () => {
 describe('a container target that cannot be started', () => {
   it('refuses impossible sizes', () => {
     const options = { target: 'x', image: 'x', memberCount: 10 };
-    expect(() => containerCluster(options)).toThrow(/1\.\.9 members, not 10/);
+    expect(() => new ContainerCluster(options)).toThrow(/1\.\.9 members, not 10/);
   });
 
   it('says what to do when Docker does not answer', async () => {

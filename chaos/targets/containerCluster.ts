@@ -36,6 +36,7 @@ import {
   assertMemberCount,
   etcdFlags,
   startAttemptsMax,
+  startError,
   timingsOf,
   untilReady,
   type StartedClusterOptions,
@@ -69,11 +70,6 @@ const peerPortDefault = 2_380;
 const dataDirectory = '/tmp/raft-crucible-data';
 const tlsDirectory = '/raft-crucible-tls';
 
-/** A cluster of containers; nothing is asked of the engine before it is started. */
-export function containerCluster(options: ContainerClusterOptions): ContainerCluster {
-  return new ContainerCluster(options);
-}
-
 /** A cluster of the reference's image, built by .ci/dockerImages. */
 export function referenceContainers(options: ContainerOptions = {}): ContainerCluster {
   return new ContainerCluster({ ...options, target: 'reference', image: referenceImage });
@@ -89,6 +85,7 @@ export function imageContainers(image: string, options: ContainerOptions = {}): 
   return new ContainerCluster({ ...options, target: `image:${image}`, image });
 }
 
+/** Nothing is asked of the engine before it is started. */
 export class ContainerCluster implements Cluster {
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
@@ -184,7 +181,7 @@ export class ContainerCluster implements Cluster {
           if (isTemporary) await rm(directory, { recursive: true, force: true });
         },
       });
-      throwIfAborted(signal);
+      signal?.throwIfAborted();
       await running.startAll();
       const limitMs = this.options.readyLimitMs ?? readyLimitMsDefault;
       await untilReady(running, this.description, { limitMs, signal });
@@ -193,11 +190,7 @@ export class ContainerCluster implements Cluster {
       const report = running?.describeForError();
       running?.close();
       await remove();
-      if (error instanceof PortTaken) throw error;
-      if (signal?.aborted) throw new TargetError('aborted', 'aborted while the cluster started');
-      if (error instanceof TargetError && error.code === 'notFound') throw error;
-      const lines = [(error as Error).message, ...(report === undefined ? [] : [report])];
-      throw new TargetError('notReady', lines.join('\n'), { cause: error });
+      throw error instanceof PortTaken ? error : startError(error, signal, report);
     }
   }
 
@@ -209,7 +202,7 @@ export class ContainerCluster implements Cluster {
     const network = `raft-crucible-${id}`;
     const Labels = { ...labelsOf(id) };
     await runtime.client.network.create({ Name: network, Driver: 'bridge', Labels });
-    throwIfAborted(signal);
+    if (signal?.aborted) throw startError(signal.reason, signal);
     const ports = await freePorts(count);
     const partitions = this.capabilities.has('partition');
     const starts = ports.map((hostPort, i) => {
@@ -318,10 +311,6 @@ interface PodPlace {
 interface Place extends PodPlace {
   readonly directory: string;
   readonly isTemporary: boolean;
-}
-
-function throwIfAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw new TargetError('aborted', 'aborted while the cluster started');
 }
 
 async function publishedPort(pod: Pod): Promise<string> {

@@ -4,16 +4,12 @@
  * of its own, a limited number of bytes. All of that is gone when the target is disposed of.
  */
 import { randomInt } from 'node:crypto';
+import { mib } from '../../models/memory';
 import { EtcdClient, Login, type TlsOptions } from '../../src/client';
 import { compactionKey } from '../../src/kubernetes';
 import { MemberProbe } from './memberProbe';
-import {
-  Allowance,
-  intrusionNames,
-  mebibytes,
-  quotaShare,
-  type Intrusion,
-} from './storeInUse/allowance';
+import { noSuchMember } from './runningMembers';
+import { Allowance, intrusionNames, quotaShare, type Intrusion } from './storeInUse/allowance';
 import { commonPrefix, Footprint } from './storeInUse/footprint';
 import { freeQuotaOf } from './storeInUse/freeQuota';
 import { StoreGate } from './storeInUse/gate';
@@ -112,10 +108,7 @@ export function endpoints(options: EndpointsOptions): Cluster {
   const able = abilities(isOwn, allowance, options.control);
   const start = async (signal?: AbortSignal): Promise<RunningCluster> => {
     const access = await untilOpen(options, members, how, signal);
-    const running = new RunningEndpoints(
-      ...([description, members, able, allowance, access] as const),
-      options,
-    );
+    const running = new RunningEndpoints(description, members, able, allowance, access, options);
     try {
       await running.enter();
       return running;
@@ -275,7 +268,7 @@ class RunningEndpoints implements RunningCluster {
         const quota = isKnown ? 'its free quota' : 'the quota that such a database usually has';
         const share = `${quotaShare * 100} % of ${quota}`;
         const says = version === '' ? 'it tells no version' : `version ${version}`;
-        return `${says}; at most ${mebibytes(most)} will be written (${share})`;
+        return `${says}; at most ${mib(most)} will be written (${share})`;
       });
     } finally {
       client.close();
@@ -296,7 +289,7 @@ class RunningEndpoints implements RunningCluster {
   status(name: string, timeoutMs?: number): ReturnType<MemberProbe['status']> {
     const probe = this.probes.get(name);
     if (probe) return probe.status(timeoutMs);
-    return Promise.reject(new TargetError('noSuchMember', `there is no member called ${name}`));
+    return Promise.reject(noSuchMember(name));
   }
 
   leader(timeoutMs?: number): Promise<string | undefined> {

@@ -3,6 +3,7 @@
  * where that was. Two ends for the same reason at different places are two defects.
  */
 
+import { shortened } from '../../src/basics/words';
 import type { UnexpectedExit } from '../target';
 
 /** A program in Go prints all its goroutines after the reason. */
@@ -77,10 +78,6 @@ export function howEnded({ member, exitCode, signal, logTail }: UnexpectedExit):
   const said = exitReason(logTail) ?? lastLine(logTail);
   const how = signal ?? `exit code ${exitCode}`;
   return `${member} has ended by itself (${how})${said === '' ? '' : `: ${said}`}`;
-}
-
-function shortened(text: string, lengthMax: number): string {
-  return text.length > lengthMax ? `${text.slice(0, lengthMax)}...` : text;
 }
 
 /** The function that failed: behind the last `panic` of the first trace, where there is one. */

@@ -5,10 +5,10 @@
  * So ports come from below that range, and each is tried with a real bind first.
  */
 import { randomInt } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 
 import { TargetError } from '../target';
+import { textIn } from './systemFiles';
 
 const portMin = 12_000;
 const ephemeralMinDefault = 32_768;
@@ -17,13 +17,8 @@ const triesMax = 200;
 
 /** The first port of the ephemeral range, or the usual one where the system does not say. */
 function ephemeralMin(): number {
-  try {
-    const text = readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8');
-    const first = Number(text.trim().split(/\s+/)[0]);
-    return first > portMin + 1_000 ? first : ephemeralMinDefault;
-  } catch {
-    return ephemeralMinDefault;
-  }
+  const first = Number.parseInt(textIn('/proc/sys/net/ipv4/ip_local_port_range') ?? '', 10);
+  return first > portMin + 1_000 ? first : ephemeralMinDefault;
 }
 
 function canBind(port: number): Promise<boolean> {

@@ -8,15 +8,7 @@
  * to all processes of the member: the child may be a script that started the store.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import {
-  closeSync,
-  fstatSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readSync,
-} from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 
 import { TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
@@ -24,6 +16,7 @@ import { lastLines, reasonBytes } from './exitReason';
 import { chainFrom, familyOf, isAlive, signalAll } from './processFamily';
 import { forgetChild, markerVariable, rememberChild } from './processRegistry';
 import type { MemberUnit } from './memberUnit';
+import { namesIn, statOf } from './systemFiles';
 
 export interface MemberProcessOptions {
   readonly name: string;
@@ -38,10 +31,10 @@ export interface MemberProcessOptions {
   readonly stopSignal?: NodeJS.Signals;
   /** Where it is started; made when it is missing. Default: where the runner is. */
   readonly workingDirectory?: string;
-  /** How long an orderly stop may take before the process is killed. Default 10 000 ms. */
-  readonly stopLimitMs?: number;
 }
 
+/** How long an orderly stop may take before the process is killed. */
+const stopLimitMs = 10_000;
 /** How long a signal may take to show its effect. */
 const signalLimitMs = 5_000;
 /** Nothing outlives SIGKILL, but on a machine with too much to do even an end takes its time. */
@@ -139,7 +132,7 @@ export class MemberProcess implements MemberUnit {
     // A database ends its own processes; a script does not end the store that it started.
     signalAll(chainFrom(this.first!), this.options.stopSignal ?? 'SIGTERM');
     try {
-      await this.untilEnded(this.options.stopLimitMs ?? 10_000);
+      await this.untilEnded(stopLimitMs);
     } catch {
       await this.killFamily(child.pid!);
     }
@@ -161,7 +154,7 @@ export class MemberProcess implements MemberUnit {
     const first = this.child?.pid;
     if (first === undefined) return;
     const isIdle = (pid: number): boolean =>
-      threadsOf(pid).every((one) => isStopped(pid, one) ?? true);
+      namesIn(`/proc/${pid}/task`).every((one) => isStopped(pid, one) ?? true);
     await waitFor(() => (familyOf(first).every(isIdle) ? true : undefined), {
       what: `all threads of ${this.options.name} to stand still`,
       limitMs: signalLimitMs,
@@ -251,27 +244,13 @@ export class MemberProcess implements MemberUnit {
   }
 }
 
-/** The threads of a process; none where the system does not tell. */
-function threadsOf(pid: number): readonly number[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).map(Number);
-  } catch {
-    return [];
-  }
-}
-
 /**
  * Whether the kernel reports a process, or one thread of it, as stopped; undefined where it cannot
  * be known.
  */
-export function isStopped(pid: number, thread = pid): boolean | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/task/${thread}/stat`, 'utf8');
-    // The state is the first field after the command, which may itself contain parentheses.
-    return /^[Tt]/.test(stat.slice(stat.lastIndexOf(')') + 2));
-  } catch {
-    return undefined;
-  }
+export function isStopped(pid: number, thread?: string): boolean | undefined {
+  const [state] = statOf(pid, thread);
+  return state === undefined ? undefined : /^[Tt]/.test(state);
 }
 
 /** The last lines of a log, with the reason for an end that may stand further up. */

@@ -66,7 +66,7 @@ describe('a target that cannot be started', () => {
       memberCount: 1,
       readyLimitMs: 300,
     });
-    await expect(cluster.start()).rejects.toThrow(/waited 300 ms for 1 members of mute/);
+    await expect(cluster.start()).rejects.toThrow(/waited 300 ms for 1 member of mute/);
   });
 
   it('says which endpoints do not answer', async () => {

@@ -13,7 +13,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import {
-  TargetError,
   type Capability,
   type Cluster,
   type ClusterDescription,
@@ -24,6 +23,7 @@ import {
   assertMemberCount,
   etcdFlags,
   startAttemptsMax,
+  startError,
   timingsOf,
   untilReady,
   type StartedClusterOptions,
@@ -45,8 +45,6 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   readonly command: string;
   /** What comes before etcd's flags, e.g. the script and its subcommand. Default none. */
   readonly argvPrefix?: readonly string[];
-  /** Keeps the data directories after the end, to look into them. Default false. */
-  readonly keepData?: boolean;
   /** How long all members together may take to be ready. Default 30 000 ms. */
   readonly readyLimitMs?: number;
   /**
@@ -186,12 +184,8 @@ export class ProcessCluster implements Cluster {
         const lostPort = running.lostRaceForPort();
         const report = running.describeForError();
         await running[Symbol.asyncDispose]();
-        if (signal?.aborted) throw new TargetError('aborted', 'aborted while the cluster started');
-        if (lostPort && attempt < startAttemptsMax) continue;
-        if (error instanceof TargetError && error.code === 'notFound') throw error;
-        throw new TargetError('notReady', `${(error as Error).message}\n${report}`, {
-          cause: error,
-        });
+        if (lostPort && attempt < startAttemptsMax && !signal?.aborted) continue;
+        throw startError(error, signal, report);
       }
     }
   }
@@ -247,7 +241,7 @@ export class ProcessCluster implements Cluster {
     const cleanUp = async (): Promise<void> => {
       const own = isTemporary ? [directory] : names.map((name) => join(directory, name));
       for (const path of own) {
-        if (!options.keepData) await rm(path, { recursive: true, force: true });
+        await rm(path, { recursive: true, force: true });
         forgetDirectory(path);
       }
     };
@@ -289,7 +283,7 @@ export class ProcessCluster implements Cluster {
     const port = placing.ports[i]!;
     const own = join(directory, name);
     await mkdir(own, { recursive: true });
-    if (!options.keepData) rememberDirectory(own);
+    rememberDirectory(own);
     const logFile = join(directory, `${name}.log`);
     let unit: MemberProcess | undefined = undefined;
     const disk = await this.makeDisk(own, () => unit!);

@@ -7,7 +7,8 @@
  * the family is told by parents as well as by the process group. Where the system does not show
  * other processes (no /proc), the first process stands for all.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+
+import { namesIn, statOf, textIn } from './systemFiles';
 
 interface ProcessState {
   readonly pid: number;
@@ -19,14 +20,9 @@ interface ProcessState {
 
 /** Undefined when there is no such process, or the system does not show it. */
 function stateOf(pid: number): ProcessState | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // What follows the command, which may itself contain parentheses.
-    const [state, parent, group] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return { pid, state: state!, parent: Number(parent), group: Number(group) };
-  } catch {
-    return undefined;
-  }
+  const [state, parent, group] = statOf(pid);
+  if (state === undefined) return undefined;
+  return { pid, state, parent: Number(parent), group: Number(group) };
 }
 
 function hasEnded({ state }: ProcessState): boolean {
@@ -46,12 +42,8 @@ export function isAlive(pid: number): boolean {
 
 /** The living processes of the family whose first process leads the group, the first one first. */
 export function familyOf(first: number): readonly number[] {
-  let names: readonly string[];
-  try {
-    names = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-  } catch {
-    return isAlive(first) ? [first] : [];
-  }
+  const names = namesIn('/proc').filter((name) => /^\d+$/.test(name));
+  if (names.length === 0) return isAlive(first) ? [first] : [];
   const all = names.flatMap((name) => stateOf(Number(name)) ?? []);
   const family = new Set([first, ...all.filter(({ group }) => group === first).map(pidOf)]);
   for (let before = 0; before < family.size;) {
@@ -86,18 +78,10 @@ const chainMax = 8;
 export function chainFrom(pid: number): readonly number[] {
   const chain = [pid];
   while (chain.length < chainMax) {
-    const children = childrenOf(chain.at(-1)!);
+    const last = chain.at(-1)!;
+    const children = textIn(`/proc/${last}/task/${last}/children`)?.match(/\d+/g) ?? [];
     if (children.length !== 1) break;
-    chain.push(children[0]!);
+    chain.push(Number(children[0]));
   }
   return chain;
-}
-
-function childrenOf(pid: number): readonly number[] {
-  try {
-    const text = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
-    return text === '' ? [] : text.split(' ').map(Number);
-  } catch {
-    return [];
-  }
 }

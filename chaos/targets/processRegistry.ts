@@ -11,12 +11,13 @@
  */
 import { execFileSync, type StdioOptions } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readFileSync, readdirSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
 import { Reaper } from './reaper';
 import { familyOf, signalAll } from './processFamily';
+import { namesIn, textIn } from './systemFiles';
 
 interface Child {
   readonly pid: number;
@@ -53,23 +54,15 @@ function registryDirectory(): string {
 }
 
 function idFiles(): readonly { readonly runnerPid: number; readonly file: string }[] {
-  try {
-    return readdirSync(registryDirectory()).flatMap((name) => {
-      const pid = /^(\d+)(?:-[\w-]+)?\.json$/.exec(name)?.[1];
-      return pid ? [{ runnerPid: Number(pid), file: join(registryDirectory(), name) }] : [];
-    });
-  } catch {
-    return [];
-  }
+  return namesIn(registryDirectory()).flatMap((name) => {
+    const pid = /^(\d+)(?:-[\w-]+)?\.json$/.exec(name)?.[1];
+    return pid ? [{ runnerPid: Number(pid), file: join(registryDirectory(), name) }] : [];
+  });
 }
 
 /** The command line of a process, or undefined when there is no such process. */
 export function commandLine(pid: number): string | undefined {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
-  } catch {
-    if (process.platform === 'linux') return undefined;
-  }
+  if (process.platform === 'linux') return textIn(`/proc/${pid}/cmdline`)?.replaceAll('\0', ' ');
   try {
     return execFileSync('ps', ['-ww', '-o', 'args=', '-p', String(pid)], { encoding: 'utf8' });
   } catch {
@@ -81,12 +74,8 @@ export function commandLine(pid: number): string | undefined {
 export const markerVariable = 'RAFT_CRUCIBLE_MEMBER';
 
 function isMarked(pid: number, marker: string): boolean {
-  try {
-    const environment = readFileSync(`/proc/${pid}/environ`, 'utf8');
-    if (environment.split('\0').includes(`${markerVariable}=${marker}`)) return true;
-  } catch {
-    // Gone, or a system that does not show it.
-  }
+  const environment = textIn(`/proc/${pid}/environ`)?.split('\0');
+  if (environment?.includes(`${markerVariable}=${marker}`)) return true;
   return commandLine(pid)?.includes(marker) ?? false;
 }
 
@@ -96,14 +85,18 @@ function killChild({ pid, marker }: Child): boolean {
   return marked.length > 0;
 }
 
-function save(): void {
-  const file = join(registryDirectory(), ownFile);
-  const mine: Belongings = {
+function ownBelongings(): Belongings {
+  return {
     children: [...children.values()],
     mounts: [...mounts],
     groups: [...groups],
     directories: [...directories],
   };
+}
+
+function save(): void {
+  const file = join(registryDirectory(), ownFile);
+  const mine = ownBelongings();
   if (Object.values(mine).every((list: readonly unknown[]) => list.length === 0)) {
     rmSync(file, { force: true });
     return;
@@ -133,16 +126,10 @@ function quietly(program: string, argv: readonly string[]): boolean {
 }
 
 function isMounted(path: string): boolean {
-  try {
-    // Spaces and the like stand there as octal numbers.
-    const shown = path.replace(
-      /[ \t\n\\]/g,
-      (c) => `\\${c.charCodeAt(0).toString(8).padStart(3, '0')}`,
-    );
-    return readFileSync('/proc/self/mounts', 'utf8').includes(` ${shown} `);
-  } catch {
-    return false;
-  }
+  // Spaces and the like stand there as octal numbers.
+  const octal = (one: string): string => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`;
+  const shown = path.replace(/[ \t\n\\]/g, octal);
+  return textIn('/proc/self/mounts')?.includes(` ${shown} `) ?? false;
 }
 
 function removeAll(belongings: Belongings): Swept {
@@ -165,12 +152,7 @@ function removeAll(belongings: Belongings): Swept {
 }
 
 function removeMine(): void {
-  removeAll({
-    children: [...children.values()],
-    mounts: [...mounts],
-    groups: [...groups],
-    directories: [...directories],
-  });
+  removeAll(ownBelongings());
 }
 
 /**
@@ -203,36 +185,22 @@ export function forgetChild(pid: number): void {
   if (children.delete(pid)) save();
 }
 
-export function rememberMount(path: string): void {
-  install();
-  mounts.add(path);
-  save();
+function remembering(paths: Set<string>) {
+  const remember = (path: string): void => {
+    install();
+    paths.add(path);
+    save();
+  };
+  const forget = (path: string): void => {
+    if (paths.delete(path)) save();
+  };
+  return [remember, forget] as const;
 }
 
-export function forgetMount(path: string): void {
-  if (mounts.delete(path)) save();
-}
-
-export function rememberGroup(path: string): void {
-  install();
-  groups.add(path);
-  save();
-}
-
-export function forgetGroup(path: string): void {
-  if (groups.delete(path)) save();
-}
-
-/** A temporary directory that shall be gone with the runner. */
-export function rememberDirectory(path: string): void {
-  install();
-  directories.add(path);
-  save();
-}
-
-export function forgetDirectory(path: string): void {
-  if (directories.delete(path)) save();
-}
+export const [rememberMount, forgetMount] = remembering(mounts);
+export const [rememberGroup, forgetGroup] = remembering(groups);
+/** Temporary directories that shall be gone with the runner. */
+export const [rememberDirectory, forgetDirectory] = remembering(directories);
 
 function isChild(value: unknown): value is Child {
   const { pid, marker } = (value ?? {}) as Partial<Child>;

@@ -1,17 +1,13 @@
 /** The TCP connections of this machine and the processes that own them, as Linux shows them. */
 import { once } from 'node:events';
-import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
+
+import { namesIn, textIn } from './systemFiles';
 
 /** Whether the system shows whose a socket is; without that there are no partitions. */
 export function canIdentifySockets(): boolean {
-  try {
-    return (
-      readFileSync('/proc/net/tcp', 'utf8').length > 0 && readdirSync('/proc/self/fd').length > 0
-    );
-  } catch {
-    return false;
-  }
+  return Boolean(textIn('/proc/net/tcp')) && namesIn('/proc/self/fd').length > 0;
 }
 
 export function ownersOfPorts(
@@ -98,15 +94,11 @@ export class ConnectionReader {
 /** The inodes of the sockets that a process has open. */
 function socketsOf(pid: number): readonly string[] {
   const directory = `/proc/${pid}/fd`;
-  try {
-    return readdirSync(directory).flatMap((descriptor) => {
-      try {
-        return /^socket:\[(\d+)\]$/.exec(readlinkSync(`${directory}/${descriptor}`))?.[1] ?? [];
-      } catch {
-        return [];
-      }
-    });
-  } catch {
-    return [];
-  }
+  return namesIn(directory).flatMap((descriptor) => {
+    try {
+      return /^socket:\[(\d+)\]$/.exec(readlinkSync(`${directory}/${descriptor}`))?.[1] ?? [];
+    } catch {
+      return [];
+    }
+  });
 }

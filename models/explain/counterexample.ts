@@ -9,10 +9,11 @@
  * own explanation is given, and `isMinimal` says that it may have more than is needed.
  */
 
+import { listed, plural } from '../../src/basics/words';
 import type { History, Operation } from '../../src/history';
 import { Budget } from '../checker/budget';
 import type { BudgetOptions } from '../checker/budget';
-import { describeOperation } from '../checker/explain';
+import { nameOperation } from '../checker/explain';
 import { checkLinearizable } from '../checker/linearizability';
 import type { Verdict } from '../checker/linearizability';
 import { NEVER } from '../checker/decider';
@@ -87,7 +88,7 @@ function retold<State>(
   const told = model.retell(part);
   if (told === undefined || told.operations.length === 0) return found;
   const { culprit, why } = told;
-  const name = `${describeOperation(model, culprit)} by process ${culprit.process}`;
+  const name = nameOperation(model, culprit);
   return {
     ...found,
     culprit,
@@ -110,7 +111,7 @@ function withOrigin<State>(
   const origin = originOf(operations, model, found.culprit);
   if (origin === undefined) return found;
   const { culprit } = found;
-  const name = `${describeOperation(model, culprit)} by process ${culprit.process}`;
+  const name = nameOperation(model, culprit);
   const message = `${name} cannot be placed anywhere: ${origin.why}`;
   const context = origin.source === undefined ? [] : [origin.source];
   return { ...found, message, context: [...found.context, ...context] };
@@ -247,11 +248,11 @@ class Minimizer<State> {
     order: PossibleOrder | undefined,
   ): string {
     const { model } = this;
-    const name = (operation: Operation): string =>
-      `${describeOperation(model, operation)} by process ${operation.process}`;
+    const name = (operation: Operation): string => nameOperation(model, operation);
     const others = operations.filter((operation) => operation !== culprit);
     const rest = this.total - operations.length;
-    const whatever = rest === 0 ? '' : `, whatever ${plural(rest, 'other operation')} did`;
+    const those = plural(rest, 'one other operation', `the ${rest} other operations`);
+    const whatever = rest === 0 ? '' : `, whatever ${those} did`;
     if (others.length === 0) {
       return (
         `${name(culprit)} cannot be placed anywhere: in no order do the operations called ` +
@@ -259,23 +260,11 @@ class Minimizer<State> {
       );
     }
     const why = order === undefined ? '' : `: ${order.why}`;
-    return `${name(culprit)} cannot be placed beside ${joined(others.map(name))}${whatever}${why}`;
+    return `${name(culprit)} cannot be placed beside ${listed(others.map(name), listedMax)}${whatever}${why}`;
   }
-}
-
-function plural(count: number, noun: string): string {
-  return count === 1 ? `one ${noun}` : `the ${count} ${noun}s`;
 }
 
 const listedMax = 6;
-
-function joined(list: readonly string[]): string {
-  if (list.length === 1) return list[0]!;
-  if (list.length > listedMax) {
-    return `${list.slice(0, listedMax).join(', ')} and ${list.length - listedMax} more`;
-  }
-  return `${list.slice(0, -1).join(', ')} and ${list.at(-1)}`;
-}
 
 /** The operation a sentence is best about: an answer, the last one, rather than a change. */
 function lastAnswer<State>(model: Model<State>, part: Part, among: readonly number[]): number {

@@ -47,10 +47,5 @@ export function modelOf({ name, operations, describeOperation, judge }: Criterio
   };
 }
 
-const namedMax = 8;
-
-/** `5, 7 and 12 more`: a list that may be long. */
-export function listed(texts: readonly string[]): string {
-  const rest = texts.length - namedMax;
-  return texts.slice(0, namedMax).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
-}
+/** Of a list that may be long. */
+export const namedMax = 8;

@@ -7,6 +7,7 @@
  * may have added its element all the same. What no client tried to add must not be there.
  */
 
+import { listed } from '../../src/basics/words';
 import { shownValue } from '../../src/history';
 import type { Operation } from '../../src/history';
 import { NEVER } from '../checker/decider';
@@ -17,7 +18,7 @@ import { registerValue } from '../registers/registerValue';
 import type { RegisterValue } from '../registers/registerValue';
 import { describeSetOperation } from '../elementOperations';
 import { elementsOf, isNothing } from '../setOrder';
-import { listed, modelOf } from './criterion';
+import { modelOf, namedMax } from './criterion';
 import type { Undecided } from './criterion';
 
 export interface SetFullOptions {
@@ -95,7 +96,7 @@ function missingIn(
   const { process } = operations[first.by]!;
   const told = `${describeSetOperation(operations[first.by]!)} by process ${process}`;
   const which = isLast ? 'the last read does not show' : 'it does not show';
-  const others = names.length > 1 ? `; missing are ${listed(names)}` : '';
+  const others = names.length > 1 ? `; missing are ${listed(names, namedMax)}` : '';
   const why = `${which} ${names[0]}, though ${told} had returned before its call${others}`;
   return { culprit: read, involved: [first.by], why };
 }

@@ -7,6 +7,7 @@
  * in the queue as lost too; here that is no verdict, since it is unknown.
  */
 
+import { listed } from '../../src/basics/words';
 import { shownValue } from '../../src/history';
 import type { Operation } from '../../src/history';
 import { NEVER } from '../checker/decider';
@@ -18,7 +19,7 @@ import { ModelError } from '../modelError';
 import { describeQueueOperation } from '../elementOperations';
 import { registerValue } from '../registers/registerValue';
 import type { RegisterValue } from '../registers/registerValue';
-import { listed, modelOf } from './criterion';
+import { modelOf, namedMax } from './criterion';
 import type { Undecided } from './criterion';
 
 export function totalQueue(): Model<null> {
@@ -88,11 +89,11 @@ function judge(part: Part): Conflict | Undecided | undefined {
   if (lost.length > silent) {
     const many = lost.length === 1 ? 'is' : 'are';
     const why =
-      `${listed(lost.map(textOf))} ${many} lost: put in before its call, never taken out, and ` +
+      `${listed(lost.map(textOf), namedMax)} ${many} lost: put in before its call, never taken out, and ` +
       'the queue is empty';
     return { culprit: emptyBy, involved: lost.slice(0, silent + 1), why };
   }
-  const names = listed(missing.map(textOf));
+  const names = listed(missing.map(textOf), namedMax);
   const where =
     lost.length > 0
       ? 'dequeues without an answer may have taken them'

@@ -7,6 +7,7 @@
  */
 
 import type { Part } from '../checker/decider';
+import { countWhile } from '../countWhile';
 import { casOf, registerValue } from './registerValue';
 import type { RegisterValue } from './registerValue';
 
@@ -63,12 +64,6 @@ export function insertObservers(
 
 /** The first place behind which everything returns after the call. */
 function firstPlace(earliestReturn: Float64Array, call: number): number {
-  let low = 0;
-  let high = earliestReturn.length - 1;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (earliestReturn[middle]! < call) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  const before = countWhile(earliestReturn, (earliest) => earliest < call);
+  return Math.min(before, earliestReturn.length - 1);
 }

@@ -3,6 +3,7 @@
  * a revocation of a lease deletes the keys of the lease, if there are any.
  */
 
+import { addTo } from '../../src/basics/lists';
 import type { WatchedChange } from '../../src/history';
 import type { Part } from '../checker/decider';
 import { NONE } from './revisionedStore';
@@ -37,9 +38,7 @@ export function chooseMakers(choice: Choice, number: number): number {
     const rev = revs[i]!;
     const isOpen = rev > store.initialRevision && makers[rev] === NONE;
     if (!isOpen || !canHaveMade(choice, i, deleted(rev))) continue;
-    const others = candidates.get(rev);
-    if (others === undefined) candidates.set(rev, [i]);
-    else others.push(i);
+    addTo(candidates, rev, i);
   }
   let ways = 1;
   for (const [rev, able] of candidates) {
@@ -67,9 +66,7 @@ function deletionsOf({
   }
   for (const { rev, key, value } of watch) {
     if (value !== null && value !== undefined) others.add(rev);
-    const keys = byRevision.get(rev);
-    if (keys === undefined) byRevision.set(rev, [key]);
-    else keys.push(key);
+    addTo(byRevision, rev, key);
   }
   const last = watch.at(-1)?.rev ?? 0;
   return (rev) => {

@@ -2,6 +2,7 @@
  * Which ranges of which keys are open at a gap, and what may stand in it by that.
  */
 
+import { groupBy } from '../../src/basics/lists';
 import { sameValue } from '../../src/history';
 import type { Candidates } from './revisionMatching';
 import type { Miss, Range } from './revisionTimelines';
@@ -16,14 +17,10 @@ export function isMissed(misses: readonly Miss[], gap: number, value: unknown): 
 
 /** Finds the ranges that are open at a gap, one for each key. */
 export class KeysOpen {
-  private readonly byKey = new Map<string, Range[]>();
+  private readonly byKey: ReadonlyMap<string, Range[]>;
 
   constructor(ranges: readonly Range[]) {
-    for (const range of ranges) {
-      const list = this.byKey.get(range.key);
-      if (list === undefined) this.byKey.set(range.key, [range]);
-      else list.push(range);
-    }
+    this.byKey = groupBy(ranges, ({ key }) => key);
     for (const list of this.byKey.values()) list.sort((a, b) => a.from - b.from);
   }
 

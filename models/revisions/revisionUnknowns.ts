@@ -6,6 +6,7 @@
  * presupposes that revision.
  */
 
+import { addTo } from '../../src/basics/lists';
 import { valueText } from '../../src/history';
 import type { Part } from '../checker/decider';
 import { Candidates } from './revisionMatching';
@@ -41,24 +42,20 @@ export class Unknowns {
       const operation = part.operations[i]!;
       const changes = this.store.possibleChanges(operation);
       this.changesOf[i] = changes;
-      for (const key of new Set(changes.map((change) => change.key))) this.enter(anyOf(key), i);
-      if (changes.some(({ value }) => value === undefined)) this.enter(deletions, i);
-      for (const change of changes) this.enter(anyTo(change), i);
+      for (const key of new Set(changes.map((change) => change.key)))
+        addTo(this.members, anyOf(key), i);
+      if (changes.some(({ value }) => value === undefined)) addTo(this.members, deletions, i);
+      for (const change of changes) addTo(this.members, anyTo(change), i);
       if (changes.length !== 1) continue;
       const { key } = changes[0]!;
       const found = this.store.found?.(operation);
-      if (found !== undefined) this.enter(casFrom({ ...changes[0]!, value: found.value }), i);
+      if (found !== undefined)
+        addTo(this.members, casFrom({ ...changes[0]!, value: found.value }), i);
       else if (!this.store.isConditional(operation)) {
-        this.enter(plainOf(key), i);
-        this.enter(plainTo(changes[0]!), i);
+        addTo(this.members, plainOf(key), i);
+        addTo(this.members, plainTo(changes[0]!), i);
       }
     }
-  }
-
-  private enter(name: string, i: number): void {
-    const members = this.members.get(name);
-    if (members === undefined) this.members.set(name, [i]);
-    else members.push(i);
   }
 
   /** Forgets which entries were passed over, after operations were freed. */

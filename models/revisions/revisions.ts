@@ -12,11 +12,13 @@
  * known order as real time, so that nothing but the gaps is open to it.
  */
 
+import { groupBy } from '../../src/basics/lists';
 import { sameValue, shownValue } from '../../src/history';
 import type { Operation, WatchedChange } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import { NEVER } from '../checker/decider';
 import type { Decider, Decision, Part } from '../checker/decider';
+import { countWhile } from '../countWhile';
 import { Assignment } from './revisionAssignment';
 import { Gaps } from './revisionGaps';
 import { deadlinesOf, inOrder, makePlan, realTimeFault } from './revisionPlan';
@@ -166,17 +168,9 @@ function undecided(why: string): Decision {
 function pastReadsOf(
   { operations }: Part,
   store: RevisionedStore,
-): ReadonlyMap<number, readonly Operation[]> {
-  const reads = new Map<number, Operation[]>();
-  if (store.pastRevision === undefined) return reads;
-  for (const operation of operations) {
-    const revision = store.pastRevision(operation);
-    if (revision === undefined) continue;
-    const list = reads.get(revision);
-    if (list === undefined) reads.set(revision, [operation]);
-    else list.push(operation);
-  }
-  return reads;
+): ReadonlyMap<number | undefined, readonly Operation[]> {
+  if (store.pastRevision === undefined) return new Map();
+  return groupBy(operations, (one) => store.pastRevision!(one));
 }
 
 /** No operation can have made a revision that the answers presuppose. */
@@ -307,14 +301,9 @@ function orderedPart(part: Part, plan: Plan, deadlines: Float64Array): Part {
     before += plan.starts[rev + 1]! - plan.starts[rev]!;
   }
   firstPosition[plan.last + 1] = before;
+  const upToLast = deadlines.subarray(0, plan.last + 1);
   for (const i of plan.unknown) {
-    let low = 0;
-    let high = plan.last + 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (deadlines[middle]! < part.call[i]!) low = middle + 1;
-      else high = middle;
-    }
+    const low = countWhile(upToLast, (deadline) => deadline < part.call[i]!);
     call[i] = 4 * firstPosition[low]! - 2;
   }
   const indexes = [...part.operations.keys()].filter((i) => plan.roles[i] !== 'none');

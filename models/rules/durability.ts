@@ -10,6 +10,7 @@
  * This repeats part of what the linearizability check decides, on purpose: it is linear, so it
  * gives an answer where that one runs out of budget, and its counterexample is one line long.
  */
+import { addTo } from '../../src/basics/lists';
 import { sameValue } from '../../src/history';
 import type {
   DeleteInput,
@@ -157,11 +158,7 @@ export function finalStates(
   keys: readonly string[],
 ): ReadonlyMap<string, readonly FinalState[]> {
   const states = new Map<string, FinalState[]>();
-  const add = (key: string, state: FinalState): void => {
-    const list = states.get(key);
-    if (list) list.push(state);
-    else states.set(key, [state]);
-  };
+  const add = (key: string, state: FinalState): void => addTo(states, key, state);
   for (const operation of reads) {
     const { f, key, output, rev = 0, mod = 0, outcome } = operation;
     if (outcome !== 'ok') continue;

@@ -14,6 +14,7 @@
  * client that ignores fences still breaks the third: that is why they are rules of their own.
  */
 
+import { groupBy } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import { nameOf, precedes, ruleResult } from './rule';
 import type { Rule, RuleResult, Violation } from './rule';
@@ -84,14 +85,7 @@ function isAcquired({ f, outcome }: Operation): boolean {
 }
 
 function byKey(operations: readonly Operation[]): ReadonlyMap<string, readonly Operation[]> {
-  const groups = new Map<string, Operation[]>();
-  for (const operation of operations) {
-    const key = operation.key ?? '';
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [operation]);
-    else group.push(operation);
-  }
-  return groups;
+  return groupBy(operations, ({ key = '' }) => key);
 }
 
 function firstIn(

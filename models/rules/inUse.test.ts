@@ -92,7 +92,7 @@ describe('revision 0 in a header is no revision', () => {
         replay,
       );
     expect(range(0).violation).toBeUndefined();
-    expect(range(1).violation?.message).toContain('counts 1 keys at revision 1');
+    expect(range(1).violation?.message).toContain('counts 1 key at revision 1');
   });
 
   it('in a notification of progress, which then says nothing', () => {

@@ -6,6 +6,7 @@
  * its own claims: a revision that never existed must be refused.
  */
 
+import { counted } from '../../src/basics/words';
 import { covers } from '../../src/history';
 import type { Operation, RangeInput, RangeOutput } from '../../src/history';
 import { makerOf } from './durability';
@@ -86,7 +87,7 @@ function faultOf(operation: Operation, revision: number, replay: Replay): string
   const { kvs, count } = output as RangeOutput;
   const at = `revision ${revision}`;
   if (count !== undefined && count !== all.length) {
-    return `counts ${count} keys at ${at}, which had ${all.length}`;
+    return `counts ${counted(count, 'key')} at ${at}, which had ${all.length}`;
   }
   if (countOnly) return undefined;
   const expected = limit > 0 ? all.slice(0, limit) : all;

@@ -2,6 +2,7 @@
  * Which defect a failed property shows. It reads only what result.json has always had, so that
  * stored runs of older versions get the same diagnosis.
  */
+import { capitalized } from '../../src/basics/words';
 import { partsOf, plainTitle, promiseOf } from '../promises';
 import type { Contradiction, PropertyResult } from '../runReport';
 import { defects, type Defect } from './defects';
@@ -30,10 +31,6 @@ export function placeOf(property: PropertyResult): string | undefined {
   // A merged report has the target before the name of a history, and the run behind it.
   const history = property.counterexample?.history?.replace(/^.*: | \(.*\)$/g, '');
   return part ?? /^(?:requests|simulation)\b/.exec(rule)?.[0] ?? history;
-}
-
-function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 function named(key: keyof typeof defects, seen: string): Classified {

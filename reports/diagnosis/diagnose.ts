@@ -4,13 +4,14 @@
  * Invariants: each failed property belongs to exactly one cause, and a failure that is not known
  * never stands below one that is. So a run fails exactly when it has a cause that is not known.
  */
+import { groupBy } from '../../src/basics/lists';
 import { faultWindows } from '../faultWindows';
 import { nameOfLabel } from '../promises';
 import type { NamedHistory, PropertyResult } from '../runReport';
 import { classify, placeOf, ruleOf, type Classified } from './classify';
 import { defects } from './defects';
 import { harms, rankOf, type Harm } from './harms';
-import { grouped, hasTargets } from './overview';
+import { hasTargets } from './overview';
 import { commandFor, knownLines } from './remedies';
 import { upstreamOf, type Store, type Upstream } from './upstream';
 
@@ -175,11 +176,11 @@ export function diagnose(run: Diagnosed): readonly Cause[] {
   const failures = failed.map((property) => failureOf(property, failed, run)).sort(byGravity);
   const roots = rootsOf(failures);
   const keyOf = (one: Failure): string => `${scopeOf(one)} ${roots.get(one)!.key}`;
-  const leading = grouped(
+  const leading = groupBy(
     failures.filter((one) => roots.get(one) === one),
     keyOf,
   );
-  const following = grouped(
+  const following = groupBy(
     failures.filter((one) => roots.get(one) !== one),
     keyOf,
   );

@@ -1,4 +1,5 @@
 /** All properties of a run in a few lines: counts for each part, and why some have no verdict. */
+import { groupBy } from '../../src/basics/lists';
 import { partsOf, promiseOf } from '../promises';
 import { groupDigits, type PropertyResult, type Verdict } from '../runReport';
 
@@ -15,19 +16,9 @@ export function hasTargets(properties: readonly PropertyResult[]): boolean {
   return new Set(properties.flatMap(({ target }) => target ?? [])).size > 1;
 }
 
-export function grouped<T>(all: readonly T[], keyOf: (one: T) => string): ReadonlyMap<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const one of all) {
-    const key = keyOf(one);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(one);
-  }
-  return groups;
-}
-
 /** The properties of one part look at the same operations, so the greatest count is the part's. */
 function operationsOf(properties: readonly PropertyResult[]): number {
-  return [...grouped(properties, (one) => `${one.target} ${partOf(one)}`).values()]
+  return [...groupBy(properties, (one) => `${one.target} ${partOf(one)}`).values()]
     .map((part) => part.reduce((most, { evidence }) => Math.max(most, evidence.operations ?? 0), 0))
     .reduce((sum, count) => sum + count, 0);
 }
@@ -41,7 +32,7 @@ export function partTable(
   rowsMax = Infinity,
 ): readonly (readonly string[])[] {
   const isByTarget = hasTargets(properties);
-  const parts = [...grouped(properties, (one) => (isByTarget && one.target) || partOf(one))];
+  const parts = [...groupBy(properties, (one) => (isByTarget && one.target) || partOf(one))];
   const count = (part: readonly PropertyResult[], wanted: Verdict): number =>
     part.filter(({ verdict }) => verdict === wanted).length;
   if (parts.length > rowsMax) {
@@ -75,7 +66,7 @@ export function reasonsOf(
   const isRefused = ([first]: readonly PropertyResult[]): number =>
     Number(partsOf(promiseOf(first!)).rule === 'refused');
   const those = properties.filter(({ verdict }) => verdict === wanted);
-  return [...grouped(those, (one) => shortReason(one).replaceAll(/\d[\d.\u00a0]*/g, '#')).values()]
+  return [...groupBy(those, (one) => shortReason(one).replaceAll(/\d[\d.\u00a0]*/g, '#')).values()]
     .sort((a, b) => isRefused(b) - isRefused(a) || b.length - a.length)
     .map(([first, ...others]) => {
       const reason = shortReason(first!);

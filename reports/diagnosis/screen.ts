@@ -2,6 +2,7 @@
  * The diagnosis as text that fits a screen: a line for each cause, the details of as many as there
  * is room for, the parts, and the verdict.
  */
+import { counted } from '../../src/basics/words';
 import {
   closingLine,
   columnsDefault,
@@ -57,7 +58,8 @@ function detailLines(
   const { witness, again, knownYaml } = cause;
   const all =
     witnessLines === 0 ? [] : (witness.counterexample?.lines ?? []).flatMap(printableLines);
-  const more = all.length > witnessLines ? [`... and ${all.length - witnessLines} more lines`] : [];
+  const more =
+    all.length > witnessLines ? [`... and ${counted(all.length - witnessLines, 'more line')}`] : [];
   return [
     ...factsOf(cause).flatMap(([label, text]) =>
       labelled(`   ${label}`, wrapped(text, columns, linesMax)),

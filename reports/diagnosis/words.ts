@@ -1,5 +1,6 @@
 /** The sentences about causes that terminal, summary, chat and pages share. */
-import { counted, reportHeadline, type RunReport } from '../runReport';
+import { counted } from '../../src/basics/words';
+import { reportHeadline, type RunReport } from '../runReport';
 import type { Cause } from './diagnose';
 import { upstreamDetails } from './upstream';
 

@@ -4,6 +4,7 @@
  * A broken promise is new when it held the last time it was checked before, on the same target, or
  * was never checked. Nights in which it was not checked, or not decided, do not count.
  */
+import { groupBy } from '../../src/basics/lists';
 import { diagnose, type Cause } from '../diagnosis/diagnose';
 import { rankOf } from '../diagnosis/harms';
 import { partsOf, plainTitle, promiseOf, worstOf } from '../promises';
@@ -190,15 +191,10 @@ function worstStates(tracks: readonly Track[]): readonly (NightState | undefined
 }
 
 /** What each failure explains beside itself. */
-function symptomsIn(tracks: readonly Track[]): ReadonlyMap<Track, readonly Track[]> {
+function symptomsIn(tracks: readonly Track[]): ReadonlyMap<Track | undefined, readonly Track[]> {
   const nameOf = (run: StoredRun, id: string | undefined): string => `${run.path}\n${id}`;
   const byName = new Map(tracks.map((track) => [nameOf(track.run, track.property.id), track]));
-  const symptoms = new Map<Track, Track[]>();
-  for (const track of tracks) {
-    const cause = byName.get(nameOf(track.run, track.property.symptomOf));
-    if (cause !== undefined) symptoms.set(cause, [...(symptoms.get(cause) ?? []), track]);
-  }
-  return symptoms;
+  return groupBy(tracks, ({ run, property }) => byName.get(nameOf(run, property.symptomOf)));
 }
 
 /** The cause of each failure, as its run would tell it if nothing else had failed. */
@@ -232,11 +228,10 @@ export function findingsOf({ nights, targets }: Nights, wanted: NightState): rea
     const isSymptom = new Set(below(there));
     const leading = there.filter((track) => track.states[last] === wanted && !isSymptom.has(track));
     const causes = causesOf([...leading, ...below(leading)]);
-    const groups = new Map<string, Track[]>();
-    for (const track of leading) {
-      const key = causes.get(track.property)?.key ?? partsOf(track.promise).rule;
-      groups.set(key, [...(groups.get(key) ?? []), track]);
-    }
+    const groups = groupBy(
+      leading,
+      ({ property, promise }) => causes.get(property)?.key ?? partsOf(promise).rule,
+    );
     return [...groups.values()].map((group): Finding => ({
       target,
       parts: [...new Set(group.flatMap(({ promise }) => partsOf(promise).part ?? []))],

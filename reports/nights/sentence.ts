@@ -1,4 +1,5 @@
 /** What one reads first of a night: one sentence, and what is missing. */
+import { counted, listed } from '../../src/basics/words';
 import { partsOf } from '../promises';
 import { countOf, findingsOf, isChecked, nightOf, wasDecided } from './nights';
 import type { Nights, TargetNights } from './nights';
@@ -9,17 +10,6 @@ export interface Morning {
   readonly sentence: string;
   /** Everything else that one must know before reading on, a sentence each. */
   readonly details: readonly string[];
-}
-
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
-}
-
-/** `a`, `a and b`, `a, b and c`; more than four are counted. */
-export function listed(words: readonly string[]): string {
-  if (words.length <= 1) return words[0] ?? '';
-  if (words.length > 4) return `${words.slice(0, 3).join(', ')} and ${words.length - 3} more`;
-  return `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
 /** A sentence for each thing that the last night should have told of and did not. */
@@ -70,7 +60,7 @@ export function morningOf(all: Nights): Morning {
   const undecided = total('unknown');
   const held = total('ok');
   const where = (findings: typeof fresh): string =>
-    listed([...new Set(findings.map(({ target }) => target))]);
+    listed([...new Set(findings.map(({ target }) => target))], 4);
   const rest = [
     ...missing,
     ...(undecided > 0 ? [`${counted(undecided, 'promise')} could not be decided`] : []),

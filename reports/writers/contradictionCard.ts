@@ -2,6 +2,7 @@
  * A contradiction as markup, for the page of a run and for that of a checked history: the message,
  * the operations, and the order that would be possible without the operation that is wrong.
  */
+import { capitalized } from '../../src/basics/words';
 import { claimOf, spanOf } from '../contradictions';
 import type { ContradictingOperation, Contradiction } from '../runReport';
 import { html, type Markup } from './markup';
@@ -37,9 +38,8 @@ function orderTable({ order }: Contradiction): Markup | undefined {
 /** `hasClock`: whether the times are seconds, and worth showing. */
 export function contradictionBody(contradiction: Contradiction, hasClock: boolean): Markup {
   const { message, operations } = contradiction;
-  const claim = claimOf(contradiction);
   return html`<p>${message}</p>
-    <p class="muted small">${claim.charAt(0).toUpperCase() + claim.slice(1)}</p>
+    <p class="muted small">${capitalized(claimOf(contradiction))}</p>
     <ol class="operations">
       ${operations.map((operation) => row(operation, hasClock))}
     </ol>

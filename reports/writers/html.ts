@@ -4,6 +4,7 @@
  * Verdict, tables and counterexamples are plain markup and readable without scripts; charts and
  * timeline are drawn by the scripts in `reports/page` from compact data (`columns.ts`).
  */
+import { counted } from '../../src/basics/words';
 import { bucketsOf } from '../buckets';
 import { encodeColumns } from '../columns';
 import { diagnose, type Cause } from '../diagnosis/diagnose';
@@ -12,7 +13,6 @@ import { faultWindows } from '../faultWindows';
 import { pageScripts, pageStyle, uPlotFiles } from '../page/assets';
 import { targetText } from '../promises';
 import {
-  counted,
   evidencePhrases,
   formatSeconds,
   groupDigits,

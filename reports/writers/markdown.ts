@@ -1,4 +1,5 @@
 /** summary.md: the verdict for a pull request or a CI job page. */
+import { counted } from '../../src/basics/words';
 import { diagnose, type Cause } from '../diagnosis/diagnose';
 import { partTable, reasonsOf } from '../diagnosis/overview';
 import { upstreamDetails } from '../diagnosis/upstream';
@@ -120,7 +121,7 @@ function overviewLines(properties: readonly PropertyResult[]): readonly string[]
 function historyLine(named: NamedHistory): Piece {
   const { name, operations, racing, ok, fail, info } = summarizeHistory(named);
   const text =
-    `- ${cell(name)}: ${operations} operations, ${racing} of them ` +
+    `- ${cell(name)}: ${counted(operations, 'operation')}, ${racing} of them ` +
     `raced with a fault (${ok} ok, ${fail} fail, ${info} unknown)`;
   return { ...ranks.history, text };
 }
@@ -141,7 +142,7 @@ export function writeMarkdown(report: RunReport): string {
     ...(verdict === 'fail' ? ['', `**${tallyOf(report, causes)}**`] : []),
     '',
     `${cell(report.title)} on ${cell(targetText(target))} ` +
-      `(${target.memberCount} members), ${formatSeconds(seconds)}, seed \`${seed}\`, ${startedAt}`,
+      `(${counted(target.memberCount, 'member')}), ${formatSeconds(seconds)}, seed \`${seed}\`, ${startedAt}`,
     ...memberLines(target).flatMap((line) => ['', `Versions: ${cell(line)}`]),
     ...leftOutLines(leftOut),
     ...those(examples),

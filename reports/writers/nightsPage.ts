@@ -4,6 +4,7 @@
  *
  * Only its buttons to copy need a script, so that it opens anywhere, and prints.
  */
+import { counted } from '../../src/basics/words';
 import { causeTitle } from '../diagnosis/words';
 import { changesOf } from '../nights/changes';
 import {
@@ -18,12 +19,13 @@ import {
   type TargetNights,
   type Track,
 } from '../nights/nights';
-import { counted, morningOf } from '../nights/sentence';
+import { morningOf } from '../nights/sentence';
 import type { StoredRun } from '../nights/storedRuns';
 import { copyScript, nightsStyle, pageStyle } from '../page/assets';
 import { anchorOf } from './causeCards';
 import { causeFacts } from './causeFacts';
 import { formatDay, formatWeekday } from './dates';
+import { cut } from './fit';
 import { folded, html, htmlDocument, verbatim, type Markup } from './markup';
 import { promiseMatrix, type MatrixEntry } from './matrix';
 import { runTable } from './runList';
@@ -54,11 +56,6 @@ function hrefOf(base: string, run: StoredRun, anchor = ''): string {
 
 function whyHref(base: string, { run, property }: Track): string {
   return hrefOf(base, run, anchorOf(property));
-}
-
-function shortened(text: string): string {
-  const line = text.replaceAll(/\s+/g, ' ').trim();
-  return line.length <= reasonLengthMax ? line : `${line.slice(0, reasonLengthMax).trimEnd()}…`;
 }
 
 function cell(all: Nights, one: TargetNights, night: number, base: string): Markup {
@@ -167,8 +164,11 @@ function findingCard(all: Nights, finding: Finding, base: string): Markup {
   });
   const [part = ''] = parts.length === 1 ? parts : [];
   const facts = [target, part, historyOf(all, finding)].filter(Boolean).join(' · ');
+  const line = reason.replaceAll(/\s+/g, ' ').trim();
   const told =
-    cause === undefined ? html`<p class="reason">${shortened(reason)}</p>` : causeFacts(cause);
+    cause === undefined
+      ? html`<p class="reason">${cut(line, reasonLengthMax)}</p>`
+      : causeFacts(cause);
   // What is old was read before.
   return html`<li>
     <div>

@@ -8,7 +8,7 @@ import { recentCounts, type DatabaseFacts, type EarlierLooks } from './earlierLo
 import { byRestart } from './remedies';
 import type { SharedAdvice } from './rules';
 import { numberIn, type Scrape } from './scrape';
-import { bytesText, countText, durationText, etcdctl } from './text';
+import { amountText, bytesText, countText, durationText, etcdctl } from './text';
 
 export interface Certificate {
   /** `the certificate of https://10.0.0.1:2379`. */
@@ -86,7 +86,7 @@ const changesLeast = 4;
 const leaderChanges: Rule = (facts) => {
   const found = counted(facts, ({ leaderChanges: changes, seconds }) =>
     changes >= changesLeast * Math.max(1, Math.round(seconds / day))
-      ? `the leader changed ${countText(changes)} times`
+      ? `the leader changed ${amountText(changes, 'time')}`
       : undefined,
   );
   const remedies = [
@@ -99,7 +99,7 @@ const leaderChanges: Rule = (facts) => {
 const failedProposals: Rule = (facts) => {
   const found = counted(facts, ({ failedProposals: failed, writes }) =>
     isOften(failed, failed + writes, 50)
-      ? `${countText(failed)} proposals failed, beside ${countText(writes)} writes,`
+      ? `${countText(failed)} proposals failed, beside ${amountText(writes, 'write')},`
       : undefined,
   );
   const what = 'look for elections, a slow disk, and clients that give up too early';

@@ -18,6 +18,6 @@ export { memoryText, ruleNames, sharedAdvice } from './storeAdvice';
 export type { MemberAdvice, StoreAdvice } from './storeAdvice';
 export { alarmsIn, storeAdviceFor } from './storeRules';
 export type { MissingMember, StoreFacts } from './storeRules';
-export { bytesText, countText, durationText, partNames } from './text';
+export { amountText, bytesText, countText, durationText, partNames } from './text';
 export { WriteSample } from './writes';
 export type { KeyWrites, WriteSummary } from './writes';

@@ -6,7 +6,7 @@ import { entriesHeld, isBefore } from './logWindow';
 import { revisionsKept, watchBytes, type MemberMemory } from './memory';
 import { byRestart, logRemedies, type Remedy } from './remedies';
 import { numberIn, type Scrape } from './scrape';
-import { bytesText, countText, durationText, etcdctl } from './text';
+import { amountText, bytesText, countText, durationText, etcdctl } from './text';
 import type { WriteSummary } from './writes';
 
 /** `limit`: passed, so that `advise` ends with 1. */
@@ -104,8 +104,8 @@ const busyKey: Rule = ({ writes }) => {
   // Small values are cheap, however often they are written.
   if (perMinute <= 10 * MIB || first.bytes / first.writes < 16 * KIB) return undefined;
   const size = bytesText(first.bytes / first.writes);
-  const times = countText((60 * first.writes) / writes!.seconds);
-  const often = `${JSON.stringify(first.key)} is written ${times} times a minute with ${size}`;
+  const times = amountText((60 * first.writes) / writes!.seconds, 'time');
+  const often = `${JSON.stringify(first.key)} is written ${times} a minute with ${size}`;
   const what = `${often}: ${bytesText(perMinute)} a minute`;
   return { level: 'warning', what, remedies: [{ what: 'write only the parts that changed' }] };
 };
@@ -113,7 +113,7 @@ const busyKey: Rule = ({ writes }) => {
 const raisedLimits: Rule = ({ writes }) => {
   const { bytes, writes: together } = writes?.largestEntry ?? { bytes: 0, writes: 0 };
   if (bytes <= 1.5 * MIB && together <= 128) return undefined;
-  const largest = `a transaction had ${countText(together)} writes and ${bytesText(bytes)}`;
+  const largest = `a transaction had ${amountText(together, 'write')} and ${bytesText(bytes)}`;
   const what = `${largest}: the limits of requests were raised above 128 writes or 1.5 MiB`;
   return {
     level: 'warning',
@@ -177,7 +177,7 @@ const history: Rule = ({ last }) => {
   const ago = at > 0 && last.serverSeconds !== undefined ? last.serverSeconds - at : undefined;
   if (ago !== undefined && ago < hour) return undefined;
   const since = ago === undefined ? '' : `; the last compaction was ${durationText(ago)} ago`;
-  const what = `${countText(revisions)} old revisions of ${countText(keys)} keys are kept${since}`;
+  const what = `${countText(revisions)} old revisions of ${amountText(keys, 'key')} are kept${since}`;
   return {
     level: 'warning',
     what,
@@ -193,7 +193,7 @@ const watchers: Rule = ({ first, last, memoryLimitBytes: limit }) => {
     ...[first, last].map((one) => numberIn(one, 'etcd_debugging_mvcc_slow_watcher_total') ?? 0),
   );
   if (bytes > limit / 10) {
-    const all = `${countText(count)} watches on ${countText(streams)} streams`;
+    const all = `${countText(count)} watches on ${amountText(streams, 'stream')}`;
     const what = `${all} take ${bytesText(bytes)}`;
     return { level: 'warning', what, remedies: [{ what: 'share one stream among many watches' }] };
   }
@@ -238,7 +238,7 @@ const oldVersion: Rule = ({ last }) => {
   }
   const keys = numberIn(last, 'etcd_debugging_mvcc_keys_total') ?? 0;
   if (!isBefore(version, 3, 4, 24) || keys < manyKeys) return undefined;
-  const what = `etcd ${version} looks at all ${countText(keys)} keys for each page of a list`;
+  const what = `etcd ${version} looks at all ${amountText(keys, 'key')} for each page of a list`;
   return { level: 'warning', what, remedies: [{ what: 'etcd 3.4.24, 3.5 or newer' }] };
 };
 

@@ -1,4 +1,5 @@
 /** Sizes, counts, times and commands as people read them. */
+import { plural } from '../basics/words';
 import type { MemoryParts } from './memory';
 
 /** In the order in which they are shown. */
@@ -28,6 +29,11 @@ export function bytesText(bytes: number): string {
 export function countText(count: number): string {
   const digits = String(Math.round(count));
   return digits.length < 5 ? digits : digits.replace(/\B(?=(\d{3})+$)/g, ' ');
+}
+
+/** `1 key`, `105 001 keys`. */
+export function amountText(count: number, one: string): string {
+  return `${countText(count)} ${plural(Math.round(count), one)}`;
 }
 
 export function durationText(seconds: number): string {

@@ -8,6 +8,7 @@ import { reportOf } from '../../chaos/report';
 import type { Stage } from '../../chaos/stage';
 import { fileTail } from '../../chaos/targets/memberProcess';
 import { writeReports, type PropertyResult } from '../../reports';
+import { shortened } from '../basics/words';
 import type { TestState } from './testState';
 
 const logLines = 5;
@@ -37,9 +38,7 @@ export function withParagraphs(error: Error, paragraphs: readonly string[]): Err
 
 function paragraph(title: string, lines: readonly string[]): readonly string[] {
   // The bar keeps runners from taking a member's stack trace for that of the test.
-  const shown = lines.map(
-    (line) => `  | ${line.length > columnsMax ? `${line.slice(0, columnsMax)}...` : line}`,
-  );
+  const shown = lines.map((line) => `  | ${shortened(line, columnsMax)}`);
   return lines.length === 0 ? [] : [[`${title}:`, ...shown].join('\n')];
 }
 

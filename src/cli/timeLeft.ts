@@ -1,4 +1,5 @@
 /** How long a run of several parts will still take, told by the lines of progress of its parts. */
+import { sum } from '../basics/lists';
 
 export interface PlannedPart {
   /** What its lines of progress begin with, before a colon. */
@@ -39,10 +40,6 @@ export class TimeLeft {
 }
 
 const overrunSecondsDefault = 5;
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
-}
 
 function rounded(seconds: number): string {
   if (seconds > 90) return `${Math.round(seconds / 60)} min`;

@@ -9,6 +9,8 @@ import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { ChannelCredentials, type CallCredentials, type ChannelOptions } from '@grpc/grpc-js';
 
+import { bareHost } from '../basics/hosts';
+
 export interface TlsOptions {
   /** PEM. Default: the roots of Node. */
   readonly rootCerts?: Buffer;
@@ -25,7 +27,7 @@ type Target = Parameters<ChannelCredentials['_createSecureConnector']>[0];
 /** `address` is `host:port`; the host of an IPv6 address is in brackets. */
 export function tlsCredentials(address: string, tls: TlsOptions = {}): ChannelCredentials {
   const { rootCerts = null, privateKey = null, certChain = null } = tls;
-  const host = tls.serverName ?? address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+  const host = tls.serverName ?? bareHost(address.replace(/:\d+$/, ''));
   if (isIP(host) === 0) return ChannelCredentials.createSsl(rootCerts, privateKey, certChain);
   return new UnnamedServerCredentials(
     ChannelCredentials.createSsl(rootCerts, privateKey, certChain, {

@@ -5,6 +5,7 @@
  * looking at it.
  */
 
+import { shortened } from '../basics/words';
 import type { Operation } from './types';
 
 /**
@@ -21,7 +22,7 @@ export type HistoryErrorCode =
   | 'limit'
   | 'unreadFields';
 
-const shownCharactersMax = 200;
+export const shownCharactersMax = 200;
 
 export class HistoryError extends Error {
   constructor(
@@ -39,14 +40,10 @@ export interface Place {
   readonly line: number;
 }
 
-export function shorten(text: string, charactersMax = shownCharactersMax): string {
-  return text.length <= charactersMax ? text : `${text.slice(0, charactersMax)}...`;
-}
-
 export function damagedLine(place: Place, text: string, reason: string): HistoryError {
   return new HistoryError(
     'damagedLine',
-    `${place.file}:${place.line}: ${reason}: ${JSON.stringify(shorten(text))}`,
+    `${place.file}:${place.line}: ${reason}: ${JSON.stringify(shortened(text, shownCharactersMax))}`,
   );
 }
 

@@ -17,7 +17,7 @@ export type {
   WrittenFile,
 } from './types';
 export { jsonOf, parseJson } from './exactJson';
-export { isEdnLiteral, sameValue, shownValue, valueKey, valueText } from './values';
+export { isEdnLiteral, isFields, sameValue, shownValue, valueKey, valueText } from './values';
 export type { EdnLiteral } from './values';
 export { HistoryError } from './errors';
 export type { HistoryErrorCode } from './errors';

@@ -5,9 +5,10 @@
  * is an empty history: a run that recorded nothing.
  */
 
+import { shortened } from '../basics/words';
 import { CsvReader, looksLikeCsv } from './foreign/custom/csv';
 import { EdnHistoryReader, looksLikeEdn } from './foreign/jepsen/ednHistory';
-import { HistoryError, shorten } from './errors';
+import { HistoryError, shownCharactersMax } from './errors';
 import { EtcdReportReader, looksLikeEtcdReport } from './foreign/robustness/etcdReport';
 import { parseJson } from './exactJson';
 import { withInitial, withWhatWasRead } from './initial';
@@ -223,7 +224,7 @@ const printed: readonly (readonly [RegExp, string])[] = [
 function unknownFormat(file: string, head: string): HistoryError {
   const lines = head.split('\n');
   const first = lines.findIndex((line) => line.trim() !== '');
-  const shown = JSON.stringify(shorten(lines[first]!.trim()));
+  const shown = JSON.stringify(shortened(lines[first]!.trim(), shownCharactersMax));
   const what =
     printed.find(([begin]) => begin.test(head.trimStart()))?.[1] ??
     `is no history in any format known (${historyFormats.join(', ')}); see docs/histories.md`;

@@ -5,6 +5,7 @@
  * and a state that was never reached are told by name, and fail it.
  */
 
+import { counted } from '../basics/words';
 import type { Answer } from './vocabulary';
 
 /** Answers to one operation. */
@@ -141,7 +142,7 @@ export class Evidence {
     if (f !== undefined) {
       const { refused, unknown, latestError } = this.answers.get(f)!;
       const why = latestError === undefined ? '' : `; the latest error: ${latestError}`;
-      return `"${f}" never succeeded, though it was tried ${refused + unknown} times${why}`;
+      return `"${f}" never succeeded, though it was tried ${counted(refused + unknown, 'time')}${why}`;
     }
     return this.missingFault ?? this.missingMark;
   }
@@ -153,7 +154,7 @@ export class Evidence {
         return `the fault "${name}" never struck in ${this.runs} runs`;
       }
       if (failed >= triesMax && failed === struck) {
-        const times = `${failed} of ${struck} times`;
+        const times = `${failed} of ${counted(struck, 'time')}`;
         return `the fault "${name}" failed ${times}; the latest: ${latestError}`;
       }
     }
@@ -181,6 +182,7 @@ export function reachedText({ runs, operations, faults, marks }: Reached): strin
     lines.push(`  ${f}: ${ok} ok, ${refused} refused, ${unknown} unknown`);
   }
   for (const [name, struck] of Object.entries(faults)) lines.push(`  fault ${name}: ${struck}`);
-  for (const [name, times] of Object.entries(marks)) lines.push(`  "${name}": in ${times} runs`);
+  for (const [name, times] of Object.entries(marks))
+    lines.push(`  "${name}": in ${counted(times, 'run')}`);
   return lines.join('\n');
 }

@@ -2,6 +2,7 @@
  * What a failed property says: one sentence, the steps that led there, and how to see it again.
  */
 
+import { counted } from '../basics/words';
 import type { History } from '../history';
 import type { Plan } from './plan';
 import { storyLines, wholeStory } from './story';
@@ -64,7 +65,7 @@ function textOf(parts: FailureParts): string {
     ...(isWhole ? wholeStory(steps) : storyLines(steps)),
     '',
     ...notes,
-    `Case ${cases}, made smaller ${shrinks} times.`,
+    `Case ${cases}, made smaller ${counted(shrinks, 'time')}.`,
     `To repeat it: ${ways.join(', or for good ')}`,
   ].join('\n');
 }

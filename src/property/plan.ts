@@ -7,6 +7,7 @@
  * shrunk piece by piece; with one list of decisions for the whole run, each piece taken out would
  * move all the rest.
  */
+import { sum } from '../basics/lists';
 
 /** What an arbitrary of an operation makes: a key, or a key and a value. */
 export type Argument = string | { readonly key?: string; readonly value?: unknown } | null;
@@ -57,8 +58,6 @@ export interface PlanSizes {
 
 /** One number for each thing that shrinking makes less of, the most important first. */
 export type PlanSize = readonly number[];
-
-const sum = (values: readonly number[]): number => values.reduce((total, one) => total + one, 0);
 
 export function sizeOf({ operations, faults, seed, jitterMs }: Plan): PlanSize {
   const all = [...operations, ...faults];

@@ -1,5 +1,6 @@
 /** Where the data of members differs, key by key: a hash says only that it does. */
 import { crc32 } from 'node:zlib';
+import { counted } from '../../../src/basics/words';
 import { toBuffer } from '../../../src/client';
 import type { EtcdKeyValue } from '../../../src/history';
 
@@ -48,5 +49,5 @@ export function differingKeys(members: readonly HeldKeys[]): readonly string[] {
     return [`${JSON.stringify(name)}: ${parts.join(', ')}`];
   });
   const left = lines.length - linesMax;
-  return left > 0 ? [...lines.slice(0, linesMax), `and ${left} more keys`] : lines;
+  return left > 0 ? [...lines.slice(0, linesMax), `and ${counted(left, 'more key')}`] : lines;
 }

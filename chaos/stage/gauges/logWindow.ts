@@ -4,10 +4,10 @@
  * long as a process lives: a restarted one begins behind a snapshot that it does not name. From
  * version 3.6 on it prints only how many entries it keeps, and forgets the others soon.
  */
-import { readFileSync } from 'node:fs';
 
 import { fetchMetrics, metricsUrl, type TlsOptions } from '../../../src/client';
 import type { RunningCluster } from '../../target';
+import { textIn } from '../../targets/systemFiles';
 
 const gauge = /^log_first_index (\d+)$/m;
 const compacted = [
@@ -33,7 +33,7 @@ export async function compactedIndex(
   if (!cluster.description.target.includes('etcd')) return undefined;
   const file = cluster.log(name);
   if (file === undefined) return undefined;
-  const log = read(file);
+  const log = textIn(file) ?? '';
   const printed = compactedInLog(log);
   if (printed !== undefined) return printed;
   const kept = keptEntries(log);
@@ -70,14 +70,6 @@ async function metricsOf(clientUrl: string, tls: TlsOptions | undefined): Promis
     return (await fetchMetrics(metricsUrl(clientUrl, tls), tls)).text;
   } catch {
     // A store without metrics tells nothing.
-    return '';
-  }
-}
-
-function read(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
     return '';
   }
 }

@@ -2,10 +2,10 @@
  * Measures the anonymous memory of each member while a run goes on: what the process itself holds,
  * without files that the kernel may drop. Only where the system shows it (Linux, own processes).
  */
-import { readFileSync } from 'node:fs';
 
 import type { Series } from '../../../reports';
 import type { RunningCluster } from '../../target';
+import { textIn } from '../../targets/systemFiles';
 
 export interface MemorySamplerOptions {
   readonly cluster: RunningCluster;
@@ -30,12 +30,7 @@ const samplesMax = 2_000;
  * the system does not say.
  */
 export function anonymousMiB(pid: number | undefined): number | null {
-  if (pid === undefined) return null;
-  try {
-    return anonymousIn(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  } catch {
-    return null;
-  }
+  return pid === undefined ? null : anonymousIn(textIn(`/proc/${pid}/status`) ?? '');
 }
 
 /** The same from the text of `/proc/PID/status`. */

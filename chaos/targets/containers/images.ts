@@ -3,8 +3,10 @@
  * member in a foreign image.
  */
 import { TargetError } from '../../target';
+import { WaitTimeout } from '../../wait';
 import { howToBuild, imageMissing } from './pod';
 import { hasImage, type ContainerRuntime } from './runtime';
+import { within } from './within';
 
 /** Built from this repository's Dockerfile. */
 export const referenceImage = 'raft-crucible/reference';
@@ -27,17 +29,12 @@ export async function provideImage(runtime: ContainerRuntime, image: string): Pr
   if (await hasImage(engine, image)) return;
   const name = library.ImageName.fromString(image);
   let reason = 'the pull took too long';
-  const pulled = client.image.pull(name, { force: true, platform: undefined }).catch((error) => {
+  const pulled = client.image.pull(name, { force: true, platform: undefined });
+  await within(pullLimitMs, 'the pull', pulled).catch((error) => {
+    if (error instanceof WaitTimeout) return;
     reason = error instanceof Error ? error.message : String(error);
   });
-  await Promise.race([pulled, timeout(pullLimitMs)]);
   if (!(await hasImage(engine, image))) throw imageMissing(image, reason);
-}
-
-function timeout(limitMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, limitMs).unref();
-  });
 }
 
 /** The image for pods: the given one, ours where it was built, or a public one. */

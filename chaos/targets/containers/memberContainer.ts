@@ -5,7 +5,7 @@
  * prints is read from before its start on, so that nothing is lost and nothing comes twice, and
  * goes to a file that outlives the container.
  */
-import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 
@@ -13,6 +13,7 @@ import { endOfLog } from '../memberProcess';
 import type { MemberUnit } from '../memberUnit';
 import { TargetError, type MemberState, type UnexpectedExit } from '../../target';
 import { waitFor } from '../../wait';
+import { textIn } from '../systemFiles';
 import { imageMissing, NoWait, type Pod } from './pod';
 import { statusOf, type ContainerRuntime, type EngineContainer } from './runtime';
 import { within } from './within';
@@ -31,11 +32,10 @@ export interface MemberContainerOptions {
   readonly memoryBytesMax?: number | undefined;
   /** Where standard output and standard error go, appended. */
   readonly logFile: string;
-  /** How long an orderly stop may take before the container is killed. Default 10 000 ms. */
-  readonly stopLimitMs?: number;
 }
 
-const stopLimitMsDefault = 10_000;
+/** How long an orderly stop may take before the container is killed. */
+const stopLimitMs = 10_000;
 /** For one call of the engine; creating a container can take seconds on a busy machine. */
 const callLimitMs = 60_000;
 
@@ -103,10 +103,9 @@ export class MemberContainer implements MemberUnit {
     this.expect('stop', 'running', 'paused');
     this.exitIsExpected = true;
     if (this.current === 'paused') await this.thaw();
-    const limitMs = this.options.stopLimitMs ?? stopLimitMsDefault;
-    const t = Math.ceil(limitMs / 1_000);
+    const t = Math.ceil(stopLimitMs / 1_000);
     await this.call('stop', (container) => container.stop({ t }));
-    await this.untilDown('stop', limitMs + callLimitMs);
+    await this.untilDown('stop', stopLimitMs + callLimitMs);
   }
 
   /** Freezes all processes of the container; resolves once they stand still. */
@@ -283,10 +282,5 @@ function signalOf(status: number | undefined): string | null {
 
 /** Whether a process number that the engine gave means the same process on this machine. */
 function isProcessOf(pid: number, containerId: string): boolean {
-  if (pid <= 0) return false;
-  try {
-    return readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(containerId);
-  } catch {
-    return false;
-  }
+  return pid > 0 && textIn(`/proc/${pid}/cgroup`)?.includes(containerId) === true;
 }

@@ -7,8 +7,9 @@
  * container that uses the same engine) this cannot be seen; then it remains unknown.
  */
 import { execFileSync, type StdioOptions } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+
+import { statOf, textIn } from '../systemFiles';
 
 export interface Runner {
   readonly host: string;
@@ -19,25 +20,15 @@ export interface Runner {
 }
 
 function bootId(): string {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return textIn('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
 }
 
 /** When a process started, in whatever unit the system has; undefined when there is none. */
 export function processStart(pid: number): string | undefined {
   if (process.platform === 'linux') {
-    try {
-      const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-      // Field 22; the fields are counted after the command, which may contain spaces.
-      const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-      // A zombie is dead; only its parent has not noticed yet.
-      return fields[0] === 'Z' ? undefined : fields[19];
-    } catch {
-      return undefined;
-    }
+    const fields = statOf(pid);
+    // A zombie is dead; only its parent has not noticed yet. The start is field 22 of the file.
+    return fields[0] === 'Z' ? undefined : fields[19];
   }
   try {
     const argv = ['-o', 'lstart=', '-p', String(pid)];

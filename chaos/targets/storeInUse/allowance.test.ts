@@ -1,5 +1,6 @@
 /** One limit for all parts of a run: turns are spread evenly, and bytes end at the share. */
-import { Allowance, mebibytes, quotaShare } from './allowance';
+import { mib } from '../../../models/memory';
+import { Allowance, quotaShare } from './allowance';
 
 describe('the limit of requests a second', () => {
   it('spreads requests of all clients over the second', async () => {
@@ -38,7 +39,7 @@ describe('the limit of bytes', () => {
     const lines: string[] = [];
     const allowance = new Allowance({ say: (line) => lines.push(line) });
     const freeBytes = 2 ** 24;
-    allowance.limitBytes(freeBytes, (most) => `at most ${mebibytes(most)}`);
+    allowance.limitBytes(freeBytes, (most) => `at most ${mib(most)}`);
     allowance.limitBytes(2 ** 40, () => 'another one');
     let written = 0;
     while (allowance.spend(1_000)) written += 1_000;

@@ -4,6 +4,7 @@
  *
  * One object goes through the whole run, so that five workloads have one limit and not five.
  */
+import { mib } from '../../../models/memory';
 import { pause } from '../../wait';
 
 /** What reaches beyond the keys of a run: the name that permits it, and what it does to others. */
@@ -101,11 +102,6 @@ export class Allowance {
   /** The limit in words, for a reason or a note. */
   get spentReason(): string {
     const share = `${quotaShare * 100} % of the free quota`;
-    return `the run has written as much as it may (${share}: ${mebibytes(this.bytesMax ?? 0)})`;
+    return `the run has written as much as it may (${share}: ${mib(this.bytesMax ?? 0)})`;
   }
-}
-
-export function mebibytes(bytes: number): string {
-  const mib = bytes / 2 ** 20;
-  return `${mib < 10 ? mib.toFixed(1) : Math.round(mib)} MiB`;
 }

@@ -9,7 +9,6 @@ export class SteadyWriter {
   private lastSuccessMs = performance.now();
   private longestMs = 0;
   private count = 0;
-  private failures = 0;
   private readonly ended = new AbortController();
   private readonly work: Promise<void>;
 
@@ -22,10 +21,6 @@ export class SteadyWriter {
 
   get writes(): number {
     return this.count;
-  }
-
-  get refused(): number {
-    return this.failures;
   }
 
   /** The longest time without a successful write since it was asked last. */
@@ -52,7 +47,6 @@ export class SteadyWriter {
         this.lastSuccessMs = now;
         this.count++;
       } else {
-        this.failures++;
         endpoint = (endpoint + 1) % this.client.endpoints.length;
       }
       await pause(restMs, this.ended.signal);

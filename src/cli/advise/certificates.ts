@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
 import type { Certificate } from '../../advice';
+import { bareHost } from '../../basics/hosts';
 import { metricsUrl, type TlsOptions } from '../../client';
 
 const handshakeLimitMs = 5_000;
@@ -16,7 +17,7 @@ function lasting(what: string, raw: Buffer): Certificate {
 function shownBy(url: string, tls: TlsOptions | undefined): Promise<readonly Certificate[]> {
   const { protocol, hostname, port } = metricsUrl(url, tls);
   if (protocol !== 'https:') return Promise.resolve([]);
-  const place = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 443) };
+  const place = { host: bareHost(hostname), port: Number(port || 443) };
   const own = { ca: tls?.rootCerts, cert: tls?.certChain, key: tls?.privateKey };
   return new Promise((resolve) => {
     // One that has run out must be read too; nothing is sent on this connection.

@@ -6,6 +6,7 @@
 import { plainDescription } from '../../../models';
 import type { RegisteredModel } from '../../../models';
 import { scaleOf } from '../../../reports/clock';
+import { shortened } from '../../basics/words';
 import type { History, Operation } from '../../history';
 
 /** Operations of other names stand behind these, and what comes later says no more. */
@@ -22,7 +23,7 @@ export function readAs(history: History, model: RegisteredModel | undefined): st
   const timeOf = timesOf(operations);
   const texts = examplesIn(operations).map((operation) => {
     const text = model?.describeOperation(operation) ?? plainDescription(operation);
-    return `${cut(text)} by client ${operation.process}, ${timeOf(operation)}`;
+    return `${shortened(text, charactersMax)} by client ${operation.process}, ${timeOf(operation)}`;
   });
   const rest = operations.length > texts.length ? ', ...' : '';
   const left = unread.length === 0 ? '' : `; not read: ${unread.join(', ')}`;
@@ -42,10 +43,6 @@ function examplesIn(operations: readonly Operation[]): readonly Operation[] {
 function told({ outcome, output }: Operation): number {
   if (outcome !== 'ok') return 0;
   return output === null || output === undefined ? 1 : 2;
-}
-
-function cut(text: string): string {
-  return text.length <= charactersMax ? text : `${text.slice(0, charactersMax)}...`;
 }
 
 const units = [

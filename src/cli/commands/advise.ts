@@ -8,6 +8,7 @@ import { TargetError } from '../../../chaos';
 import { advicePage, adviceText, adviceVerdict, overallVerdict } from '../../../reports';
 import type { AdviceVerdict, KnownFailure } from '../../../reports';
 import { durationText, sharedAdvice, type StoreAdvice } from '../../advice';
+import { counted } from '../../basics/words';
 import { readHistory, writeHistory } from '../advise/historyFile';
 import { StoreNotSeen } from '../advise/members';
 import { newsOf, newsOfNothing } from '../advise/news';
@@ -95,7 +96,7 @@ async function run(endpoints: string, options: AdviseOptions): Promise<void> {
   let told: string | undefined;
   try {
     do {
-      progress.update(`looking at ${urls.length} members for ${durationText(seconds)}`);
+      progress.update(`looking at ${counted(urls.length, 'member')} for ${durationText(seconds)}`);
       startedAt = new Date();
       const seen = await observe({ ...look, earlier, onLooks });
       progress.clear();

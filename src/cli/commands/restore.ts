@@ -3,6 +3,7 @@
  * snapshot, as `etcdctl snapshot restore` does for etcd.
  */
 import { Command } from 'commander';
+import { counted } from '../../basics/words';
 import { DamagedBytes } from '../../kv';
 import { ConfigError, parseCluster } from '../../server/config/clusterConfig';
 import { Logger } from '../../server/config/logger';
@@ -59,7 +60,7 @@ async function restore(snapshot: string, options: RestoreOptions): Promise<void>
     const cluster = parseCluster(name, list, initialClusterToken);
     const { head, keys, revision } = await restoreMember(snapshot, dataDir, cluster, logger);
     const result = { dataDir, keys, revision, index: head.index, from: head.clusterId };
-    const text = `${dataDir}: ${keys} keys at revision ${revision}, from cluster ${head.clusterId}`;
+    const text = `${dataDir}: ${counted(keys, 'key')} at revision ${revision}, from cluster ${head.clusterId}`;
     process.stdout.write(`${json ? JSON.stringify(result) : text}\n`);
   } catch (error) {
     if (error instanceof ConfigError || error instanceof SavedSnapshotError) {

@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 
+import { bareHost } from '../../basics/hosts';
 import { UsageError } from '../usageError';
 
 const limitMs = 10_000;
@@ -14,7 +15,7 @@ const limitMs = 10_000;
 export async function requireTrusted(url: string): Promise<void> {
   if (!url.startsWith('rediss://') || !URL.canParse(url)) return;
   const { hostname, port } = new URL(url);
-  const host = hostname.replaceAll(/^\[|\]$/g, '');
+  const host = bareHost(hostname);
   const socket = connect({
     host,
     port: Number(port || 6379),

@@ -4,6 +4,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { counted } from '../../basics/words';
 import {
   describeFault,
   describeOperation,
@@ -123,7 +124,7 @@ export function describeFailure(failure: Failure): string {
       .filter(Boolean)
       .map((line) => `  ${line}`),
     `swarm: ${describeSwarm(plan)}`,
-    `shrunk: ${plan.faults.length} faults, ${plan.operations.length} operations, ` +
+    `shrunk: ${counted(plan.faults.length, 'fault')}, ${counted(plan.operations.length, 'operation')}, ` +
       `${failure.events} events (from ${original.faults} faults, ` +
       `${original.operations} operations; ${failure.shrinkRuns} runs, ` +
       `${(failure.shrinkMs / 1000).toFixed(1)} s)`,

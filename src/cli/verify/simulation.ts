@@ -1,6 +1,7 @@
 /** The simulator's part of a verification: seeds of the reference, one verdict for all. */
 import { join, relative } from 'node:path';
 import type { Counterexample, Evidence, PropertyResult } from '../../../reports';
+import { counted } from '../../basics/words';
 import type { Plan } from '../../simulator';
 import type { Progress } from '../progress';
 import { columnsOf, describeFailure, minimize, saveFailure } from '../simulation/failure';
@@ -52,7 +53,7 @@ export async function simulationProperty(request: SimulationRequest): Promise<Pr
     },
   });
   const seconds = (summary.ms / 1_000).toFixed(1);
-  progress.line(`simulator: ${summary.seeds} seeds in ${seconds} s, judged`);
+  progress.line(`simulator: ${counted(summary.seeds, 'seed')} in ${seconds} s, judged`);
   const evidence = evidenceOf(summary);
   if (failure !== undefined) {
     progress.update('simulator: shrinking the failure ...');

@@ -18,6 +18,7 @@ import {
   type ChaosResult,
 } from '../../../chaos';
 import type { PropertyResult } from '../../../reports';
+import { counted } from '../../basics/words';
 import type { Progress } from '../progress';
 import { UsageError } from '../usageError';
 import type { TargetOption } from './target';
@@ -144,7 +145,7 @@ async function chaosPart(
           });
     const count = result.history.history.operations.length;
     const faults = result.faults.reduce((sum, kind) => sum + kind.count, 0);
-    progress.line(`${name}: ${count} operations, ${faults} faults, judged`);
+    progress.line(`${name}: ${counted(count, 'operation')}, ${counted(faults, 'fault')}, judged`);
     return silentIn === undefined ? result : withLessTime(result, silentIn);
   } catch (error) {
     if (error instanceof TargetError) throw new NotStarted(error.message);

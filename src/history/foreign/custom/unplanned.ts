@@ -1,5 +1,6 @@
 /** Why the fields of a file cannot be understood, with the option that would say what they are. */
 
+import { listed } from '../../../basics/words';
 import { columnsOf } from './columns';
 import type { Column } from './columns';
 import { timeOf } from './durations';
@@ -13,16 +14,14 @@ export const strangeRecord =
   'is no event, fault, watch, watcher or meta line; see docs/histories.md';
 const namesShown = 12;
 
-function listed(names: readonly string[]): string {
-  const rest = names.length - namesShown;
-  return names.slice(0, namesShown).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
-}
-
 /** What is wrong with fields that the user named and no record has. */
 export function strangerIn(records: readonly Fields[], told: ToldFields): string | undefined {
   for (const name of Object.values(told)) {
     if (name === null || records.some((record) => Object.hasOwn(record, name))) continue;
-    const there = listed([...new Set(records.slice(0, 100).flatMap((one) => Object.keys(one)))]);
+    const there = listed(
+      [...new Set(records.slice(0, 100).flatMap((one) => Object.keys(one)))],
+      namesShown,
+    );
     return `--fields names ${JSON.stringify(name)}, which no record has; there are ${there}`;
   }
   return undefined;
@@ -31,7 +30,10 @@ export function strangerIn(records: readonly Fields[], told: ToldFields): string
 /** Why it is not known what the records are. */
 export function whyNoPlan(records: readonly Fields[], told: ToldFields): string {
   const columns = columnsOf(records);
-  const there = listed(columns.map(({ name }) => name));
+  const there = listed(
+    columns.map(({ name }) => name),
+    namesShown,
+  );
   if (!columns.some((column) => column.isOfTexts)) return strangeRecord;
   const isTimed = told.call !== undefined || timesFor(columns, 'call').length > 0;
   if (!isTimed) {
@@ -80,7 +82,7 @@ export function whyUnpaired(
   const found = names.find((name) => !taken.includes(name) && takesTurns(name));
   const what = 'no field says which call an answer belongs to';
   return found === undefined
-    ? `${what}, of ${listed(names)}: record the client, or an id of the operation`
+    ? `${what}, of ${listed(names, namesShown)}: record the client, or an id of the operation`
     : `${what}: ${howToTell(told, optionFor('process', found))}`;
 }
 

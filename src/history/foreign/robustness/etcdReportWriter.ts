@@ -14,6 +14,7 @@
  * their hash, as there.
  */
 
+import { addTo } from '../../../basics/lists';
 import type {
   DeleteOutput,
   RangeInput,
@@ -42,11 +43,7 @@ export function encodeEtcdReport({ operations, watches = [] }: History): readonl
   const shift = Math.max(0, firstCall - Math.floor(earliestCall(taken)));
   const places = placesOf(taken, shift);
   const byProcess = new Map<number, string[]>();
-  taken.forEach((operation, i) => {
-    const list = byProcess.get(operation.process) ?? [];
-    list.push(jsonLine(reported(operation, places[i]!)));
-    byProcess.set(operation.process, list);
-  });
+  taken.forEach((one, i) => addTo(byProcess, one.process, jsonLine(reported(one, places[i]!))));
   const processes = [...byProcess.keys()].sort((a, b) => a - b);
   const clients = processes.map((process) => byProcess.get(process)!);
   if (!showsEmptyStore(taken) && taken.some(isFirstChange)) {
