@@ -11,13 +11,15 @@
 
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { loadavg, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { buildSync } from 'esbuild';
 import { checkLinearizable, kv, modelNamed, queue, register, set } from '../models';
+import { sum } from '../src/basics/lists';
 import { anchors, appendItems, familyItems, generalItems, storedItems } from './checkerCorpus';
 import type { Item } from './checkerCorpus';
 import { buildGoModule } from './goModule';
+import { cpuMsOf, loadAverages, median, rounded, say, valueOf } from './measure';
 
 interface PorcupineFigures {
   readonly verdict: string;
@@ -55,31 +57,6 @@ const checkMsMax = 30_000;
  * logs and 6 key-value logs: for a machine without Go, where only part of them may be at hand.
  */
 const recorded = { 'jepsen-etcd': 720.4, kv: 322 };
-
-function say(line: object): void {
-  console.log(JSON.stringify(line));
-}
-
-function option(name: string, otherwise: string): string {
-  const at = process.argv.indexOf(name);
-  return at === -1 ? otherwise : process.argv[at + 1]!;
-}
-
-function cpuMsOf(run: () => void): number {
-  const start = process.cpuUsage();
-  run();
-  const { user, system } = process.cpuUsage(start);
-  return (user + system) / 1000;
-}
-
-function rounded(ms: number): number {
-  return Math.round(ms * 1000) / 1000;
-}
-
-function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[sorted.length >> 1]!;
-}
 
 function runPorcupine(binary: string, { model, path }: Item, timeout: string): PorcupineFigures {
   const text = execFileSync(binary, ['-timeout', `${timeout}s`, `${model}=${path}`], {
@@ -125,14 +102,14 @@ function measure(item: Item, binary: string | undefined, timeout: string): Line 
     verdict,
     expected: item.expected,
     methods: [...new Set(partitions.map(({ method }) => method))].join(','),
-    cpuMsCold: rounded(cold),
-    cpuMsWarm: rounded(line.cpuMsWarm),
+    cpuMsCold: rounded(cold, 3),
+    cpuMsWarm: rounded(line.cpuMsWarm, 3),
     nodes,
     peakMiB: Math.round(process.resourceUsage().maxRSS / 1024),
     porcupine: porcupine && {
       verdict: porcupine.verdict,
-      cpuMsCold: rounded(porcupine.cpuMsCold),
-      cpuMsWarm: rounded(porcupine.cpuMsWarm),
+      cpuMsCold: rounded(porcupine.cpuMsCold, 3),
+      cpuMsWarm: rounded(porcupine.cpuMsWarm, 3),
       peakMiB: Math.round(porcupine.peakMiB),
     },
   });
@@ -177,15 +154,14 @@ function measureCold(items: readonly Item[], child: Child): object {
   const named = items.map(({ model, path }) => `${model}=${path}`);
   const runs = Array.from({ length: 5 }, () => child.run(...named));
   return {
-    cpuMsCold: rounded(median(runs.map(({ cpuMs }) => cpuMs as number))),
+    cpuMsCold: rounded(median(runs.map(({ cpuMs }) => cpuMs as number)), 3),
     /** Of that, what it took until our first line: the floor of Node and loading the bundle. */
-    startCpuMs: rounded(median(runs.map(({ startCpuMs }) => startCpuMs as number))),
+    startCpuMs: rounded(median(runs.map(({ startCpuMs }) => startCpuMs as number)), 3),
   };
 }
 
 function summarize(lines: readonly Line[], child: Child): void {
   const anchored = lines.filter(({ item }) => anchors.includes(item.set));
-  const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
   const cpuMsWarm = sum(anchored.map((line) => line.cpuMsWarm));
   const isMeasured = anchored.every(({ porcupine }) => porcupine !== undefined);
   const porcupineCpuMs = isMeasured
@@ -202,18 +178,18 @@ function summarize(lines: readonly Line[], child: Child): void {
     summary: true,
     files: lines.length,
     anchorFiles: anchored.length,
-    cpuMsWarm: rounded(cpuMsWarm),
+    cpuMsWarm: rounded(cpuMsWarm, 3),
     ...measureCold(
       anchored.map(({ item }) => item),
       child,
     ),
-    porcupineCpuMs: rounded(porcupineCpuMs),
+    porcupineCpuMs: rounded(porcupineCpuMs, 3),
     porcupineFigures: isMeasured ? 'this run' : 'recorded, of all 108 anchor files',
-    ratioWarm: rounded(porcupineCpuMs / cpuMsWarm),
+    ratioWarm: rounded(porcupineCpuMs / cpuMsWarm, 3),
     wrong: wrong.map(({ item }) => item.file),
     differentFromPorcupine: differing.map(({ item }) => item.file),
     undecidedByPorcupine: lines.filter(({ porcupine }) => porcupine?.verdict === 'unknown').length,
-    load: loadavg().map((value) => Math.round(value * 10) / 10),
+    load: loadAverages(),
     node: process.version,
   });
   if (wrong.length + differing.length > 0) process.exitCode = 1;
@@ -226,8 +202,8 @@ function main(): void {
       ? given
       : (process.env['RAFT_CRUCIBLE_HISTORIES'] ?? join(__dirname, '../../shared/histories')),
   );
-  const sets = option('--sets', setsAll.join(',')).split(',');
-  const timeout = option('--timeout', '5');
+  const sets = valueOf('--sets')?.split(',') ?? setsAll;
+  const timeout = valueOf('--timeout') ?? '5';
   const directory = mkdtempSync(join(tmpdir(), 'bench-checker-'));
   try {
     const binary = buildGoModule('porcupine', directory);

@@ -11,11 +11,7 @@ import { createReader, encodeHistory, readHistory } from '../src/history';
 import type { History } from '../src/history';
 import { hardHistory } from '../properties/checker/hardHistories';
 import { optimizeLater } from '../src/cli/check/optimizeLater';
-
-function cpuMs(since?: NodeJS.CpuUsage): number {
-  const { user, system } = process.cpuUsage(since);
-  return (user + system) / 1000;
-}
+import { cpuMs, say } from './measure';
 
 const MIB_IN_KIB = 1024;
 
@@ -90,7 +86,4 @@ function checkLarge(path: string): object {
 optimizeLater();
 const [command, ...rest] = process.argv.slice(2) as [string, ...string[]];
 if (command === 'write') write(rest[1]!, Number(rest[0]));
-else
-  console.log(
-    JSON.stringify(command === 'large' ? checkLarge(rest[0]!) : checkFiles([command, ...rest])),
-  );
+else say(command === 'large' ? checkLarge(rest[0]!) : checkFiles([command, ...rest]));

@@ -9,9 +9,9 @@
  * on the heap.
  */
 import { randomBytes } from 'node:crypto';
-import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { op } from '../src/history';
+import { fail, loadAverages, median, rounded, say } from './measure';
 import { anonymousBytes, answered, inParallel, MeasuredStore } from './memory/store';
 
 /** Puts in one transaction, as bulk loaders send them. */
@@ -52,7 +52,7 @@ async function timed(run: () => Promise<unknown>): Promise<number> {
 async function medianMs(times: number, run: (i: number) => Promise<unknown>): Promise<number> {
   const all: number[] = [];
   for (let i = 0; i < times; i++) all.push(await timed(() => run(i)));
-  return Number(all.sort((a, b) => a - b)[times >> 1]!.toFixed(2));
+  return rounded(median(all));
 }
 
 /** The longest of the puts that are sent, one after the other, while `run` goes on. */
@@ -66,7 +66,7 @@ async function slowestPutMs(store: MeasuredStore, run: Promise<unknown>): Promis
     slowest = Math.max(slowest, await timed(() => answered(put)));
   }
   await stop;
-  return Number(slowest.toFixed(2));
+  return rounded(slowest);
 }
 
 async function reads(store: MeasuredStore, keys: number) {
@@ -101,11 +101,11 @@ async function reads(store: MeasuredStore, keys: number) {
       const range = { key: keyOf(at(i)), end: keyOf(at(i) + PAGE_KEYS) };
       return answered(client.range(range, { endpoint }));
     }),
-    countMs: Number(countMs.toFixed(2)),
+    countMs: rounded(countMs),
     putDuringCountMs,
     termChanges: Number(after.value.raftTerm - raftTerm),
-    firstPageMs: Number(firstPageMs!.toFixed(2)),
-    laterPageMs: Number(laterPages.sort((a, b) => a - b)[PAGES >> 1]!.toFixed(2)),
+    firstPageMs: rounded(firstPageMs!),
+    laterPageMs: rounded(median(laterPages)),
   };
 }
 
@@ -141,22 +141,20 @@ async function measure(target: string): Promise<void> {
       await untilServed(store);
     });
     look();
-    console.log(
-      JSON.stringify({
-        case: 'keys',
-        target,
-        keys,
-        valueBytes: value.length,
-        loadSeconds: Number((loadMs / 1000).toFixed(1)),
-        keysPerSecond: Math.round((keys / loadMs) * 1000),
-        anonMaxLoadingBytes: loadMax,
-        anonMaxReadingBytes: readMax,
-        startSeconds: Number((startMs / 1000).toFixed(2)),
-        anonMaxStartingBytes: highest,
-        ...readFigures,
-        loadAverages: loadavg().map((average) => Number(average.toFixed(2))),
-      }),
-    );
+    say({
+      case: 'keys',
+      target,
+      keys,
+      valueBytes: value.length,
+      loadSeconds: Number((loadMs / 1000).toFixed(1)),
+      keysPerSecond: Math.round((keys / loadMs) * 1000),
+      anonMaxLoadingBytes: loadMax,
+      anonMaxReadingBytes: readMax,
+      startSeconds: Number((startMs / 1000).toFixed(2)),
+      anonMaxStartingBytes: highest,
+      ...readFigures,
+      loadAverages: loadAverages(),
+    });
   } finally {
     clearInterval(sampler);
   }
@@ -180,7 +178,4 @@ async function main(): Promise<void> {
   }
 }
 
-main().catch((error: unknown) => {
-  console.error(error instanceof Error ? error.message : error);
-  process.exitCode = 1;
-});
+main().catch(fail);

@@ -10,12 +10,13 @@
  * time; `slope` is in bytes of memory per byte written, over the member whose slope is largest,
  * by the criterion of `models/memory` (bounds of its interval beside it).
  */
-import { loadavg } from 'node:os';
+import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { judgeMemory, median, mib, type MemorySample } from '../models/memory';
-import { MEMORY_CASES, type MemoryCase } from './memory/cases';
+import { fail, loadAverages, rounded, say } from './measure';
 import { answered, inParallel, MeasuredStore } from './memory/store';
 
+const KIB = 2 ** 10;
 const MIB = 2 ** 20;
 /** Old revisions are dropped this often; these many stay. */
 const COMPACT_EVERY_BYTES = 64 * MIB;
@@ -23,6 +24,23 @@ const REVISIONS_KEPT = 10;
 /** As many in a short run as the criterion wants, and one in 16 MiB of a long one. */
 const SAMPLES_MIN = 64;
 const SAMPLE_EVERY_BYTES = 16 * MIB;
+
+/** Overwrites so many keys in turn, with `width` requests under way at a time. */
+interface MemoryCase {
+  readonly valueBytes: number;
+  readonly keys: number;
+  readonly width: number;
+  /** MiB of payload unless asked otherwise; less for etcd, which keeps them in memory. */
+  readonly reference: number;
+  readonly etcd: number;
+}
+
+const MEMORY_CASES: Readonly<Record<string, MemoryCase>> = {
+  'overwrite-1MiB': { valueBytes: MIB, keys: 1, width: 4, reference: 5600, etcd: 700 },
+  'entries-1KiB': { valueBytes: KIB, keys: 64, width: 128, reference: 1280, etcd: 320 },
+  'entries-64KiB': { valueBytes: 64 * KIB, keys: 64, width: 16, reference: 1280, etcd: 700 },
+  'entries-1MiB': { valueBytes: MIB, keys: 64, width: 4, reference: 1280, etcd: 700 },
+};
 
 const { values: flags } = parseArgs({
   options: {
@@ -68,16 +86,18 @@ class Sampler {
   }
 }
 
-async function write(store: MeasuredStore, { load }: MemoryCase, bytes: number): Promise<Sampler> {
+async function write(store: MeasuredStore, load: MemoryCase, bytes: number): Promise<Sampler> {
   const { client, leaderEndpoint } = store;
+  const value = randomBytes(load.valueBytes).toString('ascii');
   let written = 0;
   let compacted = 0;
   const everyBytes = Math.min(SAMPLE_EVERY_BYTES, bytes / SAMPLES_MIN);
   const sampler = new Sampler(store, () => written, everyBytes);
   try {
-    await inParallel(Math.ceil(bytes / load.requestBytes), load.width, async (index) => {
-      const revision = await load.send(client, leaderEndpoint, index);
-      written += load.requestBytes;
+    await inParallel(Math.ceil(bytes / load.valueBytes), load.width, async (index) => {
+      const put = { key: `key-${index % load.keys}`, value };
+      const { revision } = await answered(client.put(put, { endpoint: leaderEndpoint }));
+      written += load.valueBytes;
       if (written - compacted < COMPACT_EVERY_BYTES) return;
       compacted = written;
       const request = { revision: Math.max(1, revision - REVISIONS_KEPT) };
@@ -94,8 +114,7 @@ async function write(store: MeasuredStore, { load }: MemoryCase, bytes: number):
 async function measure(name: string, target: 'reference' | 'etcd'): Promise<void> {
   const memoryCase = MEMORY_CASES[name]!;
   const asked = target === 'etcd' ? flags['etcd-bytes'] : flags.bytes;
-  const usual = target === 'etcd' ? memoryCase.etcdBytes : memoryCase.bytes;
-  const bytes = asked === undefined ? usual : Number(asked);
+  const bytes = asked === undefined ? memoryCase[target] * MIB : Number(asked);
   await using store = await MeasuredStore.start({
     target,
     memberCount: Number(flags.members),
@@ -115,28 +134,22 @@ async function measure(name: string, target: 'reference' | 'etcd'): Promise<void
   const secondHalf = sampler.members.map((samples) =>
     median(samples.slice(samples.length >> 1).map(({ anonBytes }) => anonBytes)),
   );
-  console.log(
-    JSON.stringify({
-      case: name,
-      target,
-      entryBytes: Math.round(memoryCase.load.requestBytes),
-      writtenBytes: Math.round(bytes),
-      anonStartBytes: Math.max(...before),
-      anonMaxBytes: sampler.max,
-      anonMedianBytes: Math.max(...secondHalf),
-      anonMax: mib(sampler.max),
-      slope: round(steepest?.slope),
-      slopeLow: round(steepest?.low),
-      slopeHigh: round(steepest?.high),
-      growth: judged.map(({ growth }) => growth),
-      mibPerSecond: round(bytes / MIB / seconds),
-      loadAverages: loadavg().map((value) => round(value)),
-    }),
-  );
-}
-
-function round(value: number | undefined): number | undefined {
-  return value === undefined ? undefined : Number(value.toFixed(3));
+  say({
+    case: name,
+    target,
+    entryBytes: memoryCase.valueBytes,
+    writtenBytes: Math.round(bytes),
+    anonStartBytes: Math.max(...before),
+    anonMaxBytes: sampler.max,
+    anonMedianBytes: Math.max(...secondHalf),
+    anonMax: mib(sampler.max),
+    slope: steepest && rounded(steepest.slope, 3),
+    slopeLow: steepest && rounded(steepest.low, 3),
+    slopeHigh: steepest && rounded(steepest.high, 3),
+    growth: judged.map(({ growth }) => growth),
+    mibPerSecond: rounded(bytes / MIB / seconds, 3),
+    loadAverages: loadAverages(),
+  });
 }
 
 async function main(): Promise<void> {
@@ -155,7 +168,4 @@ async function main(): Promise<void> {
   }
 }
 
-main().catch((error: unknown) => {
-  console.error(error instanceof Error ? error.message : error);
-  process.exitCode = 1;
-});
+main().catch(fail);

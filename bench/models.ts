@@ -17,6 +17,7 @@ import { hardHistory } from '../properties/checker/hardHistories';
 import { plainQueue, plainRegister, plainSet } from '../properties/checker/tenLineModels';
 import type { History, Operation } from '../src/history';
 import { generalItems } from './checkerCorpus';
+import { cpuMsOf, median, rounded, say } from './measure';
 
 const rounds = 9;
 const budgetMs = 10_000;
@@ -40,21 +41,10 @@ const checks: Readonly<Record<string, readonly [builtIn: Check, plain: Check]>> 
   queue: [checkOf(queue()), checkOf(plainQueue)],
 };
 
-function cpuMs(run: () => void): number {
-  const start = process.cpuUsage();
-  run();
-  const { user, system } = process.cpuUsage(start);
-  return (user + system) / 1000;
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1]!;
-}
-
 function measure(check: Check, history: Subject['history']) {
   const { verdict, nodes } = check(history);
-  const ms = median(Array.from({ length: rounds }, () => cpuMs(() => void check(history))));
-  return { verdict, nodes, cpuMs: Math.round(ms * 100) / 100 };
+  const ms = median(Array.from({ length: rounds }, () => cpuMsOf(() => check(history))));
+  return { verdict, nodes, cpuMs: rounded(ms) };
 }
 
 /** Registers with few values and many clients, which no quick refutation settles. */
@@ -83,11 +73,11 @@ function main(): void {
     const [builtIn, plain] = checks[model]!.map((check) => measure(check, history));
     sums[0]! += builtIn!.cpuMs;
     sums[1]! += plain!.cpuMs;
-    console.log(JSON.stringify({ file, model, builtIn, plain }));
+    say({ file, model, builtIn, plain });
   }
-  const [builtInMs, plainMs] = sums.map((ms) => Math.round(ms * 100) / 100) as [number, number];
-  const ratio = Math.round((100 * plainMs) / builtInMs) / 100;
-  console.log(JSON.stringify({ summary: true, builtInMs, plainMs, ratio }));
+  const [builtInMs, plainMs] = sums.map((ms) => rounded(ms)) as [number, number];
+  const ratio = rounded(plainMs / builtInMs);
+  say({ summary: true, builtInMs, plainMs, ratio });
 }
 
 main();

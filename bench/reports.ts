@@ -11,6 +11,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { buildGoModule } from './goModule';
+import { median } from './measure';
 
 const rounds = 5;
 /** A checker that takes longer than this runs once. */
@@ -61,7 +62,7 @@ function measure(report: string, checkers: readonly Checker[]): void {
 }
 
 function summary(runs: readonly Cost[]): readonly string[] {
-  const cpu = runs.map(({ cpuSeconds }) => cpuSeconds).sort((a, b) => a - b)[runs.length >> 1]!;
+  const cpu = median(runs.map(({ cpuSeconds }) => cpuSeconds));
   const megabytes = Math.max(...runs.map((run) => run.megabytes));
   return [runs[0]!.verdict, cpu.toFixed(2), megabytes.toFixed(0)];
 }

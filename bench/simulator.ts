@@ -14,6 +14,7 @@
 import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { HEAP_ROOM_FLAGS } from '../src/runtime/heapRoom';
+import { cpuMs, valueOf } from './measure';
 import { memoryLatencyNs } from './memoryLatency';
 import { Contest, serveTurns } from './simulatorAgainst';
 import { builtIn, loadNamed, LOADS, MAIN } from './simulatorLoads';
@@ -23,11 +24,6 @@ const HERE = join(__dirname, '..');
 /** CPU seconds before a measurement: a process gets faster until all that is hot is compiled. */
 const WARM_UP_SECONDS = 25;
 
-function valueOf(flag: string): string | undefined {
-  const at = process.argv.indexOf(flag);
-  return at < 0 ? undefined : process.argv[at + 1];
-}
-
 function measure({ simulator }: Built, { planOf, options, ...load }: Load, seconds: number) {
   const { simulate, CALM_OPTIONS } = simulator;
   let seed = 0;
@@ -36,8 +32,7 @@ function measure({ simulator }: Built, { planOf, options, ...load }: Load, secon
     const start = process.cpuUsage();
     const startMs = performance.now();
     for (;;) {
-      const { user, system } = process.cpuUsage(start);
-      const spent = (user + system) / 1e6;
+      const spent = cpuMs(start) / 1000;
       if (spent >= cpuSeconds) return { ...sums, spent, wallMs: performance.now() - startMs };
       const outcome = simulate(planOf(++seed), options);
       sums.seeds++;

@@ -9,6 +9,7 @@
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
+import { median, rounded } from './measure';
 import { builtIn, loadNamed } from './simulatorLoads';
 
 /** Seeds that one version runs before it is the other one's turn. */
@@ -139,12 +140,4 @@ async function heapFlagsIn(directory: string): Promise<readonly string[]> {
     join(directory, 'dist/src/runtime/heapRoom.js')
   )) as { readonly HEAP_ROOM_FLAGS?: readonly string[]; readonly HEAP_ROOM_FLAG?: string };
   return HEAP_ROOM_FLAGS ?? [HEAP_ROOM_FLAG];
-}
-
-function median(values: readonly number[]): number {
-  return [...values].sort((a, b) => a - b)[values.length >> 1]!;
-}
-
-function rounded(value: number): number {
-  return Math.round(value * 100) / 100;
 }

@@ -6,30 +6,21 @@
  *
  * Every figure is printed with its load. The directory is emptied and removed.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { anonymousMiB } from '../chaos/stage/gauges/memorySampler';
 import type { Entry } from '../src/raft/types';
+import { collectGarbage } from '../src/runtime/collectGarbage';
 import { FileDisk } from '../src/storage/fileDisk';
 import { LogStore } from '../src/storage/logStore';
+import { cpuMs } from './measure';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const HARD = { term: 1, vote: 1, commit: 0 };
 
-/** Anonymous memory of this process in MiB: the heap and the buffers, not the page cache. */
-function anonymousMiB(): number {
-  const match = /RssAnon:\s+(\d+) kB/.exec(readFileSync('/proc/self/status', 'utf8'));
-  return match === null ? NaN : Number(match[1]) / KIB;
-}
-
-function collect(): void {
-  (globalThis as { gc?: () => void }).gc?.();
-}
-
-function say(text: string): void {
-  console.log(text);
-}
+const ownMiB = (): number => anonymousMiB(process.pid) ?? NaN;
 
 function percentile(sorted: readonly number[], share: number): string {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))]!.toFixed(3);
@@ -50,14 +41,14 @@ function groupCommit(directory: string, inFlight: number, bytes: number, runMs: 
       const began = performance.now();
       if (began - start > runMs) {
         const seconds = (began - start) / 1000;
-        const { user, system } = process.cpuUsage(cpu);
+        const micros = 1000 * cpuMs(cpu);
         const appends = latencies.length;
         latencies.sort((a, b) => a - b);
-        say(
+        console.log(
           `${String(inFlight).padStart(4)} in flight, ${bytes} B: ` +
             `${Math.round(appends / seconds)} appends/s, ${Math.round(syncs / seconds)} syncs/s, ` +
             `p50 ${percentile(latencies, 0.5)} ms, p99 ${percentile(latencies, 0.99)} ms, ` +
-            `${((user + system) / appends).toFixed(1)} us CPU/append`,
+            `${(micros / appends).toFixed(1)} us CPU/append`,
         );
         store.close();
         return resolve();
@@ -78,12 +69,6 @@ function groupCommit(directory: string, inFlight: number, bytes: number, runMs: 
   });
 }
 
-/** CPU time since then, of all threads: what another load on the machine does not change. */
-function cpuMs(since: NodeJS.CpuUsage): string {
-  const { user, system } = process.cpuUsage(since);
-  return ((user + system) / 1000).toFixed(0);
-}
-
 function syncOf(store: LogStore): Promise<void> {
   return new Promise((resolve, reject) => {
     store.sync((error) => (error === undefined ? resolve() : reject(error)));
@@ -94,8 +79,8 @@ function syncOf(store: LogStore): Promise<void> {
 async function fill(directory: string, entryBytes: number, totalBytes: number): Promise<void> {
   const store = LogStore.open(new FileDisk(), directory);
   store.append({ hard: HARD });
-  collect();
-  const before = anonymousMiB();
+  collectGarbage();
+  const before = ownMiB();
   const count = Math.floor(totalBytes / entryBytes);
   const start = performance.now();
   const cpu = process.cpuUsage();
@@ -109,31 +94,31 @@ async function fill(directory: string, entryBytes: number, totalBytes: number): 
     if (unsynced < 4 * MIB && index < count) continue;
     unsynced = 0;
     await syncOf(store);
-    highest = Math.max(highest, anonymousMiB());
+    highest = Math.max(highest, ownMiB());
   }
   const seconds = (performance.now() - start) / 1000;
-  collect();
+  collectGarbage();
   const cachedMiB = (store.cachedBytes / MIB).toFixed(1);
-  say(
+  console.log(
     `${count} entries of ${entryBytes} B written and synced: ` +
-      `${Math.round(totalBytes / MIB / seconds)} MiB/s, ${cpuMs(cpu)} ms CPU; ` +
+      `${Math.round(totalBytes / MIB / seconds)} MiB/s, ${cpuMs(cpu).toFixed(0)} ms CPU; ` +
       `cache ${cachedMiB} MiB, anonymous memory ${before.toFixed(0)} MiB before, ` +
-      `at most ${highest.toFixed(0)}, ${anonymousMiB().toFixed(0)} after`,
+      `at most ${highest.toFixed(0)}, ${ownMiB().toFixed(0)} after`,
   );
   store.close();
 }
 
 /** Opens the log again, then reads all of it as a slow follower would have it read. */
 function recover(directory: string): void {
-  collect();
-  const before = anonymousMiB();
+  collectGarbage();
+  const before = ownMiB();
   const start = performance.now();
   const openingCpu = process.cpuUsage();
   const store = LogStore.open(new FileDisk(), directory);
   const opened = performance.now();
-  const openCpuMs = cpuMs(openingCpu);
+  const openCpuMs = cpuMs(openingCpu).toFixed(0);
   const readingCpu = process.cpuUsage();
-  const peak = anonymousMiB();
+  const peak = ownMiB();
   let read = 0;
   for (let index = store.firstIndex(); index <= store.lastIndex();) {
     const entries = store.entries(index, store.lastIndex() + 1, MIB)!;
@@ -142,14 +127,14 @@ function recover(directory: string): void {
   }
   const ended = performance.now();
   const mib = store.bytes / MIB;
-  say(
+  console.log(
     `  ${store.lastIndex()} entries, ${mib.toFixed(0)} MiB recovered in ` +
       `${(opened - start).toFixed(0)} ms, ${openCpuMs} ms CPU ` +
       `(${Math.round((mib / (opened - start)) * 1000)} MiB/s), ` +
       `anonymous memory ${before.toFixed(0)} -> ${peak.toFixed(0)} MiB; ` +
       `${(read / MIB).toFixed(0)} MiB read in ${(ended - opened).toFixed(0)} ms, ` +
-      `${cpuMs(readingCpu)} ms CPU, ` +
-      `then ${anonymousMiB().toFixed(0)} MiB`,
+      `${cpuMs(readingCpu).toFixed(0)} ms CPU, ` +
+      `then ${ownMiB().toFixed(0)} MiB`,
   );
   store.close();
 }

@@ -8,6 +8,8 @@ import { etcdProcess } from '../../chaos/targets/etcdProcess';
 import { referenceProcess } from '../../chaos/targets/referenceProcess';
 import { EtcdClient } from '../../src/client';
 
+export { inLanes as inParallel } from '../../chaos/stage';
+
 export interface StoreOptions {
   readonly target: 'reference' | 'etcd';
   readonly memberCount: number;
@@ -85,17 +87,4 @@ export async function answered<T extends { readonly type: string }>(
   const outcome = await request;
   if (outcome.type === 'ok') return outcome as Extract<T, { readonly type: 'ok' }>;
   throw new Error(`the store answered ${JSON.stringify(outcome)}`);
-}
-
-/** Runs `count` jobs, `width` of them at a time. */
-export async function inParallel(
-  count: number,
-  width: number,
-  job: (index: number) => Promise<void>,
-): Promise<void> {
-  let next = 0;
-  const worker = async (): Promise<void> => {
-    while (next < count) await job(next++);
-  };
-  await Promise.all(Array.from({ length: Math.min(width, count) }, worker));
 }
