@@ -2,10 +2,8 @@
  * How a store answers each call and option of the API, as a table to publish: what a buyer of a
  * store looks at first.
  */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { packageDirectory } from './packageDirectory';
-import { html, htmlDocument, verbatim } from './writers/markup';
+import { html } from './writers/markup';
+import { plainPage } from './writers/plainPage';
 import { table } from './writers/table';
 
 /** `other`: served, but not as by etcd. `notAsked`: not allowed here, with the reason. */
@@ -72,7 +70,6 @@ export function apiText(api: ApiTable): string {
 
 /** A page that needs nothing beside it. */
 export function apiPage(api: ApiTable): string {
-  const style = readFileSync(join(packageDirectory(), 'reports', 'page', 'page.css'), 'utf8');
   const sections = byArea(api).map(([area, findings]) => {
     const rows = findings.map(({ what, answer, how }) => [
       what,
@@ -85,13 +82,10 @@ export function apiPage(api: ApiTable): string {
       ${table(columns, rows)}
     </section>`;
   });
-  const head = html`<style>
-    ${verbatim(style)}
-  </style>`;
   const body = html`<header>
       <h1>The etcd API on ${api.target} ${api.version}</h1>
       <p>${apiSummary(api)}</p>
     </header>
     ${sections}`;
-  return htmlDocument(`etcd API · ${api.target}`, head, body);
+  return plainPage(`etcd API · ${api.target}`, body);
 }

@@ -6,8 +6,6 @@
  * is drawn by `page/linearization.js` from compressed columns, of which only the visible part is
  * ever drawn, so that 100 000 operations scroll like ten.
  */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { deflateSync } from 'node:zlib';
 
 import type { Picture, PicturedPart, RuleResult } from '../models';
@@ -17,10 +15,10 @@ import { scaleOf } from './clock';
 import { encodeColumns } from './columns';
 import { contradictionOf } from './contradictions';
 import { faultWindows, nemesisWindows } from './faultWindows';
-import { packageDirectory } from './packageDirectory';
+import { pageFiles } from './page/assets';
 import type { Contradiction } from './runReport';
 import { contradictionBody, contradictionTitle } from './writers/contradictionCard';
-import { html, htmlDocument, jsonForScript, verbatim, type Markup } from './writers/markup';
+import { html, htmlDocument, withScripts, type Markup } from './writers/markup';
 import { table } from './writers/table';
 
 export interface CheckPage {
@@ -34,10 +32,6 @@ const scripts = ['data.js', 'view.js', 'picture.js', 'linearization.js', 'checkP
 const styles = ['page.css', 'checkPage.css'];
 
 const partsListedMax = 500;
-
-function pageFile(name: string): string {
-  return readFileSync(join(packageDirectory(), 'reports', 'page', name), 'utf8');
-}
 
 function packed(value: unknown): string {
   return deflateSync(Buffer.from(JSON.stringify(value))).toString('base64');
@@ -77,6 +71,13 @@ function faultData({ faults }: History, place: (time: number) => number): readon
   }));
 }
 
+const rank = { fail: 0, unknown: 1, ok: 2 };
+
+/** The list to choose from and the data have the parts in the same order. */
+function worstFirst(parts: readonly PicturedPart[]): readonly PicturedPart[] {
+  return parts.toSorted((a, b) => rank[a.verdict] - rank[b.verdict]);
+}
+
 function pageData({ history, picture }: CheckPage): object {
   const { place, unit, seconds } = scaleOf(history.operations);
   const operations = history.operations.map((operation) => ({
@@ -85,15 +86,13 @@ function pageData({ history, picture }: CheckPage): object {
     return: place(operation.return),
   }));
   const indexes = new Map(operations.map(({ id }, i) => [id, i]));
-  const rank: Readonly<Record<string, number>> = { fail: 0, unknown: 1, ok: 2 };
-  const parts = [...picture.parts].sort((a, b) => rank[a.verdict]! - rank[b.verdict]!);
   return {
     unit,
     seconds,
     columns: encodeColumns(operations),
     faults: faultData(history, place),
     descriptions: packed(picture.descriptions),
-    parts: packed(parts.map((part) => partData(part, indexes))),
+    parts: packed(worstFirst(picture.parts).map((part) => partData(part, indexes))),
   };
 }
 
@@ -177,9 +176,7 @@ function ruleSection(rules: readonly RuleResult[]): Markup | undefined {
 
 function partChoice(parts: readonly PicturedPart[]): Markup | undefined {
   if (parts.length < 2) return undefined;
-  const rank = { fail: 0, unknown: 1, ok: 2 };
-  const shown = [...parts]
-    .sort((a, b) => rank[a.verdict] - rank[b.verdict])
+  const shown = worstFirst(parts)
     .slice(0, partsListedMax)
     .map(
       ({ key = '', verdict }, i) => html`<option value="${i}">${key} (${words[verdict]})</option>`,
@@ -235,16 +232,8 @@ export function writeCheckPage(page: CheckPage): string {
     const contradiction = contradictionOf(found, nameOf, (time) => place(time) / 1e9);
     return [contradictionCard(contradiction, unit === 's')];
   });
-  const head = html`<style>
-    ${verbatim(styles.map(pageFile).join('\n'))}
-  </style>`;
   const body = html`${header(page)} ${brokenPromises(rules)} ${cards}
-    ${pictureSection(picture.parts)} ${ruleSection(rules)}
-    <script type="application/json" id="run-data">
-      ${jsonForScript(pageData(page))}
-    </script>
-    <script>
-      ${verbatim(scripts.map(pageFile).join('\n'))};
-    </script>`;
-  return htmlDocument(`${summaryOf(page).text} · ${title}`, head, body);
+  ${pictureSection(picture.parts)} ${ruleSection(rules)}
+  ${withScripts(pageData(page), pageFiles(...scripts))}`;
+  return htmlDocument(`${summaryOf(page).text} · ${title}`, pageFiles(...styles), body);
 }

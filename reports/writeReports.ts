@@ -1,11 +1,12 @@
 /** Writes all documents of a run into its directory, and reads a stored run back. */
-import { createReadStream, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { createReadStream, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 
 import { createReader, encodeHistory, type History } from '../src/history';
 import type { RunReport } from './runReport';
 import { writeNights } from './nights/writeNights';
 import { pointLatest } from './runs';
+import { writeWhole } from './writeWhole';
 import { writeHtml } from './writers/html';
 import { parseJson, writeJson, type StoredResult } from './writers/json';
 import { writeJunit } from './writers/junit';
@@ -22,12 +23,6 @@ export interface WriteReportsOptions {
    * all of them is written anew. Default false.
    */
   readonly amongRuns?: boolean;
-}
-
-function writeWhole(file: string, text: string): void {
-  const temporary = join(dirname(file), `.${basename(file)}-${process.pid}`);
-  writeFileSync(temporary, text);
-  renameSync(temporary, file);
 }
 
 /**

@@ -2,11 +2,12 @@
  * The documents about all runs below a folder: a page, and the same as text for a chat or the page
  * of a CI job.
  */
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 
 import { causeTitle } from '../diagnosis/words';
 import { overallVerdict, type Verdict } from '../runReport';
+import { writeWhole } from '../writeWhole';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
 import { changesOf } from './changes';
@@ -31,12 +32,6 @@ export interface NightsOptions {
   readonly out?: string;
   /** Changes each run before it is shown, e.g. to mark failures that are known. */
   readonly mark?: (run: StoredRun) => StoredRun;
-}
-
-function writeWhole(file: string, text: string): void {
-  const temporary = `${file}-${process.pid}`;
-  writeFileSync(temporary, text);
-  renameSync(temporary, file);
 }
 
 /** New failures that a message names; the page has all of them. */

@@ -7,37 +7,14 @@ import { dirname, join } from 'node:path';
 
 import { packageDirectory } from '../packageDirectory';
 
-/** In the order in which they must run. */
-const scripts = [
-  'data.js',
-  'view.js',
-  'picture.js',
-  'charts.js',
-  'timeline.js',
-  'page.js',
-  'copy.js',
-] as const;
-
-function pageFile(name: string): string {
-  return readFileSync(join(packageDirectory(), 'reports', 'page', name), 'utf8');
+/** Files of this folder as one text; scripts in the order in which they must run. */
+export function pageFiles(...names: readonly string[]): string {
+  const folder = join(packageDirectory(), 'reports', 'page');
+  return names.map((name) => readFileSync(join(folder, name), 'utf8')).join('\n');
 }
 
 export function pageStyle(): string {
-  return ['page.css', 'states.css', 'causes.css'].map(pageFile).join('\n');
-}
-
-/** What the page about many runs has beside that. */
-export function nightsStyle(): string {
-  return pageFile('nights.css');
-}
-
-/** The one script of the page about many runs. */
-export function copyScript(): string {
-  return pageFile('copy.js');
-}
-
-export function pageScripts(): string {
-  return scripts.map(pageFile).join('\n');
+  return pageFiles('page.css', 'states.css', 'causes.css');
 }
 
 /** uPlot's own files, found where the package manager put them. */

@@ -7,16 +7,7 @@
   const { document } = globalThis;
   // Rows are named by processes, whose numbers may be long.
   crucible.gutterLeft = 92;
-  const byId = (id) => document.getElementById(id);
-
-  crucible.isDark = () => globalThis.matchMedia('(prefers-color-scheme: dark)').matches;
-
-  const element = (name, className, text = '') => {
-    const made = document.createElement(name);
-    if (className) made.className = className;
-    made.textContent = text;
-    return made;
-  };
+  const { byId, element } = crucible;
 
   /** What is known of one operation, into the tip or the panel below the picture. */
   function fill(box, what) {
@@ -42,34 +33,16 @@
 
   /** Pointer, wheel and keys of the picture, and what the buttons do. */
   crucible.listenToLinearization = (container, view, picture) => {
-    function showTip(event) {
-      const [x, y] = crucible.positionIn(container, event);
-      const i = picture.operationAt(x, y);
-      const { tip } = picture;
-      tip.hidden = i < 0;
-      if (i < 0) return;
-      fill(tip, picture.describe(i));
-      crucible.placeTip(container, tip, x, y + container.scrollTop);
-    }
-
     const keys = {
-      '+': () => view.zoom(0.5),
-      '-': () => view.zoom(2),
-      0: () => view.reset(),
       n: () => picture.walk(1),
       p: () => picture.walk(-1),
       e: () => picture.jumpToError(),
     };
-    const { timeAt, operationAt, select, tip } = picture;
-    crucible.listenToPicture(
-      container,
-      { view, timeAt, operationAt, showTip, select, tip },
-      { n: keys.n, p: keys.p, e: keys.e },
-    );
+    crucible.listenToPicture(container, { ...picture, view, fill }, keys);
     crucible.actions = {
-      in: keys['+'],
-      out: keys['-'],
-      all: keys[0],
+      in: () => view.zoom(0.5),
+      out: () => view.zoom(2),
+      all: () => view.reset(),
       next: keys.n,
       previous: keys.p,
       error: keys.e,

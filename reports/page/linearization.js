@@ -15,7 +15,6 @@
   /** Room for the names of the faults, where there are any. */
   const faultsHeight = 18;
   const pointsMax = 4000;
-  const observing = /^(read|range|get|contains|leaseTimeToLive|memberList)$/;
 
   /**
    * Where each operation of an order takes effect: between the earliest moment that keeps the
@@ -37,15 +36,11 @@
   }
 
   crucible.createLinearization = (container, operations, view, { unit, faults }, onSelect) => {
-    const { start, end, lanes, outcome, kind, functions, lane } = operations;
+    const { start, end, lanes, outcome, lane } = operations;
     const axisHeight = ticksHeight + (faults.length > 0 ? faultsHeight : 0);
-    const isObserver = functions.map((name) => observing.test(name));
     const canvas = document.createElement('canvas');
     const spacer = document.createElement('div');
-    const tip = document.createElement('div');
-    tip.className = 'tip';
-    tip.hidden = true;
-    container.append(canvas, spacer, tip);
+    container.append(canvas, spacer);
     container.tabIndex = 0;
     container.setAttribute('role', 'application');
     container.setAttribute('aria-label', 'Operations of each process over time, with their order');
@@ -55,7 +50,7 @@
     let mark = new Uint8Array(operations.count);
     let selected = -1;
     let texts = [];
-    let scheduled = false;
+    const schedule = crucible.onceAFrame(draw);
 
     const axis = crucible.axisOf(container, view);
     const { edges, place, timeAt } = axis;
@@ -65,13 +60,8 @@
     const rowsHeight = () => viewportHeight() - axisHeight;
     const laneTop = (row) => row * laneHeight - container.scrollTop;
 
-    const classes = ['op-read', 'op-write', 'op-fail', 'op-info', 'op-bad'];
-    const classOf = (i) => {
-      if (mark[i] === 2) return 4;
-      if (outcome[i] === 1) return 2;
-      if (outcome[i] === 2) return 3;
-      return isObserver[kind[i]] ? 0 : 1;
-    };
+    const classes = crucible.barColours;
+    const classOf = crucible.barColourOf(operations, (i) => mark[i] === 2);
     const isDim = (i) => mark[i] === 0 && position[i] < 0 && part.members !== undefined;
 
     /**
@@ -228,7 +218,6 @@
     }
 
     function draw() {
-      scheduled = false;
       const width = container.clientWidth;
       const height = viewportHeight();
       spacer.style.height = `${lanes.length * laneHeight + axisHeight - height}px`;
@@ -247,12 +236,6 @@
       context.restore();
       drawAxis(context, plot);
       nameFaults(context, plot);
-    }
-
-    function schedule() {
-      if (scheduled) return;
-      scheduled = true;
-      globalThis.requestAnimationFrame(draw);
     }
 
     function operationAt(x, y) {
@@ -295,14 +278,7 @@
     /** Zooms so that these operations fill the middle of the picture, and selects one. */
     function reveal(indexes, chosen) {
       if (indexes.length === 0) return;
-      let from = Infinity;
-      let to = -Infinity;
-      for (const i of indexes) {
-        from = Math.min(from, start[i]);
-        to = Math.max(to, end[i] === Infinity ? start[i] : end[i]);
-      }
-      const margin = Math.max((to - from) * 0.4, view.seconds / 5e4);
-      view.set(from - margin, to + margin);
+      crucible.zoomTo(view, operations, indexes, view.seconds / 5e4);
       keepInSight(chosen);
       select(chosen);
     }
@@ -344,7 +320,7 @@
       const { core = [], context = [], culprit } = part;
       if (culprit !== undefined) reveal([...core, ...context], culprit);
     };
-    const picture = { timeAt, operationAt, describe, select, walk, jumpToError, tip };
+    const picture = { timeAt, operationAt, describe, select, walk, jumpToError };
     crucible.listenToLinearization(container, view, picture);
     container.addEventListener('scroll', schedule);
     view.follow(schedule);

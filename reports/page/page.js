@@ -5,15 +5,7 @@
 (() => {
   const crucible = (globalThis.crucible ??= {});
   const { document } = globalThis;
-
-  crucible.isDark = () => globalThis.matchMedia('(prefers-color-scheme: dark)').matches;
-
-  const element = (name, className, text = '') => {
-    const made = document.createElement(name);
-    if (className) made.className = className;
-    made.textContent = text;
-    return made;
-  };
+  const { byId, element } = crucible;
 
   /** What is known of one operation, into a tip or the panel below the timeline. */
   crucible.fillDetails = (box, { asked, answered, outcome, bad, facts }) => {
@@ -28,8 +20,6 @@
   const run = crucible.readRun();
   const shown = new Map();
   let current;
-
-  const byId = (id) => document.getElementById(id);
 
   async function show(name) {
     const history = run.histories.find((one) => one.name === name);

@@ -1,6 +1,7 @@
 /**
  * What the timeline and the picture of an order share: the axis of time, how far an operation of
- * unknown outcome is drawn, what lies under the pointer, and how both are moved. Plain wheeling scrolls the page, as everywhere.
+ * unknown outcome is drawn and in which colour, what lies under the pointer, and how both are
+ * moved. Plain wheeling scrolls the page, as everywhere.
  */
 (() => {
   const crucible = (globalThis.crucible ??= {});
@@ -62,11 +63,43 @@
       return best;
     };
 
-  /** Beside the point, on the side with room. */
-  crucible.placeTip = (container, tip, x, y) => {
-    const isRight = x + 14 + tip.offsetWidth > container.clientWidth;
-    tip.style.left = `${Math.max(0, isRight ? x - tip.offsetWidth - 10 : x + 14)}px`;
-    tip.style.top = `${y + 14}px`;
+  crucible.barColours = ['op-read', 'op-write', 'op-fail', 'op-info', 'op-bad'];
+  const observing = /^(read|r|range|get|contains|leaseTimeToLive|memberList)$/;
+
+  /** The place in `barColours` of each operation. */
+  crucible.barColourOf = ({ outcome, kind, functions }, isBad) => {
+    const isObserver = functions.map((name) => observing.test(name));
+    return (i) => {
+      if (isBad(i)) return 4;
+      if (outcome[i] === 1) return 2;
+      if (outcome[i] === 2) return 3;
+      return isObserver[kind[i]] ? 0 : 1;
+    };
+  };
+
+  /** Draws with the next frame, however often it is asked to until then. */
+  crucible.onceAFrame = (draw) => {
+    let isDue = false;
+    return () => {
+      if (isDue) return;
+      isDue = true;
+      globalThis.requestAnimationFrame(() => {
+        isDue = false;
+        draw();
+      });
+    };
+  };
+
+  /** Zooms so that these operations fill the middle of the picture. */
+  crucible.zoomTo = (view, { start, end }, indexes, marginMin) => {
+    let from = Infinity;
+    let to = -Infinity;
+    for (const i of indexes) {
+      from = Math.min(from, start[i]);
+      to = Math.max(to, end[i] === Infinity ? start[i] : end[i]);
+    }
+    const margin = Math.max((to - from) * 0.4, marginMin);
+    view.set(from - margin, to + margin);
   };
 
   crucible.positionIn = (container, event) => {
@@ -74,7 +107,21 @@
     return [event.clientX - box.left, event.clientY - box.top];
   };
 
-  function listenToDrag(container, { view, operationAt, showTip, select, tip }) {
+  function listenToDrag(container, { view, operationAt, describe, fill, select }) {
+    const tip = crucible.element('div', 'tip');
+    tip.hidden = true;
+    container.append(tip);
+    /** Beside the pointer, on the side with room. */
+    const showTip = (event) => {
+      const [x, y] = crucible.positionIn(container, event);
+      const i = operationAt(x, y);
+      tip.hidden = i < 0;
+      if (i < 0) return;
+      fill(tip, describe(i));
+      const isRight = x + 14 + tip.offsetWidth > container.clientWidth;
+      tip.style.left = `${Math.max(0, isRight ? x - tip.offsetWidth - 10 : x + 14)}px`;
+      tip.style.top = `${y + container.scrollTop + 14}px`;
+    };
     let drag;
     container.addEventListener('pointerdown', (event) => {
       drag = { x: event.clientX, min: view.min, max: view.max, moved: false };

@@ -10,39 +10,29 @@
   const barHeight = 13;
   const axisHeight = 26;
   const outcomeNames = ['ok', 'failed', 'unknown'];
-  const observing = /^(read|range|get|r)$/;
 
   crucible.createTimeline = (container, history, operations, view, onSelect) => {
     const { faults } = history;
-    const { start, end, lanes, outcome, kind, functions } = operations;
-    const isRead = functions.map((name) => observing.test(name));
+    const { start, end, lanes, outcome } = operations;
     const isBad = new Uint8Array(operations.count);
     const badIds = new Set(history.badIds);
     for (let i = 0; i < operations.count; i += 1) if (badIds.has(operations.id[i])) isBad[i] = 1;
     const canvas = document.createElement('canvas');
-    const tip = document.createElement('div');
-    tip.className = 'tip';
-    tip.hidden = true;
-    container.append(canvas, tip);
+    container.append(canvas);
     container.tabIndex = 0;
     container.setAttribute('role', 'img');
     container.setAttribute('aria-label', 'Operations of each client over time');
     let selected = -1;
     let texts;
-    let scheduled = false;
+    const schedule = crucible.onceAFrame(draw);
 
     const axis = crucible.axisOf(container, view);
     const { edges, place, timeAt } = axis;
     const shownEnd = crucible.shownEndOf(operations, view);
     const nearest = crucible.nearestOf(operations, axis, shownEnd, 5);
 
-    const classes = ['op-read', 'op-write', 'op-fail', 'op-info', 'op-bad'];
-    const classOf = (i) => {
-      if (isBad[i]) return 4;
-      if (outcome[i] === 1) return 2;
-      if (outcome[i] === 2) return 3;
-      return isRead[kind[i]] ? 0 : 1;
-    };
+    const classes = crucible.barColours;
+    const classOf = crucible.barColourOf(operations, (i) => isBad[i]);
 
     /** Rectangles by class; bars that fall into a pixel already taken by their like are left out. */
     function collect() {
@@ -96,7 +86,6 @@
     }
 
     function draw() {
-      scheduled = false;
       const height = lanes.length * laneHeight;
       const width = container.clientWidth;
       const context = crucible.fitCanvas(canvas, width, height + axisHeight);
@@ -140,12 +129,6 @@
       }
     }
 
-    function schedule() {
-      if (scheduled) return;
-      scheduled = true;
-      globalThis.requestAnimationFrame(draw);
-    }
-
     /** The operation under a point, or the nearest within a few pixels; -1 when there is none. */
     function operationAt(x, y) {
       const indexes = lanes[Math.floor(y / laneHeight)];
@@ -171,15 +154,6 @@
       ].filter(Boolean),
     });
 
-    function showTip(event) {
-      const [x, y] = crucible.positionIn(container, event);
-      const i = operationAt(x, y);
-      tip.hidden = i < 0;
-      if (i < 0) return;
-      crucible.fillDetails(tip, describe(i));
-      crucible.placeTip(container, tip, x, y);
-    }
-
     function select(i) {
       selected = i;
       if (i >= 0) onSelect(describe(i));
@@ -189,23 +163,15 @@
     /** Zooms so that the operations with these ids fill the middle of the picture. */
     function jumpTo(ids) {
       const wanted = new Set(ids);
-      let from = Infinity;
-      let to = -Infinity;
-      let last = -1;
-      for (let i = 0; i < operations.count; i += 1) {
-        if (!wanted.has(operations.id[i])) continue;
-        from = Math.min(from, start[i]);
-        to = Math.max(to, end[i] === Infinity ? start[i] : end[i]);
-        last = i;
-      }
-      if (last < 0) return;
-      const margin = Math.max((to - from) * 0.4, 2e-3);
-      view.set(from - margin, to + margin);
-      select(last);
+      const indexes = [...operations.id.keys()].filter((i) => wanted.has(operations.id[i]));
+      if (indexes.length === 0) return;
+      crucible.zoomTo(view, operations, indexes, 2e-3);
+      select(indexes.at(-1));
       container.scrollIntoView({ block: 'center', behavior: 'smooth' });
     }
 
-    crucible.listenToPicture(container, { view, timeAt, operationAt, showTip, select, tip });
+    const fill = crucible.fillDetails;
+    crucible.listenToPicture(container, { view, timeAt, operationAt, describe, fill, select });
     view.follow(schedule);
     draw();
     return {

@@ -44,6 +44,17 @@
     return view;
   };
 
+  crucible.byId = (id) => document.getElementById(id);
+
+  crucible.element = (name, className, text = '') => {
+    const made = document.createElement(name);
+    if (className) made.className = className;
+    made.textContent = text;
+    return made;
+  };
+
+  crucible.isDark = () => globalThis.matchMedia('(prefers-color-scheme: dark)').matches;
+
   crucible.colour = (name) =>
     getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 

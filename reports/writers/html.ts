@@ -10,7 +10,7 @@ import { encodeColumns } from '../columns';
 import { diagnose, type Cause } from '../diagnosis/diagnose';
 import { firstLineOf, tallyOf } from '../diagnosis/words';
 import { faultWindows } from '../faultWindows';
-import { pageScripts, pageStyle, uPlotFiles } from '../page/assets';
+import { pageFiles, pageStyle, uPlotFiles } from '../page/assets';
 import { targetText } from '../promises';
 import {
   evidencePhrases,
@@ -27,7 +27,7 @@ import {
 import { causeSections, foldedProperties, linkTo } from './causeCards';
 import { copyable } from './causeFacts';
 import { summarizeHistory } from './json';
-import { folded, html, htmlDocument, jsonForScript, verbatim, type Markup } from './markup';
+import { folded, html, htmlDocument, withScripts, type Markup } from './markup';
 import { hasParts, promiseMatrix, type MatrixEntry } from './matrix';
 import { table } from './table';
 
@@ -38,6 +38,7 @@ const words: Readonly<Record<Verdict, string>> = {
   skipped: 'skipped',
 };
 
+const scripts = 'data.js view.js picture.js charts.js timeline.js page.js copy.js'.split(' ');
 const colourDefault = '#7a8790';
 /** A list of faults that is longer is folded; the charts above show them all. */
 const faultRowsShown = 40;
@@ -270,21 +271,10 @@ function environment(report: RunReport): Markup {
 export function writeHtml(report: RunReport): string {
   const uPlot = uPlotFiles();
   const causes = diagnose(report);
-  const head = html`<style>
-    ${verbatim(uPlot.style)}
-    ${verbatim(pageStyle())}
-  </style>`;
+  const style = `${uPlot.style}\n${pageStyle()}`;
   const body = html`${header(report, causes)} ${causeSections(causes, report.histories)}
-    ${allProperties(report.properties)} ${pictures(report)} ${faultTable(report)}
-    ${workTable(report)} ${environment(report)}
-    <script type="application/json" id="run-data">
-      ${jsonForScript(pageData(report))}
-    </script>
-    <script>
-      ${verbatim(uPlot.script)};
-    </script>
-    <script>
-      ${verbatim(pageScripts())};
-    </script>`;
-  return htmlDocument(`${firstLineOf(report, causes)} · ${report.title}`, head, body);
+  ${allProperties(report.properties)} ${pictures(report)} ${faultTable(report)} ${workTable(report)}
+  ${environment(report)}
+  ${withScripts(pageData(report), `${uPlot.script};\n${pageFiles(...scripts)}`)}`;
+  return htmlDocument(`${firstLineOf(report, causes)} · ${report.title}`, style, body);
 }

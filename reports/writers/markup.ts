@@ -40,8 +40,19 @@ export function verbatim(source: string): Markup {
   return { markup: source.replaceAll(/<\/(script|style)/gi, String.raw`<\/$1`) };
 }
 
-/** A whole document that needs nothing but itself. */
-export function htmlDocument(title: string, head: Markup, body: Markup): string {
+/** The end of a page with pictures: the data, and the scripts that draw them. */
+export function withScripts(data: unknown, scripts: string): Markup {
+  return html`<script type="application/json" id="run-data">
+      ${jsonForScript(data)}
+    </script>
+    <script>
+      ${verbatim(scripts)};
+    </script>`;
+}
+
+/** A whole document that needs nothing but itself; a `head` of plain text is its style. */
+export function htmlDocument(title: string, head: Markup | string, body: Markup): string {
+  const inHead = typeof head === 'string' ? html`<style>${verbatim(head)}</style>` : head;
   const policy =
     "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:";
   return `${
@@ -52,7 +63,7 @@ export function htmlDocument(title: string, head: Markup, body: Markup): string 
           <meta name="viewport" content="width=device-width, initial-scale=1" />
           <meta http-equiv="Content-Security-Policy" content="${policy}" />
           <title>${title}</title>
-          ${head}
+          ${inHead}
         </head>
         <body>
           <main>${body}</main>

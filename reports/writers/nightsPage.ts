@@ -21,7 +21,7 @@ import {
 } from '../nights/nights';
 import { morningOf } from '../nights/sentence';
 import type { StoredRun } from '../nights/storedRuns';
-import { copyScript, nightsStyle, pageStyle } from '../page/assets';
+import { pageFiles, pageStyle } from '../page/assets';
 import { anchorOf } from './causeCards';
 import { causeFacts } from './causeFacts';
 import { formatDay, formatWeekday } from './dates';
@@ -236,9 +236,7 @@ export function writeNightsPage(
   runs: readonly StoredRun[],
   { base = '' }: NightsPageOptions = {},
 ): string {
-  const style = html`<style>
-    ${verbatim(pageStyle())} ${verbatim(nightsStyle())}
-  </style>`;
+  const style = `${pageStyle()}\n${pageFiles('nights.css')}`;
   const newest = all.nights.at(-1);
   if (newest === undefined) {
     const nothing = html`<header>
@@ -262,7 +260,7 @@ export function writeNightsPage(
       ${runTable(runs, (run) => hrefOf(base, run))}
     </details>
     <script>
-      ${verbatim(copyScript())};
+      ${verbatim(pageFiles('copy.js'))};
     </script>`;
   return htmlDocument(`${sentence} ${formatDay(newest.startedAt)}`, style, body);
 }

@@ -5,7 +5,6 @@
  * a chat that is down must not turn a night red.
  */
 import { spawn } from 'node:child_process';
-import { renameSync, writeFileSync } from 'node:fs';
 
 import {
   causeTitle,
@@ -19,6 +18,7 @@ import {
   type RunReport,
   type Verdict,
 } from '../../reports';
+import { writeWhole } from '../../reports/writeWhole';
 
 export interface Announcements {
   /** What the cluster is called in all of it. */
@@ -171,13 +171,6 @@ async function post(url: string, text: string): Promise<void> {
     signal: AbortSignal.timeout(webhookLimitMs),
   });
   if (!response.ok) throw new Error(`it answered ${response.status}`);
-}
-
-/** The collector of metrics reads at any time, and only names that end in .prom. */
-export function writeWhole(file: string, text: string): void {
-  const temporary = `${file}.${process.pid}`;
-  writeFileSync(temporary, text);
-  renameSync(temporary, file);
 }
 
 export async function attempt(what: string, work: () => Promise<void> | void): Promise<void> {

@@ -1,7 +1,7 @@
 /** The file of `--history`: what earlier looks at one cluster left. */
 import { existsSync, readFileSync } from 'node:fs';
+import { writeWhole } from '../../../reports/writeWhole';
 import type { EarlierLooks } from '../../advice';
-import { writeWhole } from '../announce';
 import { UsageError } from '../usageError';
 
 const format = 'crucible advise 1';

@@ -1,7 +1,7 @@
 /** A failure as one self-contained page: the violated invariant, the steps, the diagram. */
 import { describeFault, describeOperation, describeSwarm, renderColumns } from '../../simulator';
 import type { Outcome } from '../../simulator';
-import { html, htmlDocument, verbatim } from '../../../reports/writers/markup';
+import { html, htmlDocument } from '../../../reports/writers/markup';
 import type { Failure } from './storedFailure';
 import { lamportDiagram } from './lamport';
 
@@ -46,8 +46,5 @@ export function failurePage({ plan, violation, triage }: Failure, outcome: Outco
     <div class="wide">${lamportDiagram(outcome.messages(), records, members)}</div>
     <h2>Log</h2>
     <pre>${renderColumns(records, members, LOG_LINES)}</pre>`;
-  const head = html`<style>
-    ${verbatim(STYLE)}
-  </style>`;
-  return htmlDocument(`${invariant}, seed ${plan.seed}`, head, body);
+  return htmlDocument(`${invariant}, seed ${plan.seed}`, STYLE, body);
 }
