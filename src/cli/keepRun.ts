@@ -9,9 +9,9 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { reportOfNothing } from '../../chaos';
-import { writeReports, type RunReport } from '../../reports';
+import { writeReports, type KnownFailure, type RunReport } from '../../reports';
 import { announce, type Announcements } from './announce';
-import { makeRunDirectory } from './runOutput';
+import { makeRunDirectory, markKnown } from './runOutput';
 import type { Shard } from './shard';
 
 export interface RunPlan {
@@ -25,6 +25,8 @@ export interface RunPlan {
   readonly shard?: Shard | undefined;
   /** Where the result is sent, however the run ended. Default: nowhere. */
   readonly announcements?: Announcements | undefined;
+  /** Failures that are expected. Default none. */
+  readonly known?: readonly KnownFailure[] | undefined;
   /** For tests. */
   readonly write?: typeof writeReports;
 }
@@ -43,17 +45,12 @@ function isDiskFull(error: unknown): boolean {
   return code === 'ENOSPC' || code === 'EDQUOT' || (cause !== undefined && isDiskFull(cause));
 }
 
-function incomplete(plan: RunPlan, startedAt: Date, reason: string): RunReport {
-  const { title, command, seed, target, shard } = plan;
+function incomplete(plan: RunPlan, reason: string): RunReport {
   return {
-    ...reportOfNothing({ title, command }, target, 'not started'),
-    seed,
-    startedAt: startedAt.toISOString(),
-    seconds: (Date.now() - startedAt.getTime()) / 1_000,
+    ...reportOfNothing(plan, plan.target, 'not started'),
     properties: [
       { id: 'completed', title: 'The run completes', verdict: 'unknown', evidence: {}, reason },
     ],
-    ...(shard === undefined ? {} : { shard }),
   };
 }
 
@@ -75,31 +72,38 @@ function writeLast(report: RunReport, directory: string, write: typeof writeRepo
 }
 
 /**
- * Carries out a run and writes its documents.
+ * Carries out a run and writes its documents, with the seed, the times and what else the plan says.
  * @throws what the run throws, once the documents say so; a full disk is a result, not an error.
  */
 export async function keepRun(
   plan: RunPlan,
-  run: (directory: string, startedAt: Date) => Promise<RunReport>,
+  run: (directory: string) => Promise<RunReport>,
 ): Promise<KeptRun> {
-  const { announcements = {}, write = writeReports } = plan;
+  const { seed, shard, announcements = {}, write = writeReports } = plan;
   const { name: clusterName } = announcements;
-  const named = (report: RunReport): RunReport =>
-    clusterName === undefined ? report : { ...report, target: { ...report.target, clusterName } };
   const startedAt = new Date();
+  const startedMs = performance.now();
+  const stamped = (report: RunReport): RunReport => ({
+    ...report,
+    seed,
+    startedAt: startedAt.toISOString(),
+    seconds: (performance.now() - startedMs) / 1_000,
+    target: { ...report.target, ...(clusterName !== undefined && { clusterName }) },
+    ...(shard && { shard }),
+  });
   const directory = makeRunDirectory(plan.runsDirectory, startedAt);
-  const begun = incomplete(plan, startedAt, 'it is still running, or was ended from outside');
-  write(named(begun), directory, { amongRuns: true });
+  const begun = incomplete(plan, 'it is still running, or was ended from outside');
+  write(stamped(begun), directory, { amongRuns: true });
   writeFileSync(join(directory, reserveName), Buffer.alloc(reserveBytes, 1));
   let report: RunReport;
   let failure: Error | undefined;
   try {
-    report = await run(directory, startedAt);
+    report = markKnown(await run(directory), plan.known);
   } catch (error) {
-    report = incomplete(plan, startedAt, (error as Error).message);
+    report = incomplete(plan, (error as Error).message);
     if (!isDiskFull(error)) failure = error as Error;
   }
-  const written = writeLast(named(report), directory, write);
+  const written = writeLast(stamped(report), directory, write);
   await announce(written, directory, announcements);
   if (failure !== undefined) throw failure;
   return { report: written, directory };

@@ -1,19 +1,9 @@
-/** The version of this package, from the nearest package.json above the compiled files. */
+/** The version of this package. */
 import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
+import { packageDirectory as packageRoot } from '../../reports/packageDirectory';
 
-export function packageRoot(): string {
-  for (let directory = __dirname; ; directory = dirname(directory)) {
-    try {
-      const text = readFileSync(join(directory, 'package.json'), 'utf8');
-      if ((JSON.parse(text) as { name?: string }).name === 'raft-crucible') return directory;
-    } catch {
-      // Not here: look one level up.
-    }
-    if (dirname(directory) === directory)
-      throw new Error('package.json of raft-crucible is missing');
-  }
-}
+export { packageRoot };
 
 export function packageVersion(): string {
   const text = readFileSync(join(packageRoot(), 'package.json'), 'utf8');

@@ -10,51 +10,37 @@ import {
   type Scenario,
   type TargetChoice,
 } from '../../../chaos';
-import { diagnose, overallVerdict, type KnownFailure, type RunReport } from '../../../reports';
-import type { Announcements } from '../announce';
-import { keepRun, type KeptRun } from '../keepRun';
+import { diagnose, overallVerdict, type RunReport } from '../../../reports';
+import { keepRun, type KeptRun, type RunPlan } from '../keepRun';
 import type { Progress } from '../progress';
-import { markKnown } from '../runOutput';
-import type { Shard } from '../shard';
 import { UsageError } from '../usageError';
 
-export interface ScenariosRequest {
+export interface ScenariosRequest extends Omit<RunPlan, 'title' | 'target'> {
   readonly scenarios: readonly Scenario[];
   readonly target: TargetChoice;
   readonly seconds: number;
   readonly isShort: boolean;
   readonly profile: ProfileName;
-  readonly seed: string;
-  readonly runsDirectory: string;
-  readonly command: string;
-  /** Which part of a job on several machines the scenarios are. Default all of it. */
-  readonly shard?: Shard | undefined;
   /** Whether containers that cannot be had are an error. Default: processes take their place. */
   readonly isStrict?: boolean;
-  readonly announcements?: Announcements;
-  /** Failures that are expected. Default none. */
-  readonly known?: readonly KnownFailure[] | undefined;
   readonly progress: Progress;
   readonly signal: AbortSignal;
 }
 
 export async function runScenarios(request: ScenariosRequest): Promise<KeptRun> {
-  const { scenarios, seed, target, runsDirectory, announcements, shard } = request;
+  const { scenarios, seed, target } = request;
   const title = scenarios.length === 1 ? `chaos ${scenarios[0]!.name}` : 'chaos';
   const command = `${request.command} --seed ${seed}`;
-  const who = { title, command, seed, target: target.kind, shard };
-  const plan = { ...who, runsDirectory, announcements };
-  return keepRun(plan, (directory, startedAt) => playAll(request, plan, directory, startedAt));
+  const plan = { ...request, title, command, target: target.kind };
+  return keepRun(plan, (directory) => playAll(request, plan, directory));
 }
 
 async function playAll(
   request: ScenariosRequest,
-  { title, command }: { readonly title: string; readonly command: string },
+  { title, command }: RunPlan,
   directory: string,
-  startedAt: Date,
 ): Promise<RunReport> {
-  const { scenarios, seed, seconds, isShort, profile, signal, progress, shard } = request;
-  const started = performance.now();
+  const { scenarios, seed, seconds, isShort, profile, signal, progress } = request;
   const { choice, caveat, note } = await reachable(request, directory);
   if (note !== undefined) progress.line(note);
   const results = await playScenarios({
@@ -76,17 +62,12 @@ async function playAll(
       ? reportOf(results, { title, command, isNested: true })
       : reportOfNothing({ title, command }, choice.kind, 'nothing to do');
   const target = results.find((result) => result.target.name !== 'none')?.target ?? report.target;
-  const unmarked: RunReport = {
+  return {
     ...report,
     target,
-    seed,
-    startedAt: startedAt.toISOString(),
-    seconds: (performance.now() - started) / 1_000,
     notes: note === undefined ? report.notes : [note, ...report.notes],
-    ...(shard === undefined ? {} : { shard }),
     ...(caveat === undefined ? {} : { caveat }),
   };
-  return markKnown(unmarked, request.known);
 }
 
 /**

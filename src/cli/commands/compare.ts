@@ -5,19 +5,20 @@
 import { Command, Option } from 'commander';
 import {
   compareStores,
-  describeEnvironment,
   loads,
   makeTarget,
   pairsMin,
+  reportOfNothing,
   TargetError,
 } from '../../../chaos';
 import { onInterrupt } from '../interrupt';
 import { keepRun } from '../keepRun';
 import { positive, positiveInteger } from '../numbers';
 import { Progress } from '../progress';
-import { addRunOptions, drawSeed, finishRun, markKnown, type RunOptions } from '../runOutput';
+import { addRunOptions, drawSeed, finishRun, type RunOptions } from '../runOutput';
 import { UsageError } from '../usageError';
 import { parseTarget, type Runtime, type TargetOption } from '../verify/target';
+import { runtimeOption } from '../verify/targetOptions';
 
 interface CompareOptions extends RunOptions {
   readonly load: string;
@@ -56,11 +57,7 @@ export function compareCommand(): Command {
     .option('--members <n>', 'members of each cluster', positiveInteger, 3)
     .option('--tolerance <percent>', 'how much more the second may need', positive, 10)
     .option('--share <n>', 'part of the load, such as 0.25 for a quarter', positive, 1)
-    .addOption(
-      new Option('--runtime <kind>', 'what members of reference and etcd run in')
-        .choices(['process', 'container'])
-        .default('process'),
-    )
+    .addOption(runtimeOption())
     .addHelpText('after', examples)
     .action(compare);
   return addRunOptions(command);
@@ -87,9 +84,17 @@ async function compare(before: string, after: string, options: CompareOptions): 
   const title = `compare ${load.name}`;
   const command = `crucible compare ${before} ${after} ${words} ${more} --seed ${seed}`;
   const how = `${before}, ${after}`;
-  const plan = { title, command, seed, target: how, runsDirectory: out, announcements: options };
+  const plan = {
+    title,
+    command,
+    seed,
+    target: how,
+    runsDirectory: out,
+    known: options.known,
+    announcements: options,
+  };
   try {
-    const { report, directory } = await keepRun(plan, async (place, startedAt) => {
+    const { report, directory } = await keepRun(plan, async (place) => {
       const compared = await compareStores({
         stores: [first!, second!],
         load,
@@ -103,23 +108,13 @@ async function compare(before: string, after: string, options: CompareOptions): 
         onProgress: (text) => progress.update(text),
       });
       const { names, properties, differences, series } = compared;
-      return markKnown(
-        {
-          title,
-          command,
-          seed,
-          properties,
-          series,
-          faults: [],
-          histories: [],
-          startedAt: startedAt.toISOString(),
-          seconds: (Date.now() - startedAt.getTime()) / 1_000,
-          environment: describeEnvironment(),
-          target: { name: names.join(' and '), how, memberCount: members },
-          notes: signal.aborted ? [...differences, 'interrupted'] : differences,
-        },
-        options.known,
-      );
+      return {
+        ...reportOfNothing(plan, how, how),
+        properties,
+        series,
+        target: { name: names.join(' and '), how, memberCount: members },
+        notes: signal.aborted ? [...differences, 'interrupted'] : differences,
+      };
     });
     progress.clear();
     // The figures are the result, also where they held.

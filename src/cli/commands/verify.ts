@@ -2,12 +2,13 @@
  * `crucible verify`: the main job. Simulator seeds on the reference, then faults on a real cluster
  * under each workload, then the checkers; one verdict per property and a report.
  */
-import { Command, InvalidArgumentError } from 'commander';
+import { Command } from 'commander';
 import { apiServerTestName, profiles, situations, workloadNames } from '../../../chaos';
 import { onInterrupt } from '../interrupt';
 import { Progress } from '../progress';
 import { positive, positiveInteger } from '../numbers';
 import { addRunOptions, allRowsOption, drawSeed, finishRun, type RunOptions } from '../runOutput';
+import { someOf } from '../someOf';
 import type { PlannedPart } from '../timeLeft';
 import { checkApiServerOption, type ApiServerOptions } from '../verify/apiServerOption';
 import { profileOption, profileWords } from '../verify/profileOption';
@@ -34,6 +35,7 @@ const REQUEST_SECONDS_DEFAULT = 15;
 const PLAYS_OF_NAMED = 3;
 const CLIENTS_DEFAULT = 10;
 const partNames = ['simulation', 'requests', 'situations', 'workloads'];
+const situationNames = situations.map(({ name }) => name);
 
 const EXAMPLES = `
 Examples:
@@ -65,7 +67,7 @@ export function verifyCommand(): Command {
     .option(
       '--workload <names>',
       `workloads to run, of ${workloadNames.join(', ')} (default: those of the profile)`,
-      names,
+      someOf([...workloadNames, apiServerTestName]),
     )
     .option('--clients <n>', 'concurrent clients', positiveInteger, CLIENTS_DEFAULT)
     .option('--simulation-seconds <n>', 'time for simulated clusters, 0: none', notNegative, 15)
@@ -81,8 +83,16 @@ export function verifyCommand(): Command {
         `(default: ${SITUATION_SECONDS_DEFAULT}, or enough for those of --situation)`,
       notNegative,
     )
-    .option('--situation <names>', 'situations to play, by name (default: all)', situationList)
-    .option('--only <parts>', `parts to run, of ${partNames.join(', ')} (default: all)`, parts)
+    .option(
+      '--situation <names>',
+      'situations to play, by name (default: all)',
+      someOf(situationNames),
+    )
+    .option(
+      '--only <parts>',
+      `parts to run, of ${partNames.join(', ')} (default: all)`,
+      someOf(partNames),
+    )
     .option('--seeds <n>', 'simulated clusters, in place of a time', positiveInteger)
     .addHelpText('after', EXAMPLES)
     .action(async (options: VerifyOptions) => verify(options));
@@ -170,30 +180,6 @@ function commandLine(options: VerifyOptions): string {
   if (options.situation !== undefined) words.push('--situation', options.situation.join(','));
   if (options.only !== undefined) words.push('--only', options.only.join(','));
   return words.join(' ');
-}
-
-function names(text: string): readonly string[] {
-  return chosenOf([...workloadNames, apiServerTestName], text);
-}
-
-function situationList(text: string): readonly string[] {
-  return chosenOf(
-    situations.map(({ name }) => name),
-    text,
-  );
-}
-
-function parts(text: string): readonly string[] {
-  return chosenOf(partNames, text);
-}
-
-function chosenOf(known: readonly string[], text: string): readonly string[] {
-  const chosen = text.split(',');
-  const unknown = chosen.filter((name) => !known.includes(name));
-  if (unknown.length > 0) {
-    throw new InvalidArgumentError(`"${unknown.join(', ')}" is not one of ${known.join(', ')}.`);
-  }
-  return [...new Set(chosen)];
 }
 
 function notNegative(text: string): number {

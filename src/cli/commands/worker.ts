@@ -3,7 +3,7 @@
  * in a folder or a bucket, with a page.
  */
 import { availableParallelism } from 'node:os';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command } from 'commander';
 import { ABILITIES, abilityOf, needsMachine } from '../../fleet/job';
 import type { Ability } from '../../fleet/job';
 import { EXIT } from '../exitCodes';
@@ -18,6 +18,7 @@ import { requireTrusted } from '../fleet/redisTls';
 import { addWorkOptions, jobListOf, redisOption, resultsOption } from '../fleet/workOptions';
 import type { WorkFlags } from '../fleet/workOptions';
 import { Workplace } from '../fleet/workplace';
+import { someOf } from '../someOf';
 import { UsageError } from '../usageError';
 
 interface WorkerFlags extends WorkFlags {
@@ -44,7 +45,7 @@ export function workerCommand(): Command {
     .option(
       '--can <abilities>',
       `jobs to take from a fleet, of ${ABILITIES.join(', ')}`,
-      abilities,
+      someOf(ABILITIES),
       ['seeds'],
     )
     .addOption(resultsOption())
@@ -105,11 +106,4 @@ async function work(flags: WorkerFlags): Promise<number> {
   if (failed > 0) return EXIT.violated;
   if (signal.aborted) return EXIT.interrupted;
   return unknown > 0 ? EXIT.undecided : EXIT.ok;
-}
-
-function abilities(text: string): readonly Ability[] {
-  const chosen = text.split(',') as Ability[];
-  const wrong = chosen.filter((word) => !ABILITIES.includes(word));
-  if (wrong.length === 0) return chosen;
-  throw new InvalidArgumentError(`"${wrong.join(', ')}" is not one of ${ABILITIES.join(', ')}.`);
 }

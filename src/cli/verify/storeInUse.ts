@@ -2,7 +2,7 @@
  * `--rate` and `--allow`, and the notice before the first request: what a command is about to do to
  * a store that others use.
  */
-import { InvalidArgumentError, type Command } from 'commander';
+import { type Command } from 'commander';
 import {
   Allowance,
   commonPrefix,
@@ -11,6 +11,7 @@ import {
   type Intrusion,
 } from '../../../chaos';
 import { positive } from '../numbers';
+import { someOf } from '../someOf';
 import { UsageError } from '../usageError';
 import type { TargetOption } from './target';
 
@@ -33,7 +34,7 @@ export function addAllowanceOptions(command: Command): Command {
     .option(
       '--allow <names>',
       `endpoints: permit operations that affect other clients, of ${intrusionNames.join(', ')}`,
-      allowed,
+      someOf(intrusionNames),
     )
     .option('--own', 'endpoints: the store is for this run alone; every operation is permitted')
     .addHelpText('after', allowHelp);
@@ -88,13 +89,4 @@ export function allowanceWords({ rate, allow, own }: AllowanceOptions): readonly
     ...(rate === undefined ? [] : ['--rate', String(rate)]),
     ...(allow === undefined ? [] : ['--allow', allow.join(',')]),
   ];
-}
-
-function allowed(text: string): readonly Intrusion[] {
-  const names = text.split(',');
-  const unknown = names.filter((name) => !intrusionNames.includes(name as Intrusion));
-  if (unknown.length === 0) return [...new Set(names as Intrusion[])];
-  throw new InvalidArgumentError(
-    `"${unknown.join(', ')}" is not one of ${intrusionNames.join(', ')}.`,
-  );
 }

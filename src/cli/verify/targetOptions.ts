@@ -30,14 +30,16 @@ export interface TargetOptions extends AccessOptions, AllowanceOptions {
 export function addTargetOptions(command: Command): Command {
   command
     .option('--target <target>', TARGET_HELP, 'reference')
-    .addOption(
-      new Option('--runtime <kind>', 'what members of reference and etcd run in')
-        .choices(['process', 'container'])
-        .default('process'),
-    )
+    .addOption(runtimeOption())
     .addOption(etcdFlagsOption())
     .option('--tls', 'members that are started get TLS, with certificates made for the run');
   return addAllowanceOptions(addAccessOptions(command));
+}
+
+export function runtimeOption(): Option {
+  return new Option('--runtime <kind>', 'what members of reference and etcd run in')
+    .choices(['process', 'container'])
+    .default('process');
 }
 
 /** For runs whose clients can do without being root. */

@@ -3,15 +3,16 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readHistory } from '../../history';
+import type { KeptRun } from '../keepRun';
 import { Progress } from '../progress';
 import { parseTarget } from './target';
-import { runVerify, type VerifyResult } from './verify';
+import { runVerify } from './verify';
 
 let runsDirectory: string;
-let result: VerifyResult;
+let result: KeptRun;
 
 /** Interrupts the run as soon as its clients are at work under a fault. */
-async function interruptedRun(): Promise<VerifyResult> {
+async function interruptedRun(): Promise<KeptRun> {
   const controller = new AbortController();
   const write = (text: string): void => {
     if (/register: working.*, (kill|stop|pause)/.test(text)) controller.abort();

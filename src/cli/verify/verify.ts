@@ -20,24 +20,16 @@ import {
   type ProfileName,
   type ClusterTest,
 } from '../../../chaos';
-import {
-  weighed,
-  type KnownFailure,
-  type PropertyResult,
-  type RunReport,
-  type TargetReport,
-} from '../../../reports';
+import { weighed, type PropertyResult, type RunReport, type TargetReport } from '../../../reports';
 import { mayHaveAnyOf } from '../../../reports/diagnosis/upstream';
-import type { Announcements } from '../announce';
-import { keepRun, type KeptRun } from '../keepRun';
-import { markKnown } from '../runOutput';
+import { keepRun, type KeptRun, type RunPlan } from '../keepRun';
 import { requestsProperties } from '../../../chaos/suite/requests/requests';
 import { agreement, notAsked, undecided } from '../../../chaos/suite/requests/results';
 import { kubernetesSimulation } from './kubernetesSimulation';
 import { simulationProperty, type SimulationBudget } from './simulation';
 import { partOf, workloadsPart, type WorkloadsRequest } from './workloadsPart';
 
-export interface VerifyRequest extends WorkloadsRequest {
+export interface VerifyRequest extends WorkloadsRequest, Omit<RunPlan, 'title' | 'target'> {
   readonly simulation: SimulationBudget;
   /** Seconds for requests without faults, each held against a model; 0 for none. */
   readonly requestSeconds: number;
@@ -49,29 +41,16 @@ export interface VerifyRequest extends WorkloadsRequest {
   readonly situations?: readonly string[];
   /** The kind of clients. Default `etcd`. */
   readonly profile?: ProfileName;
-  readonly runsDirectory: string;
-  readonly command: string;
-  /** Failures that are expected. Default none. */
-  readonly known?: readonly KnownFailure[] | undefined;
-  readonly announcements?: Announcements;
 }
-
-export type VerifyResult = KeptRun;
 
 /** Of `--minutes`, for situations at most; the workloads get the rest. */
 export const SITUATION_SHARE = 0.6;
 
-export async function runVerify(request: VerifyRequest): Promise<VerifyResult> {
-  const { seed, target, runsDirectory, announcements } = request;
-  const plan = {
-    title: `verify ${target.kind}`,
-    command: `${request.command} --seed ${seed}`,
-    seed,
-    target: target.kind,
-    runsDirectory,
-    announcements,
-  };
-  return keepRun(plan, (directory, startedAt) => verify(request, directory, startedAt));
+export async function runVerify(request: VerifyRequest): Promise<KeptRun> {
+  const { kind } = request.target;
+  const command = `${request.command} --seed ${request.seed}`;
+  const plan = { ...request, title: `verify ${kind}`, command, target: kind };
+  return keepRun(plan, (directory) => verify(request, directory, command));
 }
 
 /** For the parts before the workloads. */
@@ -82,10 +61,9 @@ interface EarlyRequest extends VerifyRequest {
 async function verify(
   request: VerifyRequest,
   directory: string,
-  startedAt: Date,
+  command: string,
 ): Promise<RunReport> {
   const { progress } = request;
-  const started = performance.now();
   const simulates = request.profile === 'kubernetes' ? kubernetesSimulation : simulationProperty;
   const simulated = await simulates({ ...request, directory });
   // Without workloads only these parts learn the version, which upstream issues are matched by.
@@ -110,7 +88,6 @@ async function verify(
     isTold: known.some(isDecided),
   });
   progress.update('writing the report');
-  const command = `${request.command} --seed ${request.seed}`;
   const title = `verify ${results[0]?.target.name ?? request.target.kind}`;
   const report =
     results.length > 0
@@ -120,14 +97,10 @@ async function verify(
     readsPastApart && results.some(({ name }) => name === 'compaction')
       ? ['compaction reads the past apart from writes, since a request has split this store']
       : [];
-  const unmarked: RunReport = {
+  const whole: RunReport = {
     ...report,
-    title,
     target: results.length > 0 ? report.target : (targets.at(-1) ?? report.target),
     notes: [...report.notes, ...changed, ...more],
-    startedAt: startedAt.toISOString(),
-    seconds: (performance.now() - started) / 1_000,
-    seed: request.seed,
     properties: refusedFirst([...known, ...report.properties, ...undone]),
     histories: results.flatMap(({ name, history }) =>
       history.file === undefined
@@ -135,7 +108,6 @@ async function verify(
         : [{ ...history, file: join(partOf(request, name), history.file) }],
     ),
   };
-  const whole = markKnown(unmarked, request.known);
   try {
     joinHistories(whole, directory);
   } catch (error) {
