@@ -8,6 +8,7 @@
  *
  * Invariant: the same points and seed give the same interval; nothing here is random by itself.
  */
+import { mulberry } from '../../src/basics/mulberry';
 
 export interface Point {
   readonly x: number;
@@ -73,18 +74,6 @@ export function theilSen(points: readonly Point[]): number | undefined {
   return count % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
 }
 
-/** Integers below n from a seed; small and good enough to choose blocks with. */
-function integers(seed: number): (n: number) => number {
-  let state = seed >>> 0;
-  return (n) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = state;
-    t = Math.imul(t ^ (t >>> 15), t | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return Math.floor((((t ^ (t >>> 14)) >>> 0) / 2 ** 32) * n);
-  };
-}
-
 /**
  * The slope with its interval.
  * @returns undefined when all points have the same x.
@@ -102,7 +91,8 @@ export function estimateSlope(
   const residuals = points.map(({ y }, i) => y - fitted[i]!);
   const n = points.length;
   const block = Math.min(n, Math.ceil(1.5 * Math.sqrt(n)));
-  const draw = integers(seed);
+  const next = mulberry(seed);
+  const draw = (below: number): number => Math.floor((next() / 2 ** 32) * below);
   const slopes: number[] = [];
   for (let round = 0; round < resamples; round += 1) {
     const drawn: Point[] = [];

@@ -8,6 +8,7 @@
  * from an older revision (`staleRevision`).
  */
 
+import { mulberry } from '../../src/basics/mulberry';
 import type { History, Operation, WatchedChange } from '../../src/history';
 
 export interface HardOptions {
@@ -43,15 +44,10 @@ interface Draft {
   answer: Pick<Operation, 'outcome' | 'output' | 'rev' | 'mod'> | undefined;
 }
 
-/** Mulberry32: small, fast, and the same everywhere. */
+/** Numbers from 0 to below 1. */
 export function randomFrom(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let value = Math.imul(state ^ (state >>> 15), state | 1);
-    value ^= value + Math.imul(value ^ (value >>> 7), value | 61);
-    return ((value ^ (value >>> 14)) >>> 0) / 4294967296;
-  };
+  const next = mulberry(seed);
+  return () => next() / 2 ** 32;
 }
 
 /** A binary heap by time. */

@@ -116,7 +116,8 @@ export function compare(what: string, actual: () => unknown, wanted: () => unkno
   if (left !== right) throw new Error(`${what} gives ${left}, the model ${right}`);
 }
 
-function attempt(run: () => unknown): unknown {
+/** What it returns, or its refusal. */
+export function attempt(run: () => unknown): unknown {
   try {
     return run();
   } catch (error) {

@@ -2,6 +2,7 @@
  * Hunts many mutants on several threads and keeps the score. Order of the results is the order
  * of the mutants, whichever ends first.
  */
+import { quantile } from '../../models/memory';
 import { describeCatch, hunt } from './kill';
 import { assertApplies } from './loader';
 import type { Mutant, MutantKind } from './mutant';
@@ -166,10 +167,7 @@ export function summarize(scores: readonly Score[]): ScoreSummary {
 }
 
 function median(values: readonly number[]): number | null {
-  if (values.length === 0) return null;
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = sorted.length >> 1;
-  return sorted.length % 2 === 1 ? sorted[middle]! : (sorted[middle - 1]! + sorted[middle]!) / 2;
+  return values.length === 0 ? null : quantile(values, 0.5);
 }
 
 /** What the hunt says about one source file. */

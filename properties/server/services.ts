@@ -15,6 +15,7 @@ import { checkProperty } from '../checks/check';
 import type { Finding } from '../checks/check';
 import { commands, compares, everything, rangeRequests } from '../kv/commands';
 import { inText, MachineModel, resultOf, txnOf } from '../kv/machineModel';
+import { attempt } from '../kv/sequentialModel';
 import { UnaryCalls } from './unaryCalls';
 import type { Answer } from './unaryCalls';
 
@@ -322,13 +323,4 @@ function checkTimes(response: api.TxnResponse, end: number, from: bigint): bigin
     latest = revision;
   }
   return latest;
-}
-
-function attempt(read: () => unknown): unknown {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof Refused) return error;
-    throw error;
-  }
 }

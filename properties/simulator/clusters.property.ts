@@ -11,7 +11,7 @@ import { describeFailure, saveFailure } from '../../src/cli/simulation/failure';
 import { judgeHistory } from '../../src/cli/simulation/judge';
 import { simulate } from '../../src/simulator';
 import type { Plan } from '../../src/simulator';
-import { plan } from '../arbitraries';
+import { plan } from '../arbitraries/plans';
 
 /** Throws with all that a reader needs when the plan breaks something. */
 function holds(candidate: Plan): void {

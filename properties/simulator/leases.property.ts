@@ -4,7 +4,8 @@
  */
 import fc from 'fast-check';
 import type { Fault, Plan } from '../../src/simulator';
-import { faultSchedule, plan } from '../arbitraries';
+import { faultSchedule } from '../arbitraries/faultPlans';
+import { plan } from '../arbitraries/plans';
 import { checkLeases } from './leases';
 import { LeaseMarks, LeaseWorld, type PlannedLease } from './leaseWorld';
 

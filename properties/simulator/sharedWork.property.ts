@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { simulate, swarmPlan } from '../../src/simulator';
 import type { Plan } from '../../src/simulator';
-import { plan } from '../arbitraries';
+import { plan } from '../arbitraries/plans';
 
 function expectSameRun(candidate: Plan): void {
   const [shared, alone] = [true, false].map((sharesWork) => simulate(candidate, { sharesWork }));

@@ -2,17 +2,13 @@
  * A simulated disk with a scheduler of its own, for properties: time stands still until the test
  * lets it pass, and every choice of the disk comes from one seed.
  */
+import { mulberry } from '../../src/basics/mulberry';
 import { SimDisk } from '../../src/simulator/devices/simDisk';
 
-/** mulberry32: a small generator, good enough to place faults, and the same everywhere. */
+/** Integers below n; good enough to place faults. */
 export function seededRandom(seed: number): (n: number) => number {
-  let state = seed >>> 0;
-  return (n) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % n;
-  };
+  const next = mulberry(seed);
+  return (n) => next() % n;
 }
 
 export class TestDisk extends SimDisk {

@@ -28,13 +28,6 @@ export interface ConnectionOptions {
   readonly endpoint: string;
   /** Used for every endpoint when set, else for `https` endpoints with Node's roots. */
   readonly tls?: TlsOptions;
-  /** First and longest wait between attempts to connect. Default 20 and 200 ms. */
-  readonly reconnectMinMs?: number;
-  readonly reconnectMaxMs?: number;
-  /** A ping after this much silence while a call is open. Default 6000: etcd refuses < 5000. */
-  readonly keepaliveMs?: number;
-  /** The connection is dead without an answer to a ping in this time. Default 2000. */
-  readonly keepaliveTimeoutMs?: number;
   /** Timeouts in a row after which the connection is made anew; 0 never. Default 3. */
   readonly timeoutsBeforeReconnect?: number;
   /** Largest response. Default 64 MiB. */
@@ -159,7 +152,6 @@ export class Connection {
   }
 
   private channelOptions(serverName: string | undefined): ChannelOptions {
-    const options = this.options;
     return {
       'grpc.enable_retries': 0,
       'grpc.service_config_disable_resolution': 1,
@@ -167,10 +159,11 @@ export class Connection {
       // Two clients must not share a connection: a fault on one would hit the other.
       'grpc.use_local_subchannel_pool': 1,
       'grpc.dns_min_time_between_resolutions_ms': 100,
-      'grpc.initial_reconnect_backoff_ms': options.reconnectMinMs ?? 20,
-      'grpc.max_reconnect_backoff_ms': options.reconnectMaxMs ?? 200,
-      'grpc.keepalive_time_ms': options.keepaliveMs ?? 6000,
-      'grpc.keepalive_timeout_ms': options.keepaliveTimeoutMs ?? 2000,
+      'grpc.initial_reconnect_backoff_ms': 20,
+      'grpc.max_reconnect_backoff_ms': 200,
+      // A ping after this much silence while a call is open; etcd refuses less than 5000.
+      'grpc.keepalive_time_ms': 6000,
+      'grpc.keepalive_timeout_ms': 2000,
       'grpc.max_receive_message_length': this.responseBytesMax,
       'grpc.max_send_message_length': -1,
       ...(serverName === undefined ? {} : { 'grpc.ssl_target_name_override': serverName }),

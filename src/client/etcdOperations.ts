@@ -8,14 +8,14 @@ export async function performEtcd(
   { client, options, done }: Performer,
   operation: OperationRequest,
 ): Promise<RecordedCompletion> {
-  const request = requestOf(operation, options.serializableReads ?? false);
+  const request = requestOf(operation);
   const outcome = await client.send(request, options);
   if (outcome.type === 'ok') return done(outcome, { value: outcome.value });
   return isReadOnly(request) ? failedRead(outcome) : failedWrite(outcome);
 }
 
 /** The shape of the value is the workload's promise; only its presence is checked. */
-function requestOf(operation: OperationRequest, serializable: boolean): EtcdRequest {
+function requestOf(operation: OperationRequest): EtcdRequest {
   const { f } = operation;
   const input = (absent?: object): object => {
     const value = operation.value ?? absent;
@@ -25,7 +25,6 @@ function requestOf(operation: OperationRequest, serializable: boolean): EtcdRequ
   switch (f) {
     case 'range':
     case 'rangeStream':
-      return { f, key: keyOf(operation), value: { serializable, ...input({}) } };
     case 'delete':
       return { f, key: keyOf(operation), value: input({}) };
     case 'put':

@@ -35,22 +35,28 @@ export async function performKv(
   }
 }
 
-async function get(performer: Performer, key: string): Promise<RecordedCompletion> {
-  const { client, options } = performer;
-  const serializable = options.serializableReads ?? false;
-  const outcome = await client.range({ key, serializable }, options);
+/** `decode`: what a text of the store stands for. Default itself. */
+export async function get(
+  { client, options, done }: Performer,
+  key: string,
+  decode: (text: string) => unknown = (text) => text,
+): Promise<RecordedCompletion> {
+  const outcome = await client.range({ key }, options);
   if (outcome.type !== 'ok') return failedRead(outcome);
-  const kv = outcome.value.kvs[0];
-  return performer.done(outcome, {
-    value: kv?.value ?? null,
-    mod: kv?.mod ?? 0,
-  });
+  const [kv] = outcome.value.kvs;
+  return done(outcome, { value: kv === undefined ? null : decode(kv.value), mod: kv?.mod ?? 0 });
 }
 
-async function put(performer: Performer, key: string, value: string): Promise<RecordedCompletion> {
-  const outcome = await performer.client.put({ key, value }, performer.options);
+/** `value`: what the text stands for. Default itself. */
+export async function put(
+  { client, options, done }: Performer,
+  key: string,
+  text: string,
+  value: unknown = text,
+): Promise<RecordedCompletion> {
+  const outcome = await client.put({ key, value: text }, options);
   if (outcome.type !== 'ok') return failedWrite(outcome);
-  return performer.done(outcome, { value, mod: outcome.revision });
+  return done(outcome, { value, mod: outcome.revision });
 }
 
 async function remove(performer: Performer, key: string): Promise<RecordedCompletion> {

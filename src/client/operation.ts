@@ -22,8 +22,6 @@ export interface OperationClientOptions extends RequestOptions {
    * before reads like an empty one. Default 0.
    */
   readonly revisionOffset?: number;
-  /** Reads answered from the member's own state, possibly stale. Default false. */
-  readonly serializableReads?: boolean;
   /** The name of the member that answered, for the history. Default: none is recorded. */
   readonly memberName?: (memberId: bigint) => string | undefined;
 }

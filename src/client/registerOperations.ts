@@ -10,10 +10,11 @@
  * Values are stored as JSON, so that a number comes back as a number. A cas that found another
  * value is `fail` without an error: unlike a refusal it observed the register, at `rev`.
  */
-import { kvsOf, op, type EtcdKeyValue, type RecordedCompletion } from '../history';
+import { kvsOf, op, type RecordedCompletion } from '../history';
+import { get, put } from './kvOperations';
 import type { OperationRequest } from './observers';
 import { keyOf, OperationError, type Performer } from './operation';
-import { failedRead, failedWrite } from './outcome';
+import { failedWrite } from './outcome';
 
 export async function performRegister(
   performer: Performer,
@@ -22,41 +23,14 @@ export async function performRegister(
   const key = keyOf(operation);
   switch (operation.f) {
     case 'read':
-      return read(performer, key);
+      return get(performer, key, decode);
     case 'write':
-      return write(performer, key, operation);
+      return put(performer, key, encode(operation, operation.value), operation.value);
     case 'cas':
       return cas(performer, key, operation);
     default:
       throw new OperationError(operation, 'a register knows read, write and cas');
   }
-}
-
-async function read(performer: Performer, key: string): Promise<RecordedCompletion> {
-  const { client, options } = performer;
-  const serializable = options.serializableReads ?? false;
-  const outcome = await client.range({ key, serializable }, options);
-  if (outcome.type !== 'ok') return failedRead(outcome);
-  const kv = outcome.value.kvs[0];
-  return performer.done(outcome, {
-    value: decode(kv),
-    mod: kv?.mod ?? 0,
-  });
-}
-
-async function write(
-  performer: Performer,
-  key: string,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
-  const { client, options } = performer;
-  const value = encode(operation, operation.value);
-  const outcome = await client.put({ key, value }, options);
-  if (outcome.type !== 'ok') return failedWrite(outcome);
-  return performer.done(outcome, {
-    value: operation.value,
-    mod: outcome.revision,
-  });
 }
 
 async function cas(
@@ -101,9 +75,7 @@ function encode(operation: OperationRequest, value: unknown): string {
 /**
  * A value of another client may not be JSON: then it is returned as text, and the checker decides.
  */
-function decode(kv: EtcdKeyValue | undefined): unknown {
-  if (kv === undefined) return null;
-  const text = kv.value;
+function decode(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {
