@@ -76,6 +76,8 @@ export interface PropertyResult {
   /** Why it is not `ok`. */
   readonly reason?: string;
   readonly counterexample?: Counterexample;
+  /** Of a failure, where its check can tell: writes took effect twice, never or out of order. */
+  readonly shows?: 'doubled' | 'missing' | 'unordered';
   /** The id of the failure that explains this one too. */
   readonly symptomOf?: string;
   /** Of a failure that was expected: why, and until when. */

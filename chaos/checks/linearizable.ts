@@ -47,7 +47,7 @@ function failure(
   { id, model, verdict, counterexamples }: ModelResult,
   title: string,
   { history, name, replay, directory }: ModelContext,
-): Pick<PropertyResult, 'reason' | 'counterexample'> {
+): Pick<PropertyResult, 'reason' | 'shows' | 'counterexample'> {
   const failed = verdict.partitions.filter((part) => part.verdict === 'fail');
   const keys = failed.map(({ key }) => key).filter((key) => key !== undefined && key !== '');
   const where = keys.length === 0 ? '' : ` (${keys.join(', ')})`;
@@ -63,6 +63,7 @@ function failure(
   writeFileSync(join(directory, page), text);
   return {
     reason,
+    ...(verdict.explanation?.isDoubled && { shows: 'doubled' }),
     counterexample: {
       title: contradictions[0]?.message ?? verdict.explanation?.message ?? reason,
       lines: contradictions

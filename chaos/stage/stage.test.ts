@@ -38,7 +38,7 @@ it('judges two groups of clients beside bulk writes, and how a follower caught u
   const groups = ['register', 'txn'].map((name) => stage.clients(name, { clients: 3 }));
   await stage.during(faults.partition({ member }), async () => {
     await expect(groups[0]!.properties()).rejects.toThrow('after during()');
-    await stage.write(() => stage.needsSnapshot(member));
+    await stage.write({ until: () => stage.needsSnapshot(member), concurrency: 250 });
   });
   expect(await stage.cameBackBy(member)).toBe('snapshot');
   await Promise.all(groups.map((clients) => clients.acknowledged(100)));

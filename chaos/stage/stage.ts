@@ -32,7 +32,7 @@ import {
 import { sameState } from './sameState';
 import { Session, type StageOptions } from './session';
 import { StageFaults } from './stageFaults';
-import { writeOptionsOf, Writer, type WriteOptions } from './writer';
+import { Writer, type WriteOptions } from './writer';
 
 export class Stage extends Session implements AsyncDisposable {
   readonly faults: StageFaults;
@@ -143,8 +143,7 @@ export class Stage extends Session implements AsyncDisposable {
   }
 
   /** Writes a number of values, or until a condition holds; never at the member `except`. */
-  write(what: WriteOptions | NonNullable<WriteOptions['until']>, except?: string): Promise<void> {
-    const options = writeOptionsOf(what);
+  write(options: WriteOptions, except?: string): Promise<void> {
     const members = (options.members ?? this.names).filter((name) => name !== except);
     return this.writer.write({ ...options, members });
   }

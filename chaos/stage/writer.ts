@@ -32,11 +32,6 @@ export interface WriteOptions {
   readonly compactBytes?: number;
 }
 
-/** A bare condition is to be reached soon: members store many requests at once with one sync. */
-export function writeOptionsOf(what: WriteOptions | NonNullable<WriteOptions['until']>) {
-  return typeof what === 'function' ? { until: what, concurrency: 250 } : what;
-}
-
 /** Does `work` for 0 to `count` - 1, so many at a time. The first error ends all lanes. */
 export async function inLanes(
   count: number,

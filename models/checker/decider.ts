@@ -22,6 +22,8 @@ export interface Part {
   readonly operations: readonly Operation[];
   readonly call: Float64Array;
   readonly ret: Float64Array;
+  /** Those that are gone because they were refused, when the history has one part. For messages. */
+  readonly refused?: readonly Operation[];
 }
 
 /** Why an operation could not be the next one. */
@@ -49,6 +51,8 @@ export interface Explanation {
    * that each of them is needed for it. Then nothing smaller is looked for.
    */
   readonly isMinimal?: boolean;
+  /** One write has taken effect twice. */
+  readonly isDoubled?: true;
 }
 
 export type Decision =

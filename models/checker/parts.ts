@@ -6,6 +6,7 @@
  * that can neither change anything nor tell anything are dropped here, once for all deciders.
  */
 
+import { addTo } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
@@ -133,6 +134,7 @@ export function partition<State>(
   const operations = unasked.length === 0 ? asked : [...asked, ...unasked];
   const positions = new Positions(operations.length);
   const groups = new Map<string | undefined, number[]>();
+  const refused: Operation[] = [];
   const known = model.operations === undefined ? undefined : new Set(model.operations);
   let lastName: string | undefined;
   for (let i = 0; i < operations.length; i++) {
@@ -142,15 +144,16 @@ export function partition<State>(
       lastName = operation.f;
     }
     positions.note(i, operation);
-    if (isIrrelevant(model, operation)) continue;
-    const key = model.partition?.(operation);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [i]);
-    else group.push(i);
+    if (isIrrelevant(model, operation)) {
+      if (operation.outcome === 'fail') refused.push(operation);
+      continue;
+    }
+    addTo(groups, model.partition?.(operation), i);
   }
   const ranks = positions.ranks() ?? ranksByTime(operations);
   const parts: Part[] = [];
   for (const [key, members] of groups) parts.push(makePart(key, members, operations, ranks));
+  if (parts.length === 1 && refused.length > 0) return [{ ...parts[0]!, refused }];
   return parts.sort((a, b) => a.operations.length - b.operations.length);
 }
 

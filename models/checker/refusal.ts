@@ -1,6 +1,6 @@
 /** What a procedure without a search says when it has found operations that no order allows. */
 import type { Operation } from '../../src/history';
-import type { Decision, Part } from './decider';
+import type { Decision, Explanation, Part } from './decider';
 
 /** Indexes of the operations of a part that contradict each other. */
 export interface Conflict {
@@ -16,6 +16,7 @@ export function refusal(
   part: Part,
   { culprit, involved, why, isMinimal }: Conflict,
   describe: (operation: Operation) => string,
+  more?: Partial<Explanation>,
 ): Decision {
   const operation = part.operations[culprit]!;
   const message = `${describe(operation)} by process ${operation.process} cannot be placed: ${why}`;
@@ -30,6 +31,7 @@ export function refusal(
       state: '',
       rejected: [{ operation, why }],
       ...(isMinimal === true ? { isMinimal } : {}),
+      ...more,
     },
   };
 }

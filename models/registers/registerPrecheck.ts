@@ -9,7 +9,8 @@
 
 import { shownValue } from '../../src/history';
 import type { Operation } from '../../src/history';
-import type { Decider, Decision, Part } from '../checker/decider';
+import type { Decider, Part } from '../checker/decider';
+import { refusal } from '../checker/refusal';
 import { casOf, registerValue } from './registerValue';
 import type { RegisterValue } from './registerValue';
 import { countWhile } from '../countWhile';
@@ -35,7 +36,12 @@ export function precheck(
       if (seen === undefined) continue;
       const latest = latestWriter(part, writers.get(seen), part.ret[i]!);
       if (latest === undefined && seen !== initial) {
-        return refuse(part, i, [], describe, neverWritten(seen));
+        return refusal(
+          method,
+          part,
+          { culprit: i, involved: [i], why: neverWritten(seen) },
+          describe,
+        );
       }
       const written = latest === undefined ? -1 : part.ret[latest]!;
       if (written > part.call[i]!) continue;
@@ -43,7 +49,7 @@ export function precheck(
       if (change === undefined || part.ret[change]! > part.call[i]!) continue;
       const before = latest === undefined ? [] : [latest];
       const why = overwritten(part, describe, seen, latest, change);
-      return refuse(part, i, [...before, change], describe, why);
+      return refusal(method, part, { culprit: i, involved: [...before, change, i], why }, describe);
     }
     return undefined;
   };
@@ -119,26 +125,4 @@ function overwritten(
     ? `${value} was there at the start only, and ${name} had returned before it was called`
     : `every operation that writes ${value} had returned before ${name} was called, which had ` +
         `itself returned before it was called`;
-}
-
-function refuse(
-  part: Part,
-  culprit: number,
-  involved: readonly number[],
-  describe: (operation: Operation) => string,
-  why: string,
-): Decision {
-  const operation = part.operations[culprit]!;
-  return {
-    verdict: 'fail',
-    method,
-    explanation: {
-      message: `${describe(operation)} by process ${operation.process} cannot be placed: ${why}`,
-      operation,
-      involved: [...involved.map((i) => part.operations[i]!), operation],
-      linearized: [],
-      state: '',
-      rejected: [{ operation, why }],
-    },
-  };
 }

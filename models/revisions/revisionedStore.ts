@@ -89,6 +89,7 @@ export interface Fault {
   readonly operation: number;
   readonly involved: readonly number[];
   readonly why: string;
+  readonly isDoubled?: true;
 }
 
 export const NONE = -1;

@@ -18,6 +18,7 @@ import type { Operation, WatchedChange } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import { NEVER } from '../checker/decider';
 import type { Decider, Decision, Part } from '../checker/decider';
+import { refusal } from '../checker/refusal';
 import { countWhile } from '../countWhile';
 import { Assignment } from './revisionAssignment';
 import { Gaps } from './revisionGaps';
@@ -39,7 +40,7 @@ export function revisions(store: RevisionedStore, watch: readonly WatchedChange[
   return (part, budget) => {
     const plan = makePlan(part, store, watch, 0);
     if (plan === undefined) return undefined;
-    if ('why' in plan) return refuse(part, store, plan, [], '');
+    if ('why' in plan) return refuse(part, store, plan);
     const decision = decidePlan(part, store, plan, budget);
     if (plan.ways === 1 || decision?.verdict === 'ok') return decision;
     if (plan.ways > waysMax) return undefined;
@@ -61,7 +62,7 @@ function decidePlan(
 ): Decision | undefined {
   if (plan.ways > waysMax) return decideGuess(part, store, plan, budget);
   const fault = realTimeFault(part, store, plan) ?? store.extra?.(part);
-  if (fault !== undefined) return refuse(part, store, fault, [], '');
+  if (fault !== undefined) return refuse(part, store, fault);
   return decide(part, store, plan, budget);
 }
 
@@ -92,7 +93,7 @@ function decide(part: Part, store: RevisionedStore, plan: Plan, budget: Budget):
     return store.search(orderedPart(part, plan, deadlines), budget);
   }
   const assigned = new Assignment(part, store, plan, deadlines).assign();
-  if ('why' in assigned) return refuse(part, store, assigned, [], '');
+  if ('why' in assigned) return refuse(part, store, assigned);
   const decision = sweep(part, store, plan, budget, deadlines, assigned);
   return decision ?? store.search(orderedPart(part, plan, deadlines), budget);
 }
@@ -175,13 +176,14 @@ function pastReadsOf(
 
 /** No operation can have made a revision that the answers presuppose. */
 function emptyGap(
-  { operations, ret }: Part,
+  part: Part,
   store: RevisionedStore,
   plan: Plan,
   deadlines: Float64Array,
   rev: number,
   order: readonly number[],
 ): Fault {
+  const { operations, ret } = part;
   const trace = plan.traces.get(rev);
   const what =
     trace === undefined
@@ -189,7 +191,7 @@ function emptyGap(
       : `revision ${rev} (${trace.map(describeChange).join(', ')})`;
   const operation = ret.indexOf(deadlines[rev]!);
   const why = `it presupposes ${what}, and no operation that was called in time can have made that`;
-  const writer = trace && onlyWriter(operations, store, trace);
+  const writer = trace && onlyWriter(part, store, trace);
   const { rev: first = rev, process } = operations[writer ?? NONE] ?? {};
   if (writer === undefined || first >= rev) return { operation, involved: order.slice(-1), why };
   const name = `${store.describe(operations[writer]!)} by process ${process}`;
@@ -197,21 +199,29 @@ function emptyGap(
     operation,
     involved: [...new Set([writer, ...order.slice(-1)])],
     why: `${why}; only ${name} writes this, and it had already made revision ${first}`,
+    isDoubled: true,
   };
 }
 
-/** The one operation that can have written these values. */
+/** The one operation that can have written these values, even if the store's refusals are wrong. */
 function onlyWriter(
-  operations: readonly Operation[],
+  { operations, refused = [] }: Part,
   store: RevisionedStore,
   trace: readonly Change[],
 ): number | undefined {
   const isShown = ({ key, value }: Change): boolean =>
     value !== undefined && trace.some((one) => one.key === key && sameValue(one.value, value));
-  const writers = [...operations.keys()].filter((i) =>
-    store.possibleChanges(operations[i]!).some(isShown),
-  );
-  return writers.length === 1 ? writers[0] : undefined;
+  const writes = (one: Operation): boolean => store.possibleChanges(one).some(isShown);
+  const writers = [...operations.keys()].filter((i) => writes(operations[i]!));
+  const mayHaveWritten = (one: Operation): boolean => {
+    try {
+      return writes(one);
+    } catch {
+      // It was refused for its form, and no model has had to read it so far.
+      return false;
+    }
+  };
+  return writers.length === 1 && !refused.some(mayHaveWritten) ? writers[0] : undefined;
 }
 
 function describeChange({ key, value }: Change): string {
@@ -319,22 +329,11 @@ function orderedPart(part: Part, plan: Plan, deadlines: Float64Array): Part {
 function refuse(
   part: Part,
   store: RevisionedStore,
-  { operation: index, involved, why }: Fault,
-  linearized: readonly Operation[],
-  state: string,
+  { operation: culprit, involved, why, isDoubled }: Fault,
+  linearized: readonly Operation[] = [],
+  state = '',
 ): Decision {
-  const operation = part.operations[index]!;
-  const name = `${store.describe(operation)} by process ${operation.process}`;
-  return {
-    verdict: 'fail',
-    method,
-    explanation: {
-      message: `${name} cannot be placed: ${why}`,
-      operation,
-      involved: [...involved.map((i) => part.operations[i]!), operation],
-      linearized,
-      state,
-      rejected: [{ operation, why }],
-    },
-  };
+  const conflict = { culprit, involved: [...involved, culprit], why };
+  const more = { linearized, state, ...(isDoubled && { isDoubled }) };
+  return refusal(method, part, conflict, (one) => store.describe(one), more);
 }

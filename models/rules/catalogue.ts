@@ -37,6 +37,11 @@ export interface Entry {
   readonly isDue: (subject: Subject) => boolean;
   /** Whether such a history goes without the result when there was nothing to look at. */
   readonly isQuiet?: boolean;
+  /**
+   * It knows leases and revisions of objects from the writes: after a loss, those from before it
+   * stay in the history as writes that may be left.
+   */
+  readonly needsEarlierWrites?: boolean;
   readonly check: (subject: Subject) => readonly RuleResult[];
   /** A small part of the subject that breaks the rule by itself: quick to judge again. */
   readonly witness?: (subject: Subject, rule: string) => Subject;
@@ -218,7 +223,7 @@ export const catalogue = {
     check: ({ operations }) => checkMembership(operations),
   },
   // What the requests of Kubernetes look like, no history of another workload shows by accident.
-  kubernetes: { isDue: () => false, check: checkKubernetes },
+  kubernetes: { isDue: () => false, needsEarlierWrites: true, check: checkKubernetes },
   apiserver: { isDue: () => false, check: checkApiServer },
   locks: {
     isDue: hasFences,

@@ -244,6 +244,7 @@ const rule: Rule = {
   rule: 'durable',
   promise: 'What was acknowledged is still there at the end, or was replaced later',
   onLoss: 'counts',
+  seesOnlyTheEnd: true,
 };
 
 export function checkDurability(input: DurabilityInput): RuleResult {

@@ -34,6 +34,8 @@ export interface Rule {
    * revision fell, or breaks as a `consequence`. Default: it is judged between the losses.
    */
   readonly onLoss?: 'counts' | 'shows' | 'shows at a member' | 'consequence';
+  /** It looks at the final state alone, so a loss is shown by a lost change, not its violation. */
+  readonly seesOnlyTheEnd?: true;
 }
 
 /** The fields that all rules about watches share. */

@@ -84,5 +84,10 @@ describe('an etcd with unknown outcomes and no watch', () => {
     expect(messageOf(write, read)).toMatch(/only write\(x, 7\) .* had already made revision 2$/);
     const later = { ...done, id: 2, call: 4, return: 5, rev: 4 };
     expect(messageOf(write, read, later)).toMatch(/can have made that$/);
+    const refused = { ...write, id: 2, process: 2, outcome: 'fail', rev: undefined } as const;
+    const isDoubled = (...operations: Operation[]) =>
+      checkLinearizable(operations, etcdRegister()).explanation!.isDoubled;
+    expect([isDoubled(write, read), isDoubled(write, refused, read)]).toEqual([true, undefined]);
+    expect(isDoubled(write, { ...refused, f: 'cas', error: 'malformed' }, read)).toBe(true);
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Which defect a failed property shows. It reads only what result.json has always had, so that
+ * Which defect a failed property shows. It needs only what result.json has always had, so that
  * stored runs of older versions get the same diagnosis.
  */
 import { capitalized } from '../../src/basics/words';
@@ -126,9 +126,12 @@ function ofIsolated(what: string, seen: string, byRule: Classified): Classified 
   return { ...own, harm: /^(?:versions|counts|creation)/.test(what) ? 'api' : byRule.harm };
 }
 
-function ofBulkWrites(seen: string): Classified {
-  if (seen.endsWith('too many')) return named('doubled', seen);
-  return named(seen.endsWith('too few') ? 'missing' : 'unordered', seen);
+/** Stored results without the field `shows` say it in words, which can no longer change. */
+function shownInWords(rule: string, seen: string): PropertyResult['shows'] {
+  if (seen.includes('had already made revision')) return 'doubled';
+  if (rule !== 'bulk-writes') return undefined;
+  if (seen.endsWith('too many')) return 'doubled';
+  return seen.endsWith('too few') ? 'missing' : 'unordered';
 }
 
 function ofRule(property: PropertyResult, seen: string): Classified {
@@ -153,8 +156,8 @@ function byItself(property: PropertyResult): Classified {
   if (loss !== undefined) {
     return { ...named('lost', proof!), title: capitalized(loss), lostChanges: Number(count) };
   }
-  if (seen.includes('had already made revision')) return named('doubled', seen);
-  if (rule === 'bulk-writes') return ofBulkWrites(seen);
+  const shows = property.shows ?? shownInWords(rule, seen);
+  if (shows !== undefined) return named(shows, seen);
   const byRule = ofRule(property, seen);
   const [, what, detail = seen] = isolated.exec(reason) ?? [];
   if (rule === 'kubernetes-compaction' && detail.includes('let through')) {

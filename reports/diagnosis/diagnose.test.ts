@@ -96,6 +96,10 @@ describe('causes', () => {
     expect(keysOf(failed(id, reason))).toEqual([key]);
   });
 
+  it.each(['doubled', 'missing'] as const)('say that writes are %s in any words', (shows) => {
+    expect(keysOf(failed('bulk-writes', 'other words', { shows }))).toEqual([shows]);
+  });
+
   it('blame writes and not watches where reads lack them too', () => {
     const unseen = failed('kv/watch-complete', 'the put changed k0, which the watch does not show');
     expect(keysOf(unseen)).toEqual(['missed']);

@@ -8,6 +8,8 @@ import type { Operation } from '../history';
 
 export const bulkKey = 'raft-crucible/bulk';
 
+type Finding = Required<Pick<PropertyResult, 'reason' | 'shows'>>;
+
 /** Empty when nothing was written, or when the test may have deleted the key. */
 export async function checkBulkWrites(stage: Stage): Promise<readonly PropertyResult[]> {
   const key = stage.storeKey(bulkKey);
@@ -21,26 +23,28 @@ export async function checkBulkWrites(stage: Stage): Promise<readonly PropertyRe
   const title = 'Each acknowledged bulk write took effect once';
   const base = { id: 'bulk-writes', title, evidence: { operations: least } };
   const version = value.kvs[0]?.version;
-  const reason =
+  const finding =
     (version === 0 ? undefined : miscounted(version ?? 0, least, most)) ??
     sharedRevision(acknowledged);
-  if (reason !== undefined) return [{ ...base, verdict: 'fail', reason }];
+  if (finding !== undefined) return [{ ...base, verdict: 'fail', ...finding }];
   if (version === 0)
     return [{ ...base, verdict: 'skipped', reason: 'the store counts no versions' }];
   return [{ ...base, verdict: 'ok' }];
 }
 
-function miscounted(version: number, least: number, most: number): string | undefined {
+function miscounted(version: number, least: number, most: number): Finding | undefined {
   if (version >= least && version <= most) return undefined;
   const writes = `${least} writes were acknowledged and ${most - least} have an unknown outcome`;
   const off = version < least ? `${least - version} too few` : `${version - most} too many`;
-  return `${writes}, but their key has version ${version}: ${off}`;
+  const reason = `${writes}, but their key has version ${version}: ${off}`;
+  return { reason, shows: version < least ? 'missing' : 'doubled' };
 }
 
 /** A write that is acknowledged first and applied later leaves the right version in the end. */
-function sharedRevision(acknowledged: readonly Operation[]): string | undefined {
+function sharedRevision(acknowledged: readonly Operation[]): Finding | undefined {
   const revisions = acknowledged.flatMap(({ rev }) => (rev ? [rev] : [])).sort((a, b) => a - b);
   const shared = revisions.find((rev, i) => rev === revisions[i + 1]);
   if (shared === undefined) return undefined;
-  return `two writes of one key were both acknowledged as revision ${shared}`;
+  const reason = `two writes of one key were both acknowledged as revision ${shared}`;
+  return { reason, shows: 'unordered' };
 }

@@ -8,7 +8,6 @@ import type { Fault } from '../../chaos/faults/fault';
 import { healEverything, mendLinks } from '../../chaos/faults/healing';
 import type { Random } from '../../chaos/random';
 import { Unsupported, type MemoryOptions, type Stage, type WriteOptions } from '../../chaos/stage';
-import { writeOptionsOf } from '../../chaos/stage/writer';
 import type { Capability, MemberState, RunningCluster } from '../../chaos/target';
 import { addressOf, type Address } from '../../chaos/targets/ownStore';
 import { workloads, type Workload } from '../../chaos/workloads';
@@ -163,7 +162,8 @@ export class TestCluster {
   /** Writes a number of values, or until a condition holds; never at the member `except`. */
   write(what: WriteOptions | (() => boolean | Promise<boolean>), except?: string): Promise<void> {
     const stage = this.ofEtcd('write()');
-    const options = writeOptionsOf(what);
+    // A bare condition is to be reached soon: members store many requests at once with one sync.
+    const options = typeof what === 'function' ? { until: what, concurrency: 250 } : what;
     checkOptions('write', options, writeSchema);
     return this.state.step('write()', () =>
       stage.write({ key: () => bulkKey, ...options }, except),

@@ -50,11 +50,10 @@ export function encodeVerdict({ operations }: Part, verdict: PartVerdict): Encod
     facts,
     order: order?.map(placeOf),
     explanation: explanation && {
-      message: explanation.message,
+      ...explanation,
       operation: placeOf(explanation.operation),
       involved: explanation.involved.map(placeOf),
       linearized: explanation.linearized.map(placeOf),
-      state: explanation.state,
       rejected: explanation.rejected.map((one) => ({ ...one, operation: placeOf(one.operation) })),
     },
   };

@@ -52,7 +52,7 @@ function violationOf(losses: readonly Loss[], subject: Subject, whole: RuleResul
   const more = later === 0 ? '' : `, and ${later} more later`;
   const what = `${whenOf(fall, subject)}, ${changes.length} acknowledged ${were} gone${more}`;
   // Lists of objects show what they lack.
-  if (whole.violation !== undefined && whole.rule !== 'durable') {
+  if (whole.violation !== undefined && !whole.seesOnlyTheEnd) {
     return { ...whole.violation, message: `${what}: ${whole.violation.message}` };
   }
   const [change, answer] = witnessOf(losses[0]!, subject);

@@ -10,6 +10,7 @@
 
 import type { Operation, WatchLog, WatchResponse } from '../../../src/history';
 import { judgeOptionsOf } from '../../judge/options';
+import { catalogue, type Entry } from '../catalogue';
 import type { Subject } from '../subject';
 import type { Replay } from '../replay';
 import type { RestOfWatch } from '../watchLines';
@@ -26,8 +27,8 @@ interface Place {
 export function stretchesOf(subject: Subject, falls: readonly Fall[]): readonly Subject[] {
   const places = subject.operations.map((one) => placeOf(one, falls));
   const logs = (subject.watches ?? []).flatMap((log) => piecesOf(log, falls));
-  // These rules know leases and revisions of objects from the writes, of which any may be left.
-  const keepsWrites = judgeOptionsOf(subject.meta)?.rules.includes('kubernetes') === true;
+  const entries = judgeOptionsOf(subject.meta)?.rules.map((name): Entry => catalogue[name]) ?? [];
+  const keepsWrites = entries.some(({ needsEarlierWrites }) => needsEarlierWrites);
   const placeIn = (stretch: number, i: number): Place => {
     const place = places[i]!;
     const isLeft = keepsWrites && place.stretch < stretch && subject.operations[i]!.f === 'txn';
