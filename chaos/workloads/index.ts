@@ -6,7 +6,6 @@ import { registerWorkload } from './register';
 import { txnWorkload, type TxnWorkloadOptions } from './txn';
 import type { Workload } from './workload';
 
-export { coordinationWorkload } from './coordination';
 export { kubernetesWorkload } from './kubernetes/workload';
 export { kvWorkload } from './kv';
 export { registerWorkload } from './register';

@@ -8,13 +8,6 @@ export {
   mib,
 } from './boundedMemory';
 export { etcdWindow, fullBytes, isWindow, memoryPerByte } from './entryWindow';
-export type { EntryWindow, WrittenEntries } from './entryWindow';
-export type {
-  EntrySizeCriterion,
-  EntrySizeJudgement,
-  MemoryCriterion,
-  MemoryJudgement,
-  MemorySample,
-} from './boundedMemory';
+export type { EntryWindow } from './entryWindow';
+export type { MemoryCriterion, MemoryJudgement, MemorySample } from './boundedMemory';
 export { estimateSlope, median, quantile, theilSen } from './robustSlope';
-export type { Point, SlopeEstimate, SlopeOptions } from './robustSlope';

@@ -5,7 +5,6 @@ export { Compactor, compactionKey, every } from './compactor';
 export type { Draw } from './draw';
 export { asksForProgress, Informer } from './informer';
 export { allOf, everything, resources } from './objects';
-export type { Interval } from './objects';
 export { ObjectReader } from './reader';
 export type { KubernetesClient, KubernetesRequest } from './requests';
 export { expanded, shortened } from './values';

@@ -1,9 +1,7 @@
 /** The invariants of a simulated cluster, one file each. */
-export { ANY_FIELD, Field } from './invariant';
 export type { Invariant, MemberState, MemberView, Report } from './invariant';
 export { BoundedAppends } from './boundedAppends';
 export { BoundedLog } from './boundedLog';
-export type { LogBound } from './boundedLog';
 export { BoundedSnapshots } from './boundedSnapshots';
 export { CampaignConfig } from './campaignConfig';
 export { CommitAgreement } from './commitAgreement';
@@ -23,7 +21,6 @@ export { LeaderCompleteness } from './leaderCompleteness';
 export { Ledger } from './ledger';
 export { LogMatching } from './logMatching';
 export { MemberRecords } from './memberRecords';
-export type { RecordsView } from './memberRecords';
 export { Monotonic } from './monotonic';
 export { NeededSnapshots } from './neededSnapshots';
 export { OneChange } from './oneChange';
