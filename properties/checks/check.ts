@@ -33,33 +33,29 @@ export function checkRun(
   }
 }
 
-interface Runs {
-  readonly seed: number;
-  readonly numRuns: number;
-}
-
 /** A property of fast-check as a check: so many random inputs a seed, and the first that fails. */
-export function checkProperty<Input>(
+export function propertyCheck<Input>(
   claim: Pick<Finding, 'check' | 'sentence'>,
   inputs: fc.Arbitrary<Input>,
   holds: (input: Input) => void,
-  runs: Runs,
-): Finding | undefined {
-  const limits = { ...runs, endOnFailure: true };
-  return findingOf(claim, fc.check(fc.property(inputs, holds), limits));
+  numRuns: number,
+): Check {
+  const property = fc.property(inputs, holds);
+  return (seed) => findingOf(claim, fc.check(property, { seed, numRuns, endOnFailure: true }));
 }
 
 /** Some hundred times what an input takes. */
 const ASYNC_LIMIT_MS = 20_000;
 
-export async function checkAsyncProperty<Input>(
+export function asyncPropertyCheck<Input>(
   claim: Pick<Finding, 'check' | 'sentence'>,
   inputs: fc.Arbitrary<Input>,
   holds: (input: Input) => Promise<void>,
-  runs: Runs,
-): Promise<Finding | undefined> {
-  const limits = { ...runs, endOnFailure: true, timeout: ASYNC_LIMIT_MS };
-  return findingOf(claim, await fc.check(fc.asyncProperty(inputs, holds), limits));
+  numRuns: number,
+): AsyncCheck {
+  const property = fc.asyncProperty(inputs, holds);
+  const limits = { numRuns, endOnFailure: true, timeout: ASYNC_LIMIT_MS };
+  return async (seed) => findingOf(claim, await fc.check(property, { ...limits, seed }));
 }
 
 function findingOf(

@@ -6,8 +6,7 @@
 import fc from 'fast-check';
 import { MemoryTables, OverlayStore, StateMachine } from '../../src/kv';
 import type { KeyCommand } from '../../src/kv';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { everything } from './commands';
 import { readInParts, skipAhead } from './follower';
 import { MachineModel } from './machineModel';
@@ -40,9 +39,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkBusyKeys(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkBusyKeys = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ list, entriesAtOnce, place }: Input): void {
   const store = new OverlayStore(new MemoryTables((written) => written()).open());

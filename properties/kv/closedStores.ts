@@ -3,8 +3,7 @@ import fc from 'fast-check';
 import { MemoryTables, OverlayStore } from '../../src/kv';
 import type { StoreView } from '../../src/kv';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'closedStores',
@@ -18,9 +17,7 @@ const inputs = fc.record({
   isRead: fc.boolean(),
 });
 
-export function checkClosedStores(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkClosedStores = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ steps, isRead }: typeof inputs extends fc.Arbitrary<infer T> ? T : never): void {
   const due: (() => void)[] = [];

@@ -1,7 +1,6 @@
 /** Members and alarms on record beside plain lists of them. */
 import { clusterSteps, runCluster } from './clusterModel';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'clusterRecords',
@@ -9,6 +8,4 @@ const CLAIM = {
 };
 const RUNS = 5;
 
-export function checkClusterRecords(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, clusterSteps, runCluster, { seed, numRuns: RUNS });
-}
+export const checkClusterRecords = propertyCheck(CLAIM, clusterSteps, runCluster, RUNS);

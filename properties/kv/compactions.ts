@@ -6,8 +6,7 @@ import fc from 'fast-check';
 import { StateMachine } from '../../src/kv';
 import type { KeyCommand } from '../../src/kv';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { commands } from './commands';
 import { skipAhead } from './follower';
 
@@ -20,9 +19,7 @@ const CHUNK_BYTES = 4096;
 
 const inputs = fc.array(commands, { minLength: 1, maxLength: 40, size: 'max' });
 
-export function checkCompactions(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkCompactions = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly KeyCommand[]): void {
   const machine = new StateMachine();

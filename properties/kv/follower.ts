@@ -17,8 +17,7 @@ import { insistSame } from '../../models/oracle/insist';
 import { commands, everything, putRequests, rangeRequests } from './commands';
 import { MachineModel } from './machineModel';
 import { insistSound } from './soundState';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { compare, pages } from './sequentialModel';
 
 const CLAIM = {
@@ -60,9 +59,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkFollower(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, follow, { seed, numRuns: RUNS });
-}
+export const checkFollower = propertyCheck(CLAIM, inputs, follow, RUNS);
 
 function follow(input: Input): void {
   const { list, reads, entriesAtOnce, chunkBytes, pace, lagsFrom, lagsFor } = input;

@@ -1,7 +1,6 @@
 /** The leader's deadlines beside a plain list of them. */
 import { leaseActions, runLessor } from './lessorBench';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'lessor',
@@ -9,6 +8,4 @@ const CLAIM = {
 };
 const RUNS = 10;
 
-export function checkLessor(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, leaseActions, runLessor, { seed, numRuns: RUNS });
-}
+export const checkLessor = propertyCheck(CLAIM, leaseActions, runLessor, RUNS);

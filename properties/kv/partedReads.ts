@@ -14,8 +14,7 @@ import type {
   ScanBudget,
 } from '../../src/kv';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'partedReads',
@@ -108,9 +107,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkPartedReads(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkPartedReads = propertyCheck(CLAIM, inputs, run, RUNS);
 
 /** Something that is read in parts. */
 interface Reading {

@@ -14,8 +14,7 @@ import { insist, insistSame } from '../../models/oracle/insist';
 import { judge, needsOf, ROOT } from '../../models/permissions';
 import type { Rights } from '../../models/permissions';
 import { commandOf } from '../../src/simulator/clients/commands';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'permissions',
@@ -80,10 +79,9 @@ const steps = fc.oneof(
   },
 );
 
-export function checkPermissions(seed: number): Finding | undefined {
-  const inputs = fc.array(steps, { minLength: 10, maxLength: 60, size: 'max' });
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+const inputs = fc.array(steps, { minLength: 10, maxLength: 60, size: 'max' });
+
+export const checkPermissions = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly (typeof steps extends fc.Arbitrary<infer T> ? T : never)[]): void {
   const bench = new Bench();

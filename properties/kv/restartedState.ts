@@ -17,8 +17,7 @@ import { insist, insistSame } from '../../models/oracle/insist';
 import { show } from '../../models/oracle/show';
 import { commands } from './commands';
 import { insistSound } from './soundState';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'restartedState',
@@ -39,9 +38,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkRestartedState(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkRestartedState = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ list, events, keyBytesMax, flushBytes }: Input): void {
   let writes: (() => void)[] = [];

@@ -7,8 +7,7 @@ import { Refused, StateMachine } from '../../src/kv';
 import type { KeyCommand } from '../../src/kv';
 import { insist, insistSame } from '../../models/oracle/insist';
 import { show } from '../../models/oracle/show';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { commands, everything, rangeRequests } from './commands';
 import { MachineModel } from './machineModel';
 
@@ -45,9 +44,7 @@ const inputs = fc.tuple(
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkSequentialModel(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkSequentialModel = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run([list, pace, reads]: Input): void {
   const machine = new StateMachine({ compactionChangesPerCommand: pace });

@@ -8,8 +8,7 @@ import { insistSame } from '../../models/oracle/insist';
 import { lists, memory } from './watchActions';
 import type { Action } from './watchActions';
 import { WatchBench } from './watchBench';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'slowReaders',
@@ -17,9 +16,7 @@ const CLAIM = {
 };
 const RUNS = 10;
 
-export function checkSlowReaders(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, fc.tuple(lists, memory), run, { seed, numRuns: RUNS });
-}
+export const checkSlowReaders = propertyCheck(CLAIM, fc.tuple(lists, memory), run, RUNS);
 
 function run([list, totalBytesMax]: readonly [readonly Action[], number]): void {
   const bench = new WatchBench(totalBytesMax);

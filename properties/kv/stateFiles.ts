@@ -14,8 +14,7 @@ import { commands } from './commands';
 import { FakeEngine } from './fakeEngine';
 import { insistSame } from '../../models/oracle/insist';
 import { insistSound } from './soundState';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'stateFiles',
@@ -36,9 +35,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkStateFiles(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkStateFiles = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ list, events }: Input): void {
   const path = mkdtempSync(join(tmpdir(), 'crucible-state-'));

@@ -6,8 +6,7 @@
 import fc from 'fast-check';
 import { StateMachine } from '../../src/kv';
 import type { KeyCommand, RequestOp, TxnRequest } from '../../src/kv';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { everything } from './commands';
 import { MachineModel } from './machineModel';
 import { compare } from './sequentialModel';
@@ -48,9 +47,7 @@ const ops = fc.oneof({ weight: 6, arbitrary: fc.oneof(puts, deletes) }, reads);
 const nested = txnsOf(ops).map((request): RequestOp => ({ kind: 'txn', request }));
 const inputs = txnsOf(fc.oneof(nested, nested, ops));
 
-export function checkTransactions(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkTransactions = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(request: TxnRequest): void {
   const [machine, model] = [new StateMachine(), new MachineModel()];

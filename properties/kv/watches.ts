@@ -4,8 +4,7 @@ import { insistSame } from '../../models/oracle/insist';
 import { lists, memory, STREAMS } from './watchActions';
 import type { Action } from './watchActions';
 import { WatchBench } from './watchBench';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'watches',
@@ -27,9 +26,7 @@ const WATCH = {
 };
 const zeros = new Array<number>(STREAMS).fill(0);
 
-export function checkWatchModel(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, fc.tuple(lists, memory), run, { seed, numRuns: RUNS });
-}
+export const checkWatchModel = propertyCheck(CLAIM, fc.tuple(lists, memory), run, RUNS);
 
 function run([list, totalBytesMax]: readonly [readonly Action[], number]): void {
   const bench = new WatchBench(totalBytesMax);

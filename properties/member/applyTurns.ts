@@ -8,8 +8,7 @@ import type { Entry } from '../../src/raft/types';
 import { ApplyLane } from '../../src/member/applyLane';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'applyTurns',
@@ -29,9 +28,7 @@ const inputs = fc.array(
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkApplyTurns(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkApplyTurns = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: Input): void {
   const runtime = new TestRuntime();

@@ -7,8 +7,7 @@ import fc from 'fast-check';
 import { DurableMembers } from '../../src/server/testing/durableMembers';
 import { memberRecord } from '../../src/server/testing/testCluster';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { insistSound } from '../kv/soundState';
 
 const CLAIM = {
@@ -35,10 +34,9 @@ const actions = fc.oneof(
 
 type Action = typeof actions extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkDefragmentations(seed: number): Finding | undefined {
-  const inputs = fc.array(actions, { minLength: 10, maxLength: 40, size: 'max' });
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+const inputs = fc.array(actions, { minLength: 10, maxLength: 40, size: 'max' });
+
+export const checkDefragmentations = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly Action[]): void {
   const bench = new DefragmentationBench();

@@ -11,8 +11,7 @@ import { SnapshotInstaller } from '../../src/member/snapshots/snapshotInstaller'
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { SnapshotStore } from '../../src/storage/snapshotStore';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { TestDisk } from '../storage/testDisk';
 
 const CLAIM = {
@@ -36,9 +35,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkInstallations(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkInstallations = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ steps, isOvertaken }: Input): void {
   const runtime = new TestRuntime();

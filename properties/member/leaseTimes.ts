@@ -13,8 +13,7 @@ import {
   TICK_MS,
 } from '../../src/server/testing/leaseMember';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'leaseTimes',
@@ -76,9 +75,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 const inputs = fc.array(steps, { minLength: 10, maxLength: 60, size: 'max' });
 
-export function checkLeaseTimes(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkLeaseTimes = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly Step[]): void {
   const bench = new Bench();

@@ -13,8 +13,7 @@ import { MembershipChanges } from '../../src/member/membership/membershipChanges
 import { NotServed } from '../../src/member/notServed';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'membershipRequests',
@@ -51,9 +50,7 @@ const inputs = fc.array(
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkMembershipRequests(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkMembershipRequests = propertyCheck(CLAIM, inputs, run, RUNS);
 
 interface Asked {
   readonly atMs: number;

@@ -8,8 +8,7 @@ import type { RaftNode } from '../../src/raft';
 import { followMembership } from '../../src/member/membership/followMembership';
 import { successorOf } from '../../src/member/membership/successor';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'peers',
@@ -32,9 +31,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkPeers(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkPeers = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ others: list, isLearner }: Input): void {
   const others = list.map((other, i) => ({ ...other, id: SELF + 1 + i }));

@@ -14,8 +14,7 @@ import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { SnapshotStore } from '../../src/storage/snapshotStore';
 import type { SnapshotAck, SnapshotChunk } from '../../src/transport/transport';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { seededRandom, TestDisk } from '../storage/testDisk';
 
 const CLAIM = {
@@ -62,9 +61,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkSnapshotTransfers(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkSnapshotTransfers = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ seed, spells }: Input): void {
   const pair = new LeaderAndFollower(seed);

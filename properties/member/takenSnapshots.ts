@@ -14,8 +14,7 @@ import type { SyncDone } from '../../src/storage/disk';
 import { LogStore } from '../../src/storage/logStore';
 import { SnapshotStore } from '../../src/storage/snapshotStore';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { TestDisk } from '../storage/testDisk';
 
 const CLAIM = {
@@ -60,9 +59,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkTakenSnapshots(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkTakenSnapshots = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ seed, isDurable, steps }: Input): void {
   const bench = new Bench(seed, isDurable);

@@ -11,8 +11,7 @@ import { LeaderTransfers } from '../../src/member/membership/leaderTransfers';
 import { NotServed } from '../../src/member/notServed';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insist } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'transfers',
@@ -44,9 +43,7 @@ interface Asked {
   readonly heard: (NotServed | undefined)[];
 }
 
-export function checkTransfers(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkTransfers = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: Input): void {
   const runtime = new TestRuntime();

@@ -8,8 +8,7 @@ import type { SyncDone } from '../../src/storage/disk';
 import type { LogStore, LogWork } from '../../src/storage/logStore';
 import { PersistLane } from '../../src/member/persistLane';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'writtenCommits',
@@ -33,9 +32,7 @@ const inputs = fc.array(
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkWrittenCommits(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkWrittenCommits = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: Input): void {
   let written = 0;

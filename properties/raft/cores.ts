@@ -8,8 +8,7 @@ import { membersOf } from '../../src/raft';
 import { insist } from '../../models/oracle/insist';
 import { Cluster } from './cluster';
 import { CHANGING, clusterOptions, play, runs, STEADY } from './randomRun';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'cores',
@@ -25,9 +24,7 @@ const inputs = fc.boolean().chain((changes) => {
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkCores(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, agree, { seed, numRuns: RUNS });
-}
+export const checkCores = propertyCheck(CLAIM, inputs, agree, RUNS);
 
 function agree({ changes, options, run }: Input): void {
   const cluster = new Cluster(options);

@@ -8,8 +8,7 @@ import fc from 'fast-check';
 import { EMPTY_CONF, MemoryLog, RaftNode } from '../../src/raft';
 import type { Message } from '../../src/raft';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { seededRandom } from '../storage/testDisk';
 import { Cluster } from './cluster';
 
@@ -35,9 +34,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkHandovers(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkHandovers = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(input: Input): void {
   comeBack(input);

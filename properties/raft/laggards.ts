@@ -4,8 +4,7 @@
  * are those of the snapshot, whatever is applied after it was accepted.
  */
 import fc from 'fast-check';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { Cluster } from './cluster';
 import { play } from './randomRun';
 import type { Move } from './randomRun';
@@ -47,9 +46,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkLaggards(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, lag, { seed, numRuns: RUNS });
-}
+export const checkLaggards = propertyCheck(CLAIM, inputs, lag, RUNS);
 
 function lag({ voters, changes, laterChanges, entries, run }: Input): void {
   const cluster = new Cluster({

@@ -4,8 +4,7 @@
  */
 import fc from 'fast-check';
 import { insist } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { Cluster } from './cluster';
 import { play } from './randomRun';
 import type { Move, Run } from './randomRun';
@@ -47,9 +46,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkReplacedLeaders(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, replace, { seed, numRuns: RUNS });
-}
+export const checkReplacedLeaders = propertyCheck(CLAIM, inputs, replace, RUNS);
 
 function replace(input: Input): void {
   const cluster = new Cluster(input.options);

@@ -9,8 +9,7 @@ import { ReadQueue } from '../../src/raft/readQueue';
 import { Tracker } from '../../src/raft/tracker';
 import { EMPTY_CONF } from '../../src/raft';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'tallies',
@@ -38,9 +37,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkTallies(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkTallies = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(input: Input): void {
   countInFlight(input);

@@ -8,8 +8,7 @@ import { AlarmRequest_AlarmAction as AlarmAction } from '../../src/api';
 import type { MemberInfo, MembershipBackend, MemberStatus } from '../../src/server/services';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { UnaryCalls } from './unaryCalls';
 import type { MethodName } from './unaryCalls';
@@ -46,10 +45,9 @@ const actions = fc.oneof(
 
 type Action = typeof actions extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkAdministration(seed: number): Finding | undefined {
-  const inputs = fc.array(actions, { maxLength: 20, size: 'max' });
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+const inputs = fc.array(actions, { maxLength: 20, size: 'max' });
+
+export const checkAdministration = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly Action[]): void {
   const bench = new AdministrationBench();

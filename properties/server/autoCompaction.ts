@@ -12,8 +12,7 @@ import { AutoCompactor } from '../../src/server/maintenance/autoCompactor';
 import type { AutoCompaction } from '../../src/server/maintenance/autoCompactor';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insist } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'autoCompaction',
@@ -50,9 +49,7 @@ const inputs = fc.record({
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 type Answer = Input['list'][number]['answer'];
 
-export function checkAutoCompaction(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkAutoCompaction = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ settings, list }: Input): void {
   const bench = new Bench(settings);

@@ -10,8 +10,7 @@ import { CorruptionMonitor } from '../../src/server/maintenance/corruptionMonito
 import { encodeHash, hashAnswer } from '../../src/server/maintenance/peerHash';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'corruption',
@@ -38,9 +37,7 @@ const inputs = fc.record({
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 type State = Input['peers'][number];
 
-export function checkCorruption(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkCorruption = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ peers, leads, isConfirmed, isKnown }: Input): void {
   const runtime = new TestRuntime();

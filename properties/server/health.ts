@@ -8,8 +8,7 @@ import { checkHealth, PROBES, runChecks } from '../../src/server/metrics/health'
 import type { MemberMetrics } from '../../src/server/metrics/memberMetrics';
 import type { Backend } from '../../src/server/services';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 
 const CLAIM = {
@@ -30,9 +29,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkHealthAnswers(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkHealthAnswers = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ alarms, excluded, hasLeader, isLearner, reads, serializable }: Input): void {
   const [readsOwn, hasQuorum] = reads;

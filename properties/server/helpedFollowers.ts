@@ -6,8 +6,7 @@
 import fc from 'fast-check';
 import { DurableMembers } from '../../src/server/testing/durableMembers';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'helpedFollowers',
@@ -25,9 +24,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkHelpedFollowers(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: 1 });
-}
+export const checkHelpedFollowers = propertyCheck(CLAIM, inputs, run, 1);
 
 function run({ missed, later, valueBytes }: Input): void {
   const { cluster } = new DurableMembers(IDS, OPTIONS);

@@ -3,8 +3,7 @@ import fc from 'fast-check';
 import { IdleTrim } from '../../src/server/maintenance/idleTrim';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'idleMemory',
@@ -21,9 +20,7 @@ const inputs = fc.array(
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkIdleMemory(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkIdleMemory = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(loads: Input): void {
   const runtime = new TestRuntime();

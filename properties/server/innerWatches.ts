@@ -8,8 +8,7 @@ import fc from 'fast-check';
 import { InnerWatch } from '../../src/server/services/innerWatch';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 
 const CLAIM = {
@@ -20,9 +19,7 @@ const RUNS = 10;
 
 const inputs = fc.array(fc.nat(4), { minLength: 1, maxLength: 5 });
 
-export function checkInnerWatches(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkInnerWatches = propertyCheck(CLAIM, inputs, run, RUNS);
 
 /** `turns`: for each watch, how many changes come. */
 function run(turns: readonly number[]): void {

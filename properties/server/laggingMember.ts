@@ -12,8 +12,7 @@ import type { LeaseAsk, LeaseKnowledge } from '../../src/member/leases/leaseRequ
 import { MemberBackend, type MemberBackendConfig } from '../../src/server/assembly/memberBackend';
 import { insistSame } from '../../models/oracle/insist';
 import { changes, CONF } from '../kv/clusterModel';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { commands } from '../kv/commands';
 import { UnaryCalls, type MethodName } from './unaryCalls';
 
@@ -55,9 +54,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkLaggingMember(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkLaggingMember = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ seen, unseen }: Input): void {
   const granted = [1n, 2n].map((id): Entry => {

@@ -10,8 +10,7 @@ import type { Command } from '../../src/kv';
 import type { AccessChange } from '../../src/kv/access/accessChange';
 import { NO_PERMISSION } from '../../src/kv/access/accessState';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { UnaryCalls } from './unaryCalls';
 
@@ -27,9 +26,7 @@ const inputs = fc.record({ attached: fc.subarray([...KEYS]), readable: fc.subarr
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkLeaseSecrets(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkLeaseSecrets = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ attached, readable }: Input): void {
   const backend = new SoloBackend();

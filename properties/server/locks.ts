@@ -14,8 +14,7 @@ import { lockHandlers } from '../../src/server/services/lockService';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { WaitingCalls } from '../../src/server/services/waitingCalls';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { everything } from '../kv/commands';
 import { contextOf, type Refusal } from './unaryCalls';
@@ -53,10 +52,9 @@ const actions = fc.oneof(
 
 type Action = typeof actions extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkLocks(seed: number): Finding | undefined {
-  const inputs = fc.array(actions, { minLength: 5, maxLength: 40, size: 'max' });
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+const inputs = fc.array(actions, { minLength: 5, maxLength: 40, size: 'max' });
+
+export const checkLocks = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly Action[]): void {
   const bench = new LockBench();

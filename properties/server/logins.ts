@@ -10,8 +10,7 @@ import { Refused } from '../../src/kv';
 import type { ServiceContext } from '../../src/server/services/serviceContext';
 import { loginOf, makeToken } from '../../src/server/services/logins';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'logins',
@@ -40,10 +39,9 @@ interface Given {
   readonly atMs: number;
 }
 
-export function checkLogins(seed: number): Finding | undefined {
-  const inputs = fc.array(events, { minLength: 3, maxLength: 20, size: 'max' });
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+const inputs = fc.array(events, { minLength: 3, maxLength: 20, size: 'max' });
+
+export const checkLogins = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly Event[]): void {
   const { now } = Date;

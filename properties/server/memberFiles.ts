@@ -15,8 +15,7 @@ import {
   SavedSnapshotWriter,
 } from '../../src/server/maintenance/savedSnapshot';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'memberFiles',
@@ -41,9 +40,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkMemberFiles(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkMemberFiles = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(input: Input): void {
   const path = mkdtempSync(join(tmpdir(), 'crucible-files-'));

@@ -8,8 +8,7 @@ import { MembershipOperations } from '../../src/server/assembly/membershipOperat
 import { parseCluster } from '../../src/server/config/clusterConfig';
 import { sameAddress } from '../../src/transport/peerEndpoint';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 
 const CLAIM = {
@@ -42,9 +41,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkMemberUrls(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkMemberUrls = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ flags: [all, shuffled], urls, addresses: pair }: Input): void {
   const idsIn = (flags: typeof all): unknown => {

@@ -5,8 +5,7 @@
 import fc from 'fast-check';
 import { Http2Opening } from '../../src/server/services/http2Opening';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'openings',
@@ -47,9 +46,7 @@ const inputs = fc.tuple(
   fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 4 }),
 );
 
-export function checkOpenings(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkOpenings = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run([list, cuts]: readonly [readonly Buffer[], readonly number[]]): void {
   const stream = Buffer.concat([PREFACE, ...list]);

@@ -8,8 +8,7 @@ import type { Driver } from '../../src/member/driver';
 import { AttributesPublisher } from '../../src/server/assembly/attributesPublisher';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'publications',
@@ -28,9 +27,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkPublications(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkPublications = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ fates, before, leadersAtMs }: Input): void {
   const runtime = new TestRuntime();

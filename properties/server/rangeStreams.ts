@@ -10,8 +10,7 @@ import { toWire } from '../../src/client/wire';
 import { kvHandlers } from '../../src/server/services/kvService';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { everything, putRequests } from '../kv/commands';
 import { contextOf } from './unaryCalls';
@@ -38,9 +37,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkRangeStreams(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkRangeStreams = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ keys, valueBytes, limit, writes }: Input): void {
   const backend = new SoloBackend();

@@ -7,8 +7,7 @@ import type { RangeReading, RangeResult } from '../../src/kv';
 import { RangeReads } from '../../src/server/maintenance/rangeReads';
 import { TestRuntime } from '../../src/server/testing/testRuntime';
 import { insist } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { everything } from '../kv/commands';
 
 const CLAIM = {
@@ -35,9 +34,7 @@ const inputs = fc.record({
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 type Client = Input['list'][number];
 
-export function checkRangeTurns(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkRangeTurns = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ list, isStopped }: Input): void {
   const runtime = new TestRuntime();

@@ -12,8 +12,7 @@ import {
 } from '../../src/server/assembly/membershipSafety';
 import { Quota, quotaBytes } from '../../src/server/maintenance/quota';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'reconfiguration',
@@ -43,9 +42,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkReconfiguration(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkReconfiguration = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(input: Input): void {
   compareChanges(input);

@@ -11,8 +11,7 @@ import { NotServed } from '../../src/member/notServed';
 import { leaseHandlers } from '../../src/server/services/leaseService';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { contextOf } from './unaryCalls';
 
@@ -30,9 +29,7 @@ const inputs = fc.record({
   served: fc.nat(8),
 });
 
-export function checkRenewals(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkRenewals = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ ids, served }: { readonly ids: readonly bigint[]; readonly served: number }): void {
   const backend = new SoloBackend();

@@ -10,8 +10,7 @@ import type { SnapshotFile } from '../../src/server/services';
 import { maintenanceHandlers } from '../../src/server/services/maintenanceService';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { contextOf } from './unaryCalls';
 
@@ -27,9 +26,7 @@ const inputs = fc.record({
   leavesAt: fc.nat(8),
 });
 
-export function checkSavedSnapshots(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkSavedSnapshots = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ pieces, leavesAt }: typeof inputs extends fc.Arbitrary<infer T> ? T : never): void {
   const file = new PiecedFile(pieces);

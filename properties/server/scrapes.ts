@@ -7,8 +7,7 @@ import { Distribution } from '../../src/runtime/distribution';
 import { MemberMetrics } from '../../src/server/metrics/memberMetrics';
 import type { MemberReadings } from '../../src/server/metrics/readings';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 
 const CLAIM = {
@@ -19,9 +18,7 @@ const RUNS = 4;
 
 const inputs = fc.array(fc.subarray([2, 3, 4, 5]), { minLength: 2, maxLength: 4 });
 
-export function checkScrapes(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkScrapes = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(list: readonly (readonly number[])[]): void {
   let peers: readonly number[] = [];

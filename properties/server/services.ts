@@ -11,8 +11,7 @@ import type { Applied, Command, KeyCommand, RangeRequest, RequestOp } from '../.
 import { toGrpcStatus } from '../../src/server/errors';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { commands, compares, everything, rangeRequests } from '../kv/commands';
 import { inText, MachineModel, resultOf, txnOf } from '../kv/machineModel';
 import { attempt } from '../kv/sequentialModel';
@@ -82,10 +81,12 @@ const inputs = fc.tuple(
   fc.array(fc.boolean(), { minLength: 1, maxLength: 5 }),
 );
 
-export function checkServices(seed: number): Finding | undefined {
-  const limits = { seed, numRuns: RUNS };
-  return checkProperty(CLAIM, inputs, ([list, areOld]) => run(list, areOld), limits);
-}
+export const checkServices = propertyCheck(
+  CLAIM,
+  inputs,
+  ([list, areOld]) => run(list, areOld),
+  RUNS,
+);
 
 function run(list: readonly Action[], areOld: readonly boolean[]): void {
   const bench = new ServiceBench(areOld);

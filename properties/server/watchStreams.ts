@@ -21,8 +21,7 @@ import { lists, memory } from '../kv/watchActions';
 import type { Action } from '../kv/watchActions';
 import { SENDING_BYTES_MAX, WatchBench } from '../kv/watchBench';
 import type { ClientStream, WatchOpener } from '../kv/watchClient';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { Turns } from './turns';
 import { contextOf } from './unaryCalls';
 
@@ -40,9 +39,7 @@ const server = checkedRequests(watchMethods)['watch']!;
 const inputs = fc.tuple(lists, memory, fc.boolean());
 type Input = readonly [readonly Action[], number, boolean];
 
-export function checkWatchStreams(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkWatchStreams = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run([list, totalBytesMax, readsLate]: Input): void {
   Turns.during((turns) => {

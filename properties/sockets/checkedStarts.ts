@@ -12,8 +12,7 @@ import {
 import { encodeHash, hashAnswer } from '../../src/server/maintenance/peerHash';
 import { closeAll, started } from '../../src/transport/testing/tcpMember';
 import { insistSame } from '../../models/oracle/insist';
-import { checkAsyncProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { asyncPropertyCheck } from '../checks/check';
 import { machineOf, states } from '../server/corruption';
 
 const CLAIM = {
@@ -29,9 +28,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkCheckedStarts(seed: number): Promise<Finding | undefined> {
-  return checkAsyncProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkCheckedStarts = asyncPropertyCheck(CLAIM, inputs, run, RUNS);
 
 async function run({ own, peers }: Input): Promise<void> {
   const machine = machineOf(own);

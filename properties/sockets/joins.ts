@@ -12,8 +12,7 @@ import {
 import { ConfigError, parseCluster } from '../../src/server/config/clusterConfig';
 import { closeAll, started } from '../../src/transport/testing/tcpMember';
 import { insistSame } from '../../models/oracle/insist';
-import { checkAsyncProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { asyncPropertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'joins',
@@ -43,9 +42,7 @@ const inputs = fc.record({
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 type Answer = Input['others'][number];
 
-export function checkJoins(seed: number): Promise<Finding | undefined> {
-  return checkAsyncProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkJoins = asyncPropertyCheck(CLAIM, inputs, run, RUNS);
 
 async function run(input: Input): Promise<void> {
   try {

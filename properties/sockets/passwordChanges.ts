@@ -10,8 +10,7 @@ import { authHandlers } from '../../src/server/services/authService';
 import { loginOf } from '../../src/server/services/logins';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insist } from '../../models/oracle/insist';
-import { checkAsyncProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { asyncPropertyCheck } from '../checks/check';
 import { contextOf } from '../server/unaryCalls';
 
 const CLAIM = {
@@ -22,9 +21,7 @@ const CLAIM = {
 /** Whether the login begins first, time after time. */
 const inputs = fc.array(fc.boolean(), { minLength: 4, maxLength: 6 });
 
-export function checkPasswordChanges(seed: number): Promise<Finding | undefined> {
-  return checkAsyncProperty(CLAIM, inputs, run, { seed, numRuns: 1 });
-}
+export const checkPasswordChanges = asyncPropertyCheck(CLAIM, inputs, run, 1);
 
 type Handler = (
   call: { readonly request: object; readonly metadata: Metadata },

@@ -13,8 +13,7 @@ import { startGrpcServer } from '../../src/server/services';
 import { PieceProxy } from '../../src/server/services/testing/pieceProxy';
 import { SoloBackend } from '../../src/server/services/testing/soloBackend';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkAsyncProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { asyncPropertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'ports',
@@ -54,10 +53,9 @@ const visits = fc.oneof(
 
 type Visit = typeof visits extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkPorts(seed: number): Promise<Finding | undefined> {
-  const inputs = fc.array(visits, { minLength: 2, maxLength: 6 });
-  return checkAsyncProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+const inputs = fc.array(visits, { minLength: 2, maxLength: 6 });
+
+export const checkPorts = asyncPropertyCheck(CLAIM, inputs, run, RUNS);
 
 async function run(list: readonly Visit[]): Promise<void> {
   const backend = new SoloBackend();

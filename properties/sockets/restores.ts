@@ -14,8 +14,7 @@ import { Logger } from '../../src/server/config/logger';
 import { SavedSnapshotWriter } from '../../src/server/maintenance/savedSnapshot';
 import { MemberCluster } from '../../src/server/testing/memberCluster';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkAsyncProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { asyncPropertyCheck } from '../checks/check';
 import { commands } from '../kv/commands';
 import { insistSound } from '../kv/soundState';
 
@@ -40,9 +39,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkRestores(seed: number): Promise<Finding | undefined> {
-  return checkAsyncProperty(CLAIM, inputs, run, { seed, numRuns: 1 });
-}
+export const checkRestores = asyncPropertyCheck(CLAIM, inputs, run, 1);
 
 async function run({ list, size }: Input): Promise<void> {
   const machine = new StateMachine();

@@ -1,7 +1,6 @@
 /** The log on a disk that fails and crashes, beside its model. */
 import { logRuns, runLog } from './logRun';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'logRestarts',
@@ -9,6 +8,4 @@ const CLAIM = {
 };
 const RUNS = 6;
 
-export function checkLogRestarts(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, logRuns, runLog, { seed, numRuns: RUNS });
-}
+export const checkLogRestarts = propertyCheck(CLAIM, logRuns, runLog, RUNS);

@@ -7,8 +7,7 @@ import type { Entry } from '../../src/raft/types';
 import { EMPTY_CONF } from '../../src/raft';
 import { LogStore } from '../../src/storage/logStore';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { TestDisk } from './testDisk';
 
 const CLAIM = {
@@ -37,9 +36,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkLogSpace(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkLogSpace = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ seed, diskSteps, rounds }: Input): void {
   const disk = new TestDisk(seed);

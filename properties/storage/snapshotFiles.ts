@@ -1,7 +1,6 @@
 /** Snapshots on a disk that crashes. */
 import { runSnapshots, snapshotRuns } from './snapshotRun';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'snapshotFiles',
@@ -9,6 +8,4 @@ const CLAIM = {
 };
 const RUNS = 6;
 
-export function checkSnapshotFiles(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, snapshotRuns, runSnapshots, { seed, numRuns: RUNS });
-}
+export const checkSnapshotFiles = propertyCheck(CLAIM, snapshotRuns, runSnapshots, RUNS);

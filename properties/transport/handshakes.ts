@@ -11,8 +11,7 @@ import {
   refusalOf,
 } from '../../src/transport/handshake';
 import { insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = {
   check: 'handshakes',
@@ -37,9 +36,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkHandshakes(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkHandshakes = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run({ hello, id, clusterId, removed, voters }: Input): void {
   const heard = decodeHello(encodeHello(hello));

@@ -13,8 +13,7 @@ import { MemoryNetwork } from '../../src/transport/testing/memoryNetwork';
 import { chunk, entry, raft } from '../../src/transport/testing/tcpMember';
 import type { PeerMessage } from '../../src/transport/transport';
 import { insist, insistSame } from '../../models/oracle/insist';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 
 const CLAIM = {
@@ -74,9 +73,7 @@ const inputs = fc.record({
 
 type Input = typeof inputs extends fc.Arbitrary<infer T> ? T : never;
 
-export function checkLinks(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, run, { seed, numRuns: RUNS });
-}
+export const checkLinks = propertyCheck(CLAIM, inputs, run, RUNS);
 
 function run(input: Input): void {
   const bench = new LinkBench(input);

@@ -6,8 +6,7 @@ import { crc32 } from '../../src/storage/crc32';
 import { decodePeerMessage, encodeFrame } from '../../src/transport/codec';
 import { FRAME_HEADER_BYTES, FrameParser } from '../../src/transport/frames';
 import type { PeerMessage } from '../../src/transport/transport';
-import { checkProperty } from '../checks/check';
-import type { Finding } from '../checks/check';
+import { propertyCheck } from '../checks/check';
 
 const CLAIM = { check: 'wire', sentence: 'A message between members arrives as it was sent.' };
 const RUNS = 10;
@@ -17,9 +16,7 @@ const inputs = fc.tuple(
   fc.array(fc.integer({ min: 1, max: 400 }), { minLength: 1, maxLength: 4 }),
 );
 
-export function checkWire(seed: number): Finding | undefined {
-  return checkProperty(CLAIM, inputs, ([sent, cuts]) => send(sent, cuts), { seed, numRuns: RUNS });
-}
+export const checkWire = propertyCheck(CLAIM, inputs, ([sent, cuts]) => send(sent, cuts), RUNS);
 
 function send(sent: readonly PeerMessage[], cuts: readonly number[]): void {
   const frames = sent.map((message) => joined(encodeFrame(message, crc32)));
