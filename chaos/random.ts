@@ -4,6 +4,8 @@
  */
 import seedrandom from 'seedrandom';
 
+import { weighted } from '../src/kubernetes/draw';
+
 export class Random {
   private readonly next: () => number;
 
@@ -48,13 +50,7 @@ export class Random {
 
   /** One of the items, each as likely as its weight is large. */
   weighted<T>(items: readonly (readonly [weight: number, item: T])[]): T {
-    const total = items.reduce((sum, [weight]) => sum + weight, 0);
-    let left = this.next() * total;
-    for (const [weight, item] of items) {
-      left -= weight;
-      if (left < 0) return item;
-    }
-    return items.at(-1)![1];
+    return weighted((total) => this.next() * total, items);
   }
 
   /** `mean` times a factor in [0.5, 1.5): enough spread that faults meet every phase of a term. */

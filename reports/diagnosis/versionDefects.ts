@@ -1,4 +1,4 @@
-/** What the table of upstream issues says of a version of etcd that somebody runs. */
+/** What the table of upstream issues says of the version of an etcd that is in use. */
 import type { SharedAdvice } from '../../src/advice';
 import { affects, compare, lineOf } from './upstream';
 import { upstreamIssues } from './upstreamIssues';

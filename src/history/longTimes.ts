@@ -31,6 +31,21 @@ export function placeTimes(times: readonly ExactTime[]): ((time: ExactTime) => n
   return (time) => places.get(time)!;
 }
 
+/** Replaces the times of operations, and of what else is on their clock, by their places. */
+export function placeAll(
+  operations: readonly { call: ExactTime; return: ExactTime }[],
+  others: readonly { time: ExactTime }[],
+): void {
+  const times = operations.flatMap((one) => [one.call, one.return]);
+  const place = placeTimes([...times, ...others.map(({ time }) => time)]);
+  if (place === undefined) return;
+  for (const one of operations) {
+    one.call = place(one.call);
+    if (one.return !== Infinity) one.return = place(one.return);
+  }
+  for (const other of others) other.time = place(other.time);
+}
+
 function whole(time: ExactTime): bigint {
   return typeof time === 'bigint' ? time : BigInt(Math.floor(time));
 }

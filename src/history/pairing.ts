@@ -10,7 +10,7 @@
  */
 
 import { argumentOf } from './normalize/fieldNames';
-import { placeTimes } from './longTimes';
+import { placeAll } from './longTimes';
 import type { ExactTime } from './longTimes';
 import { isArgumentOf } from './normalize/settled';
 import { isMismatch, isMissing } from './normalize/storeErrors';
@@ -210,13 +210,7 @@ export class Pairing {
     others: readonly { time: ExactTime }[],
   ): (PairedOperation & Draft)[] {
     if (this.hasLongTimes || others.some(({ time }) => typeof time === 'bigint')) {
-      const times = drafts.flatMap((draft) => [draft.call, draft.return]);
-      const place = placeTimes([...times, ...others.map(({ time }) => time)])!;
-      for (const draft of drafts) {
-        draft.call = place(draft.call);
-        if (draft.return !== Infinity) draft.return = place(draft.return);
-      }
-      for (const other of others) other.time = place(other.time);
+      placeAll(drafts, others);
     }
     const operations = drafts as (PairedOperation & Draft)[];
     if (this.isByProcess) for (const [at, operation] of operations.entries()) operation.id = at;

@@ -7,7 +7,7 @@
  */
 
 import { keyFrom } from './jsonlFields';
-import { isTime, placeTimes } from '../longTimes';
+import { isTime, placeAll } from '../longTimes';
 import type { ExactTime } from '../longTimes';
 import type { PairedOperation } from '../pairing';
 import { canRefuse, isRefusal } from '../normalize/answers';
@@ -167,15 +167,7 @@ export class WholeOperations {
 
   /** By their calls. `others`: what else has times of this clock. */
   finish(others: readonly { time: ExactTime }[] = []): PairedOperation[] {
-    const times = this.drafts.flatMap((draft) => [draft.call, draft.return]);
-    const place = placeTimes([...times, ...others.map(({ time }) => time)]);
-    if (place !== undefined) {
-      for (const draft of this.drafts) {
-        draft.call = place(draft.call);
-        if (draft.return !== Infinity) draft.return = place(draft.return);
-      }
-      for (const other of others) other.time = place(other.time);
-    }
+    placeAll(this.drafts, others);
     const operations = this.drafts as PairedOperation[];
     operations.sort((a, b) => a.call - b.call);
     if (this.isNumberedByClient) {

@@ -1,5 +1,6 @@
 /** One record under our names, as the plan of its file says. */
 
+import { withoutColon } from '../jepsen/jepsenJson';
 import { spanOf } from './durations';
 import type { Span } from './durations';
 import { compareNames, kindNamed, lettersOf } from '../../normalize/fieldNames';
@@ -176,8 +177,4 @@ function withResult(fields: Record<string, unknown>, name: string): Fields {
   const { Ok: ok, Err: error } = held as Fields;
   if (error !== undefined) return { ...fields, [name]: undefined, error: fields['error'] ?? error };
   return ok === undefined ? fields : { ...fields, [name]: ok };
-}
-
-function withoutColon(value: unknown): unknown {
-  return typeof value === 'string' ? value.replace(/^:/, '') : value;
 }

@@ -40,7 +40,7 @@ export function addJepsenEvent(processes: ProcessPairing, fields: Fields): void 
   processes.complete(process as number, { f, type, value, ...(why ? { error: why } : {}) });
 }
 
-function withoutColon(value: unknown): unknown {
+export function withoutColon(value: unknown): unknown {
   return typeof value === 'string' ? value.replace(/^:/, '') : value;
 }
 
