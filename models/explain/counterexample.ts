@@ -260,7 +260,8 @@ class Minimizer<State> {
       );
     }
     const why = order === undefined ? '' : `: ${order.why}`;
-    return `${name(culprit)} cannot be placed beside ${listed(others.map(name), listedMax)}${whatever}${why}`;
+    const beside = listed(others.map(name), listedMax);
+    return `${name(culprit)} cannot be placed beside ${beside}${whatever}${why}`;
   }
 }
 

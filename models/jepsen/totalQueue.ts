@@ -89,8 +89,8 @@ function judge(part: Part): Conflict | Undecided | undefined {
   if (lost.length > silent) {
     const many = lost.length === 1 ? 'is' : 'are';
     const why =
-      `${listed(lost.map(textOf), namedMax)} ${many} lost: put in before its call, never taken out, and ` +
-      'the queue is empty';
+      `${listed(lost.map(textOf), namedMax)} ${many} lost: put in before its call, ` +
+      'never taken out, and the queue is empty';
     return { culprit: emptyBy, involved: lost.slice(0, silent + 1), why };
   }
   const names = listed(missing.map(textOf), namedMax);

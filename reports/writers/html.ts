@@ -274,7 +274,6 @@ export function writeHtml(report: RunReport): string {
   const style = `${uPlot.style}\n${pageStyle()}`;
   const body = html`${header(report, causes)} ${causeSections(causes, report.histories)}
   ${allProperties(report.properties)} ${pictures(report)} ${faultTable(report)} ${workTable(report)}
-  ${environment(report)}
-  ${withScripts(pageData(report), `${uPlot.script};\n${pageFiles(...scripts)}`)}`;
+  ${environment(report)} ${withScripts(pageData(report), uPlot.script, pageFiles(...scripts))}`;
   return htmlDocument(`${firstLineOf(report, causes)} · ${report.title}`, style, body);
 }

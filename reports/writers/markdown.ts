@@ -142,7 +142,8 @@ export function writeMarkdown(report: RunReport): string {
     ...(verdict === 'fail' ? ['', `**${tallyOf(report, causes)}**`] : []),
     '',
     `${cell(report.title)} on ${cell(targetText(target))} ` +
-      `(${counted(target.memberCount, 'member')}), ${formatSeconds(seconds)}, seed \`${seed}\`, ${startedAt}`,
+      `(${counted(target.memberCount, 'member')}), ${formatSeconds(seconds)}, ` +
+      `seed \`${seed}\`, ${startedAt}`,
     ...memberLines(target).flatMap((line) => ['', `Versions: ${cell(line)}`]),
     ...leftOutLines(leftOut),
     ...those(examples),

@@ -41,13 +41,16 @@ export function verbatim(source: string): Markup {
 }
 
 /** The end of a page with pictures: the data, and the scripts that draw them. */
-export function withScripts(data: unknown, scripts: string): Markup {
+export function withScripts(data: unknown, ...scripts: readonly string[]): Markup {
   return html`<script type="application/json" id="run-data">
       ${jsonForScript(data)}
     </script>
-    <script>
-      ${verbatim(scripts)};
-    </script>`;
+    ${scripts.map(
+      (source) =>
+        html`<script>
+          ${verbatim(source)};
+        </script>`,
+    )}`;
 }
 
 /** A whole document that needs nothing but itself; a `head` of plain text is its style. */

@@ -177,7 +177,8 @@ const history: Rule = ({ last }) => {
   const ago = at > 0 && last.serverSeconds !== undefined ? last.serverSeconds - at : undefined;
   if (ago !== undefined && ago < hour) return undefined;
   const since = ago === undefined ? '' : `; the last compaction was ${durationText(ago)} ago`;
-  const what = `${countText(revisions)} old revisions of ${amountText(keys, 'key')} are kept${since}`;
+  const old = `${countText(revisions)} old revisions of ${amountText(keys, 'key')}`;
+  const what = `${old} are kept${since}`;
   return {
     level: 'warning',
     what,

@@ -22,7 +22,10 @@ export type HistoryErrorCode =
   | 'limit'
   | 'unreadFields';
 
-export const shownCharactersMax = 200;
+const shownCharactersMax = 200;
+
+/** The beginning of a line, for a message. */
+export const quoted = (text: string): string => JSON.stringify(shortened(text, shownCharactersMax));
 
 export class HistoryError extends Error {
   constructor(
@@ -41,10 +44,7 @@ export interface Place {
 }
 
 export function damagedLine(place: Place, text: string, reason: string): HistoryError {
-  return new HistoryError(
-    'damagedLine',
-    `${place.file}:${place.line}: ${reason}: ${JSON.stringify(shortened(text, shownCharactersMax))}`,
-  );
+  return new HistoryError('damagedLine', `${place.file}:${place.line}: ${reason}: ${quoted(text)}`);
 }
 
 /** An operation that a format has no place for. */

@@ -5,10 +5,9 @@
  * is an empty history: a run that recorded nothing.
  */
 
-import { shortened } from '../basics/words';
 import { CsvReader, looksLikeCsv } from './foreign/custom/csv';
 import { EdnHistoryReader, looksLikeEdn } from './foreign/jepsen/ednHistory';
-import { HistoryError, shownCharactersMax } from './errors';
+import { HistoryError, quoted } from './errors';
 import { EtcdReportReader, looksLikeEtcdReport } from './foreign/robustness/etcdReport';
 import { parseJson } from './exactJson';
 import { withInitial, withWhatWasRead } from './initial';
@@ -224,7 +223,7 @@ const printed: readonly (readonly [RegExp, string])[] = [
 function unknownFormat(file: string, head: string): HistoryError {
   const lines = head.split('\n');
   const first = lines.findIndex((line) => line.trim() !== '');
-  const shown = JSON.stringify(shortened(lines[first]!.trim(), shownCharactersMax));
+  const shown = quoted(lines[first]!.trim());
   const what =
     printed.find(([begin]) => begin.test(head.trimStart()))?.[1] ??
     `is no history in any format known (${historyFormats.join(', ')}); see docs/histories.md`;

@@ -142,7 +142,8 @@ export class Evidence {
     if (f !== undefined) {
       const { refused, unknown, latestError } = this.answers.get(f)!;
       const why = latestError === undefined ? '' : `; the latest error: ${latestError}`;
-      return `"${f}" never succeeded, though it was tried ${counted(refused + unknown, 'time')}${why}`;
+      const times = counted(refused + unknown, 'time');
+      return `"${f}" never succeeded, though it was tried ${times}${why}`;
     }
     return this.missingFault ?? this.missingMark;
   }

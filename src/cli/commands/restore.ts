@@ -60,7 +60,8 @@ async function restore(snapshot: string, options: RestoreOptions): Promise<void>
     const cluster = parseCluster(name, list, initialClusterToken);
     const { head, keys, revision } = await restoreMember(snapshot, dataDir, cluster, logger);
     const result = { dataDir, keys, revision, index: head.index, from: head.clusterId };
-    const text = `${dataDir}: ${counted(keys, 'key')} at revision ${revision}, from cluster ${head.clusterId}`;
+    const content = `${counted(keys, 'key')} at revision ${revision}`;
+    const text = `${dataDir}: ${content}, from cluster ${head.clusterId}`;
     process.stdout.write(`${json ? JSON.stringify(result) : text}\n`);
   } catch (error) {
     if (error instanceof ConfigError || error instanceof SavedSnapshotError) {

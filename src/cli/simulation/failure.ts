@@ -124,7 +124,8 @@ export function describeFailure(failure: Failure): string {
       .filter(Boolean)
       .map((line) => `  ${line}`),
     `swarm: ${describeSwarm(plan)}`,
-    `shrunk: ${counted(plan.faults.length, 'fault')}, ${counted(plan.operations.length, 'operation')}, ` +
+    `shrunk: ${counted(plan.faults.length, 'fault')}, ` +
+      `${counted(plan.operations.length, 'operation')}, ` +
       `${failure.events} events (from ${original.faults} faults, ` +
       `${original.operations} operations; ${failure.shrinkRuns} runs, ` +
       `${(failure.shrinkMs / 1000).toFixed(1)} s)`,
