@@ -74,7 +74,7 @@ test('a verdict that depends on a key that was not read is none', async () => {
 test('fields that no record has are an error with those that there are', async () => {
   const { verdict, out } = await check(timed({ op: 'read' }), { fields: 'answer=sen' });
   expect(verdict).toBe('error');
-  expect(out).toContain('"sen", which no record has; there are client, start, end, op');
+  expect(out).toContain('"sen", which no record has; there are client, start, end and op');
   const strange = await check(timed({ op: 'read' }), { fields: 'colour=x' });
   expect(strange.out).toContain('there are value, answer, key, operation, client');
 });
