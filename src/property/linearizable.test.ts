@@ -53,7 +53,7 @@ describe('a failure', () => {
       ...(Array(7).fill(expect.stringMatching(/^ {2}\d ms {2}/)) as string[]),
       expect.stringMatching(/ms {2}process 0: get\(x\) -> null$/),
       '',
-      expect.stringMatching(/^Case \d+, made smaller \d+ times\.$/),
+      expect.stringMatching(/^Case \d+, made smaller \d+ times?\.$/),
       expect.stringContaining(`{ seed: 1, path: '${failure.path}' }`),
     ]);
     const again = await failureOf(linearizable({ ...forgetful, path: failure.path }));

@@ -84,7 +84,7 @@ describeWithEtcd('an upgrade that is rehearsed on a data directory', () => {
 
     const page = join(directory, 'page.html');
     const { status, stdout } = rehearse(linked, '--name', 'prod', '--html', page);
-    expect([status, stdout]).toEqual([EXIT.ok, expect.stringMatching(/\n1 keys in m1, m\d, m\d /)]);
+    expect([status, stdout]).toEqual([EXIT.ok, expect.stringMatching(/\n1 key in m1, m\d, m\d /)]);
     expect(readFileSync(page, 'utf8')).toMatch(/prod \(cluster \w+\)[^]*m\d and m\d began empty/);
     expect(changes()).toEqual(before);
     const written = await answer(() =>
