@@ -6,6 +6,7 @@ const benches = {
   checker: 'the checker beside Porcupine',
   explain: 'the time that counterexamples take',
   fleet: 'what queue, workers and page of a fleet cost',
+  footprint: "a member under Kubernetes' creations, and its start after a kill, beside etcd",
   keys: 'a member with a million keys',
   memory: 'memory of the reference and of etcd under gigabytes of writes',
   models: 'models of ten lines beside the built-in ones',

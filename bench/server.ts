@@ -5,24 +5,18 @@
  *
  *   npm run bench -- server [--cases LIST] [--targets LIST] [--rounds N] [--seconds N]
  *
- * One JSON line for each case and target. A target is `etcd` (from PATH), `reference`, or
- * `NAME=[SCRIPT] [FLAG...]`: the reference as another build has it, or with flags for Node, to
- * compare before with after.
+ * One JSON line for each case and target; `server/target.ts` says what a target can be.
  */
-import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import type { RunningCluster } from '../chaos/target';
-import { etcdProcess } from '../chaos/targets/etcdProcess';
-import { referenceProcess } from '../chaos/targets/referenceProcess';
 import { CASES } from './server/cases';
 import { figuresOf, type Sample } from './server/figures';
 import type { Job } from './server/meter';
 import { Loader } from './server/loader';
+import { cpuSeconds, nameOf, startTarget, stopTarget } from './server/target';
 
 const BASE = 'etcd';
-/** Clock ticks of /proc/PID/stat in a second; the same on all Linux systems. */
-const TICKS_PER_SECOND = 100;
 
 const { values: flags } = parseArgs({
   options: {
@@ -51,35 +45,9 @@ function positive(name: string, text: string): number {
   return value;
 }
 
-/** Name, script and flags. */
-function partsOf(target: string): readonly string[] {
-  const [name = '', rest = ''] = target.split(/=(.*)/s);
-  const [script = '', ...nodeFlags] = rest.split(' ');
-  return [name, script, ...nodeFlags];
-}
-
 async function start(target: string): Promise<Running> {
-  const [name = '', script = '', ...nodeArgv] = partsOf(target);
-  const directory =
-    flags.directory === undefined ? {} : { directory: `${flags.directory}/${name}` };
-  // Without proxies between the members: they would be measured along.
-  const common = { partitions: false, ...directory };
-  const cluster =
-    name === 'etcd'
-      ? etcdProcess({ ...common, argvExtra: ['--quota-backend-bytes', String(8 * 2 ** 30)] })
-      : referenceProcess({ ...common, nodeArgv, ...(script !== '' && { script }) });
-  return { name, cluster: await cluster.start(), samples: new Map() };
-}
-
-/** Processor seconds that the members have used so far. */
-function cpuSeconds(cluster: RunningCluster): number {
-  let ticks = 0;
-  for (const { pid } of cluster.members()) {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    ticks += Number(fields[11]) + Number(fields[12]);
-  }
-  return ticks / TICKS_PER_SECOND;
+  const cluster = await startTarget(target, flags.directory);
+  return { name: nameOf(target), cluster, samples: new Map() };
 }
 
 async function urlsOf(cluster: RunningCluster): Promise<readonly string[]> {
@@ -140,13 +108,7 @@ async function main(): Promise<void> {
     }
   } finally {
     loader.close();
-    for (const { cluster } of targets) {
-      // In order, so that a profile that a flag asks for is written.
-      for (const { name, state } of cluster.members()) {
-        if (state === 'running') await cluster.stop(name);
-      }
-      await cluster[Symbol.asyncDispose]();
-    }
+    for (const { cluster } of targets) await stopTarget(cluster);
   }
 }
 

@@ -1,0 +1,124 @@
+/**
+ * What a member costs under Kubernetes' creations, and how soon it is back after a kill.
+ *
+ *   npm run bench -- footprint [--targets etcd:PATH,reference] [--objects N] [--rounds N]
+ *                              [--down-ms N] [--directory DIR]
+ *
+ * In each round each target gets a new cluster of three, so that what else the machine does hits
+ * all of them. The objects are created; then each follower is killed, stays down for a while, and
+ * is started again. One JSON line for each target, with medians; `server/target.ts` says what a
+ * target can be.
+ */
+import { loadavg } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import type { RunningCluster } from '../chaos/target';
+import { waitFor } from '../chaos/wait';
+import { anonymousBytes } from './memory/store';
+import { createObjects } from './server/creations';
+import { median } from './server/figures';
+import { cpuSeconds, cpuSecondsOf, nameOf, startTarget, stopTarget } from './server/target';
+
+const { values: flags } = parseArgs({
+  options: {
+    targets: { type: 'string', default: 'etcd,reference' },
+    objects: { type: 'string', default: '10000' },
+    rounds: { type: 'string', default: '3' },
+    /** Long enough for the others to have slowed down their dialling. */
+    'down-ms': { type: 'string', default: '3000' },
+    directory: { type: 'string' },
+  },
+});
+
+/** Samples by the name of their figure. */
+type Samples = Map<string, number[]>;
+
+function add(samples: Samples, figures: Readonly<Record<string, number>>): void {
+  for (const [name, value] of Object.entries(figures)) {
+    samples.set(name, [...(samples.get(name) ?? []), value]);
+  }
+}
+
+function whole(name: 'objects' | 'rounds' | 'down-ms'): number {
+  if (!/^[1-9]\d*$/.test(flags[name])) {
+    throw new Error(`--${name} ${flags[name]} is not a whole number greater than 0`);
+  }
+  return Number(flags[name]);
+}
+
+/** Figures are means of the members. */
+async function load(cluster: RunningCluster) {
+  const members = cluster.members();
+  const anonymousMib = (): number =>
+    members.reduce((sum, { pid }) => sum + anonymousBytes(pid!), 0) / members.length / 2 ** 20;
+  const anonIdleMib = anonymousMib();
+  let anonMaxMib = 0;
+  const look = (): number => (anonMaxMib = Math.max(anonMaxMib, anonymousMib()));
+  const sampler = setInterval(look, 100);
+  const urls = members.map(({ clientUrl }) => clientUrl);
+  const before = cpuSeconds(cluster);
+  const startMs = performance.now();
+  await createObjects(urls, whole('objects')).finally(() => clearInterval(sampler));
+  return {
+    loadSeconds: (performance.now() - startMs) / 1000,
+    loadCpuSeconds: (cpuSeconds(cluster) - before) / members.length,
+    anonIdleMib,
+    anonMaxMib: look(),
+    anonAfterMib: anonymousMib(),
+  };
+}
+
+/** From the start of the process until `/health` is true, which takes a linearizable read. */
+async function restart(cluster: RunningCluster, name: string) {
+  const member = () => cluster.members().find((one) => one.name === name)!;
+  const isHealthy = async (): Promise<true | undefined> => {
+    const answer = await fetch(`${member().clientUrl}/health`);
+    return ((await answer.json()) as { health: string }).health === 'true' || undefined;
+  };
+  await cluster.kill(name);
+  await sleep(whole('down-ms'));
+  const startMs = performance.now();
+  await cluster.start(name);
+  await waitFor(isHealthy, { what: `${name} to be healthy`, limitMs: 60_000, intervalMs: 10 });
+  return {
+    backSeconds: (performance.now() - startMs) / 1000,
+    backCpuSeconds: cpuSecondsOf(member().pid!),
+  };
+}
+
+async function measure(target: string, samples: Samples): Promise<void> {
+  const cluster = await startTarget(target, flags.directory);
+  try {
+    add(samples, await load(cluster));
+    const leader = await cluster.leader();
+    for (const { name } of cluster.members()) {
+      if (name !== leader) add(samples, await restart(cluster, name));
+    }
+  } finally {
+    await stopTarget(cluster);
+  }
+}
+
+async function main(): Promise<void> {
+  const targets = flags.targets.split(',').map((target) => ({ target, samples: new Map() }));
+  for (let round = 0; round < whole('rounds'); round++) {
+    const order = round % 2 === 0 ? targets : [...targets].reverse();
+    for (const { target, samples } of order) await measure(target, samples);
+  }
+  for (const { target, samples } of targets) console.log(lineOf(target, samples));
+}
+
+function lineOf(target: string, samples: Samples): string {
+  const rounded = (value: number): number => Number(value.toFixed(2));
+  return JSON.stringify({
+    target: nameOf(target),
+    ...Object.fromEntries([...samples].map(([name, values]) => [name, rounded(median(values))])),
+    backMaxSeconds: rounded(Math.max(...samples.get('backSeconds')!)),
+    loadAverages: loadavg().map(rounded),
+  });
+}
+
+main().catch((error: unknown) => {
+  console.error(error instanceof Error ? error.message : error);
+  process.exitCode = 1;
+});

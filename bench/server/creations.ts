@@ -1,0 +1,65 @@
+/**
+ * Objects created as two API servers of Kubernetes do it: each by a transaction that is guarded by
+ * the absence of its key, at all members in turn, while two watches follow with previous values.
+ */
+import { randomBytes } from 'node:crypto';
+import { Compare_CompareTarget, KVService, TxnRequest, WatchRequest } from '../../src/api';
+import { WatchService } from '../../src/api';
+import { inParallel } from '../memory/store';
+import { frame, GrpcConnection } from './grpcConnection';
+import { readWatchResponse } from './watchLoad';
+
+const PREFIX = '/registry/configmaps/';
+const PREFIX_END = '/registry/configmaps0';
+const VALUE_BYTES = 1024;
+const CLIENTS = 16;
+const WATCHES = 2;
+
+function creation(value: Buffer): Buffer {
+  const key = Buffer.from(`${PREFIX}default/object-${randomBytes(8).toString('hex')}`);
+  const targetUnion = { $case: 'modRevision', value: 0n } as const;
+  const request = TxnRequest.fromPartial({
+    compare: [{ key, target: Compare_CompareTarget.MOD, targetUnion }],
+    success: [{ request: { $case: 'requestPut', value: { key, value } } }],
+  });
+  return frame(TxnRequest.encode(request).finish());
+}
+
+/** `created` settles when the watch is there, `complete` when it has had so many events. */
+function follow(link: GrpcConnection, events: number) {
+  const value = { key: Buffer.from(PREFIX), rangeEnd: Buffer.from(PREFIX_END), prevKv: true };
+  const request = WatchRequest.fromPartial({ requestUnion: { $case: 'createRequest', value } });
+  let tellCreated = (): void => undefined;
+  const created = new Promise<void>((resolve) => (tellCreated = resolve));
+  const complete = new Promise<void>((resolve, reject) => {
+    let missing = events;
+    const event = (): void => {
+      if (--missing === 0) resolve();
+    };
+    const read = (message: Buffer): void =>
+      readWatchResponse(message, { created: tellCreated, event });
+    const stream = link.open(WatchService.watch.path, read, reject);
+    stream.write(frame(WatchRequest.encode(request).finish()));
+  });
+  return { created: Promise.race([created, complete]), complete };
+}
+
+/** Resolves when all are acknowledged, and both watches have seen them. */
+export async function createObjects(urls: readonly string[], count: number): Promise<void> {
+  const links = await Promise.all(urls.map((url) => GrpcConnection.open(url)));
+  const value = randomBytes(VALUE_BYTES);
+  const create = (i: number): Promise<void> =>
+    new Promise((resolve, reject) => {
+      links[i % links.length]!.unary(KVService.txn.path, creation(value), (error) =>
+        error === undefined ? resolve() : reject(error),
+      );
+    });
+  try {
+    const watches = links.slice(0, WATCHES).map((link) => follow(link, count));
+    await Promise.all(watches.map(({ created }) => created));
+    const seen = watches.map(({ complete }) => complete);
+    await Promise.all([inParallel(count, CLIENTS, create), ...seen]);
+  } finally {
+    for (const link of links) link.close();
+  }
+}

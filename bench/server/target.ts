@@ -1,0 +1,56 @@
+/**
+ * The clusters that benches compare, by a word of their command line: `etcd` (from PATH),
+ * `etcd:PATH`, `reference`, or `NAME=[SCRIPT] [FLAG...] [VARIABLE=VALUE...]`: the reference as
+ * another build has it, with flags for Node, or in another environment.
+ */
+import { readFileSync } from 'node:fs';
+import type { RunningCluster } from '../../chaos/target';
+import { etcdProcess } from '../../chaos/targets/etcdProcess';
+import { referenceProcess } from '../../chaos/targets/referenceProcess';
+
+/** Clock ticks of /proc/PID/stat in a second; the same on all Linux systems. */
+const TICKS_PER_SECOND = 100;
+const ETCD_FLAGS = ['--quota-backend-bytes', String(8 * 2 ** 30)];
+
+export function nameOf(target: string): string {
+  return target.split('=')[0]!;
+}
+
+/** Three members. Data goes below `parent`; by default into the system's temporary directory. */
+export function startTarget(target: string, parent: string | undefined): Promise<RunningCluster> {
+  const name = nameOf(target);
+  const directory = parent && { directory: `${parent}/${encodeURIComponent(name)}` };
+  // Without proxies between the members: they would be measured along.
+  const common = { partitions: false, ...directory };
+  const [store, binary = 'etcd'] = name.split(/:(.*)/s);
+  if (store === 'etcd') return etcdProcess({ ...common, binary, argvExtra: ETCD_FLAGS }).start();
+  const [script = '', ...words] = target.slice(name.length + 1).split(' ');
+  const isVariable = (word: string): boolean => /^[A-Z_]+=/.test(word);
+  const variables = words.filter(isVariable).map((word) => word.split(/=(.*)/s, 2));
+  return referenceProcess({
+    ...common,
+    ...(script !== '' && { script }),
+    nodeArgv: words.filter((word) => !isVariable(word)),
+    environment: Object.fromEntries(variables) as Record<string, string>,
+  }).start();
+}
+
+/** In order, so that a profile that a flag asks for is written. */
+export async function stopTarget(cluster: RunningCluster): Promise<void> {
+  for (const { name, state } of cluster.members()) {
+    if (state === 'running') await cluster.stop(name);
+  }
+  await cluster[Symbol.asyncDispose]();
+}
+
+/** Processor seconds that a process has used so far, all its threads together. */
+export function cpuSecondsOf(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+}
+
+/** The same of all members. */
+export function cpuSeconds(cluster: RunningCluster): number {
+  return cluster.members().reduce((sum, { pid }) => sum + cpuSecondsOf(pid!), 0);
+}
