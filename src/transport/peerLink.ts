@@ -192,6 +192,17 @@ export class PeerLink {
     this.setTimer(this.options.idleTimeoutMs, () => this.broken('no answer'));
   }
 
+  /**
+   * The peer has dialled in, so it is back: a wait that grew while it was down ends now. The first
+   * wait is never cut short, or two members whose connections keep breaking would dial without rest.
+   */
+  peerIsBack(): void {
+    const { reconnectDelayMs } = this.options;
+    if (this.state !== 'waiting' || this.delayMs <= 2 * reconnectDelayMs) return;
+    this.delayMs = reconnectDelayMs;
+    this.dial();
+  }
+
   /** False when the message was dropped: not connected, or its queue is full. */
   send(message: PeerMessage): boolean {
     const queue = message.kind === 'snapshotChunk' ? this.snapshotQueue : this.raftQueue;

@@ -381,6 +381,7 @@ export class TcpTransport implements Transport {
     this.accepted.get(from)?.socket.destroy();
     this.accepted.set(from, { socket, endpoints });
     this.meet(hello);
+    this.links.get(from)?.peerIsBack();
     return from;
   }
 

@@ -1,0 +1,61 @@
+/** A member that was down for long is heard from at once, not at the end of its peers' waits. */
+import { TestRuntime } from '../server/testing/testRuntime';
+import { PeerLink, type LinkOptions, type Wire, type WireEvents } from './peerLink';
+import { TcpTransport } from './tcpTransport';
+import { MemoryNetwork } from './testing/memoryNetwork';
+
+const HOUR_MS = 3_600_000;
+const addressOf = (id: number) => ({ id, host: `m${id}`, port: 1 });
+
+test('a member that dials in is dialled at once, however long it was down', async () => {
+  const runtime = new TestRuntime();
+  const network = new MemoryNetwork(runtime);
+  const start = async (id: number): Promise<TcpTransport> => {
+    const transport = new TcpTransport({
+      runtime,
+      clusterId: 'blue',
+      id,
+      listen: addressOf(id),
+      peers: [1, 2].map(addressOf),
+      reconnectDelayMaxMs: HOUR_MS,
+      sockets: network.socketsOf(id),
+    });
+    await transport.start();
+    return transport;
+  };
+  const one = await start(1);
+  runtime.advance(HOUR_MS);
+  await start(2);
+  runtime.advance(500);
+  expect(one.isConnected(2)).toBe(true);
+});
+
+test('a peer that keeps dialling in is not dialled without a wait in between', () => {
+  const runtime = new TestRuntime();
+  const dials: WireEvents[] = [];
+  const options: Partial<LinkOptions> = {
+    runtime,
+    reconnectDelayMs: 50,
+    reconnectDelayMaxMs: 2000,
+    idleTimeoutMs: HOUR_MS,
+    toldEndpoints: () => [],
+    log: () => undefined,
+    unreachable: () => undefined,
+    connect: (_, events) => {
+      dials.push(events);
+      return { destroy: () => undefined, bytesWritten: 0 } as Wire;
+    },
+  };
+  const link = new PeerLink(addressOf(2), options as LinkOptions);
+  const fail = (): void => dials.at(-1)!.ended('it closed the connection');
+  link.dial();
+  fail();
+  runtime.advance(50);
+  fail();
+  expect(dials).toHaveLength(2);
+  for (let i = 0; i < 10; i++) {
+    link.peerIsBack();
+    fail();
+  }
+  expect(dials).toHaveLength(3);
+});
