@@ -6,9 +6,8 @@ import fc from 'fast-check';
 import { Distribution } from '../../src/runtime/distribution';
 import { MemberMetrics } from '../../src/server/metrics/memberMetrics';
 import type { MemberReadings } from '../../src/server/metrics/readings';
-import { insist, insistSame } from '../../models/oracle/insist';
+import { insistSame } from '../../models/oracle/insist';
 import { propertyCheck } from '../checks/check';
-import { settlePromises } from '../checks/settle';
 
 const CLAIM = {
   check: 'scrapes',
@@ -36,10 +35,7 @@ function run(list: readonly (readonly number[])[]): void {
 
 /** The series that name another member. */
 function peersIn(metrics: MemberMetrics): readonly string[] {
-  let text: string | undefined;
-  void metrics.text().then((all) => (text = all));
-  settlePromises();
-  insist(text !== undefined, 'there is no answer to a scrape');
+  const text = metrics.text();
   return text.split('\n').filter((line) => /(?:To|From|Peer|remote)\w*="/i.test(line));
 }
 

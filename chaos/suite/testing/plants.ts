@@ -34,5 +34,7 @@ prototype.${method} = function (...given) {
 };
 `,
   );
-  return referenceProcess({ nodeArgv: ['--require', script], memberCount: 1, directory });
+  const unbundled = join(packageDirectory(), 'src', 'packaging', 'testing', 'unbundled.cjs');
+  const nodeArgv = ['--require', unbundled, '--require', script];
+  return referenceProcess({ nodeArgv, memberCount: 1, directory });
 }

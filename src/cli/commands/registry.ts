@@ -83,7 +83,7 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'serve',
     summary: 'run a member of the reference store',
-    load: () => (require('./serve') as Loader<'serveCommand'>).serveCommand(),
+    load: () => (require('./serveBundle') as Loader<'serveCommand'>).serveCommand(),
   },
   {
     name: 'restore',

@@ -159,7 +159,7 @@ export function endpointSource(
       if (!serializable) await backend.linearizableRead();
       await backend.view.range(HEALTH_KEY);
     },
-    metrics: async () => ({ contentType: metrics.contentType, text: await metrics.text() }),
+    metrics: () => ({ contentType: metrics.contentType, text: metrics.text() }),
     healthAnswered: (isHealthy) => metrics.healthAnswered(isHealthy),
   };
 }

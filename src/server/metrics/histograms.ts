@@ -1,12 +1,8 @@
-/**
- * The histograms of a member as Prometheus text, with etcd's names, labels and bounds.
- *
- * They are written here, since those of prom-client take a microsecond for each observation.
- */
+/** The histograms of a member as Prometheus text, with etcd's names, labels and bounds. */
 import type { Distribution } from '../../runtime/distribution';
+import { headText, sampleText, type Labels } from './prometheusText';
 import type { MemberReadings } from './readings';
 
-type Labels = Readonly<Record<string, string>>;
 type Series = readonly [labels: Labels, distribution: Distribution];
 
 const HISTOGRAMS: readonly (readonly [
@@ -42,13 +38,8 @@ const HISTOGRAMS: readonly (readonly [
 
 export function histogramsText(readings: MemberReadings): string {
   return HISTOGRAMS.map(([name, help, read]) => {
-    const head = `# HELP ${name} ${help}\n# TYPE ${name} histogram\n`;
-    return (
-      head +
-      read(readings)
-        .map((series) => seriesText(name, series))
-        .join('')
-    );
+    const series = read(readings).map((one) => seriesText(name, one));
+    return headText(name, 'histogram', help) + series.join('');
   }).join('\n');
 }
 
@@ -56,15 +47,8 @@ function seriesText(name: string, [labels, distribution]: Series): string {
   const counts = distribution.cumulative();
   const buckets = counts.map((count, i) => {
     const le = String(distribution.bounds[i] ?? '+Inf');
-    return `${name}_bucket${labelText({ ...labels, le })} ${count}\n`;
+    return sampleText(`${name}_bucket`, { ...labels, le }, count);
   });
-  const own = labelText(labels);
-  const totals = `${name}_sum${own} ${distribution.sum}\n${name}_count${own} ${counts.at(-1)}\n`;
-  return buckets.join('') + totals;
-}
-
-/** Names of methods, ids and numbers: nothing in them has to be escaped. */
-function labelText(labels: Labels): string {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${value}"`);
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
+  const sum = sampleText(`${name}_sum`, labels, distribution.sum);
+  return buckets.join('') + sum + sampleText(`${name}_count`, labels, counts.at(-1)!);
 }

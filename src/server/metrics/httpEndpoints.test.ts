@@ -24,7 +24,7 @@ beforeEach(async () => {
   answered = [];
   const source = endpointSource(backend, {
     contentType: 'text/plain; version=0.0.4',
-    text: () => Promise.resolve('# TYPE up gauge\nup 1\n'),
+    text: () => '# TYPE up gauge\nup 1\n',
     healthAnswered: (isHealthy) => answered.push(isHealthy),
   });
   server = await startGrpcServer(backend, {

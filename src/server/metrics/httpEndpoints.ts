@@ -9,7 +9,7 @@ import { checkHealth, PROBES, runChecks, type HealthSource } from './health';
 
 export interface EndpointSource extends HealthSource {
   readonly version: string;
-  metrics(): Promise<{ readonly contentType: string; readonly text: string }>;
+  metrics(): { readonly contentType: string; readonly text: string };
   healthAnswered(isHealthy: boolean): void;
 }
 
@@ -94,8 +94,8 @@ function routeOf(
   }
 }
 
-async function metrics(source: EndpointSource): Promise<Answer> {
-  const { contentType, text: body } = await source.metrics();
+function metrics(source: EndpointSource): Answer {
+  const { contentType, text: body } = source.metrics();
   return { status: 200, contentType, body };
 }
 

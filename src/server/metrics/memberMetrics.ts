@@ -6,23 +6,25 @@
  * member when it is asked for, so metrics without a scrape cost next to nothing.
  */
 import { status as Status } from '@grpc/grpc-js';
-import { Counter, Gauge, Registry } from 'prom-client';
 import { histogramsText } from './histograms';
 import { readProcess, type ProcessReading } from './processMemory';
+import { headText, sampleText, type Labels } from './prometheusText';
 import type { MemberReadings, PeerReading } from './readings';
 
 interface Sample {
-  readonly labels: Readonly<Record<string, string>>;
+  readonly labels: Labels;
   readonly value: number;
 }
 
 /** All that a scrape shows, read at one moment. */
 interface Scrape extends MemberReadings {
   readonly process: ProcessReading;
+  readonly health: { readonly successes: number; readonly failures: number };
 }
 
 type Reading = (scrape: Scrape) => number | undefined;
 type Labelled = (scrape: Scrape) => readonly Sample[];
+type Metric = readonly [type: 'gauge' | 'counter', name: string, help: string, read: Labelled];
 
 const SINGLE_GAUGES: Readonly<Record<string, readonly [help: string, read: Reading]>> = {
   etcd_server_has_leader: ['Whether a leader is known: 1 or 0.', (r) => Number(r.hasLeader)],
@@ -85,6 +87,8 @@ const SINGLE_COUNTERS: Readonly<Record<string, readonly [help: string, read: Rea
     (r) => r.clientBytesReceived,
   ],
   process_cpu_seconds_total: ['Processor time used.', (r) => r.process.cpuSeconds],
+  etcd_server_health_success: ['Health checks that succeeded.', (r) => r.health.successes],
+  etcd_server_health_failures: ['Health checks that failed.', (r) => r.health.failures],
 };
 
 function perPeer(label: 'To' | 'From', read: (peer: PeerReading) => number): Labelled {
@@ -92,60 +96,47 @@ function perPeer(label: 'To' | 'From', read: (peer: PeerReading) => number): Lab
     peers.map((peer) => ({ labels: { [label]: peer.id.toString(16) }, value: read(peer) }));
 }
 
-const LABELLED: readonly (readonly [
-  make: 'gauge' | 'counter',
-  name: string,
-  help: string,
-  labels: readonly string[],
-  read: Labelled,
-])[] = [
+const LABELLED: readonly Metric[] = [
   [
     'counter',
     'etcd_network_peer_sent_bytes_total',
     'Bytes sent to a member.',
-    ['To'],
     perPeer('To', (peer) => peer.sentBytes),
   ],
   [
     'counter',
     'etcd_network_peer_received_bytes_total',
     'Bytes received from a member.',
-    ['From'],
     perPeer('From', (peer) => peer.receivedBytes),
   ],
   [
     'counter',
     'etcd_network_peer_sent_failures_total',
     'Messages to a member that were dropped: no connection, or too many waiting.',
-    ['To'],
     perPeer('To', (peer) => peer.sendFailures),
   ],
   [
     'counter',
     'etcd_network_snapshot_send_success',
     'Snapshots that were sent completely.',
-    ['To'],
     perPeer('To', (peer) => peer.snapshotsSent),
   ],
   [
     'counter',
     'etcd_network_snapshot_send_failures',
     'Snapshots whose transfer failed.',
-    ['To'],
     perPeer('To', (peer) => peer.snapshotsFailed),
   ],
   [
     'gauge',
     'etcd_network_snapshot_send_inflights_total',
     'Snapshots that are being sent.',
-    ['To'],
     perPeer('To', (peer) => peer.snapshotsSending),
   ],
   [
     'gauge',
     'etcd_network_active_peers',
     'Members with a connection.',
-    ['Local', 'Remote'],
     ({ id, peers }) =>
       peers.map((peer) => ({
         labels: { Local: id.toString(16), Remote: peer.id.toString(16) },
@@ -156,7 +147,6 @@ const LABELLED: readonly (readonly [
     'counter',
     'grpc_server_started_total',
     'Calls that were started.',
-    ['grpc_type', 'grpc_service', 'grpc_method'],
     ({ calls }) =>
       calls.map(({ type, service, method, started }) => ({
         labels: { grpc_type: type, grpc_service: service, grpc_method: method },
@@ -167,7 +157,6 @@ const LABELLED: readonly (readonly [
     'counter',
     'grpc_server_handled_total',
     'Calls that were completed, by status.',
-    ['grpc_type', 'grpc_service', 'grpc_method', 'grpc_code'],
     ({ calls }) =>
       calls.flatMap(({ type, service, method, handled }) =>
         CODES.map((code) => ({
@@ -185,89 +174,47 @@ const LABELLED: readonly (readonly [
     'gauge',
     'etcd_server_version',
     'Version of the API that is served.',
-    ['server_version'],
     ({ version }) => [{ labels: { server_version: version }, value: 1 }],
   ],
   [
     'gauge',
     'etcd_server_id',
     'Id of this member.',
-    ['server_id'],
     ({ id }) => [{ labels: { server_id: id.toString(16) }, value: 1 }],
   ],
 ];
 
+const METRICS: readonly Metric[] = [
+  ...singles('gauge', SINGLE_GAUGES),
+  ...singles('counter', SINGLE_COUNTERS),
+  ...LABELLED,
+];
+
 export class MemberMetrics {
-  private readonly registry = new Registry();
-  private scrape: Scrape | undefined;
-  private readonly healthSuccess: Counter;
-  private readonly healthFailures: Counter;
+  readonly contentType: string = 'text/plain; version=0.0.4; charset=utf-8';
+  private readonly health = { successes: 0, failures: 0 };
 
   constructor(
     private readonly read: () => MemberReadings,
     private readonly wallMs: () => number,
-  ) {
-    const registers = [this.registry];
-    for (const [name, [help, value]] of Object.entries(SINGLE_GAUGES)) {
-      this.addLabelled('gauge', name, help, [], single(value));
-    }
-    for (const [name, [help, value]] of Object.entries(SINGLE_COUNTERS)) {
-      this.addLabelled('counter', name, help, [], single(value));
-    }
-    for (const each of LABELLED) this.addLabelled(...each);
-    this.healthSuccess = new Counter({
-      name: 'etcd_server_health_success',
-      help: 'Health checks that succeeded.',
-      registers,
-    });
-    this.healthFailures = new Counter({
-      name: 'etcd_server_health_failures',
-      help: 'Health checks that failed.',
-      registers,
-    });
-  }
+  ) {}
 
-  get contentType(): string {
-    return this.registry.contentType;
-  }
-
-  async text(): Promise<string> {
-    const scrape = { ...this.read(), process: readProcess(this.wallMs()) };
-    this.scrape = scrape;
-    return `${await this.registry.metrics()}\n${histogramsText(scrape)}`;
+  text(): string {
+    const scrape = { ...this.read(), process: readProcess(this.wallMs()), health: this.health };
+    const texts = METRICS.map(([type, name, help, read]) => {
+      const samples = read(scrape).map(({ labels, value }) => sampleText(name, labels, value));
+      return headText(name, type, help) + samples.join('');
+    });
+    return [...texts, histogramsText(scrape)].join('\n');
   }
 
   healthAnswered(isHealthy: boolean): void {
-    (isHealthy ? this.healthSuccess : this.healthFailures).inc();
+    this.health[isHealthy ? 'successes' : 'failures']++;
   }
+}
 
-  private addLabelled(
-    make: 'gauge' | 'counter',
-    name: string,
-    help: string,
-    labelNames: readonly string[],
-    read: Labelled,
-  ): void {
-    const options = { name, help, labelNames: [...labelNames], registers: [this.registry] };
-    const samples = (): readonly Sample[] => (this.scrape === undefined ? [] : read(this.scrape));
-    if (make === 'gauge') {
-      new Gauge({
-        ...options,
-        collect() {
-          this.reset();
-          for (const { labels, value } of samples()) this.set(labels, value);
-        },
-      });
-      return;
-    }
-    new Counter({
-      ...options,
-      collect() {
-        this.reset();
-        for (const { labels, value } of samples()) this.inc(labels, value);
-      },
-    });
-  }
+function singles(type: Metric[0], metrics: typeof SINGLE_GAUGES): readonly Metric[] {
+  return Object.entries(metrics).map(([name, [help, read]]) => [type, name, help, single(read)]);
 }
 
 /** What has no value at present (a limit that there is not) has no sample. */
