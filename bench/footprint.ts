@@ -2,7 +2,7 @@
  * What a member costs under Kubernetes' creations, and how soon it is back after a kill.
  *
  *   npm run bench -- footprint [--targets etcd:PATH,reference] [--objects N] [--rounds N]
- *                              [--down-ms N] [--directory DIR]
+ *                              [--clients N] [--down-ms N] [--directory DIR]
  *
  * In each round each target gets a new cluster of three, so that what else the machine does hits
  * all of them. The objects are created; then each follower is killed, stays down for a while, and
@@ -23,6 +23,7 @@ const { values: flags } = parseArgs({
   options: {
     targets: { type: 'string', default: 'etcd,reference' },
     objects: { type: 'string', default: '10000' },
+    clients: { type: 'string', default: '16' },
     rounds: { type: 'string', default: '3' },
     /** Long enough for the others to have slowed down their dialling. */
     'down-ms': { type: 'string', default: '3000' },
@@ -39,7 +40,7 @@ function add(samples: Samples, figures: Readonly<Record<string, number>>): void 
   }
 }
 
-function whole(name: 'objects' | 'rounds' | 'down-ms'): number {
+function whole(name: 'objects' | 'clients' | 'rounds' | 'down-ms'): number {
   if (!/^[1-9]\d*$/.test(flags[name])) {
     throw new Error(`--${name} ${flags[name]} is not a whole number greater than 0`);
   }
@@ -58,7 +59,9 @@ async function load(cluster: RunningCluster) {
   const urls = members.map(({ clientUrl }) => clientUrl);
   const before = cpuSeconds(cluster);
   const startMs = performance.now();
-  await createObjects(urls, whole('objects')).finally(() => clearInterval(sampler));
+  await createObjects(urls, whole('objects'), whole('clients')).finally(() =>
+    clearInterval(sampler),
+  );
   return {
     loadSeconds: (performance.now() - startMs) / 1000,
     loadCpuSeconds: (cpuSeconds(cluster) - before) / members.length,

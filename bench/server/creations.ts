@@ -12,7 +12,6 @@ import { readWatchResponse } from './watchLoad';
 const PREFIX = '/registry/configmaps/';
 const PREFIX_END = '/registry/configmaps0';
 const VALUE_BYTES = 1024;
-const CLIENTS = 16;
 const WATCHES = 2;
 
 function creation(value: Buffer): Buffer {
@@ -45,7 +44,11 @@ function follow(link: GrpcConnection, events: number) {
 }
 
 /** Resolves when all are acknowledged, and both watches have seen them. */
-export async function createObjects(urls: readonly string[], count: number): Promise<void> {
+export async function createObjects(
+  urls: readonly string[],
+  count: number,
+  clients: number,
+): Promise<void> {
   const links = await Promise.all(urls.map((url) => GrpcConnection.open(url)));
   const value = randomBytes(VALUE_BYTES);
   const create = (i: number): Promise<void> =>
@@ -58,7 +61,7 @@ export async function createObjects(urls: readonly string[], count: number): Pro
     const watches = links.slice(0, WATCHES).map((link) => follow(link, count));
     await Promise.all(watches.map(({ created }) => created));
     const seen = watches.map(({ complete }) => complete);
-    await Promise.all([inParallel(count, CLIENTS, create), ...seen]);
+    await Promise.all([inParallel(count, clients, create), ...seen]);
   } finally {
     for (const link of links) link.close();
   }
