@@ -194,7 +194,7 @@ export class PeerLink {
 
   /**
    * The peer has dialled in, so it is back: a wait that grew while it was down ends now. The first
-   * wait is never cut short, or two members whose connections keep breaking would dial without rest.
+   * wait is never cut short, or members whose connections keep breaking would dial without rest.
    */
   peerIsBack(): void {
     const { reconnectDelayMs } = this.options;
