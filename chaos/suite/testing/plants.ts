@@ -1,5 +1,5 @@
 /**
- * Single members of the reference with one defect: a script that Node loads before the member
+ * Members of the reference with one defect: a script that Node loads before each member
  * changes one method of what was built.
  */
 import { writeFileSync } from 'node:fs';
@@ -21,6 +21,7 @@ export interface Plant {
 export function planted(
   { module, className, method, first }: Plant,
   directory: string,
+  memberCount = 1,
 ): ProcessCluster {
   const path = join(packageDirectory(), 'dist', 'src', `${module}.js`);
   const script = join(directory, `${className}-${method}.js`);
@@ -36,5 +37,5 @@ prototype.${method} = function (...given) {
   );
   const unbundled = join(packageDirectory(), 'src', 'packaging', 'testing', 'unbundled.cjs');
   const nodeArgv = ['--require', unbundled, '--require', script];
-  return referenceProcess({ nodeArgv, memberCount: 1, directory });
+  return referenceProcess({ nodeArgv, memberCount, directory });
 }

@@ -1,0 +1,37 @@
+/** Members that answer from their own state are found by the situations that cut one off. */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { playSituations, situations } from '..';
+import { planted, type Plant } from '../testing/plants';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-outsiders-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+const asksNoMajority: Plant = {
+  module: 'server/assembly/memberBackend',
+  className: 'MemberBackend',
+  method: 'linearizableRead',
+  first: 'return Promise.resolve();',
+};
+
+it('a member that asks no majority fails with old reads and old member lists', async () => {
+  const names = ['reads-at-a-cut-off-member', 'member-lists-under-faults'];
+  const results = await playSituations({
+    situations: names.map((name) => situations.find((one) => one.name === name)!),
+    seconds: 10_000,
+    seed: 'test',
+    directory,
+    makeCluster: (place) => {
+      mkdirSync(place, { recursive: true });
+      return Promise.resolve(planted(asksNoMajority, place, 3));
+    },
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+  });
+  expect(results.map(({ verdict, reason }) => `${verdict}: ${reason}`)).toEqual([
+    expect.stringMatching(/^fail: m\d shows what was replaced: /),
+    expect.stringMatching(/^fail: .* in spite of its (?:removal|addition)/),
+  ]);
+}, 600_000);
