@@ -1,5 +1,5 @@
 /** Capabilities of container clusters, and the reasons for missing ones. */
-import type { PodTools } from './containers/pod';
+import type { PodTools } from './containers/podLinks';
 import { lacksOf, type OwnStoreOptions } from './ownStore';
 import { abilitiesOf, startedForTheRun, type Abilities } from './processAbilities';
 

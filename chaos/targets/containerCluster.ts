@@ -21,7 +21,8 @@ import {
   referenceImage,
 } from './containers/images';
 import { MemberContainer } from './containers/memberContainer';
-import { clientPort, Pod, PortTaken, type PodTools } from './containers/pod';
+import { clientPort, Pod, PortTaken } from './containers/pod';
+import type { PodTools } from './containers/podLinks';
 import { connectContainerRuntime, type ContainerRuntime } from './containers/runtime';
 import { labelsOf, memberLabel, removeCluster, sweepDeadRunners } from './containers/sweep';
 import {

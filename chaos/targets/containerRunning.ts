@@ -6,6 +6,7 @@
  */
 import type { MemberContainer } from './containers/memberContainer';
 import type { Pod } from './containers/pod';
+import { cutLink, needsNetem, shapeLink, wasLinkHit } from './containers/podLinks';
 import type { LinkShape, MemberLimits } from '../target';
 import { RunningMembers, type PlacedMember } from './runningMembers';
 
@@ -21,28 +22,17 @@ export class RunningContainerCluster extends RunningMembers<MemberContainer, Pla
     const sender = this.placed(from).pod;
     const receiver = this.placed(to).pod;
     this.assertCanCut();
-    if (receiver.cutter!.at === 'receiver') await receiver.cut(sender.address);
-    else await sender.cut(receiver.address);
+    await cutLink(sender, receiver);
   }
 
   async shape(from: string, to: string, shape: LinkShape): Promise<void> {
     const sender = this.placed(from).pod;
-    const receiver = this.placed(to).pod;
-    const { loss, ...rest } = shape;
-    if (sender.tools.hasNetem) {
-      await sender.shape(receiver.address, shape);
-      return;
-    }
-    const { delayMs, jitterMs, duplicate, reorder, bytesPerSecond } = rest;
-    if (delayMs ?? jitterMs ?? duplicate ?? reorder) throw this.notCapable('netem in the kernel');
-    if (loss !== undefined) await receiver.lose(sender.address, loss);
-    if (bytesPerSecond !== undefined) await sender.shape(receiver.address, { bytesPerSecond });
+    if (needsNetem(shape) && !sender.tools.hasNetem) throw this.notCapable('netem in the kernel');
+    await shapeLink(sender, this.placed(to).pod, shape);
   }
 
   async wasHit(from: string, to: string): Promise<boolean | undefined> {
-    const sender = this.placed(from).pod;
-    const receiver = this.placed(to).pod;
-    return (await receiver.hasDropped(sender.address)) ?? sender.hasShaped(receiver.address);
+    return wasLinkHit(this.placed(from).pod, this.placed(to).pod);
   }
 
   breakConnections(): Promise<void> {

@@ -20,6 +20,7 @@ import {
   type Capability,
   type Cluster,
   type ClusterDescription,
+  type LinkShape,
   type Member,
   type RunningCluster,
   type StoreAccess,
@@ -28,10 +29,13 @@ import {
 import { WaitTimeout, waitFor } from '../wait';
 import {
   bringBack,
+  byCommands,
   ControlledUnit,
+  type Control,
   type ControlAction,
-  type ControlCommands,
 } from './clusterFile/control';
+import { podAbilities, type PodAbilities } from './clusterFile/pods/podAbilities';
+import { PodGroup } from './clusterFile/pods/podGroup';
 import { leaderAmong } from './leader';
 import { abilitiesOf, startedForTheRun } from './processAbilities';
 
@@ -49,7 +53,7 @@ export interface EndpointsOptions {
   /** What the run may do to a store in use. Default: nothing that others feel, at any rate. */
   readonly allowance?: Allowance;
   /** What stops and starts the members, in their order. Default: nothing can be done to them. */
-  readonly control?: { readonly directory: string; readonly commands: readonly ControlCommands[] };
+  readonly control?: Control;
   /** Told what could not be put back as it was. Default: as the allowance says it. */
   readonly onLeft?: (line: string) => void;
   /** How long all endpoints together may take to answer. Default 10 000 ms. */
@@ -63,6 +67,7 @@ function abilities(
   isOwn: boolean,
   { intrusions }: Allowance,
   control: EndpointsOptions['control'],
+  ofPods: PodAbilities | undefined,
 ): ReturnType<typeof abilitiesOf> {
   const unless = (one: Intrusion): string | undefined =>
     intrusions.has(one) ? undefined : `others use this store (--allow ${one})`;
@@ -74,6 +79,7 @@ function abilities(
     const isKnown = control.commands.every((commands) => commands[one] !== undefined);
     reasons[one] = isKnown ? undefined : `the cluster file has no "${one}"`;
   }
+  Object.assign(reasons, ofPods);
   if (isOwn) return abilitiesOf({ ...reasons, ...startedForTheRun });
   // Whether there is one is only known when it is asked for.
   return abilitiesOf({
@@ -87,8 +93,17 @@ function abilities(
   });
 }
 
+/**
+ * As `endpoints`, after a look at what the sidecars of its pods can do.
+ * @throws TargetError that names the right or the tool that is missing.
+ */
+export async function probedEndpoints(options: EndpointsOptions): Promise<Cluster> {
+  const { control, urls } = options;
+  return endpoints(options, control?.sidecars && (await podAbilities(control, urls)));
+}
+
 /** A cluster known by its endpoints only. */
-export function endpoints(options: EndpointsOptions): Cluster {
+export function endpoints(options: EndpointsOptions, ofPods?: PodAbilities): Cluster {
   const { urls, isOwn = false } = options;
   const allowance = isOwn
     ? new Allowance({ intrusions: intrusionNames })
@@ -105,7 +120,7 @@ export function endpoints(options: EndpointsOptions): Cluster {
     memberCount: members.length,
     ...(isOwn ? { isOwn } : {}),
   };
-  const able = abilities(isOwn, allowance, options.control);
+  const able = abilities(isOwn, allowance, options.control, ofPods);
   const start = async (signal?: AbortSignal): Promise<RunningCluster> => {
     const access = await untilOpen(options, members, how, signal);
     const running = new RunningEndpoints(description, members, able, allowance, access, options);
@@ -220,6 +235,7 @@ class RunningEndpoints implements RunningCluster {
   private readonly footprint: Footprint;
   private readonly probes: ReadonlyMap<string, MemberProbe>;
   private readonly units: ReadonlyMap<string, ControlledUnit>;
+  private readonly pods: PodGroup | undefined;
 
   constructor(
     readonly description: ClusterDescription,
@@ -244,7 +260,11 @@ class RunningEndpoints implements RunningCluster {
     this.probes = new Map(
       views.map(({ name, clientUrl }) => [name, new MemberProbe(clientUrl, this.access)]),
     );
-    const { commands = [], directory = '' } = options.control ?? {};
+    const { commands = [], directory = '', sidecars } = options.control ?? {};
+    const hasLeader = async (name: string): Promise<boolean> =>
+      (await this.status(name, 1_000)).leaderId !== 0n;
+    const pods = sidecars && new PodGroup(sidecars, directory, able, hasLeader);
+    this.pods = pods;
     this.units = new Map(
       commands.map((own, i) => {
         const { name, clientUrl } = views[i]!;
@@ -253,8 +273,11 @@ class RunningEndpoints implements RunningCluster {
             () => true,
             () => false,
           );
-        const member = { name, clientUrl, commands: own, directory, answers };
-        return [name, new ControlledUnit(member)];
+        const perform =
+          pods === undefined
+            ? byCommands(name, own, directory)
+            : (action: ControlAction) => pods.perform(name, action);
+        return [name, new ControlledUnit({ name, clientUrl, perform, answers })];
       }),
     );
   }
@@ -305,14 +328,27 @@ class RunningEndpoints implements RunningCluster {
   start = this.controlled('start');
   pause = this.controlled('pause');
   resume = this.controlled('resume');
-  cut = notCapable('cut');
-  shape = notCapable('slow down');
   breakConnections = notCapable('break the connections of');
-  mendAll = notCapable('mend');
   limit = notCapable('limit');
   setClock = notCapable('move the clock of');
   wipe = notCapable('wipe');
   startAnew = notCapable('start');
+
+  cut(from: string, to: string): Promise<void> {
+    return this.pods?.cut(from, to) ?? notCapable('cut')();
+  }
+
+  shape(from: string, to: string, shape: LinkShape): Promise<void> {
+    return this.pods?.shape(from, to, shape) ?? notCapable('slow down')();
+  }
+
+  async wasHit(from: string, to: string): Promise<boolean | undefined> {
+    return this.pods?.wasHit(from, to);
+  }
+
+  mendAll(): Promise<void> {
+    return this.pods?.mendAll() ?? notCapable('mend')();
+  }
 
   disk(): never {
     throw new TargetError('notCapable', `${this.description.how}: ${notStartedHere}`);
@@ -327,11 +363,13 @@ class RunningEndpoints implements RunningCluster {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const probe of this.probes.values()) probe.close();
+    const cut = await this.pods?.mendAll().catch((error: Error) => error.message);
     const down = await bringBack(this.units.values());
+    await this.pods?.close();
+    for (const probe of this.probes.values()) probe.close();
     const left = await this.footprint.end();
     const { onLeft = (line) => this.allowance.say(line) } = this.options;
-    for (const line of [...down, ...(left === undefined ? [] : [left])]) onLeft(line);
+    for (const line of [cut, ...down, left]) if (typeof line === 'string') onLeft(line);
   }
 
   private controlled(action: ControlAction): (name: string) => Promise<void> {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
-import { endpoints, type EndpointsOptions } from './endpoints';
+import { probedEndpoints, type EndpointsOptions } from './endpoints';
 import { etcdProcess } from './etcdProcess';
 import type { DiskKind } from './processAbilities';
 import { referenceProcess } from './referenceProcess';
@@ -125,6 +125,6 @@ async function make(
     case 'cluster':
       return clusterFromFile({ ...ofProcesses, file: choice.file, directory: common.directory });
     case 'endpoints':
-      return endpoints(choice);
+      return probedEndpoints(choice);
   }
 }

@@ -8,7 +8,7 @@ import {
   readClusterFile,
 } from '../../chaos/targets/clusterFile/clusterFile';
 import { imageContainers } from '../../chaos/targets/containerCluster';
-import { endpoints } from '../../chaos/targets/endpoints';
+import { probedEndpoints } from '../../chaos/targets/endpoints';
 import { etcdProcess } from '../../chaos/targets/etcdProcess';
 import type { MemberCommand, OwnApi } from '../../chaos/targets/ownStore';
 import { ProcessCluster } from '../../chaos/targets/processCluster';
@@ -119,8 +119,9 @@ export async function targetOf(
         `${file} describes a running store, which takes neither "ready" nor "users"`,
       );
     }
-    const control = { directory: dirname(resolve(file)), commands: document.commands };
-    return endpoints({ urls: document.urls, control });
+    const { urls, commands, sidecars } = document;
+    const control = { directory: dirname(resolve(file)), commands, sidecars };
+    return probedEndpoints({ urls, control });
   };
   return store.users ? withUsers(make) : make();
 }

@@ -91,7 +91,7 @@ describe('a cluster file', () => {
     expect(commands[1]!.start).toContain('systemctl reset-failed etcd@2');
     const pods = readClusterFile(write('pods.yaml', `${urls}pod: --namespace db etcd-{ordinal}\n`));
     const [first] = (pods as { commands: readonly { readonly kill: string }[] }).commands;
-    expect(first!.kill).toBe('kubectl delete pod --grace-period=0 --force --namespace db etcd-0');
+    expect(first!.kill).toBe('kubectl delete pod --now --namespace db etcd-0');
   });
 
   it.each([

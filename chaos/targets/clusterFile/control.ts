@@ -20,6 +20,21 @@ export interface ControlCommands {
   readonly resume?: string;
 }
 
+/** What a cluster file says of how its members are reached, in their order. */
+export interface Control {
+  /** Of the cluster file. */
+  readonly directory: string;
+  readonly commands: readonly ControlCommands[];
+  /** Where pods have a container for faults; it does the work of the commands then. */
+  readonly sidecars?: readonly Sidecar[] | undefined;
+}
+
+export interface Sidecar {
+  /** Name of the pod, with options of kubectl. */
+  readonly pod: string;
+  readonly container: string;
+}
+
 export type ControlAction = keyof ControlCommands;
 
 export const controlActions: readonly ControlAction[] = [
@@ -40,12 +55,14 @@ export const controllers = {
   container: (name: string): ControlCommands => ofDocker('docker', name),
   compose: (service: string): ControlCommands => ofDocker('docker compose', service),
   // A StatefulSet makes the pod anew, with its volume; until then kubectl has nothing to wait for.
+  // `kill` is the shortest grace there is. By force the next pod could mount the volume while this
+  // one still writes to it.
   pod: (pod: string): ControlCommands => ({
     start:
       `for _ in $(seq 60); do kubectl get pod ${pod} >/dev/null 2>&1 && break; sleep 1; done; ` +
       `kubectl wait --for=condition=Ready --timeout=100s pod ${pod}`,
     stop: `kubectl delete pod ${pod}`,
-    kill: `kubectl delete pod --grace-period=0 --force ${pod}`,
+    kill: `kubectl delete pod --now ${pod}`,
   }),
 } as const;
 
@@ -65,9 +82,7 @@ const effectLimitMs = 15_000;
 export interface ControlledMember {
   readonly name: string;
   readonly clientUrl: string;
-  readonly commands: ControlCommands;
-  /** Where the commands are run: beside the cluster file. */
-  readonly directory: string;
+  readonly perform: (action: ControlAction) => Promise<void>;
   /** Whether it answers within the time. */
   readonly answers: (timeoutMs: number) => Promise<boolean>;
 }
@@ -84,7 +99,7 @@ export class ControlledUnit implements MemberUnit {
   }
 
   async start(): Promise<void> {
-    await this.run('start');
+    await this.member.perform('start');
     this.current = 'running';
   }
 
@@ -97,13 +112,13 @@ export class ControlledUnit implements MemberUnit {
   }
 
   async pause(): Promise<void> {
-    await this.run('pause');
+    await this.member.perform('pause');
     this.current = 'paused';
     await this.untilSeen('pause', async () => !(await this.member.answers(300)));
   }
 
   async resume(): Promise<void> {
-    await this.run('resume');
+    await this.member.perform('resume');
     this.current = 'running';
   }
 
@@ -115,7 +130,7 @@ export class ControlledUnit implements MemberUnit {
   private async end(action: 'kill' | 'stop'): Promise<void> {
     const connection = await open(this.member.clientUrl);
     try {
-      await this.run(action);
+      await this.member.perform(action);
       this.current = 'down';
       await this.untilSeen(action, () => connection.destroyed || connection.readableEnded);
     } finally {
@@ -128,14 +143,20 @@ export class ControlledUnit implements MemberUnit {
     isSeen: () => Promise<boolean> | boolean,
   ): Promise<void> {
     await waitFor(async () => ((await isSeen()) ? true : undefined), {
-      what: `an effect of "${this.member.commands[action]}" on ${this.member.name}`,
+      what: `an effect of "${action}" on ${this.member.name}`,
       limitMs: effectLimitMs,
       intervalMs: 50,
     });
   }
+}
 
-  private async run(action: ControlAction): Promise<void> {
-    const { commands, directory, name } = this.member;
+/** @param directory where the commands are run: beside the cluster file. */
+export function byCommands(
+  name: string,
+  commands: ControlCommands,
+  directory: string,
+): ControlledMember['perform'] {
+  return async (action) => {
     const command = commands[action];
     if (command === undefined) {
       throw new TargetError('notCapable', `the cluster file has no "${action}" for ${name}`);
@@ -143,7 +164,7 @@ export class ControlledUnit implements MemberUnit {
     const { code, output } = await runCommand(command, directory);
     if (code === 0) return;
     throw new TargetError('wrongState', `${name}: "${command}" ended with ${code}: ${output}`);
-  }
+  };
 }
 
 /**

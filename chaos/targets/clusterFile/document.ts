@@ -5,8 +5,8 @@
  * lists those there are, because a misspelled one would silently do nothing.
  */
 import { capabilities, type Capability } from '../../target';
-import { controlActions, controllers, type ControlCommands } from './control';
-import { fill } from './template';
+import { controlActions, controllers, type ControlCommands, type Sidecar } from './control';
+import { fill, type Variables } from './template';
 
 /** A line for the shell, or a program with its arguments. */
 export type CommandText = string | readonly string[];
@@ -67,7 +67,7 @@ const clusterFields = [
 ] as const;
 const companionFields = ['command', 'environment', 'stopSignal', 'prepare', 'ready'] as const;
 
-const runningFields = ['name', 'urls', 'control', ...Object.keys(controllers)] as const;
+const runningFields = ['name', 'urls', 'control', ...Object.keys(controllers), 'sidecar'] as const;
 
 /** A store that runs already: where it is, and what stops and starts its members. */
 export interface RunningDocument {
@@ -75,6 +75,7 @@ export interface RunningDocument {
   readonly urls: readonly string[];
   /** For each member. */
   readonly commands: readonly ControlCommands[];
+  readonly sidecars: readonly Sidecar[] | undefined;
 }
 
 /** Whether a file describes a store that runs, and not how to start one. */
@@ -88,14 +89,27 @@ export function runningDocument(file: string, given: unknown): RunningDocument {
   if (urls.length === 0) throw fields.error('urls', 'must list the URL of each member');
   const commandsOf = commandsIn(fields);
   const commands = urls.map((_, i) => {
-    const variables = { name: `m${i + 1}`, index: i + 1, ordinal: i };
     const filled = Object.entries(commandsOf).map(([action, line]) => [
       action,
-      fill(line as string, variables),
+      fill(line as string, variablesAt(i)),
     ]);
     return Object.fromEntries(filled) as ControlCommands;
   });
-  return { name: fields.text('name') ?? file, urls, commands };
+  return { name: fields.text('name') ?? file, urls, commands, sidecars: sidecarsIn(fields, urls) };
+}
+
+function variablesAt(ordinal: number): Variables {
+  return { name: `m${ordinal + 1}`, index: ordinal + 1, ordinal };
+}
+
+function sidecarsIn(fields: FieldReader, urls: readonly string[]): readonly Sidecar[] | undefined {
+  const [container, pod] = [fields.text('sidecar'), fields.text('pod')];
+  if (container === undefined) return undefined;
+  if (pod === undefined) throw fields.error('sidecar', 'is a container of a pod, and needs "pod"');
+  if (!/^[a-z0-9][a-z0-9-]*$/.test(container)) {
+    throw fields.error('sidecar', `must be the name of a container, got "${container}"`);
+  }
+  return urls.map((_, i) => ({ pod: fill(pod, variablesAt(i)), container }));
 }
 
 function commandsIn(fields: FieldReader): ControlCommands {

@@ -7,9 +7,9 @@
  * namespace each time and would reach all members until the rules are there again. And the tools
  * for cutting are the pod's, so any image can be the member.
  */
-import { TargetError, type LinkShape } from '../../target';
-import { linkCutters, type LinkCutter } from './linkCutter';
-import { prepareClasses, prepareNetem, sentCommand, shapeCommand, unshape } from './linkShaper';
+import { TargetError } from '../../target';
+import { linkCutters } from './linkCutter';
+import { noTools, PodLinks, toolsOf, type PodTools } from './podLinks';
 import { openShell, type PodShell } from './podShell';
 import { statusOf, type ContainerRuntime, type EngineContainer } from './runtime';
 import { within } from './within';
@@ -33,31 +33,15 @@ export interface PodOptions {
 /** The port was taken between being found free and being bound. */
 export class PortTaken extends Error {}
 
-/** What can be done to the links of a pod. */
-export interface PodTools {
-  /** How its links can be cut; undefined where they cannot. */
-  readonly cutter: LinkCutter | undefined;
-  readonly canSlow: boolean;
-  readonly hasNetem: boolean;
-}
-
-const noTools: PodTools = { cutter: undefined, canSlow: false, hasNetem: false };
-
-export class Pod {
-  /** By address: which of its packets are dropped. */
-  private readonly cuts = new Map<string, 'all' | 'some'>();
-  private readonly shapes = new Map<string, LinkShape>();
-
+export class Pod extends PodLinks {
   private constructor(
-    readonly name: string,
+    name: string,
     readonly container: EngineContainer,
-    readonly address: string,
-    private readonly shell: PodShell | undefined,
-    readonly tools: PodTools,
-  ) {}
-
-  get cutter(): LinkCutter | undefined {
-    return this.tools.cutter;
+    address: string,
+    shell: PodShell | undefined,
+    tools: PodTools,
+  ) {
+    super(name, address, shell, tools);
   }
 
   static async start(runtime: ContainerRuntime, options: PodOptions): Promise<Pod> {
@@ -70,64 +54,9 @@ export class Pod {
     }
     if (!partitions) return new Pod(name, container, address, undefined, noTools);
     const shell = await openShell(runtime.engine, container);
-    const tools = {
-      cutter: await firstThatWorks(shell),
-      canSlow: await works(shell, prepareClasses),
-      hasNetem: await works(shell, prepareNetem),
-    };
-    return new Pod(name, container, address, shell, tools);
+    return new Pod(name, container, address, shell, await toolsOf(shell, linkCutters));
   }
 
-  /** Runs the cutter's command for one address; a second time it changes nothing. */
-  async cut(address: string): Promise<void> {
-    if (!this.shell || !this.cutter) {
-      throw new TargetError('notCapable', `pod ${this.name} cannot cut links`);
-    }
-    if (this.cuts.get(address) === 'all') return;
-    await this.shell.run(this.cutter.cut(address));
-    this.cuts.set(address, 'all');
-  }
-
-  /** Loses a share of what arrives from an address, where the cutter can. */
-  async lose(address: string, share: number): Promise<void> {
-    if (!this.shell || !this.cutter?.lose) {
-      throw new TargetError('notCapable', `pod ${this.name} cannot lose packets`);
-    }
-    await this.shell.run(this.cutter.lose(address, share));
-    if (!this.cuts.has(address)) this.cuts.set(address, 'some');
-  }
-
-  /** Makes what is sent to an address slow or unreliable. */
-  async shape(address: string, shape: LinkShape): Promise<void> {
-    if (!this.shell) throw new TargetError('notCapable', `pod ${this.name} cannot shape links`);
-    this.shapes.set(address, shape);
-    await this.shell.run(shapeCommand(this.shapes));
-  }
-
-  /** Whether packets from an address were dropped; undefined where no rule counts them. */
-  async hasDropped(address: string): Promise<boolean | undefined> {
-    if (!this.shell || !this.cutter?.dropped || !this.cuts.has(address)) return undefined;
-    return works(this.shell, this.cutter.dropped(address));
-  }
-
-  /** Whether packets to an address passed its shape; undefined where it has none. */
-  async hasShaped(address: string): Promise<boolean | undefined> {
-    if (!this.shell || !this.shapes.has(address)) return undefined;
-    return works(this.shell, sentCommand(this.shapes, address));
-  }
-
-  async mend(): Promise<void> {
-    if (!this.shell) return;
-    if (this.shapes.size > 0) await this.shell.run(unshape);
-    this.shapes.clear();
-    if (!this.cutter || this.cuts.size === 0) return;
-    await this.shell.run(this.cutter.mend([...this.cuts.keys()]));
-    this.cuts.clear();
-  }
-
-  close(): void {
-    this.shell?.close();
-  }
 }
 
 async function create(runtime: ContainerRuntime, options: PodOptions): Promise<EngineContainer> {
@@ -199,17 +128,3 @@ export function imageMissing(image: string, reason: string): TargetError {
   );
 }
 
-/** False where the program or the kernel's part is missing, or the right is not granted. */
-async function works(shell: PodShell, command: string): Promise<boolean> {
-  try {
-    await shell.run(command);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-async function firstThatWorks(shell: PodShell): Promise<LinkCutter | undefined> {
-  for (const cutter of linkCutters) if (await works(shell, cutter.prepare)) return cutter;
-  return undefined;
-}

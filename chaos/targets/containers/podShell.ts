@@ -3,7 +3,7 @@
  * five members by one `exec` per link would take seconds to come about; a line to an open shell
  * takes a few milliseconds.
  */
-import { PassThrough, type Duplex } from 'node:stream';
+import { PassThrough, type Duplex, type Readable, type Writable } from 'node:stream';
 
 import { waitFor } from '../../wait';
 import type { Engine, EngineContainer } from './runtime';
@@ -18,11 +18,24 @@ interface Demuxer {
 
 export class PodShell {
   private output = '';
-  private hasEnded = false;
+  hasEnded = false;
   private sequence = 0;
   private last: Promise<unknown> = Promise.resolve();
 
-  private constructor(private readonly stream: Duplex) {}
+  /** @param output both outputs of the shell; `stream` closes when it has ended. */
+  constructor(
+    private readonly stream: Writable,
+    output: Readable,
+  ) {
+    output.setEncoding('utf8');
+    output.on('data', (text: string) => {
+      this.output += text;
+    });
+    const end = (): void => {
+      this.hasEnded = true;
+    };
+    stream.on('end', end).on('close', end).on('error', end);
+  }
 
   static async open(engine: Engine, container: EngineContainer): Promise<PodShell> {
     const exec = await container.exec({
@@ -32,23 +45,14 @@ export class PodShell {
       AttachStderr: true,
     });
     const stream = await exec.start({ hijack: true, stdin: true });
-    const shell = new PodShell(stream);
     const output = new PassThrough();
-    output.setEncoding('utf8');
-    output.on('data', (text: string) => {
-      shell.output += text;
-    });
-    const end = (): void => {
-      shell.hasEnded = true;
-    };
-    stream.on('end', end).on('close', end).on('error', end);
     (engine.modem as Demuxer).demuxStream(stream, output, output);
-    return shell;
+    return new PodShell(stream, output);
   }
 
-  /** Runs a command after those before it; rejects with its output when it fails. */
-  run(command: string): Promise<void> {
-    const done = this.last.then(() => this.runNow(command));
+  /** Runs a command after those before it; resolves with its output, or rejects with it. */
+  run(command: string, limitMs = commandLimitMs): Promise<string> {
+    const done = this.last.then(() => this.runNow(command, limitMs));
     this.last = done.catch(() => undefined);
     return done;
   }
@@ -57,7 +61,7 @@ export class PodShell {
     this.stream.destroy();
   }
 
-  private async runNow(command: string): Promise<void> {
+  private async runNow(command: string, limitMs: number): Promise<string> {
     this.sequence += 1;
     const mark = `crucible-${this.sequence}=`;
     this.output = '';
@@ -70,7 +74,7 @@ export class PodShell {
       },
       {
         what: `"${command}" in a pod`,
-        limitMs: commandLimitMs,
+        limitMs,
         intervalMs: 1,
         isFinal: () => this.hasEnded,
       },
@@ -78,6 +82,7 @@ export class PodShell {
     if (status !== '0') {
       throw new Error(`"${command}" in a pod: exit code ${status}: ${this.output.trim()}`);
     }
+    return this.output.slice(0, this.output.indexOf(mark));
   }
 }
 

@@ -71,7 +71,11 @@ export function withAllowance(
   if (target.control === undefined) {
     say(`  left out: ${others}${others === '' ? '' : '; '}faults on members`);
   } else {
-    say('  members are stopped and started by the commands of the cluster file');
+    say(
+      target.control.sidecars === undefined
+        ? '  members are stopped and started by the commands of the cluster file'
+        : '  members are killed, paused, cut off and slowed down, and their pods deleted',
+    );
     if (others !== '') say(`  left out: ${others}`);
   }
   const allowance = new Allowance({

@@ -109,8 +109,9 @@ function clusterTarget(name: string): TargetOption {
     const file = clusterFileNamed(name);
     const document = readClusterFile(file);
     if (!('urls' in document)) return { kind: 'cluster', file };
-    const control = { directory: dirname(resolve(file)), commands: document.commands };
-    return { kind: 'endpoints', urls: document.urls, control };
+    const { urls, commands, sidecars } = document;
+    const control = { directory: dirname(resolve(file)), commands, sidecars };
+    return { kind: 'endpoints', urls, control };
   } catch (error) {
     if (error instanceof ClusterFileError) throw new UsageError(error.message);
     throw error;

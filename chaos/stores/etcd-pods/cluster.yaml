@@ -1,0 +1,8 @@
+# The members of ../etcd-statefulset with a sidecar each, seen from a pod beside them. Here:
+#   kubectl apply --kustomize .
+#   kubectl rollout status statefulset etcd
+#   kubectl create --filename job.yaml
+name: etcd in pods
+urls: ['http://etcd-0:2379', 'http://etcd-1:2379', 'http://etcd-2:2379']
+pod: etcd-{ordinal}
+sidecar: crucible

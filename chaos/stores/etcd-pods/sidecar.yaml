@@ -1,0 +1,24 @@
+# What the pods of a store need for faults. For a StatefulSet of your own:
+#   kubectl patch statefulset NAME --patch-file sidecar.yaml      with its name, and its container's
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: etcd }
+spec:
+  template:
+    metadata:
+      # Names the member: a patch puts the sidecar first.
+      annotations: { kubectl.kubernetes.io/default-container: etcd }
+    spec:
+      shareProcessNamespace: true
+      containers:
+        - name: crucible
+          # `.ci/dockerImages pod` builds it; any image with sh, grep, sleep, iptables and tc will do.
+          image: raft-crucible/pod
+          imagePullPolicy: IfNotPresent
+          command: [sleep, '2147483647']
+          securityContext:
+            runAsUser: 0
+            runAsNonRoot: false
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL], add: [KILL, NET_ADMIN] }

@@ -1,0 +1,117 @@
+/**
+ * One member in a pod with a sidecar: its end, and its way back.
+ *
+ * The kubelet starts a killed container again by itself: at once the first time, then after 10 s,
+ * 20 s and so on up to five minutes. A member that would wait so has its pod deleted instead,
+ * and the StatefulSet makes a new one, on the same volume.
+ */
+import { waitFor, WaitTimeout } from '../../../wait';
+import type { Kubectl } from './kubectl';
+import type { PodFacts } from './podFacts';
+import { SidecarShell } from './sidecarShell';
+
+const podLimitMs = 180_000;
+const lookEveryMs = 500;
+
+export class MemberPod {
+  /** As last seen while the member ran. */
+  private facts: PodFacts | undefined;
+  private opening: Promise<SidecarShell> | undefined;
+  private isKilled = false;
+
+  constructor(private readonly kubectl: Kubectl) {}
+
+  /** Whether a shell was opened, so that there may be something to mend. */
+  get isEntered(): boolean {
+    return this.opening !== undefined;
+  }
+
+  /** The shell that is open, or a new one. */
+  shell(): Promise<SidecarShell> {
+    const earlier = this.opening?.catch(() => undefined);
+    this.opening = (async () => {
+      const shell = await earlier;
+      if (shell?.hasEnded === false) return shell;
+      await shell?.close();
+      const facts = await this.until('to run', (seen) => seen?.isUp === true);
+      if (facts!.unfit !== undefined) throw new Error(facts!.unfit);
+      // After a kill `start` must still know which container that was.
+      if (!this.isKilled) this.facts = facts;
+      return SidecarShell.open(this.kubectl, facts!);
+    })();
+    return this.opening;
+  }
+
+  async kill(): Promise<void> {
+    await this.signal('KILL');
+    this.isKilled = true;
+  }
+
+  pause(): Promise<void> {
+    return this.signal('STOP');
+  }
+
+  resume(): Promise<void> {
+    return this.signal('CONT');
+  }
+
+  async stop(): Promise<void> {
+    this.facts = await this.until('to run', (seen) => seen?.isUp === true);
+    await this.delete();
+  }
+
+  /** Resolves, once the member runs and its pod is ready, with whether that is a new pod. */
+  async start(): Promise<boolean> {
+    const before = this.facts;
+    const isBack = (seen: PodFacts | undefined): boolean =>
+      seen?.isUp === true && seen.containerId !== before?.containerId;
+    if (this.isKilled && before!.restarts > 0) {
+      const seen = await this.until('to be read', () => true);
+      if (seen?.uid === before!.uid && !isBack(seen)) await this.delete();
+    }
+    this.facts = await this.until('to be ready again', (seen) => isBack(seen) && seen!.isReady);
+    this.isKilled = false;
+    return this.facts!.uid !== before?.uid;
+  }
+
+  async close(): Promise<void> {
+    const shell = this.opening?.catch(() => undefined);
+    this.opening = undefined;
+    await (await shell)?.close();
+  }
+
+  private async delete(): Promise<void> {
+    await this.close();
+    await this.kubectl.delete();
+    await this.until('to end', (seen) => seen?.uid !== this.facts!.uid);
+  }
+
+  private async signal(name: 'KILL' | 'STOP' | 'CONT'): Promise<void> {
+    const known = await this.shell();
+    const id = this.facts!.containerId!;
+    if (await known.signal(name, id)) return;
+    // The kubelet has replaced the container meanwhile, after a failed probe for example.
+    const what = `to run another container than ${id}, of which its sidecar sees no process`;
+    this.facts = await this.until(what, (seen) => seen?.isUp === true && seen.containerId !== id);
+    if (await (await this.shell()).signal(name, this.facts!.containerId!)) return;
+    throw new Error('its sidecar sees no process of the member');
+  }
+
+  private async until(
+    what: string,
+    isThere: (seen: PodFacts | undefined) => boolean,
+  ): Promise<PodFacts | undefined> {
+    const look = async () => {
+      const seen = await this.kubectl.read();
+      return isThere(seen) ? { seen } : undefined;
+    };
+    try {
+      const { pod } = this.kubectl.sidecar;
+      const options = { what: `pod ${pod} ${what}`, limitMs: podLimitMs, intervalMs: lookEveryMs };
+      return (await waitFor(look, options)).seen;
+    } catch (error) {
+      if (!(error instanceof WaitTimeout && error.cause instanceof Error)) throw error;
+      throw new Error(`${error.message}: ${error.cause.message}`, { cause: error });
+    }
+  }
+}

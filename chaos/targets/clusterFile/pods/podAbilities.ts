@@ -1,0 +1,90 @@
+/**
+ * The look at the pods before any fault. A right or a tool that the manifest should give and does
+ * not is an error; what the kernel lacks, or what would harm the data, is skipped with the reason.
+ */
+import { isIPv4 } from 'node:net';
+import { TargetError, type Capability } from '../../../target';
+import type { PodTools } from '../../containers/podLinks';
+import type { Control } from '../control';
+import { Kubectl } from './kubectl';
+import { whyNotDeleted, type PodFacts } from './podFacts';
+import { SidecarShell } from './sidecarShell';
+
+/** By the reasons against each: undefined means that it is there. */
+export type PodAbilities = Partial<Readonly<Record<Capability, string | undefined>>>;
+
+/** The parts of a run share one look, which a part with faults beside it would not allow. */
+const looks = new WeakMap<Control, Promise<PodAbilities>>();
+
+/** @throws TargetError that names the pod and what it lacks. */
+export function podAbilities(control: Control, urls: readonly string[]): Promise<PodAbilities> {
+  if (!looks.has(control)) looks.set(control, look(control, urls));
+  return looks.get(control)!;
+}
+
+async function look(
+  { sidecars = [], directory }: Control,
+  urls: readonly string[],
+): Promise<PodAbilities> {
+  const kubectls = sidecars.map((one) => new Kubectl(one, directory));
+  const pods = await forEach(kubectls, fitPod);
+  if (new Set(pods.map(({ uid }) => uid)).size < pods.length) {
+    throw new TargetError('notReady', '"pod" names one pod for several members: use {ordinal}');
+  }
+  const kept = whyNotDeleted(pods, urls);
+  if (kept === undefined) await forEach(kubectls, (kubectl) => kubectl.tryDelete());
+  const tools = await forEach(kubectls, (kubectl, i) => toolsIn(kubectl, pods[i]!));
+  const noIPv4 = pods.every(({ address }) => isIPv4(address)) ? undefined : 'the pods speak IPv6';
+  const unless = (has: (one: PodTools) => unknown, reason: string): string | undefined =>
+    noIPv4 ?? (tools.every(has) ? undefined : reason);
+  const noNetem = unless((one) => one.hasNetem && one.canSlow, 'the kernel of a node has no netem');
+  const noFilter = unless((one) => one.cutter, 'iptables cannot drop packets in the pods');
+  return {
+    // A member that is killed again and again comes back in time only with a new pod.
+    kill: kept,
+    stop: kept,
+    pause: undefined,
+    partition: noFilter,
+    loss: noFilter,
+    bandwidth: unless(
+      (one) => one.canSlow,
+      'a pod has a queue of its own, or its kernel no classes for traffic (htb, u32)',
+    ),
+    delay: noNetem,
+    duplicate: noNetem,
+    reorder: noNetem,
+    reset: 'nothing stands between pods that could break their connections',
+  };
+}
+
+async function fitPod(kubectl: Kubectl): Promise<PodFacts> {
+  const facts = await kubectl.read();
+  if (facts === undefined) throw new Error('there is no such pod');
+  if (facts.unfit !== undefined) throw new Error(facts.unfit);
+  if (!facts.isUp) throw new Error('its member or its sidecar does not run');
+  return facts;
+}
+
+async function toolsIn(kubectl: Kubectl, facts: PodFacts): Promise<PodTools> {
+  const shell = await SidecarShell.open(kubectl, facts);
+  try {
+    // This signal does nothing to a member that runs, and wakes one that was left paused.
+    if (await shell.signal('CONT', facts.containerId!)) return shell.links.tools;
+    throw new Error('its sidecar sees no process of the member');
+  } finally {
+    await shell.close();
+  }
+}
+
+/** Waits for all, so that no shell is open when the first error is told. */
+async function forEach<Result>(
+  kubectls: readonly Kubectl[],
+  work: (kubectl: Kubectl, i: number) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const settled = await Promise.allSettled(kubectls.map(work));
+  return settled.map((one, i) => {
+    if (one.status === 'fulfilled') return one.value;
+    const message = `pod ${kubectls[i]!.sidecar.pod}: ${(one.reason as Error).message}`;
+    throw new TargetError('notReady', message, { cause: one.reason });
+  });
+}

@@ -1,0 +1,128 @@
+/** What matters of a pod as the API server shows it, and which faults that forbids. */
+
+interface Container {
+  readonly name: string;
+  readonly volumeMounts?: readonly { readonly name: string; readonly readOnly?: boolean }[];
+}
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly containerID?: string;
+  readonly restartCount: number;
+  readonly state?: { readonly running?: object };
+}
+
+export interface PodObject {
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace: string;
+    readonly uid: string;
+    readonly deletionTimestamp?: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly ownerReferences?: readonly { readonly kind: string; readonly controller?: boolean }[];
+  };
+  readonly spec: {
+    readonly containers: readonly Container[];
+    readonly initContainers?: readonly Container[];
+    readonly volumes?: readonly {
+      readonly name: string;
+      readonly persistentVolumeClaim?: { readonly claimName: string };
+    }[];
+    readonly subdomain?: string;
+    readonly hostNetwork?: boolean;
+    readonly hostPID?: boolean;
+    readonly shareProcessNamespace?: boolean;
+  };
+  readonly status: {
+    readonly podIP?: string;
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+export interface PodFacts {
+  readonly name: string;
+  readonly uid: string;
+  readonly address: string;
+  /** Its name in the DNS of the cluster, without namespace and domain. */
+  readonly hostName: string | undefined;
+  /** The kind of what makes it anew. */
+  readonly owner: string | undefined;
+  /** The claims that the member can write to, each with its namespace. */
+  readonly claims: readonly string[];
+  /** Why its sidecar can't be used at all. */
+  readonly unfit: string | undefined;
+  /** The container of the member, while it runs. */
+  readonly containerId: string | undefined;
+  readonly restarts: number;
+  /** Member and sidecar run, and the pod is not being deleted. */
+  readonly isUp: boolean;
+  readonly isReady: boolean;
+}
+
+/** The member is the container that kubectl would choose, were there no sidecar. */
+export function factsOf(pod: PodObject, sidecar: string): PodFacts {
+  const { metadata, spec, status } = pod;
+  const others = spec.containers.filter(({ name }) => name !== sidecar);
+  const named = metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  const member = others.find(({ name }) => name === named) ?? others[0];
+  const statuses = [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? [])];
+  const [own, beside] = [member?.name, sidecar].map((name) =>
+    statuses.find((one) => one.name === name),
+  );
+  const containerId = own?.state?.running && own.containerID?.replace(/^.*\/\//, '');
+  const claims = (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim: claim }) => {
+    const isWritten = member?.volumeMounts?.some((one) => one.name === name && !one.readOnly);
+    return claim && isWritten ? [`${metadata.namespace}/${claim.claimName}`] : [];
+  });
+  return {
+    name: metadata.name,
+    uid: metadata.uid,
+    address: status.podIP ?? '',
+    hostName: spec.subdomain && `${metadata.name}.${spec.subdomain}`,
+    owner: metadata.ownerReferences?.find(({ controller }) => controller)?.kind,
+    claims,
+    unfit: whyUnfit(pod, sidecar),
+    containerId,
+    restarts: own?.restartCount ?? 0,
+    isUp: Boolean(containerId && beside?.state?.running && !metadata.deletionTimestamp),
+    isReady: status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false,
+  };
+}
+
+function whyUnfit({ spec }: PodObject, sidecar: string): string | undefined {
+  if (spec.hostNetwork) return 'it has the network of its node (hostNetwork), which faults would hit';
+  if (spec.hostPID) return 'it sees the processes of its node (hostPID), which faults could hit';
+  const names = [...spec.containers, ...(spec.initContainers ?? [])].map(({ name }) => name);
+  if (!names.includes(sidecar)) return `it has no container "${sidecar}", only ${names.join(', ')}`;
+  if (spec.containers.every(({ name }) => name === sidecar)) {
+    return `"${sidecar}" is its only container, and no sidecar`;
+  }
+  if (spec.shareProcessNamespace) return undefined;
+  return 'its sidecar cannot see the member: set shareProcessNamespace: true';
+}
+
+/** Why these pods must not be deleted; undefined where each comes back as it was, and alone. */
+export function whyNotDeleted(
+  pods: readonly PodFacts[],
+  urls: readonly string[],
+): string | undefined {
+  for (const [i, { name, owner, claims, address, hostName }] of pods.entries()) {
+    if (owner === undefined) return `nothing would make pod ${name} anew`;
+    if (owner !== 'StatefulSet') {
+      const early = 'its successor may start while it still runs, and mount its volume twice';
+      return `pod ${name} belongs to a ${owner}, not to a StatefulSet: ${early}`;
+    }
+    if (claims.length === 0) return `pod ${name} has no volume claim: its data would go with it`;
+    const other = pods.slice(i + 1).find((one) => one.claims.some((own) => claims.includes(own)));
+    if (other !== undefined) {
+      return `pods ${name} and ${other.name} write to the same claim: its volume is mounted twice`;
+    }
+    const host = urls[i]!.replace(/^\w+:\/\/|:\d+\/?$|[[\]]/g, '');
+    if (host === address || (hostName !== undefined && `${host}.`.startsWith(`${hostName}.`))) {
+      return `${host} leads to an address that ends with pod ${name}: name a Service in "urls"`;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,110 @@
+/**
+ * Faults on the members of a store that runs in pods with sidecars.
+ *
+ * Trouble with Kubernetes is not the store's: a fault that cannot be brought about is impossible,
+ * with the reason, and leaves no link cut.
+ */
+import { TargetError, whyNotAllowed, type Capability, type LinkShape } from '../../../target';
+import { waitFor } from '../../../wait';
+import { cutLink, needsNetem, shapeLink, wasLinkHit, type PodLinks } from '../../containers/podLinks';
+import type { Abilities } from '../../processAbilities';
+import type { ControlAction, Sidecar } from '../control';
+import { Kubectl } from './kubectl';
+import { MemberPod } from './memberPod';
+
+/** The DNS of a cluster may name the old address of a pod for 30 s. */
+const namesLimitMs = 35_000;
+
+export class PodGroup {
+  private readonly pods: ReadonlyMap<string, MemberPod>;
+  private readonly down = new Set<MemberPod>();
+
+  constructor(
+    sidecars: readonly Sidecar[],
+    directory: string,
+    private readonly abilities: Abilities,
+    private readonly hasLeader: (name: string) => Promise<boolean>,
+  ) {
+    this.pods = new Map(
+      sidecars.map((one, i) => [`m${i + 1}`, new MemberPod(new Kubectl(one, directory))]),
+    );
+  }
+
+  async perform(name: string, action: ControlAction): Promise<void> {
+    const pod = this.podOf(name);
+    if (action === 'resume') return pod.resume();
+    if (action === 'start') return this.start(name, pod);
+    await this.inject(action, () => pod[action]());
+    if (action !== 'pause') this.down.add(pod);
+  }
+
+  cut(from: string, to: string): Promise<void> {
+    return this.inject('partition', async () => cutLink(...(await this.ends(from, to))));
+  }
+
+  shape(from: string, to: string, shape: LinkShape): Promise<void> {
+    const ofRate = shape.bytesPerSecond === undefined ? 'loss' : 'bandwidth';
+    return this.inject(needsNetem(shape) ? 'delay' : ofRate, async () =>
+      shapeLink(...(await this.ends(from, to)), shape),
+    );
+  }
+
+  /** A shell that was lost took its faults along, so what is not known has not struck. */
+  async wasHit(from: string, to: string): Promise<boolean> {
+    return (await wasLinkHit(...(await this.ends(from, to)))) ?? false;
+  }
+
+  async mendAll(): Promise<void> {
+    const entered = [...this.pods.values()].filter(({ isEntered }) => isEntered);
+    await Promise.all(
+      entered.map(async (pod) => {
+        const shell = await pod.shell();
+        try {
+          await shell.links.mend();
+        } catch {
+          // A new shell begins by removing what an earlier one left.
+          await pod.close();
+          await pod.shell();
+        }
+      }),
+    );
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.pods.values()].map((pod) => pod.close()));
+  }
+
+  private async start(name: string, pod: MemberPod): Promise<void> {
+    const isNew = await pod.start();
+    this.down.delete(pod);
+    if (!isNew) return;
+    // The time that the store has to recover begins when its members can find each other.
+    const options = { what: `${name} to find the others`, limitMs: namesLimitMs, intervalMs: 200 };
+    await waitFor(async () => (await this.hasLeader(name)) || undefined, options).catch(() => false);
+  }
+
+  private async inject(needs: Capability, work: () => Promise<void>): Promise<void> {
+    const refusal = whyNotAllowed([needs], this.abilities);
+    if (refusal !== undefined) throw new TargetError('notCapable', refusal);
+    try {
+      // With all shells open first, a fault on several members hits them at the same time.
+      const up = [...this.pods.values()].filter((pod) => !this.down.has(pod));
+      if (needs !== 'stop') await Promise.all(up.map((pod) => pod.shell()));
+      await work();
+    } catch (error) {
+      await this.close();
+      throw new TargetError('notCapable', (error as Error).message, { cause: error });
+    }
+  }
+
+  private async ends(from: string, to: string): Promise<[sender: PodLinks, receiver: PodLinks]> {
+    const [sender, receiver] = await Promise.all([from, to].map((one) => this.podOf(one).shell()));
+    return [sender!.links, receiver!.links];
+  }
+
+  private podOf(name: string): MemberPod {
+    const pod = this.pods.get(name);
+    if (pod !== undefined) return pod;
+    throw new TargetError('noSuchMember', `there is no member called ${name}`);
+  }
+}

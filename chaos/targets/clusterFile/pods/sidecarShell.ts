@@ -1,0 +1,159 @@
+/**
+ * A shell in the sidecar of a member's pod, through which signals are sent and links are cut.
+ *
+ * Invariant: no fault outlasts the shell. It heals when its input ends, as it does when this
+ * process is killed; and a guard beside it heals when no sign of life has come for a while, as
+ * after a lost connection. What is left when the sidecar itself was killed, the next shell removes.
+ */
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { linkCutters } from '../../containers/linkCutter';
+import { unshape } from '../../containers/linkShaper';
+import { PodLinks, toolsOf, works } from '../../containers/podLinks';
+import { PodShell } from '../../containers/podShell';
+import type { Kubectl } from './kubectl';
+import type { PodFacts } from './podFacts';
+
+const silenceSecondsDefault = 30;
+const connectLimitMs = 60_000;
+const closeLimitMs = 10_000;
+
+/** Tells the shells of this process from those of other runs. */
+const run = randomBytes(4).toString('hex');
+let opened = 0;
+
+/** Cutting by ARP needs pods on one link, which few networks of Kubernetes have. */
+const cutters = linkCutters.filter(({ at }) => at === 'receiver');
+const tables = cutters.map(({ name }) => name).join(' ');
+
+/** Numbers of Linux. */
+const neededCapabilities = { KILL: 5n, NET_ADMIN: 12n } as const;
+
+/** Succeeds when there was a chain, which only a shell of ours makes. */
+const unchain =
+  `unchain() { found=false; for it in ${tables}; do $it -w -F CRUCIBLE || continue; ` +
+  'found=true; $it -w -D INPUT -j CRUCIBLE; $it -w -X CRUCIBLE; done; $found; }';
+
+const removeLeftovers = `if unchain && tc qdisc show | grep 'htb 1: dev eth0'; then ${unshape}; fi`;
+
+/** A guard is a copy of the shell, so `beat` must follow each change of what `heal` reads. */
+function guarding(silenceSeconds: number): string {
+  return [
+    'paused= shaped= guard=',
+    `heal() { [ -z "$paused" ] || kill -CONT $paused; [ -z "$shaped" ] || ${unshape}; unchain; }`,
+    `beat() { old=$guard; (sleep ${silenceSeconds}; kill -KILL $$; heal) >/dev/null 2>&1 & ` +
+      'guard=$!; [ -z "$old" ] || { kill -KILL $old; wait $old; } 2>/dev/null; return 0; }',
+    "trap 'heal >/dev/null 2>&1; kill -KILL $guard' EXIT",
+    'trap exit HUP PIPE TERM',
+    'beat',
+  ].join('; ');
+}
+
+export class SidecarShell {
+  private readonly heart: NodeJS.Timeout;
+
+  private constructor(
+    private readonly child: ChildProcessWithoutNullStreams,
+    private readonly shell: PodShell,
+    readonly links: PodLinks,
+    silenceSeconds: number,
+  ) {
+    const beat = (): void => void works(shell, 'beat');
+    this.heart = setInterval(beat, (silenceSeconds * 1_000) / 6).unref();
+  }
+
+  /** @throws an error that names the right or the tool that is missing. */
+  static async open(
+    kubectl: Kubectl,
+    facts: PodFacts,
+    silenceSeconds = silenceSecondsDefault,
+  ): Promise<SidecarShell> {
+    const mark = `crucible-faults.${facts.uid}.${run}.${(opened += 1)}`;
+    const child = kubectl.shell(mark);
+    const shell = shellOf(child);
+    try {
+      await shell.run(unchain, connectLimitMs).catch((error: Error) => {
+        throw new Error(`kubectl exec: ${error.message.replace('the pod ended: ', '').trim()}`);
+      });
+      await assertEquipped(shell);
+      await beAlone(shell, mark, facts.uid);
+      await shell.run(`${removeLeftovers}; ${guarding(silenceSeconds)}`);
+      const tools = await toolsOf(shell, cutters);
+      // Where the pod has a queue of its own, ours was refused, and the pod's must stay.
+      if (tools.canSlow) await shell.run('shaped=yes; beat');
+      const links = new PodLinks(facts.name, facts.address, shell, tools);
+      return new SidecarShell(child, shell, links, silenceSeconds);
+    } catch (error) {
+      await end(child);
+      throw error;
+    }
+  }
+
+  get hasEnded(): boolean {
+    return this.shell.hasEnded;
+  }
+
+  /** Signals all processes of a container, and no others. @returns false where it has none. */
+  async signal(name: 'KILL' | 'STOP' | 'CONT', containerId: string): Promise<boolean> {
+    const files = await this.shell.run(`grep -ls ${containerId} /proc/[0-9]*/cgroup; true`);
+    const pids = [...files.matchAll(/(\d+)\/cgroup$/gm)].map(([, pid]) => pid).join(' ');
+    if (pids === '') return false;
+    // A process may end meanwhile, a probe for example: one that got the signal is enough.
+    const send = `sent=false; for it in ${pids}; do kill -${name} $it && sent=true; done; $sent`;
+    const paused = name === 'STOP' ? pids : '';
+    const remember = `paused='${paused}'; beat`;
+    await this.shell.run(name === 'STOP' ? `${remember}; ${send}` : `${send} && ${remember}`);
+    return true;
+  }
+
+  /** Resolves when the shell has healed and gone. */
+  async close(): Promise<void> {
+    clearInterval(this.heart);
+    await end(this.child);
+  }
+}
+
+function shellOf(child: ChildProcessWithoutNullStreams): PodShell {
+  // The shell counts as ended only when the last words of kubectl have been read.
+  const input = new PassThrough();
+  input.pipe(child.stdin).on('error', () => undefined);
+  child.on('close', () => input.destroy()).on('error', () => input.destroy());
+  return new PodShell(input, child.stdout);
+}
+
+async function end(child: ChildProcessWithoutNullStreams): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const ended = once(child, 'exit');
+  const late = setTimeout(() => child.kill('SIGKILL'), closeLimitMs);
+  child.stdin.end();
+  await ended.finally(() => clearTimeout(late));
+}
+
+async function assertEquipped(shell: PodShell): Promise<void> {
+  const lacking: string[] = [];
+  for (const tool of ['grep', 'sleep', 'tc', 'iptables']) {
+    if (!(await works(shell, `command -v ${tool}`))) lacking.push(tool);
+  }
+  if (lacking.length > 0) throw new Error(`the image of its sidecar has no ${lacking.join(', ')}`);
+  const status = await shell.run('grep CapEff /proc/self/status');
+  const granted = BigInt(`0x${/[0-9a-f]{16}/.exec(status)?.[0] ?? 0}`);
+  const refused = Object.entries(neededCapabilities)
+    .filter(([, bit]) => ((granted >> bit) & 1n) === 0n)
+    .map(([name]) => name);
+  if (refused.length === 0) return;
+  throw new Error(`its sidecar needs runAsUser: 0 and the capability ${refused.join(' and ')}`);
+}
+
+/** Two runs would heal each other's faults. Earlier shells of this run lost their connection. */
+async function beAlone(shell: PodShell, mark: string, uid: string): Promise<void> {
+  const pattern = `crucible-faults[.]${uid}[.][0-9a-f.]*`;
+  const found = await shell.run(`grep -aos '${pattern}' /proc/[0-9]*/cmdline; true`);
+  const others = [...found.matchAll(/(\d+)\/cmdline:(.*)$/gm)].filter((one) => one[2] !== mark);
+  if (others.some((one) => !one[2]!.includes(`.${run}.`))) {
+    const lost = `one that lost its connection ends within ${silenceSecondsDefault} s`;
+    throw new Error(`another run has a shell in it (${lost})`);
+  }
+  if (others.length > 0) await works(shell, `kill -KILL ${others.map((one) => one[1]).join(' ')}`);
+}
