@@ -26,6 +26,7 @@ describe('a cluster file', () => {
     'etcd-compose',
     'etcd-systemd',
     'etcd-statefulset',
+    'etcd-pods',
   ])('is ready: %s', (name) => {
     expect(readClusterFile(clusterFileNamed(name)).name).toMatch(/^(?:etcd|kine)/);
   });
@@ -98,6 +99,8 @@ describe('a cluster file', () => {
     ['no control', '', '"control" must be one of systemd, container, compose, pod'],
     ['two supervisors', 'pod: a\ncontainer: b', 'and only one of them'],
     ['an unknown command', 'control: { start: a, crash: b }', 'has "crash"; there are start, stop'],
+    ['a sidecar without a pod', 'systemd: a\nsidecar: b', 'and needs "pod"'],
+    ['a sidecar that is no name', 'pod: a\nsidecar: b c', 'must be the name of a container'],
     ['no way back', 'control: { kill: a }', '"control" needs "start"'],
   ])('of a running store is refused with the cause: %s', (_, text, message) => {
     const file = write('refused.yaml', `urls: [http://a:1]\n${text}\n`);

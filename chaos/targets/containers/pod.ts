@@ -56,7 +56,6 @@ export class Pod extends PodLinks {
     const shell = await openShell(runtime.engine, container);
     return new Pod(name, container, address, shell, await toolsOf(shell, linkCutters));
   }
-
 }
 
 async function create(runtime: ContainerRuntime, options: PodOptions): Promise<EngineContainer> {
@@ -127,4 +126,3 @@ export function imageMissing(image: string, reason: string): TargetError {
       (own ? howToBuild(own) : 'check its name, or load it into Docker'),
   );
 }
-

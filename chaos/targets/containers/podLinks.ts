@@ -91,7 +91,11 @@ export function cutLink(sender: PodLinks, receiver: PodLinks): Promise<void> {
 }
 
 /** Without netem only loss and rate are possible; the caller has seen to that. */
-export async function shapeLink(sender: PodLinks, receiver: PodLinks, shape: LinkShape): Promise<void> {
+export async function shapeLink(
+  sender: PodLinks,
+  receiver: PodLinks,
+  shape: LinkShape,
+): Promise<void> {
   if (sender.tools.hasNetem) return sender.shape(receiver.address, shape);
   const { loss, bytesPerSecond } = shape;
   if (loss !== undefined) await receiver.lose(sender.address, loss);
@@ -102,7 +106,10 @@ export function needsNetem({ delayMs, jitterMs, duplicate, reorder }: LinkShape)
   return Boolean(delayMs ?? jitterMs ?? duplicate ?? reorder);
 }
 
-export async function wasLinkHit(sender: PodLinks, receiver: PodLinks): Promise<boolean | undefined> {
+export async function wasLinkHit(
+  sender: PodLinks,
+  receiver: PodLinks,
+): Promise<boolean | undefined> {
   return (await receiver.hasDropped(sender.address)) ?? sender.hasShaped(receiver.address);
 }
 
@@ -125,7 +132,10 @@ export async function works(shell: PodShell, command: string): Promise<boolean> 
   }
 }
 
-async function firstThatWorks(shell: PodShell, cutters: readonly LinkCutter[]): Promise<LinkCutter | undefined> {
+async function firstThatWorks(
+  shell: PodShell,
+  cutters: readonly LinkCutter[],
+): Promise<LinkCutter | undefined> {
   for (const cutter of cutters) if (await works(shell, cutter.prepare)) return cutter;
   return undefined;
 }

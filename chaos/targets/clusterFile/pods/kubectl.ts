@@ -43,8 +43,7 @@ export class Kubectl {
   }
 
   private async ask(words: string): Promise<string> {
-    const line = `${words} ${this.sidecar.pod}`;
-    const child = this.start(line, requestLimitMs);
+    const child = this.start(`${words} ${this.sidecar.pod}`, requestLimitMs);
     child.stdin.end();
     const [output, said] = await Promise.all([
       text(child.stdout),
@@ -54,7 +53,7 @@ export class Kubectl {
     if (child.exitCode === 0) return output;
     if (child.exitCode === 127) throw new Error('there is no kubectl on PATH');
     const why = said.trim().split('\n').at(-1) || `it ended with ${child.exitCode ?? 'no answer'}`;
-    throw new Error(`kubectl ${line}: ${why}`);
+    throw new Error(`kubectl ${words.split(' ')[0]}: ${why}`);
   }
 
   private start(line: string, timeout?: number): ChildProcessWithoutNullStreams {

@@ -87,12 +87,14 @@ export function factsOf(pod: PodObject, sidecar: string): PodFacts {
     containerId,
     restarts: own?.restartCount ?? 0,
     isUp: Boolean(containerId && beside?.state?.running && !metadata.deletionTimestamp),
-    isReady: status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false,
+    isReady:
+      status.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') ?? false,
   };
 }
 
 function whyUnfit({ spec }: PodObject, sidecar: string): string | undefined {
-  if (spec.hostNetwork) return 'it has the network of its node (hostNetwork), which faults would hit';
+  if (spec.hostNetwork)
+    return 'it has the network of its node (hostNetwork), which faults would hit';
   if (spec.hostPID) return 'it sees the processes of its node (hostPID), which faults could hit';
   const names = [...spec.containers, ...(spec.initContainers ?? [])].map(({ name }) => name);
   if (!names.includes(sidecar)) return `it has no container "${sidecar}", only ${names.join(', ')}`;

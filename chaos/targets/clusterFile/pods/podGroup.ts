@@ -6,7 +6,13 @@
  */
 import { TargetError, whyNotAllowed, type Capability, type LinkShape } from '../../../target';
 import { waitFor } from '../../../wait';
-import { cutLink, needsNetem, shapeLink, wasLinkHit, type PodLinks } from '../../containers/podLinks';
+import {
+  cutLink,
+  needsNetem,
+  shapeLink,
+  wasLinkHit,
+  type PodLinks,
+} from '../../containers/podLinks';
 import type { Abilities } from '../../processAbilities';
 import type { ControlAction, Sidecar } from '../control';
 import { Kubectl } from './kubectl';
@@ -80,7 +86,9 @@ export class PodGroup {
     if (!isNew) return;
     // The time that the store has to recover begins when its members can find each other.
     const options = { what: `${name} to find the others`, limitMs: namesLimitMs, intervalMs: 200 };
-    await waitFor(async () => (await this.hasLeader(name)) || undefined, options).catch(() => false);
+    await waitFor(async () => (await this.hasLeader(name)) || undefined, options).catch(
+      () => false,
+    );
   }
 
   private async inject(needs: Capability, work: () => Promise<void>): Promise<void> {

@@ -16,7 +16,8 @@ import { PodShell } from '../../containers/podShell';
 import type { Kubectl } from './kubectl';
 import type { PodFacts } from './podFacts';
 
-const silenceSecondsDefault = 30;
+const silenceSeconds = 30;
+const beatEveryMs = 5_000;
 const connectLimitMs = 60_000;
 const closeLimitMs = 10_000;
 
@@ -36,20 +37,23 @@ const unchain =
   `unchain() { found=false; for it in ${tables}; do $it -w -F CRUCIBLE || continue; ` +
   'found=true; $it -w -D INPUT -j CRUCIBLE; $it -w -X CRUCIBLE; done; $found; }';
 
+/** The shell of a busybox may prefer its own tc, which cannot add a queue. */
+const findTc =
+  'tcFile=$(IFS=:; for it in $PATH; do "$it/tc" -V >/dev/null 2>&1 && echo "$it/tc" && break; done); ' +
+  'tc() { "$tcFile" "$@"; }; [ -n "$tcFile" ]';
+
 const removeLeftovers = `if unchain && tc qdisc show | grep 'htb 1: dev eth0'; then ${unshape}; fi`;
 
 /** A guard is a copy of the shell, so `beat` must follow each change of what `heal` reads. */
-function guarding(silenceSeconds: number): string {
-  return [
-    'paused= shaped= guard=',
-    `heal() { [ -z "$paused" ] || kill -CONT $paused; [ -z "$shaped" ] || ${unshape}; unchain; }`,
-    `beat() { old=$guard; (sleep ${silenceSeconds}; kill -KILL $$; heal) >/dev/null 2>&1 & ` +
-      'guard=$!; [ -z "$old" ] || { kill -KILL $old; wait $old; } 2>/dev/null; return 0; }',
-    "trap 'heal >/dev/null 2>&1; kill -KILL $guard' EXIT",
-    'trap exit HUP PIPE TERM',
-    'beat',
-  ].join('; ');
-}
+const guarding = [
+  'paused= shaped= guard=',
+  `heal() { [ -z "$paused" ] || kill -CONT $paused; [ -z "$shaped" ] || ${unshape}; unchain; }`,
+  `beat() { old=$guard; (sleep ${silenceSeconds}; kill -KILL $$; heal) >/dev/null 2>&1 & ` +
+    'guard=$!; [ -z "$old" ] || { kill -KILL $old; wait $old; } 2>/dev/null; return 0; }',
+  "trap 'heal >/dev/null 2>&1; kill -KILL $guard' EXIT",
+  'trap exit HUP PIPE TERM',
+  'beat',
+].join('; ');
 
 export class SidecarShell {
   private readonly heart: NodeJS.Timeout;
@@ -58,18 +62,13 @@ export class SidecarShell {
     private readonly child: ChildProcessWithoutNullStreams,
     private readonly shell: PodShell,
     readonly links: PodLinks,
-    silenceSeconds: number,
   ) {
     const beat = (): void => void works(shell, 'beat');
-    this.heart = setInterval(beat, (silenceSeconds * 1_000) / 6).unref();
+    this.heart = setInterval(beat, beatEveryMs).unref();
   }
 
   /** @throws an error that names the right or the tool that is missing. */
-  static async open(
-    kubectl: Kubectl,
-    facts: PodFacts,
-    silenceSeconds = silenceSecondsDefault,
-  ): Promise<SidecarShell> {
+  static async open(kubectl: Kubectl, facts: PodFacts): Promise<SidecarShell> {
     const mark = `crucible-faults.${facts.uid}.${run}.${(opened += 1)}`;
     const child = kubectl.shell(mark);
     const shell = shellOf(child);
@@ -79,12 +78,12 @@ export class SidecarShell {
       });
       await assertEquipped(shell);
       await beAlone(shell, mark, facts.uid);
-      await shell.run(`${removeLeftovers}; ${guarding(silenceSeconds)}`);
+      await shell.run(`${removeLeftovers}; ${guarding}`);
       const tools = await toolsOf(shell, cutters);
       // Where the pod has a queue of its own, ours was refused, and the pod's must stay.
       if (tools.canSlow) await shell.run('shaped=yes; beat');
       const links = new PodLinks(facts.name, facts.address, shell, tools);
-      return new SidecarShell(child, shell, links, silenceSeconds);
+      return new SidecarShell(child, shell, links);
     } catch (error) {
       await end(child);
       throw error;
@@ -133,9 +132,10 @@ async function end(child: ChildProcessWithoutNullStreams): Promise<void> {
 
 async function assertEquipped(shell: PodShell): Promise<void> {
   const lacking: string[] = [];
-  for (const tool of ['grep', 'sleep', 'tc', 'iptables']) {
+  for (const tool of ['grep', 'sleep', 'iptables']) {
     if (!(await works(shell, `command -v ${tool}`))) lacking.push(tool);
   }
+  if (!(await works(shell, findTc))) lacking.push('tc of iproute2');
   if (lacking.length > 0) throw new Error(`the image of its sidecar has no ${lacking.join(', ')}`);
   const status = await shell.run('grep CapEff /proc/self/status');
   const granted = BigInt(`0x${/[0-9a-f]{16}/.exec(status)?.[0] ?? 0}`);
@@ -152,7 +152,7 @@ async function beAlone(shell: PodShell, mark: string, uid: string): Promise<void
   const found = await shell.run(`grep -aos '${pattern}' /proc/[0-9]*/cmdline; true`);
   const others = [...found.matchAll(/(\d+)\/cmdline:(.*)$/gm)].filter((one) => one[2] !== mark);
   if (others.some((one) => !one[2]!.includes(`.${run}.`))) {
-    const lost = `one that lost its connection ends within ${silenceSecondsDefault} s`;
+    const lost = `one that lost its connection ends within ${silenceSeconds} s`;
     throw new Error(`another run has a shell in it (${lost})`);
   }
   if (others.length > 0) await works(shell, `kill -KILL ${others.map((one) => one[1]).join(' ')}`);

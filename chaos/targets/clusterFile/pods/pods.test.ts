@@ -1,0 +1,229 @@
+/** Faults in pods hit the member alone, never outlast the run, and are refused with the reason. */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { waitFor } from '../../../wait';
+import { probedEndpoints } from '../../endpoints';
+import { ImitatedPods, type ImitatedPod } from '../testing/imitatedPods';
+import { PodGroup } from './podGroup';
+
+const urls = ['http://store-0:2379', 'http://store-1:2379'];
+
+let cluster: ImitatedPods;
+let first: ImitatedPod;
+let second: ImitatedPod;
+let group: PodGroup | undefined;
+
+const probed = (given = urls) => probedEndpoints({ urls: given, control: cluster.control });
+
+async function entered(): Promise<PodGroup> {
+  const { capabilities, missing = new Map() } = await probed();
+  const { sidecars, directory } = cluster.control;
+  group = new PodGroup(sidecars!, directory, { capabilities, missing }, () =>
+    Promise.resolve(true),
+  );
+  return group;
+}
+
+function isPaused({ pid }: ChildProcess): boolean {
+  return readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') T ');
+}
+
+async function until(what: string, isThere: () => boolean): Promise<void> {
+  await waitFor(() => isThere() || undefined, { what, limitMs: 120_000 });
+}
+
+/** The shell in a pod and its guard. */
+function shellsIn({ uid }: ImitatedPod): readonly number[] {
+  const isShell = (pid: string): boolean => {
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`crucible-faults.${uid}`);
+    } catch {
+      return false;
+    }
+  };
+  return readdirSync('/proc').filter(isShell).map(Number);
+}
+
+function describeOnLinux(title: string, block: () => void): void {
+  describe(title, () => {
+    if (process.platform !== 'linux') {
+      it.todo('skipped: the imitation of pods needs Linux');
+      return;
+    }
+    beforeEach(() => {
+      cluster = new ImitatedPods();
+      [first, second] = cluster.pods;
+    });
+    afterEach(async () => {
+      await group?.close();
+      group = undefined;
+      cluster[Symbol.dispose]();
+    });
+    block();
+  });
+}
+
+describeOnLinux('a member in a pod', () => {
+  it('dies by SIGKILL, alone, and is started by the kubelet', async () => {
+    const beside = first.run('b2');
+    const pods = await entered();
+    const died = once(cluster.members[0]!, 'exit');
+    await pods.perform('m1', 'kill');
+    expect(await died).toEqual([null, 'SIGKILL']);
+    first.show({ containerId: 'a2', restarts: 1 });
+    await pods.perform('m1', 'start');
+    expect(cluster.deletions).toEqual([]);
+    expect([beside, cluster.members[1]!].map(({ signalCode }) => signalCode)).toEqual([null, null]);
+  });
+
+  it('gets a new pod, without force, where the kubelet would let it wait', async () => {
+    first.show({ restarts: 1 });
+    const pods = await entered();
+    await pods.perform('m1', 'kill');
+    first.show({ restarts: 1, isRunning: false });
+    first.show({ uid: 'next', containerId: 'a2' }, 'next.json');
+    await pods.perform('m1', 'start');
+    expect(cluster.deletions).toEqual(['delete pod --wait=false --namespace db pod-0']);
+  });
+
+  it('is found in the container that took the place of the known one', async () => {
+    const pods = await entered();
+    await pods.perform('m1', 'pause');
+    cluster.members[0]!.kill('SIGKILL');
+    await once(cluster.members[0]!, 'exit');
+    const next = first.run('a2');
+    first.show({ containerId: 'a2', restarts: 1 });
+    await pods.perform('m1', 'resume');
+    await pods.perform('m1', 'pause');
+    await until('the pause', () => isPaused(next));
+    await pods.perform('m1', 'resume');
+    expect(isPaused(next)).toBe(false);
+  });
+});
+
+describeOnLinux('a link between pods', () => {
+  it('is cut at the receiver, and has struck only when packets were dropped', async () => {
+    const pods = await entered();
+    await pods.cut('m1', 'm2');
+    expect(second.read('chain')).toContain(`-s ${first.address} -j DROP`);
+    expect(first.read('chain')).toBe('');
+    expect(await pods.wasHit('m1', 'm2')).toBe(false);
+    second.write('counted', `  3 180 DROP 0 -- * * ${first.address} 0.0.0.0/0\n`);
+    expect(await pods.wasHit('m1', 'm2')).toBe(true);
+    expect(await pods.wasHit('m2', 'm1')).toBe(false);
+    await pods.mendAll();
+    expect(second.read('chain')).toBe('');
+  });
+
+  it('is slowed at the sender, and not delayed without netem', async () => {
+    const pods = await entered();
+    await pods.shape('m1', 'm2', { bytesPerSecond: 1_000 });
+    expect(first.read('queue')).toMatch(new RegExp(`rate 8000bit[^]*dst ${second.address}/32`));
+    await expect(pods.shape('m1', 'm2', { delayMs: 5 })).rejects.toThrow('has no netem');
+    await pods.mendAll();
+    expect(first.read('queue')).toBeUndefined();
+  });
+
+  it('is whole again when the other half of a partition fails', async () => {
+    const pods = await entered();
+    await pods.cut('m1', 'm2');
+    first.write('broken');
+    await expect(pods.cut('m2', 'm1')).rejects.toMatchObject({ code: 'notCapable' });
+    expect(second.read('chain')).toBeUndefined();
+  });
+
+  it('keeps a queue that the pod had before', async () => {
+    first.write('queue', 'qdisc tbf 8001: dev eth0');
+    expect((await probed()).missing?.get('bandwidth')).toContain('a queue of its own');
+    expect(first.read('queue')).toBe('qdisc tbf 8001: dev eth0');
+  });
+});
+
+describeOnLinux('faults in a pod end', () => {
+  const damage = () => [isPaused(cluster.members[0]!), first.read('chain'), first.read('queue')];
+
+  async function damaged(): Promise<PodGroup> {
+    const pods = await entered();
+    await pods.cut('m2', 'm1');
+    await pods.shape('m1', 'm2', { bytesPerSecond: 1_000 });
+    await pods.perform('m1', 'pause');
+    await until('all faults', () => damage().every(Boolean));
+    return pods;
+  }
+
+  it('with the input of the shell, as when the run is killed', async () => {
+    await (await damaged()).close();
+    expect(damage()).toEqual([false, undefined, undefined]);
+  });
+
+  it('when no sign of life comes', async () => {
+    await damaged();
+    first.write('silence');
+    await until('the healing', () => damage().every((one) => !one));
+    expect(damage()).toEqual([false, undefined, undefined]);
+  });
+
+  it('with the next shell, when the sidecar was killed', async () => {
+    const pods = await damaged();
+    // A guard that begins meanwhile is met by the next round.
+    await until('the end of shell and guard', () => {
+      const pids = shellsIn(first).map(String);
+      if (pids.length > 0) spawn('/bin/sh', ['-c', `kill -KILL ${pids.join(' ')} 2>/dev/null`]);
+      return pids.length === 0;
+    });
+    expect(damage().every(Boolean)).toBe(true);
+    await pods.mendAll();
+    await pods.perform('m1', 'resume');
+    expect(damage()).toEqual([false, '', undefined]);
+  });
+});
+
+describeOnLinux('before any fault', () => {
+  it.each<[string, (pod: ImitatedPod) => void]>([
+    ['kubectl get: Error from server (Forbidden)', (pod) => pod.write('forbidden-get')],
+    ['kubectl delete: Error from server (Forbidden)', (pod) => pod.write('forbidden-delete')],
+    ['kubectl exec: Error from server (Forbidden)', (pod) => pod.write('forbidden-exec')],
+    ['there is no such pod', (pod) => pod.remove('pod.json')],
+    ['its member or its sidecar does not run', (pod) => pod.show({ isRunning: false })],
+    ['it has no container "faults"', (pod) => pod.show({ spec: { containers: [{ name: 'a' }] } })],
+    ['it has the network of its node', (pod) => pod.show({ spec: { hostNetwork: true } })],
+    ['it sees the processes of its node', (pod) => pod.show({ spec: { hostPID: true } })],
+    ['its sidecar cannot see', (pod) => pod.show({ spec: { shareProcessNamespace: false } })],
+    ['its sidecar sees no process', (pod) => pod.show({ containerId: 'ff' })],
+    ['the image of its sidecar has no tc', (pod) => pod.remove('bin/tc')],
+    ['the image of its sidecar has no iptables', (pod) => pod.remove('bin/iptables')],
+    [
+      'its sidecar needs runAsUser: 0 and the capability NET_ADMIN',
+      (pod) => pod.write('status', 'CapEff:\t0000000000000020\n'),
+    ],
+  ])('the run ends with: %s', async (message, spoil) => {
+    spoil(second);
+    await expect(probed()).rejects.toThrow(`pod --namespace db pod-1: ${message}`);
+    expect([first.read('chain'), second.read('chain')]).toEqual([undefined, undefined]);
+  });
+
+  it('the run ends where another one has a shell', async () => {
+    const other = spawn('/bin/sh', ['-s', `crucible-faults.${first.uid}.0.1`]);
+    try {
+      await expect(probed()).rejects.toThrow('another run has a shell in it');
+    } finally {
+      other.stdin.end();
+    }
+  });
+
+  it.each<[string, Parameters<ImitatedPod['show']>[0], string?]>([
+    ['and mount its volume twice', { owner: 'ReplicaSet' }],
+    ['its volume is mounted twice', { claim: 'data-0' }],
+    ['nothing would make pod pod-1 anew', { owner: null }],
+    ['its data would go with it', { spec: { volumes: [{ name: 'data' }] } }],
+    ['name a Service', {}, 'http://pod-1.store.db.svc:2379'],
+    ['name a Service', {}, '192.0.2.11:2379'],
+  ])('pods are kept from deletion: %s', async (reason, showing, url = undefined) => {
+    second.show(showing);
+    const { capabilities, missing } = await probed([urls[0]!, url ?? urls[1]!]);
+    expect(missing?.get('kill')).toContain(reason);
+    expect(missing?.get('stop')).toContain(reason);
+    expect([...capabilities]).toEqual(expect.arrayContaining(['pause', 'partition', 'bandwidth']));
+  });
+});
