@@ -1,7 +1,10 @@
 /** A run leaves no data behind, however it ended, and changes no data of others. */
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { EtcdClient } from '../../../src/client';
 import { EtcdProcess } from '../../../src/client/testing/etcdProcess';
 import { withProgram } from '../../../src/client/testing/withProgram';
+import { waitFor } from '../../wait';
 import { Footprint } from './footprint';
 
 withProgram(describe, 'etcd', ['--version'])('the footprint of a run', () => {
@@ -64,5 +67,26 @@ withProgram(describe, 'etcd', ['--version'])('the footprint of a run', () => {
     await live!.end();
     await killed!.end();
     expect((await keys()).filter((key) => key.startsWith('crucible/run-'))).toHaveLength(2);
+  });
+
+  it('shows that it is alive while its first member is down', async () => {
+    const sockets: Socket[] = [];
+    const first = createServer((socket) => {
+      const onward = connect(Number(etcd.endpoint.split(':').at(-1)), '127.0.0.1');
+      for (const one of [socket, onward]) sockets.push(one.on('error', () => undefined));
+      socket.pipe(onward).pipe(socket);
+    }).listen(0, '127.0.0.1');
+    await once(first, 'listening');
+    const { port } = first.address() as AddressInfo;
+    const run = new Footprint(5, { endpoints: [`127.0.0.1:${port}`, etcd.endpoint] });
+    await run.begin();
+    first.close();
+    for (const socket of sockets) socket.destroy();
+    // Only a renewal that reaches the store learns of this, and writes the key anew.
+    const own = (await leases()).filter((id) => run.leases.isOurs(BigInt(id)));
+    expect((await client.leaseRevoke(own[0]!)).type).toBe('ok');
+    const isBack = async () => (await keys()).includes(`${run.prefix}alive`) || undefined;
+    await waitFor(isBack, { what: 'the sign of life', limitMs: 120_000, intervalMs: 200 });
+    expect(await run.end()).toBeUndefined();
   });
 });

@@ -72,9 +72,9 @@ export class Footprint {
     }
   }
 
-  private async sayAlive(): Promise<void> {
-    const ttlSeconds = aliveSeconds;
-    const granted = await this.client.leaseGrant({ ttlSeconds, lease: String(this.leases.next()) });
+  private async sayAlive(grantedAt = 0): Promise<void> {
+    const wanted = { ttlSeconds: aliveSeconds, lease: String(this.leases.next()) };
+    const granted = await this.client.leaseGrant(wanted, { endpoint: grantedAt });
     if (granted.type === 'ok') {
       this.lease = granted.value.lease;
       this.leases.held(BigInt(this.lease), granted.value.ttlSeconds);
@@ -86,13 +86,19 @@ export class Footprint {
     await this.ask((endpoint) => this.client.put(made, { endpoint }));
   }
 
-  /** A store that lost the lease, or cannot renew any, gets the key anew. */
+  /**
+   * A store that lost the lease, or cannot renew any, gets the key anew. Any member may be down: a
+   * lease that ran out meanwhile would make a revision that no history of the run explains.
+   */
   private async renew(): Promise<void> {
     if (this.lease === '0') return;
-    const renewed = await this.client.leaseKeepAlive(this.lease);
-    const isGone = renewed.type === 'ok' && renewed.value.ttlSeconds <= 0;
-    const isMissing = renewed.type !== 'ok' && renewed.code === 'unimplemented';
-    if (isGone || isMissing) await this.sayAlive().catch(() => undefined);
+    for (const endpoint of this.client.endpoints.keys()) {
+      const renewed = await this.client.leaseKeepAlive(this.lease, { endpoint });
+      if (renewed.type !== 'ok' && renewed.code !== 'unimplemented') continue;
+      const isKept = renewed.type === 'ok' && renewed.value.ttlSeconds > 0;
+      if (!isKept) await this.sayAlive(endpoint).catch(() => undefined);
+      return;
+    }
   }
 
   private async removeDead(): Promise<void> {
