@@ -14,6 +14,7 @@ spec:
         - name: crucible
           image: raft-crucible/kubectl:0.1.0 # see Dockerfile
           args: [chaos, kill, partition, network, --target, 'cluster:etcd-pods', --own]
+          env: [{ name: HOME, value: /tmp }] # for the cache of kubectl
           securityContext:
             runAsUser: 65534
             allowPrivilegeEscalation: false

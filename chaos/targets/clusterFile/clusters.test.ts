@@ -86,7 +86,7 @@ describeWithEtcd('a pod', () => {
     return;
   }
 
-  it('is deleted, and is there again with its data', async () => {
+  it('is deleted, ends in order, and is there again with its data', async () => {
     const [port, peerPort] = await freePorts(2);
     const url = `http://127.0.0.1:${port}`;
     await using server = await PodServer.start({

@@ -6,7 +6,8 @@
  * to the member ended, or the member no longer answers.
  */
 import { spawn } from 'node:child_process';
-import { connect, type Socket } from 'node:net';
+import { connect as speakHttp2 } from 'node:http2';
+import { connect } from 'node:net';
 import { TargetError, type MemberState } from '../../target';
 import { waitFor } from '../../wait';
 import type { MemberUnit } from '../memberUnit';
@@ -132,7 +133,7 @@ export class ControlledUnit implements MemberUnit {
     try {
       await this.member.perform(action);
       this.current = 'down';
-      await this.untilSeen(action, () => connection.destroyed || connection.readableEnded);
+      await this.untilSeen(action, () => connection.destroyed);
     } finally {
       connection.destroy();
     }
@@ -208,14 +209,19 @@ function runCommand(
   });
 }
 
-/** A connection that only waits for its end. */
-function open(url: string): Promise<Socket> {
-  const { hostname, port } = new URL(url);
+/**
+ * A connection that only waits for its end. Without TLS it must greet: etcd does not end in order
+ * while it waits for the first bytes of a connection, and its supervisor kills it in the end.
+ */
+function open(url: string): Promise<{ readonly destroyed: boolean; destroy(): void }> {
+  const { hostname, port, protocol } = new URL(url);
   return new Promise((resolve, reject) => {
     const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) });
     socket.once('connect', () => {
       socket.on('error', () => undefined);
-      resolve(socket.resume());
+      const options = { createConnection: () => socket };
+      if (protocol === 'http:') resolve(speakHttp2(url, options).on('error', () => undefined));
+      else resolve(socket.resume());
     });
     socket.once('error', reject);
   });

@@ -123,14 +123,8 @@ export class PodServer implements AsyncDisposable {
       return send({ ...failure, message, reason: 'NotFound', code: 404 }, 404);
     }
     const shown = this.shown(this.pod);
-    if (request.method === 'DELETE') {
-      const chunks: Buffer[] = [];
-      for await (const chunk of request) chunks.push(chunk as Buffer);
-      const { gracePeriodSeconds } = JSON.parse(Buffer.concat(chunks).toString()) as {
-        readonly gracePeriodSeconds?: number;
-      };
-      await this.endPod(gracePeriodSeconds === 0 ? 'SIGKILL' : 'SIGTERM');
-    }
+    // The grace has no end here, so a member that does not end in order fails its test.
+    if (request.method === 'DELETE') await this.endPod('SIGTERM');
     send(shown);
   }
 
