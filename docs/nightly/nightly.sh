@@ -5,10 +5,11 @@ name=prod
 version=v3.6.17
 flags='--snapshot-count=10000 --auto-compaction-retention=1h'
 
+: "${WEBHOOK:?name the URL of a chat}"
 etcd=etcd-$version-linux-amd64
 from=${RELEASES:-https://github.com/etcd-io/etcd/releases/download}
 night=nights/$(date -u +%F)
-[ -x "$etcd/etcd" ] || curl -fsSL "$from/$version/$etcd.tar.gz" | tar -xz || echo "no $etcd" >&2
+[ -x "$etcd/etcd" ] || curl -fsSL "$from/$version/$etcd.tar.gz" | tar -xz || rm -rf "$etcd"
 [ -e known.yaml ] || echo '[]' >known.yaml
 # Whatever the run found, the report tells it; without any run the job ends here.
 npx --no -- crucible chaos kill partition rolling membership --minutes "${MINUTES:-20}" --name "$name" \

@@ -1,0 +1,20 @@
+# The volume of cronjob.yaml, and a pod that holds it for ten minutes, for `kubectl cp`.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: etcd-nightly }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: 5Gi } }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: etcd-nightly-files }
+spec:
+  restartPolicy: Never
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: files
+      image: node:22
+      command: [sleep, '600']
+      volumeMounts: [{ name: job, mountPath: /job }]
+  volumes: [{ name: job, persistentVolumeClaim: { claimName: etcd-nightly } }]
