@@ -15,6 +15,7 @@ spec:
           image: raft-crucible/kubectl:0.1.0 # see Dockerfile
           args: [chaos, kill, partition, network, --target, 'cluster:etcd-pods', --own]
           env: [{ name: HOME, value: /tmp }] # for the cache of kubectl
+          resources: { requests: { cpu: 500m } }
           securityContext:
             runAsUser: 65534
             allowPrivilegeEscalation: false

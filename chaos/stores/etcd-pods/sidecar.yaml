@@ -16,6 +16,7 @@ spec:
           image: raft-crucible/pod
           imagePullPolicy: IfNotPresent
           command: [sleep, '2147483647']
+          resources: { requests: { cpu: 50m } }
           securityContext:
             runAsUser: 0
             runAsNonRoot: false

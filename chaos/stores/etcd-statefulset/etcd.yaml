@@ -37,6 +37,8 @@ spec:
             - name: ETCD_INITIAL_CLUSTER
               value: "etcd-0=http://etcd-0.etcd:2380,etcd-1=http://etcd-1.etcd:2380,\
                 etcd-2=http://etcd-2.etcd:2380"
+          # Without a request a member gets only what the node has left, and may miss its heartbeats.
+          resources: { requests: { cpu: 250m } }
           readinessProbe: { tcpSocket: { port: 2379 }, periodSeconds: 1 }
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:
