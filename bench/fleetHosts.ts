@@ -1,0 +1,162 @@
+/**
+ * One worker against two, on two hosts that are made of this machine: each has a network namespace,
+ * a name and a processor of its own, and reaches Redis in a third namespace over a veth.
+ *
+ * Jobs a minute need a quiet machine. On a busy one the processor time of a job and the idle share
+ * of the workers still tell whether they hinder each other.
+ */
+import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { ResultsFolder } from '../src/cli/fleet/resultsFolder';
+
+const JOBS = 6;
+const SEEDS = 40;
+const TICKS_PER_SECOND = 100;
+
+const crucible = [process.execPath, join(__dirname, '..', 'dist', 'src', 'cli', 'main.js')];
+
+const round = (value: number, digits = 2): number => Number(value.toFixed(digits));
+const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
+
+interface Host {
+  /** What a command begins with to run there. */
+  readonly enter: readonly string[];
+  readonly redisUrl: string;
+}
+
+export function whyNoHosts(): string | undefined {
+  if (availableParallelism() < 2) return 'needs two processors';
+  const tried = spawnSync('unshare', ['--net', 'taskset', '1', 'ip', 'link']);
+  return tried.status === 0 ? undefined : 'needs root, unshare, taskset and ip';
+}
+
+function run([program, ...words]: readonly string[]): void {
+  execFileSync(program!, words, { stdio: ['ignore', 'ignore', 'inherit'] });
+}
+
+/** Namespaces last as long as this process, which holds the input of `cat`. */
+async function namespaces(name: string): Promise<{ holder: ChildProcess; enter: string[] }> {
+  const script = `hostname ${name} && ip link set lo up && echo && exec cat`;
+  const holder = spawn('unshare', ['--net', '--uts', 'sh', '-c', script]);
+  await once(holder.stdout, 'data');
+  return { holder, enter: ['nsenter', '--target', String(holder.pid), '--net', '--uts'] };
+}
+
+/** Of a process, with that of the children that it has waited for. */
+function cpuSecondsOf({ pid }: ChildProcess): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ');
+  return sum(fields.slice(11, 15).map(Number)) / TICKS_PER_SECOND;
+}
+
+async function endOf(child: ChildProcess): Promise<void> {
+  if (child.exitCode !== null) return;
+  const gone = once(child, 'exit');
+  child.kill('SIGINT');
+  await gone;
+}
+
+/** The same jobs, by a worker on each of these hosts; counted from the end of their canaries. */
+async function figuresOf(hosts: readonly Host[], redis: ChildProcess, directory: string) {
+  const folder = join(directory, `results-${hosts.length}`);
+  const workers = hosts.map(({ enter, redisUrl }) => {
+    const [program, ...words] = [...enter, ...crucible, 'worker', '--redis', redisUrl];
+    return spawn(program, [...words, '--results', folder], { stdio: ['ignore', 'ignore', 'pipe'] });
+  });
+  try {
+    // The first thing that a worker says is how its canary ended.
+    await Promise.all(workers.map(({ stderr }) => once(stderr, 'data')));
+    const cpuSeconds = () => [sum(workers.map(cpuSecondsOf)), cpuSecondsOf(redis)] as const;
+    const before = cpuSeconds();
+    const order = ['--from', '1', '--seeds', String(SEEDS), '--jobs', String(JOBS)];
+    run([
+      ...hosts[0]!.enter,
+      ...crucible,
+      'fleet',
+      'start',
+      '--redis',
+      hosts[0]!.redisUrl,
+      ...order,
+    ]);
+    const startMs = Date.now();
+    const results = new ResultsFolder(folder);
+    const done = () => results.allRecords().filter(({ kind }) => kind === 'seeds');
+    while (done().length < JOBS) {
+      if (workers.some(({ exitCode }) => exitCode !== null)) throw new Error('a worker has ended');
+      await setTimeout(250);
+    }
+    const after = cpuSeconds();
+    // Each until its own last job: a fleet that runs for days has no end at which some wait.
+    const spans = [...new Set(done().map(({ worker }) => worker))].map((worker) => {
+      const own = done().filter((record) => record.worker === worker);
+      const endMs = Math.max(...own.map(({ at }) => Date.parse(at)));
+      const firstMs = Math.min(...own.map(({ at, seconds }) => Date.parse(at) - seconds * 1_000));
+      const seconds = (endMs - Math.min(startMs, firstMs)) / 1_000;
+      return { jobs: own.length, seconds, busySeconds: sum(own.map((one) => one.seconds)) };
+    });
+    const busyShare =
+      sum(spans.map((one) => one.busySeconds)) / sum(spans.map((one) => one.seconds));
+    return {
+      jobsPerMinute: round(sum(spans.map(({ jobs, seconds }) => (60 * jobs) / seconds))),
+      cpuSecondsPerJob: round((after[0] - before[0]) / JOBS),
+      redisMsPerJob: Math.round((1_000 * (after[1] - before[1])) / JOBS),
+      idlePercent: round(100 * (1 - busyShare), 1),
+    };
+  } finally {
+    await Promise.all(workers.map(endOf));
+  }
+}
+
+export async function measureHosts(directory: string): Promise<object> {
+  const hub = await namespaces('redis');
+  const holders = [hub.holder];
+  mkdirSync(join(directory, 'hub'));
+  const settings = [
+    '--dir',
+    join(directory, 'hub'),
+    '--appendonly',
+    'yes',
+    '--protected-mode',
+    'no',
+  ];
+  const redis = spawn('nsenter', [...hub.enter.slice(1), 'redis-server', ...settings], {
+    stdio: 'ignore',
+  });
+  try {
+    const hosts: Host[] = [];
+    for (const n of [0, 1]) {
+      const { holder, enter } = await namespaces(`host${n}`);
+      holders.push(holder);
+      const up = (device: string, last: number): string =>
+        `ip address add 10.0.${n}.${last}/24 dev ${device} && ip link set ${device} up`;
+      const link = `ip link add to${n} type veth peer name eth0 netns ${holder.pid}`;
+      run([...hub.enter, 'sh', '-c', `${link} && ${up(`to${n}`, 1)}`]);
+      run([...enter, 'sh', '-c', up('eth0', 2)]);
+      const own = join(directory, `host${n}`);
+      mkdirSync(own);
+      const apart = ['taskset', '--cpu-list', String(n), 'env', `TMPDIR=${own}`];
+      hosts.push({ enter: [...enter, ...apart], redisUrl: `redis://10.0.${n}.1:6379` });
+    }
+    while (spawnSync('nsenter', [...hub.enter.slice(1), 'redis-cli', 'ping']).status !== 0) {
+      if (redis.exitCode !== null) throw new Error('redis-server has ended');
+      await setTimeout(50);
+    }
+    const one = await figuresOf(hosts.slice(0, 1), redis, directory);
+    const two = await figuresOf(hosts, redis, directory);
+    const perCpuSecond = (of: typeof one): number => (100 - of.idlePercent) / of.cpuSecondsPerJob;
+    return {
+      jobs: JOBS,
+      seedsEach: SEEDS,
+      one,
+      two,
+      timesAsMany: round(two.jobsPerMinute / one.jobsPerMinute),
+      byProcessorTime: round((2 * perCpuSecond(two)) / perCpuSecond(one)),
+    };
+  } finally {
+    await endOf(redis);
+    for (const holder of holders) holder.stdin!.end();
+  }
+}
