@@ -39,7 +39,13 @@ spec:
                 etcd-2=http://etcd-2.etcd:2380"
           # Without a request a member gets only what the node has left, and may miss its heartbeats.
           resources: { requests: { cpu: 250m } }
-          readinessProbe: { tcpSocket: { port: 2379 }, periodSeconds: 1 }
+          # Ready once it has found a majority, and then also without one: clients shall reach it.
+          startupProbe:
+            httpGet: { path: /health, port: 2379 }
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 300
+          readinessProbe: { tcpSocket: { port: 2379 }, periodSeconds: 1, timeoutSeconds: 5 }
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:
     - metadata: { name: data }

@@ -1,5 +1,31 @@
 /** Members of a running store are left as they were found. */
-import { bringBack } from './control';
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
+import { freePorts } from '../freePorts';
+import { bringBack, ControlledUnit } from './control';
+
+describe('a member that is stopped', () => {
+  it('is waited for while it refuses, and is greeted, so that it can end in order', async () => {
+    const [port] = await freePorts(1);
+    const server = createServer();
+    let greeting = '';
+    const greeted = once(server, 'connection').then(async ([socket]: Socket[]) => {
+      greeting = String(await once(socket!, 'data'));
+      return socket!;
+    });
+    const unit = new ControlledUnit({
+      name: 'm1',
+      clientUrl: `http://127.0.0.1:${port}`,
+      answers: () => Promise.resolve(true),
+      perform: async () => void (await greeted).destroy(),
+    });
+    const stopped = unit.stop();
+    setTimeout(() => server.listen(port, '127.0.0.1'), 50);
+    await stopped.finally(() => server.close());
+    expect(greeting).toMatch(/^PRI \* HTTP\/2/);
+    expect(unit.state).toBe('down');
+  });
+});
 
 describe('members that a run leaves down', () => {
   it('start together, because one may wait for the others', async () => {

@@ -129,7 +129,12 @@ export class ControlledUnit implements MemberUnit {
 
   /** A supervisor may start the member again at once, so a connection tells of its end. */
   private async end(action: 'kill' | 'stop'): Promise<void> {
-    const connection = await open(this.member.clientUrl);
+    // A Service of Kubernetes refuses connections for a moment when probes of its pod were late.
+    const connection = await waitFor(() => open(this.member.clientUrl), {
+      what: `${this.member.name} to take a connection`,
+      limitMs: effectLimitMs,
+      intervalMs: 200,
+    });
     try {
       await this.member.perform(action);
       this.current = 'down';

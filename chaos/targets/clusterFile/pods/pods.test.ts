@@ -160,7 +160,7 @@ describeOnLinux('faults in a pod end', () => {
   it('when no sign of life comes', async () => {
     await damaged();
     first.write('silence');
-    await until('the healing', () => damage().every((one) => !one));
+    await until('the healing', () => first.read('chain') === undefined);
     expect(damage()).toEqual([false, undefined, undefined]);
   });
 

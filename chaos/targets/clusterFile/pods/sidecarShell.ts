@@ -39,7 +39,8 @@ const unchain =
 
 /** The shell of a busybox may prefer its own tc, which cannot add a queue. */
 const findTc =
-  'tcFile=$(IFS=:; for it in $PATH; do "$it/tc" -V >/dev/null 2>&1 && echo "$it/tc" && break; done); ' +
+  'tcFile=$(IFS=:; for it in $PATH; do ' +
+  '"$it/tc" -V >/dev/null 2>&1 && echo "$it/tc" && break; done); ' +
   'tc() { "$tcFile" "$@"; }; [ -n "$tcFile" ]';
 
 const removeLeftovers = `if unchain && tc qdisc show | grep 'htb 1: dev eth0'; then ${unshape}; fi`;
