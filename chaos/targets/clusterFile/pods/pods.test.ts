@@ -161,7 +161,7 @@ describeOnLinux('faults in a pod end', () => {
     await damaged();
     first.write('silence');
     await until('the healing', () => first.read('chain') === undefined);
-    expect(damage()).toEqual([false, undefined, undefined]);
+    expect([isPaused(cluster.members[0]!), first.read('queue')]).toEqual([false, undefined]);
   });
 
   it('with the next shell, when the sidecar was killed', async () => {
