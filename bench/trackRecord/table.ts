@@ -1,7 +1,7 @@
 /** The track record of a store as a table: a row for each defect, a column for each version. */
 import { diagnose, type PropertyResult } from '../../reports';
 import { ruleOf } from '../../reports/diagnosis/classify';
-import { lineOf } from '../../reports/diagnosis/upstream';
+import { compare, lineOf } from '../../reports/diagnosis/upstream';
 import { upstreamIssues } from '../../reports/diagnosis/upstreamIssues';
 import { plainTitle } from '../../reports/promises';
 
@@ -40,10 +40,12 @@ function findingsOf(properties: Run, name: string, version: string): Findings {
 
 /** What upstream says; else the first version from which on no run has found it. */
 function repairOf({ upstream }: Found, versions: readonly string[], last: number): string {
-  const { fixedIn } = upstreamIssues.find(({ id }) => id === upstream) ?? {};
+  const { fixedIn, seenIn = [] } = upstreamIssues.find(({ id }) => id === upstream) ?? {};
   if (fixedIn !== undefined) return fixedIn.join(', ');
   const next = versions[last + 1];
   if (next === undefined) return 'no';
+  const later = seenIn.findLast((seen) => compare(seen, versions[last]!) > 0);
+  if (later !== undefined) return `other runs found it in ${later}`;
   return `not seen from ${lineOf(next) === lineOf(versions[last]!) ? next : lineOf(next)} on`;
 }
 

@@ -42,21 +42,21 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     title: 'A compaction at the revision of a transaction lets a later read crash the member',
     rules: ['requests-alive'],
     shows: /txn.*delete.*put[^]*compact[^]*failed to find revision/,
-    seenIn: ['3.6.17', '3.7.4'],
+    seenIn: ['3.5.37', '3.6.17', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#22445',
     title: 'A transaction that deletes a range and writes a key in it crashes a member',
     rules: ['requests-alive'],
     shows: /^(?![^]*compact)[^]*txn.*delete.*put/,
-    seenIn: ['3.4.23', '3.5.36', '3.6.17', '3.7.4'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.17', '3.7.4'],
   },
   {
     id: 'etcd-io/etcd#13554',
     title: 'A read with a sort target outside the API crashes a member',
     rules: ['requests-alive'],
     shows: /sort_?target[^]*nil pointer/i,
-    seenIn: ['3.4.23', '3.5.36'],
+    seenIn: ['3.4.23', '3.5.37'],
   },
   {
     id: 'etcd-io/etcd#18842',
@@ -82,7 +82,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#22652',
     title: 'A removed leader serves stale reads',
     rules: ['reads-at-a-removed-leader'],
-    seenIn: ['3.4.23', '3.7.4'],
+    seenIn: ['3.4.23', '3.5.16', '3.6.18', '3.7.5'],
   },
   {
     id: 'GHSA-rfx7-8w68-q57q',
@@ -124,7 +124,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#21845',
     title: 'A role keeps an access that it is no longer granted',
     rules: ['permissions-that-change'],
-    seenIn: ['3.4.23', '3.5.36', '3.6.17', '3.7.4'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#14571',
@@ -142,14 +142,14 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#11051',
     title: 'A candidate is elected after its lease has ended',
     rules: ['elected-without-a-lease'],
-    seenIn: ['3.4.23', '3.5.36', '3.6.17', '3.7.4'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#15247',
     title: 'Renewed leases end when a paused leader wakes',
     rules: ['leases-while-the-leader-sleeps', 'lease-alive'],
     shows: /pause|sleep/,
-    seenIn: ['3.4.23', '3.5.36'],
+    seenIn: ['3.4.23', '3.5.37'],
   },
   {
     id: 'etcd-io/etcd#15220',
@@ -215,7 +215,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#14850',
     title: 'Users wait for locks with the permissions of another user',
     rules: ['permissions-locks'],
-    seenIn: ['3.4.23', '3.5.36', '3.6.17', '3.7.4'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#17642',
@@ -233,7 +233,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#9173',
     title: 'An update of a member stores peer URLs that are none',
     rules: ['stored-peer-urls'],
-    seenIn: ['3.4.23', '3.5.36', '3.6.17', '3.7.4'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'k3s-io/kine#731',
@@ -252,6 +252,6 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     id: 'k3s-io/kine#754',
     title: 'Events wait after many refused creations',
     rules: ['events-after-refused-creations'],
-    seenIn: ['0.17.6'],
+    seenIn: ['0.17.8'],
   },
 ];
