@@ -29,7 +29,7 @@ function findingsOf(properties: Run, name: string, version: string): Findings {
   const found = diagnose({ properties, target: { name, version } }).map(
     ({ witness, upstream }): Found => ({
       // The title of the cause would publish a crash that upstream may not know yet.
-      title: plainTitle(witness).replace(/ \(\d+\)$/, ''),
+      title: upstream?.title ?? plainTitle(witness).replace(/ \(\d+\)$/, ''),
       upstream: upstream?.id,
       id: ruleOf(witness),
       seconds: witness.evidence.seconds,
@@ -65,7 +65,7 @@ function tableOf(
   });
   // What the newest version still has comes first.
   rows.sort((a, b) => b.last - a.last || a.first - b.first);
-  const head = ['broken promise', 'upstream', 'found by', ...versions, 'seen since', 'repaired'];
+  const head = ['defect, or broken promise', 'upstream', 'found by', ...versions, 'seen since', 'repaired'];
   const lines = [head, head.map(() => '---'), ...rows.map(({ text }) => text)];
   return lines.map((cells) => `| ${cells.join(' | ')} |\n`).join('');
 }
