@@ -65,7 +65,14 @@ function tableOf(
   });
   // What the newest version still has comes first.
   rows.sort((a, b) => b.last - a.last || a.first - b.first);
-  const head = ['defect, or broken promise', 'upstream', 'found by', ...versions, 'seen since', 'repaired'];
+  const head = [
+    'defect, or broken promise',
+    'upstream',
+    'found by',
+    ...versions,
+    'seen since',
+    'repaired',
+  ];
   const lines = [head, head.map(() => '---'), ...rows.map(({ text }) => text)];
   return lines.map((cells) => `| ${cells.join(' | ')} |\n`).join('');
 }

@@ -23,7 +23,7 @@ it('clients of Kubernetes find all that they rely on', () => {
     }),
     { numRuns },
   );
-  expect(looked.size).toBe(9);
+  expect(looked.size).toBe(10);
   for (const [rule, count] of looked) expect([rule, count > numRuns]).toEqual([rule, true]);
 });
 

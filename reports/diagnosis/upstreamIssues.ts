@@ -154,7 +154,12 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
   {
     id: 'etcd-io/etcd#15220',
     title: 'Progress notifications overtake events',
-    rules: ['watch-bookmarkable', 'kubernetes-progress', 'progress-while-behind'],
+    rules: [
+      'watch-bookmarkable',
+      'kubernetes-progress',
+      'kubernetes-progress-order',
+      'progress-while-behind',
+    ],
     fixedIn: ['3.4.25', '3.5.8'],
   },
   {
