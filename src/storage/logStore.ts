@@ -242,11 +242,6 @@ export class LogStore implements LogReader {
     this.cache.clear();
   }
 
-  /** Entries before this one are read from disk from now on. */
-  forgetCachedBefore(index: Index): void {
-    this.cache.dropBefore(index);
-  }
-
   /** Closes all files. What no sync covered may be lost; callers of a sync under way still hear. */
   close(): void {
     this.cache.clear();

@@ -57,16 +57,6 @@ export class Member {
   }
 
   /**
-   * Garbage that may come together between two full collections. The tail of the log tells how
-   * large requests are, and the entries that are not applied yet how many clients there are.
-   */
-  get garbageAllowanceBytes(): number {
-    const { node, machine } = this.driver;
-    const underWay = node.lastIndex - machine.appliedIndex;
-    return Math.max(3 * this.parts.log.cachedBytes, underWay * GARBAGE_BYTES_PER_ENTRY);
-  }
-
-  /**
    * Gives leadership away, so that the others do not have to wait for an election: before `close`.
    * Does nothing without another voter to take it.
    */
@@ -229,8 +219,6 @@ export class Member {
   }
 }
 
-/** 16 clients cost no more time in 8 MiB than in more; 256 need all that is allowed. */
-const GARBAGE_BYTES_PER_ENTRY = 512 * 1024;
 /** Without a load for so long a member gives back what it does not need. */
 const IDLE_MS = 5_000;
 /** Two election timeouts with the default settings. */

@@ -28,9 +28,6 @@ import type { MemberConfig } from './memberConfig';
 import { openMemberState, type MemberState } from './memberState';
 import { MemberTelemetry } from './memberTelemetry';
 
-/** For followers that are a little behind; what others need is read from disk. */
-const APPLIED_ENTRIES_CACHED = 1000;
-
 /** Why a member came to an end by itself. */
 export type MemberEnd = 'failed' | 'removed';
 
@@ -121,7 +118,7 @@ function connect(
   });
   const id = identity.memberId;
   const peers = peerListOf(transport);
-  const parts = { id, log, machine, watches, telemetry, peers, logger, end };
+  const parts = { id, machine, watches, telemetry, peers, logger, end };
   const driver: Driver = new Driver({
     options: { ...config.driver, id: identity.memberId },
     log,
@@ -235,7 +232,6 @@ function endOnce(directory: DataDirectory, identity: Identity, logger: Logger): 
 
 interface HookParts {
   readonly id: NodeId;
-  readonly log: LogStore;
   readonly machine: StateMachine;
   readonly watches: WatchHub;
   readonly telemetry: MemberTelemetry;
@@ -245,7 +241,7 @@ interface HookParts {
 }
 
 function hooksOf(parts: HookParts, publish: () => void): DriverHooks {
-  const { id: self, log, machine, watches, telemetry, peers, logger, end } = parts;
+  const { id: self, machine, watches, telemetry, peers, logger, end } = parts;
   const nameOf = (id: number): string =>
     machine.cluster.members.find((member) => member.id === id)?.name ?? id.toString(16);
   return {
@@ -256,8 +252,7 @@ function hooksOf(parts: HookParts, publish: () => void): DriverHooks {
       publish();
     },
     synced: (durationMs) => telemetry.synced(durationMs),
-    applied: ({ index }, outcome) => {
-      log.forgetCachedBefore(index - APPLIED_ENTRIES_CACHED);
+    applied: (_, outcome) => {
       if (outcome === undefined || outcome.events.length === 0) return;
       telemetry.applied(outcome.events);
       watches.publish(outcome.revision, outcome.events);

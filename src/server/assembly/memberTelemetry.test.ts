@@ -155,22 +155,6 @@ describe('the metrics of a member', () => {
     );
   });
 
-  it('show that no more than a thousand applied entries stay in memory', async () => {
-    const flags = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
-    const request = { key: 'same', value: new Uint8Array(1000), ...flags };
-    const propose = (): Promise<unknown> =>
-      new Promise((resolve) => member.driver.propose({ kind: 'put', request }, resolve));
-    const cachedAfter = async (puts: number): Promise<number> => {
-      await Promise.all(Array.from({ length: puts }, propose));
-      return (await scrapeWhenSettled()).get('mem_log_bytes')!;
-    };
-    await put('warm', 'up');
-    const full = await cachedAfter(1100);
-    expect(full).toBeGreaterThan(1000 * 1000);
-    // The numbers in entries differ in length; without a bound it would be half as much again.
-    expect(await cachedAfter(500)).toBeLessThan(1.1 * full);
-  });
-
   it('count watches while they are open', async () => {
     await new Promise<void>((resolve, reject) => {
       const stream = client.watch({
