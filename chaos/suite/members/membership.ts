@@ -11,6 +11,21 @@ export async function listed(stage: Stage, endpoint: number): Promise<readonly M
   return (await stage.retried(ask)).value.members;
 }
 
+/** Asks until it is done: a change without an answer may have been made, and is then refused. */
+export async function changeMembers(
+  stage: Stage,
+  endpoint: number,
+  ask: () => Promise<Outcome<unknown>>,
+  isDone: (members: readonly Member[]) => boolean,
+): Promise<void> {
+  await stage.retried(async () => {
+    const outcome = await ask();
+    if (outcome.type === 'ok') return outcome;
+    const list = await stage.client.memberList({}, { endpoint });
+    return list.type === 'ok' && isDone(list.value.members) ? list : outcome;
+  });
+}
+
 /** Ends a member, removes it, and starts it without data as a learner. @returns its new id. */
 export async function replaceByLearner(
   stage: Stage,
@@ -21,14 +36,8 @@ export async function replaceByLearner(
   const name = stage.names[endpoint]!;
   const url = cluster.peerUrl(name);
   const isAtUrl = ({ peerURLs }: Member): boolean => peerURLs.includes(url);
-  // A change that got no answer may have been made, and is then refused for ever.
   const change = (ask: () => Promise<Outcome<unknown>>, isListed: boolean) =>
-    stage.retried(async () => {
-      const outcome = await ask();
-      if (outcome.type === 'ok') return outcome;
-      const list = await client.memberList({}, { endpoint: others });
-      return list.type === 'ok' && list.value.members.some(isAtUrl) === isListed ? list : outcome;
-    });
+    changeMembers(stage, others, ask, (members) => members.some(isAtUrl) === isListed);
   const old = (await listed(stage, others)).find(isAtUrl)!;
   await cluster.kill(name);
   // etcd changes the membership only when its members have been connected for 5 s.

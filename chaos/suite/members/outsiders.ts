@@ -1,12 +1,12 @@
 /** What a member answers when the others go on without it: cut off, or removed without knowing. */
-import { AuthService, ElectionService } from '../../../src/api';
+import { AuthService, ElectionService, type Member } from '../../../src/api';
 import { toBuffer, toText, type Outcome, type RequestOptions } from '../../../src/client';
 import { op } from '../../../src/history';
 import { broken, held, undecided, type ClusterTest, type Judgement, type Stage } from '../../stage';
 import { TargetError } from '../../target';
 import { grant, valueOf } from '../leases/leasedKeys';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
-import { listed } from './membership';
+import { changeMembers, listed } from './membership';
 
 /** Whether an answer shows the state `old`; undefined without an answer. */
 type Read = (stage: Stage, options: RequestOptions) => Promise<boolean | undefined>;
@@ -85,6 +85,8 @@ async function askAll(
 
 /** So long a member answers alone after its pause; it still takes itself for what it was. */
 const aloneMs = 700;
+/** Until its first tick: before that etcd knows that it has slept, and asks a majority. */
+const wakingMs = 100;
 
 /** Cuts a member off and pauses it during `change`; `ask` meets it when it wakes. */
 async function askedOnWaking<Changed, Answer>(
@@ -98,7 +100,7 @@ async function askedOnWaking<Changed, Answer>(
   await cluster.pause(names[victim]!);
   const changed = await change((victim + 1) % names.length);
   await cluster.resume(names[victim]!);
-  await stage.rest(aloneMs / 7);
+  await stage.rest(wakingMs);
   const asking = ask(changed);
   await stage.rest(aloneMs);
   await cluster.mendAll();
@@ -183,15 +185,11 @@ const removedAsksOn: ClusterTest = {
     const name = names[endpoint]!;
     const others = names.filter((one) => one !== name);
     const { memberId } = await cluster.status(name);
-    const isListed = async () => (await listed(stage, leader)).some(({ ID }) => ID === memberId);
+    const isGone = (members: readonly Member[]) => members.every(({ ID }) => ID !== memberId);
     cluster.allowExit(name);
     await cutOff(stage, endpoint);
-    await stage.retried(async () => {
-      const removed = await client.memberRemove(memberId, { endpoint: leader });
-      // A removal that got no answer may have been made, and is then refused for ever.
-      const isSettled = removed.type === 'ok' || (await isListed());
-      return isSettled ? removed : client.memberList({}, { endpoint: leader });
-    });
+    const remove = () => client.memberRemove(memberId, { endpoint: leader });
+    await changeMembers(stage, leader, remove, isGone);
     const changed = await makeNew(stage, leader, old);
     const hasElection = async (work: () => Promise<unknown>): Promise<boolean> => {
       const term = await stage.highest('raftTerm', others);
@@ -214,7 +212,8 @@ const removedAsksOn: ClusterTest = {
       if (found !== undefined) return found;
       isAlwaysUnseated &&= isUnseated;
     }
-    if (await isListed()) return broken(`${name} is listed again`, 'it stays removed');
+    if (!isGone(await listed(stage, leader)))
+      return broken(`${name} is listed again`, 'it stays removed');
     if (isAlwaysUnseated) return broken(`an election at each return of ${name}`, 'none');
     return held({ 'kinds of reads': changed.length, returns });
   },

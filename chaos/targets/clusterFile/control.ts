@@ -8,6 +8,7 @@
 import { spawn } from 'node:child_process';
 import { connect as speakHttp2 } from 'node:http2';
 import { connect } from 'node:net';
+import { bareHost } from '../../../src/basics/hosts';
 import { TargetError, type MemberState } from '../../target';
 import { waitFor } from '../../wait';
 import type { MemberUnit } from '../memberUnit';
@@ -221,7 +222,7 @@ function runCommand(
 function open(url: string): Promise<{ readonly destroyed: boolean; destroy(): void }> {
   const { hostname, port, protocol } = new URL(url);
   return new Promise((resolve, reject) => {
-    const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) });
+    const socket = connect({ host: bareHost(hostname), port: Number(port) });
     socket.once('connect', () => {
       socket.on('error', () => undefined);
       const options = { createConnection: () => socket };

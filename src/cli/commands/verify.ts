@@ -4,6 +4,7 @@
  */
 import { Command } from 'commander';
 import { apiServerTestName, profiles, situations, workloadNames } from '../../../chaos';
+import { sum } from '../../basics/lists';
 import { onInterrupt } from '../interrupt';
 import { Progress } from '../progress';
 import { positive, positiveInteger } from '../numbers';
@@ -160,7 +161,7 @@ function plannedParts(request: VerifyRequest): readonly PlannedPart[] {
 /** Situations that are named get the time to be played, and once more if they fail. */
 function usualSeconds({ situation: names = [] }: VerifyOptions): number {
   const named = situations.filter(({ name }) => names.includes(name));
-  const seconds = named.reduce((sum, one) => sum + one.seconds, 0);
+  const seconds = sum(named.map((one) => one.seconds));
   return Math.max(SITUATION_SECONDS_DEFAULT, PLAYS_OF_NAMED * seconds);
 }
 

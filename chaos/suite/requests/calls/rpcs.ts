@@ -25,8 +25,6 @@ import * as drawn from './messages';
 /** A call with the requests that it gets. */
 export interface Rpc {
   readonly requests: fc.Arbitrary<object>;
-  /** Whether it mostly takes its whole time. Default false. */
-  readonly isSlow?: boolean;
   send(client: EtcdClient, request: object, options: RequestOptions): Promise<Outcome<unknown>>;
 }
 
@@ -50,7 +48,6 @@ function waiting<Request extends object, Response extends { header: ResponseHead
 ): Rpc {
   return {
     requests,
-    isSlow: true,
     send: async (client, request, options) => {
       const given = { ...options, timeoutMs: waitMs };
       const outcome = await client.call(method, request as Request, given);
@@ -90,7 +87,6 @@ const watchMs = 15;
 
 const watches = {
   watch: {
-    isSlow: true,
     requests: fc
       .array(drawn.watch, { minLength: 1, maxLength: 3 })
       .map((requests) => ({ requests })),

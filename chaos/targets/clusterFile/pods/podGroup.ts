@@ -14,6 +14,7 @@ import {
   type PodLinks,
 } from '../../containers/podLinks';
 import type { Abilities } from '../../processAbilities';
+import { noSuchMember } from '../../runningMembers';
 import type { ControlAction, Sidecar } from '../control';
 import { Kubectl } from './kubectl';
 import { MemberPod } from './memberPod';
@@ -113,6 +114,6 @@ export class PodGroup {
   private podOf(name: string): MemberPod {
     const pod = this.pods.get(name);
     if (pod !== undefined) return pod;
-    throw new TargetError('noSuchMember', `there is no member called ${name}`);
+    throw noSuchMember(name);
   }
 }
