@@ -236,7 +236,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
   },
   {
     id: 'etcd-io/etcd#9173',
-    title: 'An update of a member stores peer URLs that are none',
+    title: 'An update of a member stores invalid peer URLs',
     rules: ['stored-peer-urls'],
     seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },

@@ -153,8 +153,9 @@ const cutOffRenewals: ClusterTest = {
       await stage.done(client.leaseRevoke(id, { endpoint }));
     };
     const renewed = await askedOnWaking(stage, leader, revoke, renew);
-    if (renewed.type !== 'ok' || renewed.value.ttlSeconds <= 0) return held({ renewals: 2 });
-    const given = `${names[leader]} renews it for ${renewed.value.ttlSeconds} s`;
+    if (renewed.type !== 'ok') return undecided(`${names[leader]} did not say: ${renewed.error}`);
+    if (renewed.value.ttlSeconds <= 0) return held({ renewals: 2 });
+    const given = `${names[leader]} renews the revoked lease for ${renewed.value.ttlSeconds} s`;
     return broken(given, 'no such lease, or no answer');
   },
 };

@@ -126,12 +126,13 @@ async function compareCosts(stage: Stage, growth: Growth): Promise<Judgement> {
   const factorsOf = (costs: ReadonlyMap<string, number>) =>
     [...costs].map(([name, cost]) => ({ name, factor: cost / small.get(name)! }));
   const isCostly = ({ factor }: { readonly factor: number }) => factor > factorMax * allowed;
-  let factors = factorsOf(await measure(many, calls));
-  if (factors.some(isCostly)) {
-    // Work that the growth has left behind is over by now; what a call costs stays.
-    const again = factors.filter(isCostly).map(({ name }) => [name, calls[name]!] as const);
-    factors = factorsOf(await measure(many, Object.fromEntries(again)));
-  }
+  const large = await measure(many, calls);
+  const doubted = factorsOf(large)
+    .filter(isCostly)
+    .map(({ name }) => [name, calls[name]!] as const);
+  // Work that the growth has left behind is over by now; what a call costs stays.
+  const again = doubted.length === 0 ? [] : await measure(many, Object.fromEntries(doubted));
+  const factors = factorsOf(new Map([...large, ...again]));
   const costly = factors.filter(isCostly).map(({ name, factor }) => {
     return `${name}: ${factor.toFixed(1)} times the processor time`;
   });
@@ -145,7 +146,7 @@ export function costsOf(growth: Growth): ClusterTest {
   const promise =
     calls === undefined
       ? `Small calls cost a member about as much with ${many} ${things} as with ${few}`
-      : `Calls about a range of ${many} ${things} cost no more for each than with ${few}`;
+      : `Calls about a range of ${many} ${things} cost for each about what ${few} do, or less`;
   return {
     name,
     promise,
