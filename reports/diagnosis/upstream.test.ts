@@ -5,7 +5,7 @@ import { situations } from '../../chaos';
 import { diagnose } from './diagnose';
 import { harmOfRule } from './ruleHarms';
 import { failed } from './testing';
-import { describeIssue, upstreamOf } from './upstream';
+import { describeIssue, upstreamOf, mayHaveAnyOf } from './upstream';
 import { upstreamIssues } from './upstreamIssues';
 
 describe('an upstream issue', () => {
@@ -53,6 +53,13 @@ describe('an upstream issue', () => {
     const properties = [failed('situations/progress-while-behind'), failed('watch-bookmarkable')];
     expect(diagnose({ properties, target: { name: 'etcd', version: '3.4.23' } })).toHaveLength(1);
   });
+});
+
+it('a new release may have what was never repaired, and not what was', () => {
+  const store = { name: 'etcd', version: '3.4.99' };
+  expect(mayHaveAnyOf(['etcd-io/etcd#21845'], store)).toBe(true);
+  expect(mayHaveAnyOf(['etcd-io/etcd#15220'], store)).toBe(false);
+  expect(mayHaveAnyOf(['etcd-io/etcd#15220'], { ...store, version: '3.4.23' })).toBe(true);
 });
 
 it('each situation has a harm, and agrees with the table on what it has found', () => {

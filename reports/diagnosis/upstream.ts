@@ -71,8 +71,8 @@ export function upstreamOf(rule: string, said: string, store: Store): Upstream |
 }
 
 /**
- * Whether this store is likely to have the defect of one of these issues. A release that is newer
- * than all of its line in which defects were seen is taken for the newest of these.
+ * Whether this store is likely to have the defect of one of these issues. Where no repair is
+ * known, a release after the last of its line in which defects were seen is taken for that one.
  */
 export function mayHaveAnyOf(ids: readonly string[], store: Store): boolean {
   const { version = '' } = store;
@@ -81,7 +81,9 @@ export function mayHaveAnyOf(ids: readonly string[], store: Store): boolean {
     .filter((seen) => lineOf(seen) === lineOf(version));
   const [taken] = [version, ofLine.sort(compare).at(-1) ?? version].sort(compare);
   const tested = { ...store, version: taken! };
-  return upstreamIssues.some((issue) => ids.includes(issue.id) && inStore(issue, tested));
+  return upstreamIssues.some(
+    (issue) => ids.includes(issue.id) && inStore(issue, issue.fixedIn ? store : tested),
+  );
 }
 
 /** What follows the id of the issue in a sentence. */
