@@ -50,6 +50,7 @@ const bytesMaxDefault = 512 * 1024 * 1024;
 const heapShareMax = 0.9;
 /** Nodes between two looks at the clock. */
 const nodesBetweenLooks = 256;
+const operationsBetweenLooks = 1024;
 const progressEveryMs = 200;
 const mib = 1024 * 1024;
 
@@ -106,6 +107,17 @@ export class Budget {
   }
 
   /**
+   * For a decider that builds something for each operation, at the `count`th: false when the heap
+   * is nearly full. Other limits do not end it, since it takes no longer than reading did.
+   */
+  hasRoom(count: number): boolean {
+    if (count % operationsBetweenLooks !== operationsBetweenLooks - 1) return true;
+    const full = this.fullHeap();
+    this.reason ??= full;
+    return full === undefined;
+  }
+
+  /**
    * Runs what may take so many configurations of what is left: an attempt that need not succeed.
    * What it spends counts.
    */
@@ -126,6 +138,10 @@ export class Budget {
     if (this.nodes >= nodesMax) return `the limit of ${nodesMax} configurations is reached`;
     if (this.elapsedMs > budgetMs) return `the limit of ${budgetMs} ms is reached`;
     if (this.options.signal?.aborted === true) return 'the check was cancelled';
+    return this.fullHeap();
+  }
+
+  private fullHeap(): string | undefined {
     const heap = this.options.heap?.();
     if (heap === undefined || heap.usedBytes <= heapShareMax * heap.limitBytes) return undefined;
     const [used, limit] = [heap.usedBytes, heap.limitBytes].map((n) => Math.round(n / mib));

@@ -9,6 +9,7 @@
 
 import { shownValue } from '../../src/history';
 import type { Operation } from '../../src/history';
+import type { Budget } from '../checker/budget';
 import type { Decider, Part } from '../checker/decider';
 import { refusal } from '../checker/refusal';
 import { casOf, registerValue } from './registerValue';
@@ -28,8 +29,9 @@ export function precheck(
   initial: RegisterValue,
   describe: (operation: Operation) => string,
 ): Decider {
-  return (part) => {
-    const writers = collectWriters(part);
+  return (part, budget) => {
+    const writers = collectWriters(part, budget);
+    if (writers === undefined) return undefined;
     const earliest = earliestChanges(part);
     for (let i = 0; i < part.operations.length; i++) {
       const seen = seenBy(part.operations[i]!);
@@ -62,17 +64,23 @@ function seenBy(operation: Operation): RegisterValue | undefined {
   return operation.f === 'cas' ? casOf(operation)[0] : undefined;
 }
 
-function collectWriters(part: Part): Map<RegisterValue, Writers> {
+/** Undefined when the heap has no room for them. */
+function collectWriters(part: Part, budget: Budget): Map<RegisterValue, Writers> | undefined {
   const byValue = new Map<RegisterValue, Writers>();
-  part.operations.forEach((operation, i) => {
-    if (operation.f === 'read' || operation.outcome === 'fail') return;
+  for (let i = 0; i < part.operations.length; i++) {
+    if (!budget.hasRoom(i)) return undefined;
+    const operation = part.operations[i]!;
+    if (operation.f === 'read' || operation.outcome === 'fail') continue;
     const value = operation.f === 'cas' ? casOf(operation)[1] : registerValue(operation.input);
-    let writers = byValue.get(value);
-    if (writers === undefined) byValue.set(value, (writers = { indexes: [], latest: [] }));
-    const last = writers.latest.at(-1);
-    writers.indexes.push(i);
-    writers.latest.push(last === undefined || part.ret[i]! > part.ret[last]! ? i : last);
-  });
+    const writers = byValue.get(value);
+    // Most values have one writer, and a list that is pushed to takes room for seventeen.
+    if (writers === undefined) byValue.set(value, { indexes: [i], latest: [i] });
+    else {
+      const last = writers.latest.at(-1)!;
+      writers.indexes.push(i);
+      writers.latest.push(part.ret[i]! > part.ret[last]! ? i : last);
+    }
+  }
   return byValue;
 }
 

@@ -16,6 +16,7 @@
 
 import { shownValue } from '../../src/history';
 import type { Operation } from '../../src/history';
+import type { Budget } from '../checker/budget';
 import type { Decider, Part } from '../checker/decider';
 import { refusal } from '../checker/refusal';
 import type { Conflict } from '../checker/refusal';
@@ -49,11 +50,12 @@ const method = 'zones';
 const nobody = -1;
 
 export function zones(initial: RegisterValue, describe: (operation: Operation) => string): Decider {
-  return (part) => {
-    const clusters = collectClusters(part, initial);
+  return (part, budget) => {
+    const clusters = collectClusters(part, initial, budget);
     if (clusters === undefined) return undefined;
     if ('why' in clusters) return refusal(method, part, clusters, describe);
-    const blocks = chain(part, clusters, initial);
+    const blocks = chain(part, clusters, initial, budget);
+    if (blocks === undefined) return undefined;
     if ('why' in blocks) return refusal(method, part, blocks, describe);
     const conflict = innerConflict(part, blocks, describe) ?? overlap(part, blocks, describe);
     if (conflict !== undefined) return refusal(method, part, conflict, describe);
@@ -71,10 +73,14 @@ function writtenBy(operation: Operation): RegisterValue | undefined {
   return from === to ? undefined : to;
 }
 
-/** Undefined when a value is written twice or was never written (the pre-check names that). */
+/**
+ * Undefined when a value is written twice or was never written (the pre-check names that), and
+ * when the heap is full.
+ */
 function collectClusters(
   part: Part,
   initial: RegisterValue,
+  budget: Budget,
 ): ReadonlyMap<RegisterValue, Cluster> | Conflict | undefined {
   const { operations } = part;
   const clusters = new Map<RegisterValue, Cluster>();
@@ -83,6 +89,7 @@ function collectClusters(
   };
   enter(initial, nobody);
   for (let i = 0; i < operations.length; i++) {
+    if (!budget.hasRoom(i)) return undefined;
     const value = writtenBy(operations[i]!);
     if (value === undefined) continue;
     if (clusters.has(value)) return undefined;
@@ -140,17 +147,19 @@ function settleUnknown(
   return clusters;
 }
 
-/** Follows each chain from its plain write, or from the start. */
+/** Follows each chain from its plain write, or from the start. Undefined: the heap is full. */
 function chain(
   part: Part,
   clusters: ReadonlyMap<RegisterValue, Cluster>,
   initial: RegisterValue,
-): Block[] | Conflict {
+  budget: Budget,
+): Block[] | Conflict | undefined {
   const { operations, call, ret } = part;
   const blocks: Block[] = [];
   for (const start of clusters.values()) {
     const isStart = start.writer === nobody || operations[start.writer]!.f === 'write';
     if (!isStart) continue;
+    if (!budget.hasRoom(blocks.length)) return undefined;
     const order: number[] = [];
     const members: Cluster[] = [];
     for (let cluster: Cluster | undefined = start; cluster !== undefined;) {
@@ -167,7 +176,8 @@ function chain(
       if (ret[i]! < f) [f, first] = [ret[i]!, i];
       if (call[i]! > s) [s, last] = [call[i]!, i];
     }
-    blocks.push({ clusters: members, order, f, first, s, last });
+    // Copies take the room that they need; a list that was pushed to has room for seventeen.
+    blocks.push({ clusters: members.slice(), order: order.slice(), f, first, s, last });
   }
   const chained = new Set<Cluster>();
   for (const block of blocks) for (const cluster of block.clusters) chained.add(cluster);

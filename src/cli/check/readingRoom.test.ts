@@ -10,10 +10,10 @@ const directory = mkdtempSync(join(tmpdir(), 'reading-room-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 const count = 200_000;
-/** The quarter that stays free must be more than V8 needs between two looks, on any Node. */
-const heapMib = 48;
 
-function check(name: string, event: (process: number, type: string, value: number) => string) {
+type Event = (process: number, type: string, value: number) => string;
+
+function check(name: string, event: Event, heapMib: number) {
   const events = Array.from({ length: count }, (_, i) =>
     ['invoke', 'ok'].map((type) => event(i % 5, type, i)).join('\n'),
   );
@@ -32,19 +32,24 @@ function check(name: string, event: (process: number, type: string, value: numbe
   return { status, ...(JSON.parse(stdout) as object) };
 }
 
+const inOtherNames: Event = (client, event, value) =>
+  JSON.stringify({ client, event, op: 'write', value, time: value });
+
 test.each([
   [
     'events of Jepsen',
     (process: number, type: string, value: number) =>
       `{:process ${process}, :type :${type}, :f :write, :value [${value % 9} ${value}]}`,
   ],
-  [
-    'names of others',
-    (client: number, event: string, value: number) =>
-      JSON.stringify({ client, event, op: 'write', value, time: value }),
-  ],
+  ['names of others', inOtherNames],
 ])('%s', (name, event) => {
-  const said = check(name, event);
+  const said = check(name, event, 48);
   expect(said).toMatchObject({ status: 2, verdict: 'unknown' });
   expect(JSON.stringify(said)).toMatch(/of at most 48 MiB at line \d+; give Node more: NODE_OPT/);
+});
+
+test('a register that can be read, and not be judged', () => {
+  const said = check('one register', inOtherNames, 112);
+  expect(said).toMatchObject({ status: 2, verdict: 'unknown', operations: count });
+  expect(JSON.stringify(said)).toContain('nine tenths of its limit of 112 MiB');
 });

@@ -10,6 +10,8 @@ import { heapUse } from '../../runtime/heapUse';
 const mib = 1024 * 1024;
 /** What is read must leave room to pair the operations, and to judge them. */
 const shareMax = 0.75;
+/** V8 ends a process some 10 MiB below its limit, and one piece of a file can add as much. */
+const freeBytesMin = 24 * mib;
 /** A history that fits needs this much more than it holds while it is read. */
 const spare = 1.6;
 
@@ -18,6 +20,11 @@ export class NoRoom extends HistoryError {
   constructor(message: string) {
     super('limit', message);
   }
+}
+
+/** Half of the smallest heaps stays usable, so that short histories are still read there. */
+function aliveBytesMax(limitBytes: number): number {
+  return Math.max(limitBytes / 2, Math.min(shareMax * limitBytes, limitBytes - freeBytesMin));
 }
 
 export class ReadingRoom {
@@ -34,11 +41,12 @@ export class ReadingRoom {
     this.lines += lineEnds;
     this.characters += characters;
     const { usedBytes, limitBytes } = heapUse();
-    if (usedBytes <= Math.max(shareMax * limitBytes, this.doubtfulBytes)) return;
+    const mostBytes = aliveBytesMax(limitBytes);
+    if (usedBytes <= Math.max(mostBytes, this.doubtfulBytes)) return;
     collectGarbage();
     const alive = heapUse().usedBytes;
-    this.doubtfulBytes = (alive + limitBytes) / 2;
-    if (alive > shareMax * limitBytes) throw this.full(alive, limitBytes);
+    this.doubtfulBytes = Math.min((alive + limitBytes) / 2, limitBytes - freeBytesMin);
+    if (alive > mostBytes) throw this.full(alive, limitBytes);
   }
 
   private full(alive: number, limit: number): NoRoom {
