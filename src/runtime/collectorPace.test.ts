@@ -1,27 +1,28 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { growthPercent } from './collectorPace';
+import { ALLOWANCE_BYTES_MAX, ALLOWANCE_BYTES_MIN, growthPercent } from './collectorPace';
 
 const MIB = 2 ** 20;
 
 describe('the growth of a heap between two collections', () => {
-  it('is within the allowance and four times the heap, and left to V8 beyond the allowance', () => {
-    const bytes = fc.integer({ min: 1, max: 2 ** 40 });
+  it('is within the allowance in a small heap, and left to V8 in a large one', () => {
+    const bytes = fc.integer({ min: 1, max: 2 * ALLOWANCE_BYTES_MAX });
+    const allowances = fc.integer({ min: ALLOWANCE_BYTES_MIN, max: ALLOWANCE_BYTES_MAX });
     fc.assert(
-      fc.property(bytes, bytes, (heap, allowance) => {
+      fc.property(bytes, allowances, (heap, allowance) => {
         const percent = growthPercent(heap, allowance);
         expect(Number.isInteger(percent)).toBe(true);
         expect(percent).toBeLessThanOrEqual(400);
         expect((heap * percent) / 100).toBeLessThanOrEqual(allowance);
-        expect(percent > 0).toBe(heap < allowance);
+        expect(percent > 0).toBe(heap < ALLOWANCE_BYTES_MAX);
       }),
     );
   });
 
   it('uses up the allowance where that is less than four times the heap', () => {
-    expect(growthPercent(32 * MIB, 64 * MIB)).toBe(200);
-    expect(growthPercent(8 * MIB, 64 * MIB)).toBe(400);
+    expect(growthPercent(24 * MIB, 48 * MIB)).toBe(200);
+    expect(growthPercent(8 * MIB, 48 * MIB)).toBe(400);
   });
 });
 
@@ -33,7 +34,7 @@ describe('the growth of a heap between two collections', () => {
 const PROGRAM = `
   const { PerformanceObserver, constants } = require('node:perf_hooks');
   const { paceCollector } = require(process.argv[1]);
-  const stop = process.argv[2] === 'paced' ? paceCollector(64 * 2 ** 20) : () => undefined;
+  const stop = process.argv[2] === 'paced' ? paceCollector(() => Infinity) : () => undefined;
   let full = 0;
   const count = (list) => {
     for (const { detail } of list.getEntries()) {
@@ -54,13 +55,39 @@ const PROGRAM = `
   turn();
 `;
 
+/**
+ * Objects that live through a collection of the young, which makes V8 give the young more room.
+ * The pace is looked at after each turn, not by the clock. Prints the most room that there was.
+ */
+const SURVIVORS = `
+  const { getHeapSpaceStatistics } = require('node:v8');
+  const { paceCollector } = require(process.argv[1]);
+  let look;
+  globalThis.setInterval = (run) => ({ unref: () => (look = run) });
+  paceCollector(() => Number(process.argv[2]));
+  const alive = [];
+  let most = 0;
+  for (let turn = 0; turn < 4000; turn++) {
+    alive[turn % 40] = Array.from({ length: 1000 }, (_, i) => ({ i, turn }));
+    look();
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+    most = Math.max(most, young.space_used_size + young.space_available_size);
+  }
+  console.log(most);
+`;
+
+function printedBy(program: string, argument: string): number {
+  const module = join(__dirname, 'collectorPace.ts');
+  const argv = ['--expose-gc', '-r', 'esbuild-register', '-e', program, module, argument];
+  return Number(execFileSync(process.execPath, argv, { encoding: 'utf8' }));
+}
+
 describe('a process that is paced', () => {
-  it('collects everything less often, and ends by itself', () => {
-    const collections = (how: string): number => {
-      const module = join(__dirname, 'collectorPace.ts');
-      const argv = ['--expose-gc', '-r', 'esbuild-register', '-e', PROGRAM, module, how];
-      return Number(execFileSync(process.execPath, argv, { encoding: 'utf8' }));
-    };
-    expect(collections('paced')).toBeLessThan(collections('free'));
+  it('collects everything less often under a heavy load, and ends by itself', () => {
+    expect(printedBy(PROGRAM, 'paced')).toBeLessThan(printedBy(PROGRAM, 'free'));
+  });
+
+  it('gives its young objects less room under a light load than under a heavy one', () => {
+    expect(printedBy(SURVIVORS, '0')).toBeLessThan(printedBy(SURVIVORS, 'Infinity'));
   });
 });

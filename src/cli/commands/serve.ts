@@ -249,9 +249,6 @@ function toConfig(options: ServeOptions): MemberConfig {
   };
 }
 
-/** Of garbage between two full collections: some of what a member under load may take at all. */
-const COLLECTOR_ALLOWANCE_BYTES = 48 * 2 ** 20;
-
 async function serve(options: ServeOptions): Promise<void> {
   const logger = new Logger(
     options.logLevel,
@@ -260,7 +257,6 @@ async function serve(options: ServeOptions): Promise<void> {
   );
   // What grpc-js would print by itself comes back as errors, which are logged or shown.
   setLogVerbosity(logVerbosity.NONE);
-  const stopPacing = paceCollector(COLLECTOR_ALLOWANCE_BYTES);
   let member: Member;
   try {
     member = await Member.start(toConfig(options), logger);
@@ -278,6 +274,8 @@ async function serve(options: ServeOptions): Promise<void> {
     // Bad flags, a port in use, a directory that can't be written: the user's to mend.
     throw error instanceof ConfigError ? new UsageError(error.message) : error;
   }
+  // Not earlier: once a flag of V8 is set, Node compiles its own modules instead of loading them.
+  const stopPacing = paceCollector(() => member.garbageAllowanceBytes);
   const reason = await untilStopped(member);
   if (reason === 'signal') await member.handOver();
   await member.close();

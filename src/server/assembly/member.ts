@@ -57,6 +57,15 @@ export class Member {
   }
 
   /**
+   * Garbage that may come together between two full collections. The entries that are not applied
+   * yet tell how many clients there are; their size must not decide about a member's memory.
+   */
+  get garbageAllowanceBytes(): number {
+    const { node, machine } = this.driver;
+    return (node.lastIndex - machine.appliedIndex) * GARBAGE_BYTES_PER_ENTRY;
+  }
+
+  /**
    * Gives leadership away, so that the others do not have to wait for an election: before `close`.
    * Does nothing without another voter to take it.
    */
@@ -219,6 +228,8 @@ export class Member {
   }
 }
 
+/** 16 clients cost no more time with the least that is allowed; 256 need the most. */
+const GARBAGE_BYTES_PER_ENTRY = 512 * 1024;
 /** Without a load for so long a member gives back what it does not need. */
 const IDLE_MS = 5_000;
 /** Two election timeouts with the default settings. */
