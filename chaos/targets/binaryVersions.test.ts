@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { assertMixable, versionOf } from './binaryVersions';
-import { versionsOf } from './etcdProcess';
+import { cheapHashFlags, versionsOf } from './etcdProcess';
 import { RunningVersions } from './runningVersions';
 import { wishedFlags } from './wishedFlags';
 
@@ -78,6 +78,14 @@ describe('flags that differ by version', () => {
       expect(wishedFlags(version, wishes).join(' ')).toBe(now);
     }
     expect(wishedFlags('3.6.17', {})).toEqual([]);
+  });
+
+  it.each([
+    ['etcd Version: 3.4.23', ['--bcrypt-cost', '4']],
+    ['etcd Version: 3.3.27', []],
+    ['another store 1.0', []],
+  ])('for cheap hashes: %s gets %j', (says, flags) => {
+    expect(cheapHashFlags(binary('store', says))).toEqual(flags);
   });
 });
 

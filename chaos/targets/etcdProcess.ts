@@ -17,6 +17,8 @@ export interface EtcdProcessOptions extends Omit<
   readonly newer?: string;
   /** What needs flags that differ by version. Default nothing. */
   readonly byVersion?: WishesByVersion;
+  /** Passwords are hashed at the least cost, where the binary is an etcd that can. Default false. */
+  readonly cheapHashes?: boolean | undefined;
 }
 
 function isExecutable(path: string): boolean {
@@ -65,16 +67,27 @@ export function versionsOf(binary: string, newer: string): EtcdVersions {
 
 type EtcdVersions = NonNullable<ProcessClusterOptions['versions']>;
 
+/** Other stores stand in for etcd's binary, and would not start with a flag that they lack. */
+export function cheapHashFlags(command: string): readonly string[] {
+  try {
+    return /^3\.[0-3]\./.test(versionOf(command)) ? [] : ['--bcrypt-cost', '4'];
+  } catch (error) {
+    if (error instanceof TargetError) return [];
+    throw error;
+  }
+}
+
 /**
  * A cluster of real etcd.
  * @throws TargetError `notFound` when there is no such binary.
  */
 export function etcdProcess(options: EtcdProcessOptions = {}): ProcessCluster {
-  const { binary = 'etcd', newer, byVersion = {}, argvExtra = [], ...rest } = options;
+  const { binary = 'etcd', newer, byVersion = {}, cheapHashes, argvExtra = [], ...rest } = options;
   const command = commandOf(binary);
   const versions = newer === undefined ? {} : { versions: versionsOf(binary, newer) };
   const isWished = Object.values(byVersion).some((wish) => wish !== undefined);
   const wished = isWished ? wishedFlags(versionOf(command), byVersion) : [];
-  const common = { target: 'etcd', command, argvExtra: [...argvExtra, ...wished] };
+  const hashing = cheapHashes === true ? cheapHashFlags(command) : [];
+  const common = { target: 'etcd', command, argvExtra: [...hashing, ...argvExtra, ...wished] };
   return new ProcessCluster({ ...rest, ...versions, ...common });
 }

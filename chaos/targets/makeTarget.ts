@@ -51,6 +51,8 @@ export interface ClusterWishes extends WishesByVersion {
   readonly disks?: DiskKind;
   readonly fakeClock?: boolean;
   readonly tls?: boolean;
+  /** Passwords are hashed in a millisecond, not in sixty. */
+  readonly cheapHashes?: boolean;
   /** Members that are upgraded already, where there are two versions. Default half of them. */
   readonly upgraded?: number;
 }
@@ -87,7 +89,7 @@ async function make(
   signal: AbortSignal | undefined,
 ): Promise<Cluster> {
   const { memberCount = 3, electionMs, snapshotCount, catchUpEntries, ...others } = wishes;
-  const { quotaBytes, progressSeconds, leaseCheckpoints, ...own } = others;
+  const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...own } = others;
   const isGuarded = 'tls' in choice && choice.tls === true;
   const ofProcesses = isGuarded ? { ...own, tls: true } : own;
   const flags = (...names: readonly (readonly [string, number | undefined])[]): string[] =>
@@ -110,15 +112,22 @@ async function make(
       const binaries = { ...(binary && { binary }), ...(newer && { newer }) };
       const byVersion = { progressSeconds, leaseCheckpoints };
       // Members that restart forget all logins, and a busy machine hashes for seconds.
-      const hashing = wishes.access === undefined ? [] : ['--bcrypt-cost', '4'];
+      const hashing = { cheapHashes: cheapHashes ?? wishes.access !== undefined };
       // Of a flag that is given twice the last one counts.
       const timed = flags(
         ['--election-timeout', electionMs],
         ['--heartbeat-interval', electionMs && electionMs / 10],
       );
       const given = choice.flags === undefined ? [] : [...choice.flags, ...timed];
-      const argvExtra = [...given, ...etcd.argvExtra, ...hashing];
-      return etcdProcess({ ...etcd, ...ofProcesses, ...binaries, byVersion, argvExtra });
+      const argvExtra = [...given, ...etcd.argvExtra];
+      return etcdProcess({
+        ...etcd,
+        ...ofProcesses,
+        ...binaries,
+        ...hashing,
+        byVersion,
+        argvExtra,
+      });
     }
     case 'image':
       return imageContainers(choice.image, etcd).probe(signal);

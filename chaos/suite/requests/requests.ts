@@ -72,7 +72,7 @@ const parts = [
     play: playCalls,
     first: oddCalls,
     share: 0.2,
-    wishes: single,
+    wishes: { ...single, cheapHashes: true },
   },
   {
     heading: answers,
