@@ -37,8 +37,9 @@ export function checkFlow(node: RaftNode, to: NodeId, known: Index): void {
   const isOther = node.role === 'leader' && to !== node.id;
   const progress = isOther ? node.progressOf(to) : undefined;
   if (progress === undefined || progress.matchIndex <= known) return;
-  const { state, paused, nextIndex } = progress;
-  if (state !== 'replicate' || paused || nextIndex > node.lastIndex) return;
+  const { state, paused, inflightsFull, nextIndex } = progress;
+  // An answer ends a pause even where what it frees leaves the window full of bytes.
+  if (state !== 'replicate' || paused || inflightsFull || nextIndex > node.lastIndex) return;
   throw new Violation(`node ${to} has room for entry ${nextIndex}, and does not get it`);
 }
 
