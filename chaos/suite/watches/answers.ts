@@ -183,20 +183,28 @@ const idsAgain: ClusterTest = {
         await stage.rest(random.integer(4));
         listener.stream.cancel(1n);
         if (!(await isSaid('canceled', round + 1))) return undecided('no end of a watch in 20 s');
+        const stray = round % 2 === 1 ? strayEvent(listener) : undefined;
+        if (stray !== undefined) return stray;
       }
     } finally {
       stop.abort();
       await Promise.all(busy);
     }
-    let watches = 0;
-    for (const { kind, text, revision } of listener.heard) {
-      if (kind === 'created') watches += 1;
-      if (kind !== 'event' || watches % 2 === 1) continue;
-      return broken(`the watch on "new" was told ${text} at revision ${revision}`, 'no event');
-    }
-    return held({ watches, events: listener.of('event').length });
+    const events = listener.of('event').length;
+    return strayEvent(listener) ?? held({ watches: 2 * rounds, events });
   },
 };
+
+/** Every second watch is on a key that nobody writes. */
+function strayEvent(listener: Listener): Judgement | undefined {
+  let watches = 0;
+  for (const { kind, text, revision } of listener.heard) {
+    if (kind === 'created') watches += 1;
+    if (kind !== 'event' || watches % 2 === 1) continue;
+    return broken(`the watch on "new" was told ${text} at revision ${revision}`, 'no event');
+  }
+  return undefined;
+}
 
 export const watchAnswerSituations: readonly ClusterTest[] = [
   periodicProgress,
