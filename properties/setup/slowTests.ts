@@ -46,6 +46,8 @@ export const slowTests: Readonly<Record<string, string>> = {
   'chaos/suite/realClients/etcdctl.test.ts': 'calls etcdctl some hundred times',
   'chaos/suite/realClients/membershipErrors.test.ts': 'changes the membership of real stores',
   'chaos/suite/resources/costs.test.ts': 'gives members with one defect enough to do to show it',
+  'chaos/suite/longLives/longLives.test.ts': 'ages members with one defect until it shows',
+  'chaos/suite/stored/acceptedValues.test.ts': 'restarts real members with one defect',
   'chaos/suite/watches/reference.test.ts': 'fills the buffers of real members',
   'chaos/stage/stage.test.ts': 'puts clients and faults on real members',
   'chaos/targets/storeInUse/footprint.test.ts': 'looks for what runs leave behind in a real store',

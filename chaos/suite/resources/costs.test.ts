@@ -1,27 +1,9 @@
 /** What costs more with each key, and what is never given back, is found in a member. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
-import { play, type ClusterTest, type Judgement, type Stage } from '../../stage';
+import type { Stage } from '../../stage';
 import { anonymousMiB } from '../../stage/gauges/memorySampler';
-import { planted, type Plant } from '../testing/plants';
+import { playedOn, type Plant } from '../testing/plants';
 import { costsOf, keyGrowth } from './costs';
 import { memoryAfter, type Memory } from './heldMemory';
-
-let directory: string;
-
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'crucible-costs-'));
-});
-
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
-
-async function playedOn(plant: Plant, situation: ClusterTest): Promise<Judgement> {
-  const makeCluster = () => Promise.resolve(planted(plant, directory));
-  const played = await play(situation, { makeCluster, seed: 'test' });
-  return played.stop === undefined ? played.found : played.stop;
-}
 
 it('a member that looks at all keys for one is found', async () => {
   const plant: Plant = {

@@ -2,10 +2,12 @@
  * Members of the reference with one defect: a script that Node loads before each member
  * changes one method of what was built.
  */
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { packageDirectory } from '../../../reports';
+import { play, type ClusterTest, type Judgement } from '../../stage';
 import type { ProcessCluster } from '../../targets/processCluster';
 import { referenceProcess } from '../../targets/referenceProcess';
 
@@ -38,4 +40,19 @@ prototype.${method} = function (...given) {
   const unbundled = join(packageDirectory(), 'src', 'packaging', 'testing', 'unbundled.cjs');
   const nodeArgv = ['--require', unbundled, '--require', script];
   return referenceProcess({ nodeArgv, memberCount, directory });
+}
+
+/** Plays a situation once, on as many members with that defect as it wishes for. */
+export async function playedOn(plant: Plant, situation: ClusterTest): Promise<Judgement> {
+  const directory = mkdtempSync(join(tmpdir(), 'crucible-planted-'));
+  try {
+    const played = await play(situation, {
+      makeCluster: (_, { memberCount = 3 }) =>
+        Promise.resolve(planted(plant, directory, memberCount)),
+      seed: 'test',
+    });
+    return played.stop === undefined ? played.found : played.stop;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 }

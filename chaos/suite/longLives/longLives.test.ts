@@ -1,0 +1,29 @@
+/** What goes wrong only after many leaders, or many watches, is found in a member. */
+import { playedOn, type Plant } from '../testing/plants';
+import { longLifeSituations } from './longLives';
+
+const situationOf = (name: string) => longLifeSituations.find((one) => one.name === name)!;
+
+it('a member that forgets its leases when it leads for the fifth time is found', async () => {
+  const plant: Plant = {
+    module: 'kv/lease',
+    className: 'Lessor',
+    method: 'promote',
+    first: 'if ((this.terms = (this.terms ?? 0) + 1) === 5) this.restore([], given[0]);',
+  };
+  const given = expect.stringMatching(/^no such lease on day \d+$/) as string;
+  const found = await playedOn(plant, situationOf('months-in-seconds'));
+  expect(found).toMatchObject({ verdict: 'fail', given });
+}, 300_000);
+
+it('a member that counts its watches in twelve bits is found', async () => {
+  const plant: Plant = {
+    module: 'kv/watch/watchStream',
+    className: 'WatchStream',
+    method: 'newId',
+    first: 'return right.apply(this, given) % 4096n;',
+  };
+  const found = await playedOn(plant, situationOf('ids-that-come-round'));
+  const given = 'after 4000 watches one gets the id of another';
+  expect(found).toMatchObject({ verdict: 'fail', given });
+}, 300_000);
