@@ -296,7 +296,7 @@ class RunningEndpoints implements RunningCluster {
     } finally {
       client.close();
     }
-    await this.footprint.begin();
+    await this.footprint.begin(this.capabilities.has('ownStore'));
   }
 
   members(): readonly Member[] {

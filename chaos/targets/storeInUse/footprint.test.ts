@@ -69,6 +69,24 @@ withProgram(describe, 'etcd', ['--version'])('the footprint of a run', () => {
     expect((await keys()).filter((key) => key.startsWith('crucible/run-'))).toHaveLength(2);
   });
 
+  it('of a run that was just killed goes before one that has the store alone', async () => {
+    const [killed, live, next] = [6, 7, 8].map(
+      (id) => new Footprint(id, { endpoints: [etcd.endpoint] }),
+    );
+    // What a kill leaves: a sign of life on a lease that nobody renews.
+    const lease = String(killed!.leases.next());
+    await client.leaseGrant({ ttlSeconds: 30, lease });
+    await client.put({ key: `${killed!.prefix}alive`, value: new Date().toISOString(), lease });
+    await client.put({ key: `${killed!.prefix}~maker`, value: 'raft-crucible' });
+    await live!.begin();
+    await next!.begin(true);
+    const left = await keys();
+    expect(left.filter((key) => key.startsWith(killed!.prefix))).toEqual([]);
+    expect(await leases()).not.toContain(lease);
+    expect(left).toContain(`${live!.prefix}alive`);
+    for (const run of [live, next, killed]) await run!.end();
+  });
+
   it('shows that it is alive while its first member is down', async () => {
     const sockets: Socket[] = [];
     const first = createServer((socket) => {

@@ -48,9 +48,13 @@ export class Footprint {
     this.client = new EtcdClient({ ...access, timeoutMs: requestMs });
   }
 
-  /** Removes what dead runs left, then says that this one is alive; throws when it may not. */
-  async begin(): Promise<void> {
-    await this.removeDead();
+  /**
+   * Removes what dead runs left, then says that this one is alive; throws when it may not.
+   *
+   * @param isAlone the run accounts for each revision, so no lease of a dead one may end beside it.
+   */
+  async begin(isAlone = false): Promise<void> {
+    await this.removeDead(isAlone);
     await this.sayAlive();
     this.renewing = setInterval(() => void this.renew(), renewMs);
     this.renewing.unref();
@@ -101,16 +105,34 @@ export class Footprint {
     }
   }
 
-  private async removeDead(): Promise<void> {
+  private async removeDead(isAlone: boolean): Promise<void> {
     for (const { prefix, block } of await this.otherRuns()) {
       const made = await this.read(`${prefix}${makerKey}`);
       if (made?.value !== maker) continue;
-      const alive = await this.read(`${prefix}${aliveKey}`);
-      const isKept = alive !== undefined && alive.lease !== undefined;
-      const since = Date.now() - Date.parse(alive?.value ?? '');
-      if (isKept || since < forgottenMs) continue;
+      if (await this.isAlive(prefix, isAlone)) continue;
       await this.remove(prefix, new RunLeases(block));
     }
+  }
+
+  private async isAlive(prefix: string, waits: boolean): Promise<boolean> {
+    const alive = await this.read(`${prefix}${aliveKey}`);
+    if (alive === undefined) return false;
+    if (alive.lease === undefined) return Date.now() - Date.parse(alive.value) < forgottenMs;
+    return !waits || !(await this.missesRenewals(alive.lease));
+  }
+
+  /** Waits for a renewal of that lease, until two are missing. False where the store does not tell. */
+  private async missesRenewals(lease: string): Promise<boolean> {
+    const silentSeconds = (2 * renewMs) / 1_000;
+    let before = Infinity;
+    for (let waited = 0; waited <= silentSeconds + 2; waited += 1) {
+      const left = await this.client.leaseTimeToLive({ lease });
+      if (left.type !== 'ok' || left.value.ttlSeconds > before) return false;
+      before = left.value.ttlSeconds;
+      if (before < aliveSeconds - silentSeconds) return true;
+      await pause(1_000);
+    }
+    return false;
   }
 
   private async read(key: string) {
