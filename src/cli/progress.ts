@@ -29,6 +29,10 @@ export class Progress {
     this.timeLeft = new TimeLeft(parts, () => this.nowMs() / 1_000);
   }
 
+  replan(names: readonly string[], seconds: number): void {
+    this.timeLeft?.replan(names, seconds);
+  }
+
   /** What is going on now; shown unless the last one was shown a moment ago. */
   update(doing: string): void {
     const text = this.timeLeft?.annotate(doing) ?? doing;

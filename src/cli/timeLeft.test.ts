@@ -16,3 +16,10 @@ it('counts down, and learns by how much parts overrun', () => {
   expect(at(500, 'b: healing')).toBe('2 of 3, about 60 s left: b: healing');
   expect(at(501, 'writing the report')).toBe('writing the report');
 });
+
+it('counts the time that later parts get from one that ended early', () => {
+  const parts = ['a', 'b', 'c'].map((name) => ({ name, seconds: 60 }));
+  const timeLeft = new TimeLeft(parts, () => 0);
+  timeLeft.replan(['b', 'c'], 90);
+  expect(timeLeft.annotate('b: starting')).toBe('2 of 3, about 3 min left: b: starting');
+});

@@ -14,10 +14,17 @@ export class TimeLeft {
   private readonly overruns: number[] = [];
 
   constructor(
-    private readonly parts: readonly PlannedPart[],
+    private parts: readonly PlannedPart[],
     private readonly nowSeconds: () => number = () => performance.now() / 1_000,
   ) {
     this.sinceSeconds = nowSeconds();
+  }
+
+  /** These parts get so many seconds each, in place of what was planned. */
+  replan(names: readonly string[], seconds: number): void {
+    this.parts = this.parts.map((part) =>
+      names.includes(part.name) ? { ...part, seconds } : part,
+    );
   }
 
   /** The line with the estimate before it; one that is of no part stays as it is. */

@@ -77,6 +77,7 @@ async function verify(
   const { situationSeconds = 0, sharesSeconds = false } = request;
   const leftSeconds = sharesSeconds ? Math.max(0, situationSeconds - metSeconds) : 0;
   const ofWorkloads = { ...request, chaosSeconds: request.chaosSeconds + leftSeconds };
+  progress.replan(request.workloads, ofWorkloads.chaosSeconds / request.workloads.length);
   const known = weighed([simulated, ...asked, ...met]);
   // What has split the cluster once would split it again, and hide all that a workload could find.
   const readsPastApart = asked.some(
