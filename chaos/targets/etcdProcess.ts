@@ -17,7 +17,7 @@ export interface EtcdProcessOptions extends Omit<
   readonly newer?: string;
   /** What needs flags that differ by version. Default nothing. */
   readonly byVersion?: WishesByVersion;
-  /** Passwords are hashed at the least cost, where the binary is an etcd that can. Default false. */
+  /** Passwords are hashed at the least cost, where the binary is an etcd. Default false. */
   readonly cheapHashes?: boolean | undefined;
 }
 

@@ -121,7 +121,7 @@ export class Footprint {
     return !waits || !(await this.missesRenewals(alive.lease));
   }
 
-  /** Waits for a renewal of that lease, until two are missing. False where the store does not tell. */
+  /** Waits for a renewal until two are missing. False where the store does not tell. */
   private async missesRenewals(lease: string): Promise<boolean> {
     const silentSeconds = (2 * renewMs) / 1_000;
     let before = Infinity;
