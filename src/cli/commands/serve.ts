@@ -6,6 +6,7 @@
 import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import { Command, Option } from 'commander';
 import { paceCollector } from '../../runtime/collectorPace';
+import { inlineLess } from '../../runtime/inlining';
 import { resolveDriverOptions } from '../../member/driverOptions';
 import { parseAutoCompaction, type AutoCompaction } from '../../server/maintenance/autoCompactor';
 import { ConfigError, parseCluster, parseUrls } from '../../server/config/clusterConfig';
@@ -275,6 +276,7 @@ async function serve(options: ServeOptions): Promise<void> {
     throw error instanceof ConfigError ? new UsageError(error.message) : error;
   }
   // Not earlier: once a flag of V8 is set, Node compiles its own modules instead of loading them.
+  inlineLess();
   const stopPacing = paceCollector(() => member.garbageAllowanceBytes);
   const reason = await untilStopped(member);
   if (reason === 'signal') await member.handOver();
