@@ -88,6 +88,6 @@ export function etcdProcess(options: EtcdProcessOptions = {}): ProcessCluster {
   const isWished = Object.values(byVersion).some((wish) => wish !== undefined);
   const wished = isWished ? wishedFlags(versionOf(command), byVersion) : [];
   const hashing = cheapHashes === true ? cheapHashFlags(command) : [];
-  const common = { target: 'etcd', command, argvExtra: [...hashing, ...argvExtra, ...wished] };
+  const common = { target: 'etcd', command, argvExtra: [...argvExtra, ...hashing, ...wished] };
   return new ProcessCluster({ ...rest, ...versions, ...common });
 }

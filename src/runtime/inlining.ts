@@ -1,8 +1,8 @@
 /**
  * Lets V8's optimizing compiler inline less, for the whole process.
  *
- * A member's time is spread over hundreds of functions, none of which takes more than a percent of
- * it. Compiling each with all that it calls costs more than the calls that it saves.
+ * A member's time is spread over hundreds of functions, the longest of which take about a percent
+ * of it. Compiling each with all that it calls costs more than the calls that it saves.
  */
 import { setFlagsFromString } from 'node:v8';
 
