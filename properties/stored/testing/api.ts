@@ -55,7 +55,11 @@ function exportWords(place: string, { kind, members = {}, signature = '' }: ApiE
   return [
     `${isType ? 'type' : kind} ${place}`,
     ...Object.keys(members).map((name) => `member ${name.replace(/\?$/, '')} of ${place}`),
-    ...(signature.match(/"[^"]*"/g) ?? []).map((text) => `${text} in ${place}`),
+    // The listings of some versions give a constant one signature, others a type for each member.
+    ...(
+      [signature, ...(kind === 'const' ? Object.values(members) : [])].join().match(/"[^"]*"/g) ??
+      []
+    ).map((text) => `${text} in ${place}`),
   ];
 }
 
