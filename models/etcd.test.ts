@@ -34,3 +34,9 @@ it('refuses to judge options that it does not model, unless they have their defa
   const plain = op.range('a', { end: 'c', sortOrder: 'ascend', minModRevision: 0 });
   expect(verdict([...puts, plain])).toBe('ok');
 });
+
+it.each([op.delete('a'), op.txn({})])('takes a rejected $f for one without effect', (request) => {
+  const { f, key, value: input } = request;
+  const rejected = { id: 0, process: 0, f, key, input, output: null, call: 0, return: 1 };
+  expect(etcd().effect!({ ...rejected, outcome: 'fail' })).toBe('observe');
+});

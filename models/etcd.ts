@@ -148,7 +148,8 @@ function effect(operation: Operation): Effect {
   if (f === 'leaseGrant') return 'observe';
   if (f === 'leaseRevoke') return outcome === 'info' ? 'update' : 'any';
   if (outcome === 'info') return canChange(operation) ? 'update' : 'observe';
-  return isChange(operation) ? 'any' : 'observe';
+  // A rejected request has changed nothing, and has no response that `isChange` could read.
+  return outcome === 'ok' && isChange(operation) ? 'any' : 'observe';
 }
 
 function roleOf(operation: Operation, attached: AttachedKeys | undefined): Role {
