@@ -1,18 +1,13 @@
-/**
- * Histories of recorders that are no part of this project, with the answers that they deserve.
- * RAFT_CRUCIBLE_CASES names their folder (default: ../shared/cases beside this repository).
- */
+/** Small histories in the forms that home-made recorders write, each with its expected verdict. */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCheck } from '../commands/check';
 import type { CheckOptions } from '../commands/check';
 
-const folder = process.env['RAFT_CRUCIBLE_CASES'] ?? join(__dirname, '../../../../shared/cases');
-const list = join(folder, 'expected.tsv');
-const isHere = existsSync(list);
+const folder = join(__dirname, 'testing', 'cases');
 
-const cases = (isHere ? readFileSync(list, 'utf8') : '')
+const cases = readFileSync(join(folder, 'expected.tsv'), 'utf8')
   .split('\n')
   .slice(1)
   .map((line) => line.split('\t'))
@@ -44,8 +39,7 @@ function isOther(expected: string, code: number, out: string): boolean {
   return expected.includes('what was not judged') && out.includes('not judged');
 }
 
-describe('cases of others', () => {
-  if (!isHere) test.todo(`skipped: no cases in ${folder}`);
+describe('a history from a home-made recorder', () => {
   for (const [file, expected] of cases) {
     test(`${file}: ${expected}`, async () => {
       let out = '';
