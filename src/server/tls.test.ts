@@ -1,6 +1,6 @@
 /** TLS for clients and between members, with certificates made for the test. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,18 +21,21 @@ function openssl(...args: readonly string[]): void {
   execFileSync('openssl', args, { cwd: directory, stdio: 'pipe' });
 }
 
-/** An authority of its own, or a certificate for 127.0.0.1 that `signedBy` vouches for. */
+/**
+ * A self-signed CA, or a certificate for 127.0.0.1 that `signedBy` signs. The commands avoid
+ * `req -CA`, which needs OpenSSL 3, because macOS has LibreSSL.
+ */
 function certificate(name: string, signedBy?: string): Certificate {
-  const subject = ['-subj', `/CN=${name}`, '-days', '2'];
-  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-  const out = ['-keyout', `${name}.key`, '-out', `${name}.crt`];
-  const signer =
-    signedBy === undefined ? [] : ['-CA', `${signedBy}.crt`, '-CAkey', `${signedBy}.key`];
-  const use =
-    signedBy === undefined
-      ? ['-addext', 'basicConstraints=critical,CA:TRUE']
-      : ['-addext', 'subjectAltName=IP:127.0.0.1', '-addext', 'basicConstraints=CA:FALSE'];
-  openssl('req', '-x509', ...key, ...subject, ...out, ...signer, ...use);
+  const isCa = signedBy === undefined;
+  const extensions = isCa ? 'basicConstraints=critical,CA:TRUE' : 'subjectAltName=IP:127.0.0.1';
+  writeFileSync(join(directory, 'extensions'), `${extensions}\n`);
+  openssl('ecparam', '-name', 'prime256v1', '-genkey', '-noout', '-out', `${name}.key`);
+  openssl('req', '-new', '-key', `${name}.key`, '-subj', `/CN=${name}`, '-out', 'request');
+  const signer = isCa
+    ? ['-signkey', `${name}.key`]
+    : ['-CA', `${signedBy}.crt`, '-CAkey', `${signedBy}.key`, '-CAcreateserial'];
+  const request = ['-req', '-in', 'request', '-days', '2', '-sha256', '-extfile', 'extensions'];
+  openssl('x509', ...request, ...signer, '-out', `${name}.crt`);
   const read = (kind: string): Buffer => readFileSync(join(directory, `${name}.${kind}`));
   return { cert: read('crt'), key: read('key') };
 }

@@ -150,9 +150,10 @@ describe('the metrics of a member', () => {
     }
     expect(seen.get('mem_inflight_bytes')).toBe(0);
     expect(seen.get('process_resident_memory_bytes')).toBeGreaterThan(2 ** 24);
-    expect(seen.get('process_anonymous_memory_bytes')).toBeLessThan(
-      seen.get('process_resident_memory_bytes')!,
-    );
+    const anonymous = seen.get('process_anonymous_memory_bytes');
+    // Only Linux reports anonymous memory; other systems must leave the gauge out.
+    if (process.platform !== 'linux') expect(anonymous).toBeUndefined();
+    else expect(anonymous).toBeLessThan(seen.get('process_resident_memory_bytes')!);
   });
 
   it('count watches while they are open', async () => {

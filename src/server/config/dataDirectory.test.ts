@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openDataDirectory, RemovedMemberError } from './dataDirectory';
+import { openDataDirectory, RemovedMemberError, startTime } from './dataDirectory';
 
 const config = { name: 'n1', token: 'token' };
 const identity = { ...config, clusterId: 1, memberId: 2, joined: false, removed: false };
@@ -47,8 +47,8 @@ describe('a data directory', () => {
     openDataDirectory(directory, config);
     const lock = join(directory, 'member', 'lock');
     // The parent of the test process is certainly alive, and is not this process.
-    const stat = readFileSync(`/proc/${process.ppid}/stat`, 'utf8');
-    const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
+    const started = startTime(process.ppid);
+    expect(started).toMatch(/^\S+$/);
     writeFileSync(lock, `${process.ppid} ${started}`);
     expect(() => openDataDirectory(directory, config)).toThrow(`in use by process ${process.ppid}`);
   });

@@ -7,6 +7,7 @@
  * The lock names a process by pid *and* start time, so that a reused pid, as of the next start of a
  * container, does not count as the old process.
  */
+import { spawnSync } from 'node:child_process';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectories } from '../../runtime/makeDirectories';
@@ -140,10 +141,16 @@ function isAlive(pid: number, started: string | undefined): boolean {
   return now === undefined || started === undefined || started === '' || now === started;
 }
 
-/** Field 22 of /proc/PID/stat; undefined where there is no such file. */
-function startTime(pid: number): string | undefined {
-  const stat = readIfThere(`/proc/${pid}/stat`);
-  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
+/** When a process started, as one word. It tells the lock's owner from a later user of its pid. */
+export function startTime(pid: number): string | undefined {
+  if (process.platform === 'linux') {
+    const stat = readIfThere(`/proc/${pid}/stat`);
+    return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
+  }
+  // Every member must get the same text, whatever its locale and time zone.
+  const options = { encoding: 'utf8', env: { ...process.env, LC_ALL: 'C', TZ: 'UTC' } } as const;
+  const { stdout, status } = spawnSync('ps', ['-o', 'lstart=', '-p', String(pid)], options);
+  return status === 0 ? stdout.trim().replaceAll(/\s+/g, '_') : undefined;
 }
 
 function readIfThere(path: string): string | undefined {
