@@ -30,10 +30,14 @@ export interface ChaosMatchers {
 }
 
 /* oxlint-disable typescript/no-namespace, typescript/no-empty-object-type */
-// The assertions of Vitest extend this interface too.
 declare global {
   namespace jest {
     interface Matchers<R, T = {}> extends ChaosMatchers {}
+  }
+  // Vitest's assertions extend Chai's in every version. Augmenting the module `vitest` instead
+  // would not reach ES modules from our CommonJS declarations.
+  namespace Chai {
+    interface Assertion extends ChaosMatchers {}
   }
 }
 
