@@ -91,7 +91,8 @@ describe('counterexamples', () => {
       }),
       { numRuns: 1000 },
     );
-    expect(failed).toBeGreaterThan(200);
+    // This guards against a vacuous pass. The count is about 230, with a deviation of about 15.
+    expect(failed).toBeGreaterThan(100);
   });
 
   test('of all ten bad keys of 50 clients have a handful of operations each', () => {

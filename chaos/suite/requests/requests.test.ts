@@ -30,12 +30,15 @@ const seconds = 80;
 const shrinkMs = 80_000;
 const { signal } = new AbortController();
 
+const scratch = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
 async function ask(urls: readonly string[], requestSeconds: number) {
   const properties = await requestsProperties({
     target: { kind: 'endpoints', urls },
     requestSeconds,
     seed: 'requests',
-    directory: '',
+    directory: mkdtempSync(join(scratch, 'run-')),
     findingsMax: 1,
     shrinkMs,
     progress: new Progress({ isTTY: false, write: () => undefined }),
@@ -197,11 +200,11 @@ it('a property that was not tested is not reported as ok', async () => {
       seed: 'ended',
       directory,
       signal: ending.signal,
-      progress: new Progress({
-        isTTY: true,
-        columns: 200,
-        write: (text) => void (/requests: [1-9]/.test(text) && ending.abort()),
-      }),
+      // `Progress` skips updates that come in quick succession, which would delay the abort.
+      progress: {
+        update: (text) => void (/requests: [1-9]/.test(text) && ending.abort()),
+        line: () => undefined,
+      },
     });
     expect(properties.map(({ id, verdict }) => `${id} ${verdict}`)).toEqual([
       'requests-lasting unknown',
@@ -216,7 +219,7 @@ it('a property that was not tested is not reported as ok', async () => {
 });
 
 if (findOnPath('etcd') === undefined) {
-  it.todo('skipped: there is no etcd on PATH');
+  it.todo('skipped: no etcd on PATH');
 } else {
   it('a request that ends every version of etcd is found, and shown in a few lines', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
