@@ -14,6 +14,7 @@ export { clusterFileNamed, readClusterFile } from './targets/clusterFile/cluster
 export { ClusterFileError } from './targets/clusterFile/document';
 export { makeTarget, withoutUsers } from './targets/makeTarget';
 export type { Runtime, TargetChoice } from './targets/makeTarget';
+export { isStoreVariable } from './targets/programEnvironment';
 export { neverAsked, profileNames, profiles } from './profile';
 export type { ProfileName } from './profile';
 export { rehearse } from './rehearsal/rehearse';

@@ -89,6 +89,8 @@ export interface Member {
   readonly clientUrl: string;
   /** The process id, where there is one and it is alive. */
   readonly pid: number | undefined;
+  /** Anonymous memory as the container engine reports it, for a member whose pid we cannot see. */
+  readonly reportedMemoryBytes?: number | undefined;
   readonly state: MemberState;
 }
 

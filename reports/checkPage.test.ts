@@ -222,4 +222,4 @@ describeIf('the page in a browser', () => {
   });
 });
 
-if (!ran) it.todo('skipped: there is no chromium; the variable CHROMIUM may name one');
+if (!ran) it.todo('skipped: no chromium on PATH');

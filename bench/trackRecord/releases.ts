@@ -5,6 +5,7 @@ import { delimiter, join, resolve } from 'node:path';
 
 import { findOnPath } from '../../chaos/targets/etcdProcess';
 import { compare, lineOf } from '../../reports/diagnosis/upstream';
+import { programEnvironment } from '../../chaos/targets/programEnvironment';
 
 export interface Release {
   readonly store: 'etcd' | 'kine';
@@ -49,7 +50,7 @@ export function releaseOf(name: string, directory: string): Release {
 }
 
 function ofBinary(binary: string): Release {
-  const told = execFileSync(binary, ['--version'], { encoding: 'utf8' });
+  const told = execFileSync(binary, ['--version'], { encoding: 'utf8', env: programEnvironment() });
   const [, store, version] = /^(etcd|kine) version:? v?(\d\S+)/i.exec(told) ?? [];
   if (version === undefined) throw new Error(`${binary} names no release of etcd or kine: ${told}`);
   return { store: store as Release['store'], version, binary };

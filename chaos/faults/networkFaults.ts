@@ -17,12 +17,12 @@ const slowColour = '#3c9d8f';
 /** Members that have nothing to send to each other still send heartbeats within this time. */
 const trafficLimitMs = 2_000;
 
-/** False when no traffic has met the fault on any of the links, and none comes. */
+/** True only if the target confirms that traffic met the fault on at least one of the links. */
 async function hitsTraffic(cluster: RunningCluster, links: Links): Promise<boolean> {
   const deadline = performance.now() + trafficLimitMs;
   for (;;) {
     const isLast = links.length === 0 || performance.now() >= deadline;
-    for (const [from, to] of links) if ((await cluster.wasHit?.(from, to)) ?? true) return true;
+    for (const [from, to] of links) if (await cluster.wasHit?.(from, to)) return true;
     if (isLast) return false;
     await pause(25);
   }

@@ -14,6 +14,7 @@ import { planForData, upgradesOf, type RehearsalPlan } from './plan';
 import type { RehearseOptions } from './rehearse';
 import { sealedPath, sealingCommand } from './sealedNetwork';
 import type { RehearsalStep } from './upgradeMembers';
+import { programEnvironment } from '../targets/programEnvironment';
 
 export interface RehearseDataOptions extends Omit<RehearseOptions, 'snapshot' | 'etcdutl'> {
   /** Of some or all members of one cluster. */
@@ -50,8 +51,7 @@ export async function rehearseData(options: RehearseDataOptions): Promise<void> 
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     // Ctrl-C reaches this process alone, which stops the other in order.
     detached: true,
-    // Variables such as ETCD_CONFIG_FILE or ETCD_WAL_DIR would lead etcd to the real data.
-    env: { PATH: sealedPath, TMPDIR: directory },
+    env: programEnvironment({ PATH: sealedPath, TMPDIR: directory }),
   });
   let end: SealedNews['end'];
   child.on('message', (news: SealedNews) => {

@@ -8,13 +8,14 @@ import { TargetError } from '../target';
 import { findOnPath } from '../targets/etcdProcess';
 import type { VersionedBinary } from '../targets/binaryVersions';
 import type { DataPlace } from '../targets/processCluster';
+import { programEnvironment } from '../targets/programEnvironment';
 
 const run = promisify(execFile);
 const answerLimitMs = 20_000;
 /** `etcdutl version: 3.5.36`. */
 const told = /version:\s*v?(\d+\.\d+\.\S+)/i;
 /** Before 3.4, etcdctl speaks the old API without it. */
-const environment = { ...process.env, ETCDCTL_API: '3' };
+const V3_API = { ETCDCTL_API: '3' };
 
 /**
  * What restores snapshots of this etcd: `etcdutl` beside it, also with the same ending, as in
@@ -47,7 +48,8 @@ export function restoreToolFor(etcd: VersionedBinary, named?: string): Versioned
 }
 
 function toolVersion(command: string): string | undefined {
-  const options = { encoding: 'utf8', timeout: answerLimitMs, env: environment } as const;
+  const env = programEnvironment(V3_API);
+  const options = { encoding: 'utf8', timeout: answerLimitMs, env } as const;
   return told.exec(spawnSync(command, ['version'], options).stdout)?.[1];
 }
 
@@ -74,7 +76,8 @@ export async function restore(
   };
   const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   try {
-    await run(command, ['snapshot', 'restore', snapshot, ...words], { env: environment });
+    const env = programEnvironment(V3_API);
+    await run(command, ['snapshot', 'restore', snapshot, ...words], { env });
   } catch (error) {
     const { stderr = '', message } = error as Error & { stderr?: string };
     const said = stderr.trim().split('\n').at(-1) ?? message;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { PropertyResult } from '../../reports';
 import type { ChaosResult } from '../options';
 import { neverAsked, profiles, type ProfileName } from '../profile';
-import { whyNotAllowed, type Cluster } from '../target';
+import { isNotCapable, whyNotAllowed, type Cluster } from '../target';
 import type { ClusterWishes } from '../targets/makeTarget';
 import { Unsupported } from './errors';
 import type { StageOptions } from './session';
@@ -69,7 +69,11 @@ export async function play<Found>(
     target = await makeCluster(place ?? '', wishesOf(test, options));
     const lacking = whyNotAllowed(test.needs, target) ?? test.whyNot?.(target, settings);
     if (lacking !== undefined) throw new Unsupported(lacking);
-    const stage = await Stage.open(target, { ...options, name, directory: place, healLimitMs });
+    const stageOptions = { ...options, name, directory: place, healLimitMs };
+    const stage = await Stage.open(target, stageOptions).catch((error: unknown) => {
+      // Some limits of the machine only show at the start, such as a mount that is denied.
+      throw isNotCapable(error) ? new Unsupported(error.message, { cause: error }) : error;
+    });
     stages.push(stage);
     return stage;
   };

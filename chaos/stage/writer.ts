@@ -2,7 +2,7 @@
 import type { MemorySample } from '../../models/memory';
 import type { Outcome } from '../../src/client';
 import { Undecided } from './errors';
-import { anonymousMiB } from './gauges/memorySampler';
+import { memberMiB } from './gauges/memorySampler';
 import type { Session } from './session';
 
 // In the sandbox of a user's Jest, each look at a global object costs a call into the engine.
@@ -122,8 +122,9 @@ export class Writer {
 
   /** Takes one sample of every member whose memory can be seen. */
   sample(): void {
-    for (const { name, pid } of this.session.cluster.members()) {
-      const anon = anonymousMiB(pid);
+    for (const member of this.session.cluster.members()) {
+      const { name } = member;
+      const anon = memberMiB(member);
       if (anon === null) continue;
       if (!this.curves.has(name)) this.curves.set(name, []);
       this.curves.get(name)!.push({ writtenBytes: this.writtenBytes, anonBytes: anon * MIB });

@@ -2,7 +2,6 @@
  * Situations on real members: what holds on the reference, and that a defect is found where one is
  * known to be.
  */
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +10,7 @@ import { findOnPath } from '../targets/etcdProcess';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { describeWithEtcd } from '../testing';
 import { playSituations, situations } from '.';
+import { versionOf } from '../targets/binaryVersions';
 
 let directory: string;
 
@@ -57,10 +57,10 @@ describe('the reference', () => {
 });
 
 // Both defects were mended after 3.5.21; `progress-before-the-start` first.
-const hasDefects = /etcd Version: 3\.(?:4\.|5\.(?:\d|1\d|2[01])\b)/;
+const hasDefects = /^3\.(?:4\.|5\.(?:\d|1\d|2[01])\b)/;
 
 describeWithEtcd('an etcd with known defects', () => {
-  const version = execFileSync(findOnPath('etcd')!, ['--version'], { encoding: 'utf8' });
+  const version = versionOf(findOnPath('etcd')!);
   if (!hasDefects.test(version)) {
     it.todo('skipped: the etcd on PATH is newer than 3.5.21');
     return;

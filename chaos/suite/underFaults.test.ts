@@ -9,7 +9,7 @@ import { reportOf } from '../report';
 import type { Cluster } from '../target';
 import { endpoints } from '../targets/endpoints';
 import { etcdProcess } from '../targets/etcdProcess';
-import { commandLine } from '../targets/processRegistry';
+import { commandLine } from '../targets/processTable';
 import { referenceProcess } from '../targets/referenceProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
 import { registerWorkload, txnWorkload } from '../workloads';

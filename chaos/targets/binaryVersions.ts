@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process';
 
 import { TargetError } from '../target';
+import { programEnvironment } from './programEnvironment';
 
 const answerLimitMs = 20_000;
 const told = /etcd Version:\s*v?(\d+)\.(\d+)\.(\S+)/;
@@ -20,6 +21,7 @@ export function versionOf(command: string): string {
   const { stdout, stderr, error } = spawnSync(command, ['--version'], {
     encoding: 'utf8',
     timeout: answerLimitMs,
+    env: programEnvironment(),
   });
   const match = told.exec(stdout);
   if (match !== null) return match.slice(1).join('.');

@@ -2,7 +2,7 @@
  * The faults of container clusters are tested for their effect on a real etcd, and that nothing is
  * left behind, however the runner ends. Needs Docker and the images of .ci/dockerImages.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -12,40 +12,14 @@ import { join } from 'node:path';
 import type * as Testcontainers from 'testcontainers';
 
 import { EtcdClient } from '../../src/client';
-import { localEtcdImage, programOf } from './containers/images';
+import { programOf } from './containers/images';
 import { connectContainerRuntime, type Engine } from './containers/runtime';
 import { decodeRunner, encodeRunner, fateOf, thisRunner } from './containers/runner';
 import { clusterLabel, labelsOf, sweepDeadRunners } from './containers/sweep';
 import type { RunningCluster } from '../target';
-import { quickTimings } from '../testing';
+import { describeWithDocker, quickTimings } from '../testing';
 import { waitFor } from '../wait';
 import { ContainerCluster, etcdContainers } from './containerCluster';
-
-/** Why the tests with containers cannot run here; undefined when they can. */
-function whyNot(): string | undefined {
-  const docker = (...argv: readonly string[]): string | undefined => {
-    const { status, stderr, error } = spawnSync('docker', argv, {
-      encoding: 'utf8',
-      timeout: 20_000,
-    });
-    return status === 0 ? undefined : (error?.message ?? stderr).trim().split('\n').at(-1);
-  };
-  const silent = docker('version', '--format', '{{.Server.Version}}');
-  if (silent !== undefined) return `Docker does not answer (${silent}): see .ci/dockerStart`;
-  const missing = docker('image', 'inspect', localEtcdImage);
-  if (missing !== undefined) return `no image ${localEtcdImage}: see .ci/dockerImages etcd`;
-  return undefined;
-}
-
-function describeWithDocker(title: string, block: () => void): void {
-  const reason = whyNot();
-  if (reason === undefined) {
-    describe(title, block);
-    return;
-  }
-  // Counted as not done, so that a run without Docker does not look like one with it.
-  describe(title, () => it.todo(`skipped: ${reason}`));
-}
 
 /** How many containers and networks there are, of one cluster or of any of this program's. */
 async function left(engine: Engine, label = 'raft-crucible'): Promise<number> {
@@ -200,7 +174,7 @@ describeWithDocker('a cluster of etcd containers', () => {
     expect(local.type === 'ok' && local.value.kvs.length).toBe(1);
     const read = await atMute.range({ key: 'heard' }, { timeoutMs: 500 });
     expect(read.type).not.toBe('ok');
-    expect(await cluster.wasHit!(mute, leader)).not.toBe(false);
+    expect(await cluster.wasHit!(mute, leader)).toBe(true);
     atLeader.close();
     atMute.close();
     // The cuts outlive the member: started again, it does not find its cluster.

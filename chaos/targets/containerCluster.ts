@@ -52,6 +52,8 @@ export interface ContainerClusterOptions extends StartedClusterOptions {
   readonly image: string;
   /** What comes before etcd's flags. Default: what the image says, see `programOf`. */
   readonly program?: readonly string[];
+  /** Replaces the image's entry point and command, e.g. `['etcd']`. Default: the image's own. */
+  readonly entrypoint?: readonly string[] | undefined;
   /** How long all members together may take to be ready. Default 60 000 ms. */
   readonly readyLimitMs?: number;
   /** Memory of each member's container in bytes. Default no limit. */
@@ -136,7 +138,7 @@ export class ContainerCluster implements Cluster {
   async start(signal?: AbortSignal): Promise<RunningCluster> {
     const runtime = await connectContainerRuntime();
     await sweepDeadRunners(runtime.engine);
-    await provideImage(runtime, this.options.image);
+    const image = await provideImage(runtime, this.options.image);
     const podImage = await providePodImage(runtime, this.options.podImage);
     const isTemporary = this.options.directory === undefined;
     const directory = isTemporary
@@ -145,7 +147,7 @@ export class ContainerCluster implements Cluster {
     await mkdir(directory, { recursive: true });
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await this.attempt({ runtime, podImage, directory, isTemporary, signal });
+        return await this.attempt({ runtime, image, podImage, directory, isTemporary, signal });
       } catch (error) {
         if (error instanceof PortTaken && attempt < startAttemptsMax) continue;
         if (isTemporary) await rm(directory, { recursive: true, force: true });
@@ -220,12 +222,13 @@ export class ContainerCluster implements Cluster {
   }
 
   private async placeMembers(
-    { runtime, directory }: Place,
+    { runtime, image, directory }: Place,
     layout: Layout,
   ): Promise<readonly PlacedContainer[]> {
-    const { image, environment = {}, memoryBytesMax, argvExtra = [] } = this.options;
+    const { entrypoint, environment = {}, memoryBytesMax, argvExtra = [] } = this.options;
     const { id, pods, tls } = layout;
-    const program = this.options.program ?? (await programOfImage(runtime, image));
+    const program =
+      this.options.program ?? (entrypoint ? [] : await programOfImage(runtime, image));
     const scheme = tls === undefined ? 'http' : 'https';
     const peerUrlOf = ({ address }: Pod): string => `${scheme}://${address}:${this.peerPort}`;
     const together = pods.map((pod) => `${pod.name}=${peerUrlOf(pod)}`).join(',');
@@ -254,6 +257,7 @@ export class ContainerCluster implements Cluster {
       const unit = new MemberContainer(runtime, {
         name,
         image,
+        entrypoint,
         environment,
         memoryBytesMax,
         pod,
@@ -310,6 +314,8 @@ interface PodPlace {
 }
 
 interface Place extends PodPlace {
+  /** The members' image, by the name under which the engine has it. */
+  readonly image: string;
   readonly directory: string;
   readonly isTemporary: boolean;
 }

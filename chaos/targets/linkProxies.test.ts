@@ -4,8 +4,13 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { waitFor } from '../wait';
 import { freePorts } from './freePorts';
 import { LinkProxies } from './linkProxies';
+import { canIdentifySockets } from './socketTable';
 
 describe('proxies between members', () => {
+  if (!canIdentifySockets()) {
+    it.todo('skipped: needs Linux');
+    return;
+  }
   const sockets: Socket[] = [];
   let proxies: LinkProxies;
   let server: Server;

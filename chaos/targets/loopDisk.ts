@@ -9,6 +9,7 @@
  * cache that is never flushed, on which acknowledged writes must get lost. Needs root.
  */
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -16,6 +17,7 @@ import { promisify } from 'node:util';
 import { TargetError, type MemberDisk } from '../target';
 import { waitFor } from '../wait';
 import { forgetMount, rememberMount } from './processRegistry';
+import { textIn } from './systemFiles';
 
 const run = promisify(execFile);
 
@@ -39,6 +41,7 @@ export interface LoopDiskOptions {
 }
 
 const sizeBytesDefault = 384 * 2 ** 20;
+const CAP_SYS_ADMIN = 1n << 21n;
 const shutdownWithoutFlush =
   'open(my $d, "<", $ARGV[0]) or die $!; my $f = pack("I", 2); ' +
   'ioctl($d, 0x8004587d, $f) or die $!';
@@ -47,6 +50,12 @@ const shutdownWithoutFlush =
 export function whyNoLoopDisks(): string | undefined {
   if (process.platform !== 'linux') return `needs Linux, this is ${process.platform}`;
   if (process.getuid?.() !== 0) return 'mounting a disk needs root';
+  // Root in a container usually lacks both the capability and the devices.
+  const effective = /^CapEff:\s*(\w+)/m.exec(textIn('/proc/self/status') ?? '')?.[1];
+  if (effective !== undefined && (BigInt(`0x${effective}`) & CAP_SYS_ADMIN) === 0n) {
+    return 'mounting a disk needs CAP_SYS_ADMIN (in Docker: --privileged)';
+  }
+  if (!existsSync('/dev/loop-control')) return 'this system has no loop devices';
   return undefined;
 }
 

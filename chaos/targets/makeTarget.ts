@@ -7,6 +7,7 @@ import { etcdContainers, imageContainers, referenceContainers } from './containe
 import { probedEndpoints, type EndpointsOptions } from './endpoints';
 import { etcdProcess } from './etcdProcess';
 import type { DiskKind } from './processAbilities';
+import type { Environment } from './programEnvironment';
 import { referenceProcess } from './referenceProcess';
 import { withUsers, type UserAccess } from './users';
 import type { WishesByVersion } from './wishedFlags';
@@ -21,8 +22,14 @@ interface Guarded {
   readonly auth?: boolean;
 }
 
+/** Settings of the members that a run starts. */
+interface Started {
+  /** Variables for each member, in addition to those it inherits. Default none. */
+  readonly environment?: Environment;
+}
+
 export type TargetChoice =
-  | ({ readonly kind: 'reference'; readonly runtime: Runtime } & Guarded)
+  | ({ readonly kind: 'reference'; readonly runtime: Runtime } & Guarded & Started)
   | ({
       readonly kind: 'etcd';
       readonly runtime: Runtime;
@@ -31,9 +38,15 @@ export type TargetChoice =
       readonly newer?: string;
       /** For each process; where a test wishes for another value, that counts. */
       readonly flags?: readonly string[];
-    } & Guarded)
-  | { readonly kind: 'image'; readonly image: string }
-  | { readonly kind: 'cluster'; readonly file: string }
+    } & Guarded &
+      Started)
+  | ({
+      readonly kind: 'image';
+      readonly image: string;
+      /** Replaces the image's entry point and command. Default: the image's own. */
+      readonly entrypoint?: readonly string[];
+    } & Started)
+  | ({ readonly kind: 'cluster'; readonly file: string } & Started)
   | ({ readonly kind: 'endpoints' } & EndpointsOptions);
 
 /** What a scenario wants of its cluster; a target that cannot give it leaves it out. */
@@ -95,7 +108,8 @@ async function make(
   const flags = (...names: readonly (readonly [string, number | undefined])[]): string[] =>
     names.flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)]));
   const timings = electionMs === undefined ? {} : { electionMs, heartbeatMs: electionMs / 10 };
-  const common = { directory: join(directory, 'cluster'), memberCount, ...timings };
+  const environment = ('environment' in choice && choice.environment) || {};
+  const common = { directory: join(directory, 'cluster'), memberCount, environment, ...timings };
   // etcd keeps 5000 entries, and up to 3.5.13 there was no flag for that.
   const quota = ['--quota-backend-bytes', quotaBytes] as const;
   const etcd = { ...common, argvExtra: flags(['--snapshot-count', snapshotCount], quota) };
@@ -130,9 +144,16 @@ async function make(
       });
     }
     case 'image':
-      return imageContainers(choice.image, etcd).probe(signal);
+      return imageContainers(choice.image, { ...etcd, entrypoint: choice.entrypoint }).probe(
+        signal,
+      );
     case 'cluster':
-      return clusterFromFile({ ...ofProcesses, file: choice.file, directory: common.directory });
+      return clusterFromFile({
+        ...ofProcesses,
+        file: choice.file,
+        directory: common.directory,
+        environment,
+      });
     case 'endpoints':
       return probedEndpoints(choice);
   }

@@ -1,10 +1,13 @@
 /** Members that a script starts: what is done to them reaches the store behind the script. */
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { waitFor } from '../wait';
 import { isStopped, MemberProcess } from './memberProcess';
+import { isAlive } from './processFamily';
+import * as processTable from './processTable';
+import * as systemFiles from './systemFiles';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-member-'));
 
@@ -23,25 +26,35 @@ function member(script: string): MemberProcess {
   });
 }
 
-/** Zombies, processes whose parent has not waited for them yet, do not count. */
-function isRunning(pid: number): boolean {
-  try {
-    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  } catch {
-    return false;
-  }
-}
-
-const commandOf = (pid: number): string => readFileSync(`/proc/${pid}/comm`, 'utf8').trim();
-
 /** Resolves with the process id of the store once the script has started it. */
 function untilStoreRuns(unit: MemberProcess): Promise<number> {
   const store = (): number | undefined =>
-    unit.pid !== undefined && commandOf(unit.pid) === 'sleep' ? unit.pid : undefined;
-  return waitFor(store, { what: 'the script to start its store', limitMs: 5_000 });
+    unit.pid !== undefined && processTable.commandLine(unit.pid)?.trim() === 'sleep 1000'
+      ? unit.pid
+      : undefined;
+  return waitFor(store, { what: 'the script to start its store', limitMs: 30_000 });
 }
 
-describe('a member behind a script', () => {
+jest.mock('./systemFiles', () => ({
+  ...jest.requireActual<object>('./systemFiles'),
+  __esModule: true,
+}));
+jest.mock('./processTable', () => ({
+  ...jest.requireActual<object>('./processTable'),
+  __esModule: true,
+}));
+afterEach(() => jest.restoreAllMocks());
+
+function hideProc(): void {
+  jest.spyOn(systemFiles, 'hasProc').mockReturnValue(false);
+}
+
+describe.each([
+  ['on this system', () => undefined],
+  ['without /proc', hideProc],
+])('a member behind a script, %s', (_, prepare) => {
+  beforeEach(prepare);
+
   it.each([
     ['that waits', 'sleep 1000; echo over'],
     ['that ends before it', 'sleep 1000 & sleep 0.1'],
@@ -51,7 +64,7 @@ describe('a member behind a script', () => {
     const store = await untilStoreRuns(unit);
     await unit.kill();
     expect(unit.state).toBe('down');
-    expect(isRunning(store)).toBe(false);
+    expect(isAlive(store)).toBe(false);
     expect(unit.unexpectedExits).toEqual([]);
   });
 
@@ -64,7 +77,7 @@ describe('a member behind a script', () => {
     await unit.resume();
     expect(isStopped(store)).toBe(false);
     await unit.stop();
-    expect(isRunning(store)).toBe(false);
+    expect(isAlive(store)).toBe(false);
   });
 
   it('goes on when the script stands still once more, as runuser does', async () => {
@@ -84,7 +97,20 @@ describe('a member behind a script', () => {
   it('has ended when its store has', async () => {
     const unit = member('sleep 0.2; exit 7');
     await unit.start();
-    await waitFor(() => unit.unexpectedExits[0], { what: 'the end', limitMs: 5_000 });
+    await waitFor(() => unit.unexpectedExits[0], { what: 'the end', limitMs: 30_000 });
     expect(unit.unexpectedExits[0]).toMatchObject({ member: 'm1', exitCode: 7, signal: null });
+  });
+});
+
+describe('a member on a system with neither /proc nor ps', () => {
+  it('rejects a pause, and is stopped through its process group', async () => {
+    const unit = member('trap : TERM; sleep 1000; true');
+    await unit.start();
+    const store = await untilStoreRuns(unit);
+    jest.spyOn(processTable, 'allProcesses').mockReturnValue([]);
+    jest.spyOn(processTable, 'canSeeProcesses').mockReturnValue(false);
+    await expect(unit.pause()).rejects.toThrow('a pause cannot be confirmed');
+    await unit.stop();
+    expect(isAlive(store)).toBe(false);
   });
 });

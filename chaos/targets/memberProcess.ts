@@ -13,10 +13,12 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
 import { lastLines, reasonBytes } from './exitReason';
-import { chainFrom, familyOf, isAlive, signalAll } from './processFamily';
+import { chainFrom, familyOf, isAlive, signalAll, signalFamily } from './processFamily';
 import { forgetChild, markerVariable, rememberChild } from './processRegistry';
 import type { MemberUnit } from './memberUnit';
-import { namesIn, statOf } from './systemFiles';
+import { canSeeProcesses, processEntry } from './processTable';
+import { hasProc, namesIn, statOf } from './systemFiles';
+import { programEnvironment } from './programEnvironment';
 
 export interface MemberProcessOptions {
   readonly name: string;
@@ -39,8 +41,8 @@ const stopLimitMs = 10_000;
 const signalLimitMs = 5_000;
 /** Nothing outlives SIGKILL, but on a machine with too much to do even an end takes its time. */
 const killLimitMs = 30_000;
-/** How often a store is looked for whose script has ended. */
-const exitPollMs = 50;
+/** How often to look for a store whose script has exited. Each look without /proc runs `ps`. */
+const exitPollMs = hasProc() ? 50 : 500;
 
 export class MemberProcess implements MemberUnit {
   private child: ChildProcess | undefined;
@@ -97,7 +99,7 @@ export class MemberProcess implements MemberUnit {
         stdio: ['ignore', log, log],
         detached: true,
         ...(workingDirectory === undefined ? {} : { cwd: workingDirectory }),
-        env: { ...process.env, ...environment, [markerVariable]: marker },
+        env: programEnvironment({ ...environment, [markerVariable]: marker }),
       });
       await new Promise<void>((resolve, reject) => {
         child.once('spawn', resolve);
@@ -128,9 +130,10 @@ export class MemberProcess implements MemberUnit {
   async stop(): Promise<void> {
     const child = this.alive('stop');
     this.exitIsExpected = true;
-    if (this.current === 'paused') signalAll(familyOf(child.pid!), 'SIGCONT');
+    if (this.current === 'paused') signalFamily(child.pid!, 'SIGCONT');
     // A database ends its own processes; a script does not end the store that it started.
-    signalAll(chainFrom(this.first!), this.options.stopSignal ?? 'SIGTERM');
+    const addressed = canSeeProcesses() ? chainFrom(this.first ?? child.pid!) : [-child.pid!];
+    signalAll(addressed, this.options.stopSignal ?? 'SIGTERM');
     try {
       await this.untilEnded(stopLimitMs);
     } catch {
@@ -141,7 +144,9 @@ export class MemberProcess implements MemberUnit {
   /** SIGSTOP; resolves when the kernel reports the process as stopped. */
   async pause(): Promise<void> {
     const child = this.alive('pause');
-    signalAll(familyOf(child.pid!), 'SIGSTOP');
+    const reason = whyNoPause();
+    if (reason !== undefined) throw new TargetError('notCapable', reason);
+    signalFamily(child.pid!, 'SIGSTOP');
     this.current = 'paused';
     await this.untilStopped(child.pid!, true);
   }
@@ -166,7 +171,7 @@ export class MemberProcess implements MemberUnit {
   async resume(): Promise<void> {
     const child = this.alive('resume');
     if (this.current !== 'paused') throw this.wrongState('resume');
-    signalAll(familyOf(child.pid!), 'SIGCONT');
+    signalFamily(child.pid!, 'SIGCONT');
     this.current = 'running';
     await this.untilStopped(child.pid!, false);
   }
@@ -185,8 +190,7 @@ export class MemberProcess implements MemberUnit {
   }
 
   private async killFamily(first: number): Promise<void> {
-    const family = familyOf(first);
-    signalAll(family, 'SIGKILL');
+    const family = signalFamily(first, 'SIGKILL');
     await waitFor(() => (this.child === undefined && !family.some(isAlive) ? true : undefined), {
       what: `${this.options.name} to be gone after its kill`,
       limitMs: killLimitMs,
@@ -244,12 +248,17 @@ export class MemberProcess implements MemberUnit {
   }
 }
 
+/** A pause counts only once it is confirmed, which needs a view of the processes. */
+export function whyNoPause(): string | undefined {
+  return canSeeProcesses() ? undefined : 'a pause cannot be confirmed without /proc or ps';
+}
+
 /**
  * Whether the kernel reports a process, or one thread of it, as stopped; undefined where it cannot
  * be known.
  */
 export function isStopped(pid: number, thread?: string): boolean | undefined {
-  const [state] = statOf(pid, thread);
+  const state = thread === undefined ? processEntry(pid)?.state : statOf(pid, thread)[0];
   return state === undefined ? undefined : /^[Tt]/.test(state);
 }
 

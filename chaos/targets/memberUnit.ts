@@ -4,6 +4,8 @@ import type { MemberState, UnexpectedExit } from '../target';
 export interface MemberUnit {
   readonly state: MemberState;
   readonly pid: number | undefined;
+  /** See `Member.reportedMemoryBytes`. */
+  readonly reportedMemoryBytes?: number | undefined;
   readonly unexpectedExits: readonly UnexpectedExit[];
   start(): Promise<void>;
   kill(): Promise<void>;

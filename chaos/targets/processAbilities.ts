@@ -4,6 +4,7 @@ import { whyNoFakeClock } from './fakeClock';
 import { whyNoLimit } from './limits';
 import { canIdentifySockets } from './socketTable';
 import { whyNoLoopDisks } from './loopDisk';
+import { whyNoPause } from './memberProcess';
 import { lacksOf, type OwnStoreOptions } from './ownStore';
 
 /**
@@ -40,7 +41,7 @@ export function processAbilities(question: AbilityQuestion): Abilities {
   const reasons: Readonly<Record<Capability, string | undefined>> = {
     kill: undefined,
     stop: undefined,
-    pause: undefined,
+    pause: whyNoPause(),
     rejoin: undefined,
     ...startedForTheRun,
     partition: noProxies,

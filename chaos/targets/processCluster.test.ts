@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { RunningCluster } from '../target';
@@ -12,7 +12,8 @@ import { etcdProcess, findOnPath } from './etcdProcess';
 import { freePorts } from './freePorts';
 import { leaderAmong } from './leader';
 import { ProcessCluster } from './processCluster';
-import { commandLine, sweepLeftovers } from './processRegistry';
+import { registryDirectory, sweepLeftovers } from './processRegistry';
+import { commandLine } from './processTable';
 import { referenceProcess } from './referenceProcess';
 
 function stateOf(cluster: RunningCluster, name: string): string | undefined {
@@ -106,7 +107,7 @@ describe('leftovers of a runner that was killed', () => {
     const left = spawn(process.execPath, ['-e', script, marker], { stdio: 'ignore' });
     const other = spawn(process.execPath, ['-e', script, 'other'], { stdio: 'ignore' });
     await Promise.all([once(left, 'spawn'), once(other, 'spawn')]);
-    const directory = join(tmpdir(), `raft-crucible-${userInfo().username}`);
+    const directory = registryDirectory();
     mkdirSync(directory, { recursive: true });
     // No process has a number this high, so its runner counts as dead.
     const file = join(directory, '99999999.json');

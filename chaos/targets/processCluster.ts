@@ -12,7 +12,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
+import { whyNoMemberProcesses } from '../../src/basics/platforms';
 import {
+  TargetError,
   type Capability,
   type Cluster,
   type ClusterDescription,
@@ -158,6 +160,8 @@ export class ProcessCluster implements Cluster {
   }
 
   async start(signal?: AbortSignal): Promise<RunningCluster> {
+    const unsupported = whyNoMemberProcesses(process.platform);
+    if (unsupported !== undefined) throw new TargetError('notCapable', unsupported);
     sweepLeftovers();
     const isTemporary = this.options.directory === undefined;
     const directory = isTemporary

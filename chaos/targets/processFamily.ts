@@ -2,58 +2,48 @@
  * The processes of a member: the one that was started, and whatever it started in turn.
  *
  * A store is often started by a script. A signal to the script alone would leave the store running,
- * and a fault would be recorded that never happened; so a member is a family of processes, and it
- * is down when none of them runs. Databases give each of their processes a session of its own, so
- * the family is told by parents as well as by the process group. Where the system does not show
- * other processes (no /proc), the first process stands for all.
+ * and a fault would be recorded that never happened. A member is therefore a family of processes,
+ * and it is down when none of them runs. Databases give each of their processes its own session, so
+ * the family consists of the process group and of all descendants of that group.
  */
+import { allProcesses, childrenOf, processEntry, type ProcessEntry } from './processTable';
 
-import { namesIn, statOf, textIn } from './systemFiles';
-
-interface ProcessState {
-  readonly pid: number;
-  /** As /proc shows it: R, S, D, T (stopped), Z (ended, but not yet noticed by its parent). */
-  readonly state: string;
-  readonly parent: number;
-  readonly group: number;
+function hasExited({ state }: ProcessEntry): boolean {
+  return /^[ZX]/.test(state);
 }
 
-/** Undefined when there is no such process, or the system does not show it. */
-function stateOf(pid: number): ProcessState | undefined {
-  const [state, parent, group] = statOf(pid);
-  if (state === undefined) return undefined;
-  return { pid, state, parent: Number(parent), group: Number(group) };
-}
-
-function hasEnded({ state }: ProcessState): boolean {
-  return state === 'Z' || state === 'X';
-}
-
-/** Whether a process runs or stands still, and has not ended. */
-export function isAlive(pid: number): boolean {
+/** A negative id stands for a process group, as in kill(2). */
+function exists(id: number): boolean {
   try {
-    process.kill(pid, 0);
+    return process.kill(id, 0);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
+    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
   }
-  const found = stateOf(pid);
-  return found === undefined || !hasEnded(found);
 }
 
-/** The living processes of the family whose first process leads the group, the first one first. */
-export function familyOf(first: number): readonly number[] {
-  const names = namesIn('/proc').filter((name) => /^\d+$/.test(name));
-  if (names.length === 0) return isAlive(first) ? [first] : [];
-  const all = names.flatMap((name) => stateOf(Number(name)) ?? []);
-  const family = new Set([first, ...all.filter(({ group }) => group === first).map(pidOf)]);
+/** Whether a process is running or stopped. */
+export function isAlive(pid: number): boolean {
+  if (!exists(pid)) return false;
+  const entry = processEntry(pid);
+  return entry === undefined || !hasExited(entry);
+}
+
+/**
+ * The living processes of the family whose group `leader` leads. If the system does not show
+ * processes, the leader's id stands for the whole group for as long as the group exists.
+ */
+export function familyOf(leader: number): readonly number[] {
+  const all = allProcesses();
+  if (all.length === 0) return exists(-leader) ? [leader] : [];
+  const family = new Set([leader, ...all.filter(({ group }) => group === leader).map(pidOf)]);
   for (let before = 0; before < family.size;) {
     before = family.size;
     for (const { pid, parent } of all) if (family.has(parent)) family.add(pid);
   }
-  return all.filter((one) => family.has(one.pid) && !hasEnded(one)).map(pidOf);
+  return all.filter((one) => family.has(one.pid) && !hasExited(one)).map(pidOf);
 }
 
-function pidOf({ pid }: ProcessState): number {
+function pidOf({ pid }: ProcessEntry): number {
   return pid;
 }
 
@@ -63,9 +53,20 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
     try {
       process.kill(pid, signal);
     } catch {
-      // It has ended meanwhile, or belongs to another user.
+      // The process has exited in the meantime, or belongs to another user.
     }
   }
+}
+
+/**
+ * Signals the process group, which also reaches a child forked a moment ago, and each process of
+ * the family, because some have left the group.
+ * @returns the family as it was before the signal.
+ */
+export function signalFamily(leader: number, signal: NodeJS.Signals): readonly number[] {
+  const family = familyOf(leader);
+  signalAll([-leader, ...family], signal);
+  return family;
 }
 
 /** Scripts that call scripts are rarely deeper. */
@@ -78,10 +79,9 @@ const chainMax = 8;
 export function chainFrom(pid: number): readonly number[] {
   const chain = [pid];
   while (chain.length < chainMax) {
-    const last = chain.at(-1)!;
-    const children = textIn(`/proc/${last}/task/${last}/children`)?.match(/\d+/g) ?? [];
+    const children = childrenOf(chain.at(-1)!);
     if (children.length !== 1) break;
-    chain.push(Number(children[0]));
+    chain.push(children[0]!);
   }
   return chain;
 }

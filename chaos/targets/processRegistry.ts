@@ -16,7 +16,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
 import { Reaper } from './reaper';
-import { familyOf, signalAll } from './processFamily';
+import { familyOf, isAlive, signalAll, signalFamily } from './processFamily';
+import { canSeeProcesses, commandLine, hasVariable } from './processTable';
 import { namesIn, textIn } from './systemFiles';
 
 interface Child {
@@ -49,8 +50,17 @@ const ownFile = `${process.pid}-${randomUUID()}.json`;
 let reaper: Reaper | undefined;
 
 /** The directory of the id files; one per user because of permissions. */
-function registryDirectory(): string {
-  return join(tmpdir(), `raft-crucible-${userInfo().username}`);
+export function registryDirectory(): string {
+  return join(tmpdir(), `raft-crucible-${userName()}`);
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // `docker run --user 54321` runs as a user who is not in /etc/passwd.
+    return String(process.getuid?.());
+  }
 }
 
 function idFiles(): readonly { readonly runnerPid: number; readonly file: string }[] {
@@ -60,22 +70,11 @@ function idFiles(): readonly { readonly runnerPid: number; readonly file: string
   });
 }
 
-/** The command line of a process, or undefined when there is no such process. */
-export function commandLine(pid: number): string | undefined {
-  if (process.platform === 'linux') return textIn(`/proc/${pid}/cmdline`)?.replaceAll('\0', ' ');
-  try {
-    return execFileSync('ps', ['-ww', '-o', 'args=', '-p', String(pid)], { encoding: 'utf8' });
-  } catch {
-    return undefined;
-  }
-}
-
 /** The environment variable that holds the marker. */
 export const markerVariable = 'RAFT_CRUCIBLE_MEMBER';
 
 function isMarked(pid: number, marker: string): boolean {
-  const environment = textIn(`/proc/${pid}/environ`)?.split('\0');
-  if (environment?.includes(`${markerVariable}=${marker}`)) return true;
+  if (hasVariable(pid, `${markerVariable}=${marker}`)) return true;
   return commandLine(pid)?.includes(marker) ?? false;
 }
 
@@ -152,6 +151,8 @@ function removeAll(belongings: Belongings): Swept {
 }
 
 function removeMine(): void {
+  // Our own children need no marker to be recognized, so this works without /proc and ps.
+  for (const pid of children.keys()) signalFamily(pid, 'SIGKILL');
   removeAll(ownBelongings());
 }
 
@@ -220,6 +221,7 @@ function parse(text: string): Belongings | undefined {
 /** Whether the runner of an id file still lives; a foreign process may have got its number. */
 function runnerLives(runnerPid: number): boolean {
   if (runnerPid === process.pid) return true;
+  if (!canSeeProcesses()) return isAlive(runnerPid);
   return commandLine(runnerPid)?.includes('node') ?? false;
 }
 

@@ -87,6 +87,7 @@ export abstract class RunningMembers<
       name,
       clientUrl,
       state: unit.state,
+      reportedMemoryBytes: unit.reportedMemoryBytes,
       // It is looked up in /proc, and a bulk write asks for the members with each request.
       get pid() {
         return unit.pid;

@@ -2,7 +2,11 @@
  * Files that may be missing or vanish while they are read: those of /proc, which only Linux has and
  * which end with their process, and the logs of members.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+
+export function hasProc(): boolean {
+  return existsSync('/proc/self/stat');
+}
 
 /** Undefined when it cannot be read. */
 export function textIn(file: string): string | undefined {

@@ -76,7 +76,7 @@ interface Canvas {
 const title = 'the page of a run with 100 000 operations';
 
 if (executablePath === undefined) {
-  describe(title, () => it.todo('skipped: no chromium here'));
+  describe(title, () => it.todo('skipped: no chromium on PATH'));
 } else {
   describe(title, () => {
     let browser: Browser;

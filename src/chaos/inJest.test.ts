@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { commandLine } from '../../chaos/targets/processRegistry';
+import { commandLine } from '../../chaos/targets/processTable';
 import { waitFor } from '../../chaos/wait';
 import { Project, root } from './testing/project';
 

@@ -22,6 +22,8 @@ export interface StoreOptions extends Partial<OwnApi> {
   readonly binary?: string;
   /** An image, run through Testcontainers. It gets etcd's flags, unless there is a `command`. */
   readonly image?: string;
+  /** With `image`: replaces its entry point and command, e.g. `['etcd']`. */
+  readonly entrypoint?: readonly string[];
   /** The command line of each member: of a process, or with `image` of its container. */
   readonly command?: MemberCommand;
   /** A cluster file. */
@@ -30,6 +32,7 @@ export interface StoreOptions extends Partial<OwnApi> {
   readonly members?: number;
   /** Appended to the command line of each member. */
   readonly flags?: readonly (string | number)[];
+  /** Variables for each member. Those that configure a store, like `ETCD_*`, are not inherited. */
   readonly environment?: Readonly<Record<string, string>>;
   /** With `command`: members serve clients and each other on one port. Default false. */
   readonly singlePort?: boolean;
@@ -50,6 +53,7 @@ export interface StoreOptions extends Partial<OwnApi> {
 export const storeSchema: Schema<StoreOptions> = {
   binary: 'a string',
   image: 'a string',
+  entrypoint: 'a list',
   command: 'a function',
   cluster: 'a string',
   members: 'a positive integer',
@@ -94,6 +98,8 @@ export function checkStore(store: StoreOptions): void {
     if (other) throw new TypeError(`withCluster: "${other}" does not go with "${name}": ${why}`);
   }
   if (store.leader && !store.ready) throw new TypeError('withCluster: "leader" needs "ready"');
+  if (store.entrypoint && !store.image)
+    throw new TypeError('withCluster: "entrypoint" needs "image"');
   if (store.singlePort && !store.command)
     throw new TypeError('withCluster: "singlePort" needs "command"');
 }
@@ -140,6 +146,7 @@ function clusterOptions(store: StoreOptions) {
     memberCount: store.members ?? 3,
     argvExtra: store.flags?.map(String) ?? [],
     environment: store.environment ?? {},
+    entrypoint: store.entrypoint,
     memberCommand: store.command,
     singlePort: store.singlePort,
     api: ready && { ready, leader },

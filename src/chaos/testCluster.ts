@@ -56,18 +56,20 @@ function watchersOf(workload: string | Workload): number {
 export class TestCluster {
   private readonly stage: Stage;
   private readonly state: TestState;
+  private readonly memoryCap: Pick<MemoryOptions, 'bytesMax'>;
   /** Injects again each network fault that lasts. */
   private readonly linkFaults = new Set<(cluster: RunningCluster) => Promise<void>>();
 
   constructor(state: TestState, memoryBytesMax: number | undefined) {
     const { stage } = state;
+    this.memoryCap = memoryBytesMax ? { bytesMax: memoryBytesMax } : {};
     this.state = state;
     this.stage = stage;
     judgeable(this, state, {
       name: stage.options.name,
       history: () => stage.recorder.history(),
       properties: async () => {
-        const all = await stage.properties(memoryBytesMax ? { bytesMax: memoryBytesMax } : {});
+        const all = await stage.properties(this.memoryCap);
         const isBroken = all.some(({ verdict }) => verdict === 'fail');
         return isBroken ? all : [...all, ...(await checkBulkWrites(stage))];
       },
@@ -185,7 +187,9 @@ export class TestCluster {
   async boundedMemory(options: MemoryOptions = {}): Promise<void> {
     const stage = this.ofEtcd('boundedMemory()');
     stage.require(['ownStore', 'compaction']);
-    const all = await this.state.step('boundedMemory()', () => stage.boundedMemory(options));
+    const all = await this.state.step('boundedMemory()', () =>
+      stage.boundedMemory({ ...this.memoryCap, ...options }),
+    );
     if (all.every(({ verdict }) => verdict === 'skipped')) throw new Unsupported(all[0]?.reason);
     const properties = () => Promise.resolve(weighed(all));
     const history = (): History => stage.recorder.history();

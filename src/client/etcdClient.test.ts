@@ -143,7 +143,7 @@ describe('prefixEnd', () => {
   });
 });
 
-withEtcd(`a client of etcd ${version}`, () => {
+withEtcd(`a client of etcd ${version ?? ''}`.trim(), () => {
   let etcd: EtcdProcess;
   let client: EtcdClient;
 

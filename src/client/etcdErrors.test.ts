@@ -99,11 +99,12 @@ function newerSources(version: string, raft: string): readonly string[] {
 /** The sources of a version, or why they are not here. */
 function readSources(version: string): readonly string[] | string {
   const go = spawnSync('go', ['env', 'GOMODCACHE'], { encoding: 'utf8' });
-  if (go.error !== undefined) return 'no go on PATH';
+  const missing = "no etcd sources in Go's module cache";
+  if (go.error !== undefined) return missing;
   const paths = sources[version]!.map((path) => join(go.stdout.trim(), 'go.etcd.io', path));
   if (paths.every((path) => existsSync(path)))
     return paths.map((path) => readFileSync(path, 'utf8'));
-  return `the modules of etcd ${version} are not in Go's cache (go mod download)`;
+  return missing;
 }
 
 describe.each(versions)('the sources of etcd %s', (version) => {

@@ -89,7 +89,7 @@ describe('a login that clients share', () => {
 });
 
 const directory = process.env['ETCDS'];
-if (directory === undefined) it.todo('skipped: the variable ETCDS names no folder of other etcds');
+if (directory === undefined) it.todo('skipped: ETCDS is not set');
 const others = directory === undefined ? [] : readdirSync(directory);
 const programs = ['etcd', ...others.map((name) => join(directory!, name))];
 

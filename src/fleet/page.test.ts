@@ -38,7 +38,7 @@ const page = fleetPage(
 );
 
 if (!existsSync(executablePath)) {
-  it.todo('skipped: no chromium here');
+  it.todo('skipped: no chromium on PATH');
 } else {
   it('shows each command on screens of 390 and 1280 pixels', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'crucible-fleet-page-'));

@@ -1,11 +1,11 @@
 /**
  * Measures the anonymous memory of each member while a run goes on: what the process itself holds,
- * without files that the kernel may drop. Only where the system shows it (Linux, own processes).
+ * without files that the kernel may drop. It is read from /proc or from the container engine.
  */
 
 import type { Series } from '../../../reports';
-import type { RunningCluster } from '../../target';
-import { textIn } from '../../targets/systemFiles';
+import type { Member, RunningCluster } from '../../target';
+import { hasProc, textIn } from '../../targets/systemFiles';
 
 export interface MemorySamplerOptions {
   readonly cluster: RunningCluster;
@@ -33,7 +33,15 @@ export function anonymousMiB(pid: number | undefined): number | null {
   return pid === undefined ? null : anonymousIn(textIn(`/proc/${pid}/status`) ?? '');
 }
 
-/** The same from the text of `/proc/PID/status`. */
+/** The anonymous memory of a member, from whichever source has it. */
+export function memberMiB(member: Member): number | null {
+  const reported = member.reportedMemoryBytes;
+  if (reported !== undefined) return Number((reported / 2 ** 20).toFixed(1));
+  // Without /proc the pid is of no use, and looking it up would run `ps`.
+  return hasProc() ? anonymousMiB(member.pid) : null;
+}
+
+/** Anonymous memory in MiB from the text of `/proc/PID/status`. */
 export function anonymousIn(status: string): number | null {
   const kib = (name: string): number | undefined => {
     const value = new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1];
@@ -56,7 +64,7 @@ export function startMemorySampler(options: MemorySamplerOptions): MemorySampler
     skip = (skip + 1) % keepEvery;
     if (skip !== 0) return;
     seconds.push(Number(clockSeconds().toFixed(3)));
-    cluster.members().forEach(({ pid }, i) => lines[i]!.values.push(anonymousMiB(pid)));
+    cluster.members().forEach((member, i) => lines[i]!.values.push(memberMiB(member)));
     if (seconds.length < samplesMax) return;
     const isKept = (_: unknown, i: number): boolean => i % 2 === 0;
     seconds = seconds.filter(isKept);

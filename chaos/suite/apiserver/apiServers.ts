@@ -21,6 +21,7 @@ import { forgetDirectory, rememberDirectory } from '../../targets/processRegistr
 import { rootedKey } from '../../targets/storeInUse/footprint';
 import { waitFor, WaitTimeout } from '../../wait';
 import { ApiClient, type ApiAccess } from './apiClient';
+import { programEnvironment } from '../../targets/programEnvironment';
 
 /** What one has acknowledged, the other must show. */
 const names = ['a1', 'a2'];
@@ -29,7 +30,8 @@ const versionLimitMs = 60_000;
 
 /** `Kubernetes v1.34.3`. @throws TargetError when this is no API server. */
 export async function apiServerVersion(binary: string): Promise<string> {
-  const asked = promisify(execFile)(binary, ['--version'], { timeout: versionLimitMs });
+  const options = { timeout: versionLimitMs, env: programEnvironment() };
+  const asked = promisify(execFile)(binary, ['--version'], options);
   const { stdout } = await asked.catch((error: NodeJS.ErrnoException) => {
     const reasons: Readonly<Record<string, string>> = {
       ENOENT: 'there is no such file',

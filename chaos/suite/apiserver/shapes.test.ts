@@ -39,7 +39,7 @@ it(
   limitMs,
 );
 
-if (binary === undefined) it.todo('skipped: KUBE_APISERVER names no kube-apiserver');
+if (binary === undefined) it.todo('skipped: KUBE_APISERVER is not set');
 else {
   it(
     'a real API server finds nothing wrong with a correct store, and sends what is recorded',

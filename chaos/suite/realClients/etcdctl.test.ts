@@ -108,7 +108,7 @@ withProgram(describe, 'etcdctl', ['version'])('etcdctl', () => {
   // The same commands on both, one after the other: what is printed must be the same.
   const etcdIsThere = findOnPath('etcd') !== undefined;
   if (!etcdIsThere) {
-    it.todo('skipped: no etcd on PATH to compare with');
+    it.todo('skipped: no etcd on PATH');
     return;
   }
 

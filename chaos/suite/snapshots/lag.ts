@@ -12,7 +12,7 @@ import { faults } from '../../faults/faults';
 import type { Stage } from '../../stage';
 import { compactedIndex } from '../../stage/gauges/logWindow';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
-import { referenceBytesMax } from '../../stage/memory';
+import { memoryBytesMax } from '../../stage/memory';
 import { sameState } from '../../stage/sameState';
 import { waitFor } from '../../wait';
 import { scenarioOf } from '../scenario';
@@ -198,10 +198,11 @@ function catchUp(stage: Stage, follower: string): Promise<boolean> {
 function leaderBounded(stage: Stage): PropertyResult {
   const peaks = stage.names.map((name) => stage.writer.peakBytes(name));
   const peak = Math.max(...peaks);
+  const bytesMax = memoryBytesMax(stage);
   const id = 'memory-while-lagging';
-  const title = `No member needs more than ${mib(referenceBytesMax)} while a follower lags`;
+  const title = `No member needs more than ${mib(bytesMax)} while a follower lags`;
   if (peak === 0) return skipped(id, title, 'the memory of the members cannot be seen');
   const base = { id, title, evidence: { counts: { 'MiB at most': Math.round(peak / 2 ** 20) } } };
-  if (peak <= referenceBytesMax) return { ...base, verdict: 'ok' };
+  if (peak <= bytesMax) return { ...base, verdict: 'ok' };
   return { ...base, verdict: 'fail', reason: `one had ${mib(peak)}` };
 }

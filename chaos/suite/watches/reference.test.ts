@@ -18,7 +18,7 @@ const GROWTH_MIB_MAX = 250;
 
 describe('watch streams that are not read', () => {
   if (anonymousMiB(process.pid) === null) {
-    it.todo('skipped: this system does not tell the memory of a process');
+    it.todo('skipped: needs Linux');
     return;
   }
   let cluster: RunningCluster;

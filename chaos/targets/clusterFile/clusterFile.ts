@@ -15,6 +15,7 @@ import type { Capability, Cluster, StoreAccess } from '../../target';
 import type { OwnApi } from '../ownStore';
 import type { DiskKind } from '../processAbilities';
 import { ProcessCluster, type MemberPlace, type MemberProgram } from '../processCluster';
+import type { Environment } from '../programEnvironment';
 import { commandOf, RunningCompanions } from './companions';
 import {
   ClusterFileError,
@@ -31,6 +32,8 @@ export interface ClusterFileOptions {
   readonly file: string;
   /** Where logs and data go. */
   readonly directory: string;
+  /** Variables for each member; they override those of the file. Default none. */
+  readonly environment?: Environment;
   readonly disks?: DiskKind;
   readonly fakeClock?: boolean;
   /** Default: members speak etcd's API. */
@@ -118,7 +121,7 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     directory,
     readyLimitMs,
     memberCount: members,
-    environment,
+    environment: { ...environment, ...options.environment },
     partitions: document.cluster !== undefined,
     ...(disks === undefined ? {} : { disks }),
     ...(fakeClock === undefined ? {} : { fakeClock }),

@@ -18,6 +18,7 @@ import { fileTail, MemberProcess } from '../memberProcess';
 import { forgetDirectory, rememberDirectory } from '../processRegistry';
 import type { CommandText, CompanionDocument } from './document';
 import { fill, type Variables } from './template';
+import { programEnvironment, withNamedVariables } from '../programEnvironment';
 
 export interface CompanionOptions {
   readonly documents: readonly CompanionDocument[];
@@ -51,7 +52,7 @@ export function commandOf(
   variables: Variables,
 ): { readonly command: string; readonly argv: readonly string[] } {
   if (typeof text === 'string') {
-    return { command: '/bin/sh', argv: ['-c', fill(text, variables)] };
+    return { command: '/bin/sh', argv: ['-c', withNamedVariables(fill(text, variables))] };
   }
   const [command, ...argv] = text.map((one) => fill(one, variables));
   return { command: command!, argv };
@@ -233,7 +234,7 @@ async function run(text: CommandText, { document, variables, logFile }: Placed):
     const child = spawn(command, argv, {
       stdio: ['ignore', log, log],
       cwd: String(variables['data']),
-      env: { ...process.env, ...document.environment },
+      env: programEnvironment(document.environment),
     });
     return await new Promise<number>((resolve, reject) => {
       child.once('error', reject);

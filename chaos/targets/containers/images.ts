@@ -21,30 +21,44 @@ const publicPodImage = 'busybox:1.36';
 const pullLimitMs = 600_000;
 
 /**
- * Sees to it that an image is on the engine's machine.
+ * The name under which the engine already has an image, in a form that Testcontainers leaves
+ * unchanged. It applies TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX to every name without a registry,
+ * so an image that was built or loaded locally needs Docker's implicit registry spelled out.
+ */
+async function localName(runtime: ContainerRuntime, image: string): Promise<string | undefined> {
+  const mirrored = runtime.library.ImageName.fromString(image).string;
+  const isRenamed = !mirrored.startsWith(image);
+  if (await hasImage(runtime.engine, image)) return isRenamed ? `docker.io/${image}` : image;
+  return isRenamed && (await hasImage(runtime.engine, mirrored)) ? mirrored : undefined;
+}
+
+/**
+ * Pulls an image unless the engine has it.
+ * @returns the name to create containers with.
  * @throws TargetError `notFound` with what to do when it is not there and cannot be pulled.
  */
-export async function provideImage(runtime: ContainerRuntime, image: string): Promise<void> {
-  const { engine, client, library } = runtime;
-  if (await hasImage(engine, image)) return;
-  const name = library.ImageName.fromString(image);
-  let reason = 'the pull took too long';
-  const pulled = client.image.pull(name, { force: true, platform: undefined });
-  await within(pullLimitMs, 'the pull', pulled).catch((error) => {
-    if (error instanceof WaitTimeout) return;
-    reason = error instanceof Error ? error.message : String(error);
+export async function provideImage(runtime: ContainerRuntime, image: string): Promise<string> {
+  const known = await localName(runtime, image);
+  if (known !== undefined) return known;
+  const name = runtime.library.ImageName.fromString(image);
+  // Testcontainers drops errors that the engine reports in the middle of a download.
+  let reason = `the pull of ${name.string} ended without an image`;
+  const pulled = runtime.client.image.pull(name, { force: true, platform: undefined });
+  await within(pullLimitMs, 'the pull', pulled).catch((error: unknown) => {
+    if (error instanceof WaitTimeout) reason = 'the pull took too long';
+    else reason = error instanceof Error ? error.message : String(error);
   });
-  if (!(await hasImage(engine, image))) throw imageMissing(image, reason);
+  const found = await localName(runtime, image);
+  if (found === undefined) throw imageMissing(image, reason);
+  return found;
 }
 
 /** The image for pods: the given one, ours where it was built, or a public one. */
 export async function providePodImage(runtime: ContainerRuntime, given?: string): Promise<string> {
-  const image =
-    given ?? ((await hasImage(runtime.engine, ownPodImage)) ? ownPodImage : publicPodImage);
+  if (given !== undefined) return provideImage(runtime, given);
   try {
-    await provideImage(runtime, image);
+    return (await localName(runtime, ownPodImage)) ?? (await provideImage(runtime, publicPodImage));
   } catch (cause) {
-    if (given !== undefined) throw cause;
     throw new TargetError(
       'notFound',
       `neither ${ownPodImage} is here nor can ${publicPodImage} be pulled: ` +
@@ -52,7 +66,6 @@ export async function providePodImage(runtime: ContainerRuntime, given?: string)
       { cause },
     );
   }
-  return image;
 }
 
 /**
@@ -78,4 +91,16 @@ export async function programOfImage(
 ): Promise<readonly string[]> {
   const { Config } = await runtime.engine.getImage(image).inspect();
   return programOf(Config.Entrypoint, Config.Cmd);
+}
+
+/** The image's variables for settings that also appear as flags. etcd exits if it gets both. */
+export async function shadowedVariables(
+  runtime: ContainerRuntime,
+  image: string,
+  command: readonly string[],
+): Promise<readonly string[]> {
+  const { Config } = await runtime.engine.getImage(image).inspect();
+  const flags = command.flatMap((word) => /^--([\w-]+)/.exec(word)?.[1] ?? []);
+  const names = flags.map((flag) => `ETCD_${flag.toUpperCase().replaceAll('-', '_')}`);
+  return names.filter((name) => Config.Env?.some((entry) => entry.startsWith(`${name}=`)));
 }

@@ -21,8 +21,8 @@ export interface LinkCutter {
   cut(address: string): string;
   /** Drops this share of what arrives from an address; absent where it cannot. */
   lose?(address: string, share: number): string;
-  /** Succeeds when packets of an address were dropped; absent where they are not counted. */
-  dropped?(address: string): string;
+  /** Succeeds when the cut for this address has dropped packets. */
+  dropped(address: string): string;
   /** Takes back all cuts of this pod. */
   mend(addresses: readonly string[]): string;
 }
@@ -53,11 +53,22 @@ function iptables(binary: string): LinkCutter {
   };
 }
 
+/** No rule counts what ARP misdirects, but TCP's retransmissions to the address prove the loss. */
+function retransmitsTo(address: string): string {
+  const bytes = address.split('.').map((part) => Number(part).toString(16).padStart(2, '0'));
+  // The kernel prints the address as a little-endian number, at the end of an IPv6 address too.
+  const remote = `[^ ]*${bytes.toReversed().join('')}:[^ ]+`;
+  // The columns are slot, local address, remote address, state, queues, timer, retransmissions.
+  const row = `^ *[^ ]+ [^ ]+ ${remote} [^ ]+ [^ ]+ [^ ]+ 0*[1-9a-f]`;
+  return `cat /proc/net/tcp* | grep -iE '${row}'`;
+}
+
 const arp: LinkCutter = {
   name: 'arp',
   at: 'sender',
   prepare: `arp -i eth0 -s ${noMachine} ${noHardware} && arp -i eth0 -d ${noMachine}`,
   cut: (address) => `arp -i eth0 -s ${address} ${noHardware}`,
+  dropped: retransmitsTo,
   mend: (addresses) => addresses.map((address) => `arp -i eth0 -d ${address}`).join(' && '),
 };
 

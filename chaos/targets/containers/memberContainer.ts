@@ -14,6 +14,8 @@ import type { MemberUnit } from '../memberUnit';
 import { TargetError, type MemberState, type UnexpectedExit } from '../../target';
 import { waitFor } from '../../wait';
 import { textIn } from '../systemFiles';
+import { EngineMemory } from './engineMemory';
+import { shadowedVariables } from './images';
 import { imageMissing, NoWait, type Pod } from './pod';
 import { statusOf, type ContainerRuntime, type EngineContainer } from './runtime';
 import { within } from './within';
@@ -21,7 +23,9 @@ import { within } from './within';
 export interface MemberContainerOptions {
   readonly name: string;
   readonly image: string;
-  /** What follows the image's entry point. */
+  /** Replaces the image's entry point. Default: the image's own. */
+  readonly entrypoint?: readonly string[] | undefined;
+  /** What follows the entry point. */
   readonly command: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
@@ -43,6 +47,7 @@ export class MemberContainer implements MemberUnit {
   private container: EngineContainer | undefined;
   private current: MemberState = 'down';
   private hostPid: number | undefined;
+  private engineMemory: EngineMemory | undefined;
   private exitIsExpected = false;
   private isClosed = false;
   private readonly log: number;
@@ -66,6 +71,10 @@ export class MemberContainer implements MemberUnit {
     return this.hostPid;
   }
 
+  get reportedMemoryBytes(): number | undefined {
+    return this.engineMemory?.bytes;
+  }
+
   allowExit(): void {
     this.exitIsExpected = true;
   }
@@ -84,7 +93,9 @@ export class MemberContainer implements MemberUnit {
     this.current = 'running';
     this.watch(this.container!);
     const { Id, State } = await this.container!.inspect();
-    if (this.state === 'running') this.hostPid = isProcessOf(State.Pid, Id) ? State.Pid : undefined;
+    if (this.state !== 'running' || this.isClosed) return;
+    if (isProcessOf(State.Pid, Id)) this.hostPid = State.Pid;
+    else this.engineMemory = new EngineMemory(this.container!);
   }
 
   /** SIGKILL; resolves when the container has ended. */
@@ -154,18 +165,22 @@ export class MemberContainer implements MemberUnit {
     if (this.isClosed) return;
     this.isClosed = true;
     this.exitIsExpected = true;
+    this.engineMemory?.stop();
     closeSync(this.log);
   }
 
   private async create(): Promise<void> {
     const { GenericContainer } = this.runtime.library;
-    const { image, environment, labels, pod, memoryBytesMax, files } = this.options;
+    const { image, entrypoint, environment, labels, pod, memoryBytesMax, files } = this.options;
     const beforeStart = async (id: string): Promise<void> => {
       this.container = this.runtime.engine.getContainer(id);
       await this.attach(this.container);
     };
+    const shadowed = await shadowedVariables(this.runtime, image, this.command);
     class Watched extends GenericContainer {
       protected override beforeContainerCreated(): Promise<void> {
+        // The engine unsets a variable that is listed without a value.
+        this.createOpts.Env?.push(...shadowed.filter((name) => !(name in environment)));
         if (memoryBytesMax !== undefined) {
           // The same for memory and swap together: no swap.
           this.hostConfig.Memory = memoryBytesMax;
@@ -186,6 +201,7 @@ export class MemberContainer implements MemberUnit {
       .withCopyFilesToContainer(files.map((file) => ({ ...file, mode: 0o644 })))
       .withCommand([...this.command])
       .withWaitStrategy(new NoWait());
+    if (entrypoint) member.withEntrypoint([...entrypoint]);
     try {
       await member.start();
     } catch (error) {
@@ -223,6 +239,7 @@ export class MemberContainer implements MemberUnit {
   private onExit(status: number | undefined): void {
     this.current = 'down';
     this.hostPid = undefined;
+    this.engineMemory?.stop();
     if (this.exitIsExpected) return;
     const signal = signalOf(status);
     this.exits.push({

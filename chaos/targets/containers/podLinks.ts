@@ -59,9 +59,9 @@ export class PodLinks {
     await this.shell.run(shapeCommand(this.shapes));
   }
 
-  /** Whether packets from an address were dropped; undefined where no rule counts them. */
+  /** Whether the cut for an address has dropped packets; undefined if there is no such cut. */
   async hasDropped(address: string): Promise<boolean | undefined> {
-    if (!this.shell || !this.cutter?.dropped || !this.cuts.has(address)) return undefined;
+    if (!this.shell || !this.cutter || !this.cuts.has(address)) return undefined;
     return works(this.shell, this.cutter.dropped(address));
   }
 
@@ -110,7 +110,9 @@ export async function wasLinkHit(
   sender: PodLinks,
   receiver: PodLinks,
 ): Promise<boolean | undefined> {
-  return (await receiver.hasDropped(sender.address)) ?? sender.hasShaped(receiver.address);
+  const [cutting, other] =
+    receiver.cutter?.at === 'sender' ? [sender, receiver] : [receiver, sender];
+  return (await cutting.hasDropped(other.address)) ?? sender.hasShaped(receiver.address);
 }
 
 /** Tries what can be done, and leaves the first cutter that works ready for use. */

@@ -6,10 +6,10 @@
  * machine, its boot and the start time of the process as well. On another machine (or in another
  * container that uses the same engine) this cannot be seen; then it remains unknown.
  */
-import { execFileSync, type StdioOptions } from 'node:child_process';
 import { hostname } from 'node:os';
 
-import { statOf, textIn } from '../systemFiles';
+import { processStart } from '../processTable';
+import { textIn } from '../systemFiles';
 
 export interface Runner {
   readonly host: string;
@@ -21,22 +21,6 @@ export interface Runner {
 
 function bootId(): string {
   return textIn('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
-}
-
-/** When a process started, in whatever unit the system has; undefined when there is none. */
-export function processStart(pid: number): string | undefined {
-  if (process.platform === 'linux') {
-    const fields = statOf(pid);
-    // A zombie is dead; only its parent has not noticed yet. The start is field 22 of the file.
-    return fields[0] === 'Z' ? undefined : fields[19];
-  }
-  try {
-    const argv = ['-o', 'lstart=', '-p', String(pid)];
-    const stdio: StdioOptions = ['ignore', 'pipe', 'ignore'];
-    return execFileSync('ps', argv, { encoding: 'utf8', stdio }).trim() || undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 export function thisRunner(): Runner {

@@ -1,6 +1,6 @@
 /**
  * The connection to the container engine, through Testcontainers, which finds it wherever it is:
- * DOCKER_HOST, the usual socket, a rootless one, Docker Desktop.
+ * DOCKER_HOST, the usual socket, a rootless one, Docker Desktop. We add the Docker context.
  *
  * The library is loaded when the first container target starts and not before: loading it takes
  * longer than starting a cluster of processes, and most runs never need it.
@@ -10,6 +10,7 @@ import { createRequire } from 'node:module';
 import type * as Testcontainers from 'testcontainers';
 
 import { TargetError } from '../../target';
+import { dockerHostFromContext } from './dockerContext';
 import { within } from './within';
 
 type Client = Testcontainers.ContainerRuntimeClient;
@@ -33,6 +34,32 @@ function loadTestcontainers(): typeof Testcontainers {
   return createRequire(__filename)('testcontainers') as typeof Testcontainers;
 }
 
+let isContextRead = false;
+
+/** Testcontainers reads DOCKER_HOST once, when it first connects, and keeps the client. */
+async function clientOf(library: typeof Testcontainers): Promise<Client> {
+  const host = isContextRead ? undefined : dockerHostFromContext();
+  isContextRead = true;
+  if (host === undefined) return library.getContainerRuntimeClient();
+  process.env['DOCKER_HOST'] = host;
+  try {
+    return await library.getContainerRuntimeClient();
+  } finally {
+    delete process.env['DOCKER_HOST'];
+  }
+}
+
+function advice(): string {
+  const { DOCKER_HOST } = process.env;
+  const socket = DOCKER_HOST
+    ? `check DOCKER_HOST, which is ${DOCKER_HOST}`
+    : `set DOCKER_HOST to the engine's socket, as Podman needs: DOCKER_HOST=unix:///path/to/socket`;
+  return (
+    `Start the Docker Engine and check that "docker info" works for this user. If it does, ` +
+    `${socket}. To do without Docker, run the members as processes (--runtime process)`
+  );
+}
+
 /**
  * Connects to the engine.
  * @param load only for tests: how the library is loaded.
@@ -45,16 +72,10 @@ export async function connectContainerRuntime(
   let client: Client;
   try {
     library = load();
-    client = await within(connectLimitMs, 'Docker to answer', library.getContainerRuntimeClient());
+    client = await within(connectLimitMs, 'Docker to answer', clientOf(library));
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new TargetError(
-      'notFound',
-      `Docker does not answer (${reason}). Start the Docker Engine, ` +
-        `see that "docker info" works for this user, ` +
-        `or run the members as processes (--runtime process)`,
-      { cause },
-    );
+    throw new TargetError('notFound', `Docker does not answer (${reason}). ${advice()}`, { cause });
   }
   const { host } = client.info.containerRuntime;
   const isLocal = ['localhost', '127.0.0.1', '::1'].includes(host);

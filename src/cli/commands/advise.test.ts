@@ -8,6 +8,7 @@ import { MaintenanceService } from '../../api';
 import type { EtcdClient } from '../../client';
 import { StoreNotSeen } from '../advise/members';
 import { observe } from '../advise/observe';
+import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 const common = { seconds: 1, memoryLimitBytes: 2 ** 33, signal: new AbortController().signal };
 
@@ -61,7 +62,7 @@ describeWithEtcd('a look at an etcd in use', () => {
     expect(advice).toMatchObject([{ rule: 'alarm', level: 'limit' }]);
     const commands = advice[0]!.remedies.map(({ what }) => what.split(' '));
     expect(commands).toHaveLength(1 + urls.length + 1);
-    const env = { ...process.env, ETCDCTL_API: '3' };
+    const env = programEnvironment({ ETCDCTL_API: '3' });
     for (const [program, ...words] of commands) {
       // Not in step: what the members send each other passes through this process.
       await promisify(execFile)(program!, words, { env });

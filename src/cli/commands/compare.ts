@@ -17,10 +17,16 @@ import { positive, positiveInteger } from '../numbers';
 import { Progress } from '../progress';
 import { addRunOptions, drawSeed, finishRun, type RunOptions } from '../runOutput';
 import { UsageError } from '../usageError';
+import {
+  addMemberOptions,
+  memberWords,
+  withMemberOptions,
+  type MemberOptions,
+} from '../verify/memberOptions';
 import { parseTarget, type Runtime, type TargetOption } from '../verify/target';
 import { runtimeOption } from '../verify/targetOptions';
 
-interface CompareOptions extends RunOptions {
+interface CompareOptions extends RunOptions, MemberOptions {
   readonly load: string;
   readonly rounds: number;
   readonly members: number;
@@ -60,7 +66,7 @@ export function compareCommand(): Command {
     .addOption(runtimeOption())
     .addHelpText('after', examples)
     .action(compare);
-  return addRunOptions(command);
+  return addRunOptions(addMemberOptions(command));
 }
 
 function rounds(text: string): number {
@@ -71,15 +77,19 @@ function rounds(text: string): number {
 
 async function compare(before: string, after: string, options: CompareOptions): Promise<void> {
   const { seed = drawSeed(), rounds: count, members, tolerance, share, out } = options;
-  const choices = [before, after].map((text) => storeOf(text, options.runtime));
+  const stores = [before, after].map((text) => storeOf(text, options.runtime));
   const load = loads.find(({ name }) => name === options.load)!;
   const progress = new Progress(process.stderr);
+  const choices = withMemberOptions(stores, options, (line) => progress.line(line));
   using interrupt = onInterrupt((text) => progress.line(text));
   const { signal } = interrupt;
   const [first, second] = choices.map((choice) => (place: string, wishes: object) => {
     return makeTarget(choice, place, wishes, signal);
   });
-  const words = `--load ${load.name} --rounds ${count} --members ${members}`;
+  const words = [
+    `--load ${load.name} --rounds ${count} --members ${members}`,
+    ...memberWords(options),
+  ].join(' ');
   const more = `--tolerance ${tolerance} --share ${share} --runtime ${options.runtime}`;
   const title = `compare ${load.name}`;
   const command = `crucible compare ${before} ${after} ${words} ${more} --seed ${seed}`;

@@ -58,7 +58,7 @@ async function released(member: ServedMember): Promise<number> {
 
 describe('the memory of a member', () => {
   if (anonymousMiB(process.pid) === null) {
-    it.todo('skipped: this system does not tell the memory of a process');
+    it.todo('skipped: needs Linux');
     return;
   }
 

@@ -1,10 +1,15 @@
 /** All commands with their one-line summaries; each is loaded only when it is asked for. */
 import type { Command } from 'commander';
+import { requireMemberProcesses } from '../platform';
 
 export interface CommandEntry {
   readonly name: string;
   readonly summary: string;
   readonly load: () => Command;
+}
+
+function notOnWindows(command: Command): Command {
+  return command.hook('preAction', requireMemberProcesses);
 }
 
 /* oxlint-disable typescript/no-require-imports -- loaded lazily, on purpose */
@@ -29,7 +34,8 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'rehearse',
     summary: 'try an upgrade of etcd on your own snapshot, and compare the data',
-    load: () => (require('./rehearse') as Loader<'rehearseCommand'>).rehearseCommand(),
+    load: () =>
+      notOnWindows((require('./rehearse') as Loader<'rehearseCommand'>).rehearseCommand()),
   },
   {
     name: 'compare',
@@ -83,11 +89,11 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'serve',
     summary: 'run a member of the reference store',
-    load: () => (require('./serveBundle') as Loader<'serveCommand'>).serveCommand(),
+    load: () => notOnWindows((require('./serveBundle') as Loader<'serveCommand'>).serveCommand()),
   },
   {
     name: 'restore',
     summary: 'create a data directory for a new cluster from a saved snapshot',
-    load: () => (require('./restore') as Loader<'restoreCommand'>).restoreCommand(),
+    load: () => notOnWindows((require('./restore') as Loader<'restoreCommand'>).restoreCommand()),
   },
 ];

@@ -11,6 +11,7 @@ import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
 import { waitFor } from '../../../chaos/wait';
 import { EXIT } from '../exitCodes';
+import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 const program = join(__dirname, '../../../dist/src/cli/main.js');
 
@@ -20,7 +21,7 @@ async function saveSnapshot(file: string, hasUsers = false): Promise<void> {
   const client = clientOf(cluster);
   const etcdctl = (...words: readonly string[]): void => {
     const endpoints = ['--endpoints', client.endpoints[0]!];
-    const env = { ...process.env, ETCDCTL_API: '3' };
+    const env = programEnvironment({ ETCDCTL_API: '3' });
     execFileSync('etcdctl', [...endpoints, ...words], { env, stdio: 'ignore' });
   };
   try {
@@ -98,7 +99,7 @@ describeWithEtcd('an upgrade that is rehearsed on a data directory', () => {
 });
 
 if (findOnPath('etcdctl') === undefined) {
-  it.todo('skipped: a rehearsal (there is no etcdctl on PATH)');
+  it.todo('skipped: no etcdctl on PATH');
 } else {
   describeWithEtcd('a rehearsed upgrade', () => {
     let directory: string;

@@ -29,7 +29,7 @@ async function end(worker: ChildProcess): Promise<unknown> {
 
 describe('workers on one queue', () => {
   if (!hasRedis()) {
-    it.todo('skipped: there is no redis-server on PATH');
+    it.todo('skipped: no redis-server on PATH');
     return;
   }
   let redis: RedisServer;

@@ -19,7 +19,7 @@ const say = (): void => undefined;
 
 describe('a queue on Redis', () => {
   if (!hasRedis()) {
-    it.todo('skipped: there is no redis-server on PATH');
+    it.todo('skipped: no redis-server on PATH');
     return;
   }
   let directory: string;

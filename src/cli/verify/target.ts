@@ -10,6 +10,7 @@ import {
   versionsOf,
 } from '../../../chaos';
 import type { Runtime, TargetChoice } from '../../../chaos';
+import { requireMemberProcesses } from '../platform';
 import { UsageError } from '../usageError';
 
 export type { Runtime };
@@ -136,6 +137,14 @@ function binariesIn(text: string): { readonly binary: string; readonly newer?: s
 }
 
 export function parseTarget(text: string, runtime: Runtime = 'process'): TargetOption {
+  const target = targetNamed(text, runtime);
+  if (target.kind === 'cluster' || ('runtime' in target && runtime === 'process')) {
+    requireMemberProcesses();
+  }
+  return target;
+}
+
+function targetNamed(text: string, runtime: Runtime): TargetOption {
   const colon = text.indexOf(':');
   const kind = colon < 0 ? text : text.slice(0, colon);
   const rest = colon < 0 ? '' : text.slice(colon + 1);

@@ -3,6 +3,12 @@ import { Option, type Command } from 'commander';
 import { UsageError } from '../usageError';
 import { etcdFlagsOption, withEtcdFlags } from './etcdFlagsOption';
 import {
+  addMemberOptions,
+  memberWords,
+  withMemberOptions,
+  type MemberOptions,
+} from './memberOptions';
+import {
   addAllowanceOptions,
   allowanceWords,
   withAllowance,
@@ -19,7 +25,7 @@ import {
   type TargetOption,
 } from './target';
 
-export interface TargetOptions extends AccessOptions, AllowanceOptions {
+export interface TargetOptions extends AccessOptions, AllowanceOptions, MemberOptions {
   readonly target: string;
   readonly runtime: Runtime;
   readonly tls?: true;
@@ -33,7 +39,7 @@ export function addTargetOptions(command: Command): Command {
     .addOption(runtimeOption())
     .addOption(etcdFlagsOption())
     .option('--tls', 'members that are started get TLS, with certificates made for the run');
-  return addAllowanceOptions(addAccessOptions(command));
+  return addAllowanceOptions(addAccessOptions(addMemberOptions(command)));
 }
 
 export function runtimeOption(): Option {
@@ -52,7 +58,8 @@ export function addAuthOption(command: Command): Command {
 
 /** The target that the options name; of a store in use it says what will be done to it. */
 export function targetOf(options: TargetOptions, say: (line: string) => void): TargetOption {
-  const target = withGuards(parseTarget(options.target, options.runtime), options);
+  const [named] = withMemberOptions([parseTarget(options.target, options.runtime)], options, say);
+  const target = withGuards(named!, options);
   const open = withAccess(withEtcdFlags(target, options.etcdFlags), options);
   return withAllowance(open, options, say);
 }
@@ -70,6 +77,7 @@ export function targetWords(options: TargetOptions): readonly string[] {
   const { target, runtime, tls, auth } = options;
   const words = ['--target', target, ...accessWords(options), ...allowanceWords(options)];
   if (options.etcdFlags?.length) words.push('--etcd-flags', `'${options.etcdFlags.join(' ')}'`);
+  words.push(...memberWords(options));
   if (tls === true) words.push('--tls');
   if (auth === true) words.push('--auth');
   return runtime === 'process' ? words : [...words, '--runtime', runtime];

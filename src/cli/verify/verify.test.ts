@@ -7,6 +7,7 @@ import type { KeptRun } from '../keepRun';
 import { Progress } from '../progress';
 import { parseTarget } from './target';
 import { runVerify } from './verify';
+import { childrenOf, commandLine } from '../../../chaos/targets/processTable';
 
 let runsDirectory: string;
 let result: KeptRun;
@@ -66,11 +67,7 @@ describe('an interrupted verification', () => {
   });
 
   it('leaves nothing running', () => {
-    const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8');
-    const commands = children
-      .split(' ')
-      .filter((pid) => pid !== '' && existsSync(`/proc/${pid}/cmdline`))
-      .map((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+    const commands = childrenOf(process.pid).flatMap((pid) => commandLine(pid) ?? []);
     expect(commands.filter((command) => command.includes('initial-cluster'))).toEqual([]);
   });
 });

@@ -12,13 +12,14 @@ import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 
 import { freePorts } from '../../../chaos/targets/freePorts';
+import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 /** How long a signal may take to have its effect. */
 const SIGNAL_LIMIT_MS = 10_000;
 
 /** The version on PATH, such as `3.4.23`; undefined when there is no etcd. */
 export function etcdVersion(): string | undefined {
-  const run = spawnSync('etcd', ['--version'], { encoding: 'utf8' });
+  const run = spawnSync('etcd', ['--version'], { encoding: 'utf8', env: programEnvironment() });
   return run.error === undefined ? /etcd Version: (\S+)/.exec(run.stdout)?.[1] : undefined;
 }
 
@@ -101,7 +102,10 @@ export class EtcdProcess {
 
   /** Starts the process (again) and waits until it serves clients. */
   run(): Promise<void> {
-    const child = spawn(this.program, this.args, { stdio: ['ignore', 'ignore', 'pipe'] });
+    const child = spawn(this.program, this.args, {
+      stdio: ['ignore', 'ignore', 'pipe'],
+      env: programEnvironment(),
+    });
     this.child = child;
     return untilReady(child, /serving (insecure )?client (requests|traffic)/);
   }
@@ -114,6 +118,7 @@ export class EtcdProcess {
     const args = ['--endpoints', this.endpoint, '--listen-addr', endpoint, ...directory];
     const child = spawn(this.program, ['grpc-proxy', 'start', ...args], {
       stdio: ['ignore', 'ignore', 'pipe'],
+      env: programEnvironment(),
     });
     await untilReady(child, /started gRPC proxy/);
     return { endpoint, [Symbol.asyncDispose]: () => end(child) };

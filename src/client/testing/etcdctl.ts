@@ -1,5 +1,6 @@
 /** etcdctl from PATH for tests: one command after the other, or one that goes on until stopped. */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 export interface EtcdctlRun {
   /** -1 when a signal ended it. */
@@ -28,7 +29,7 @@ export class Etcdctl {
 
   start(args: readonly string[]): RunningEtcdctl {
     const all = ['--endpoints', this.endpoints.join(','), '--command-timeout', '20s', ...args];
-    const env = { ...process.env, ETCDCTL_API: '3' };
+    const env = programEnvironment({ ETCDCTL_API: '3' });
     return new RunningEtcdctl(spawn('etcdctl', all, { env }));
   }
 }

@@ -12,6 +12,7 @@ import { Logger } from '../config/logger';
 import { restoreMember } from '../assembly/restoring';
 import { SavedSnapshotError } from './savedSnapshot';
 import { MemberCluster, untilOk } from '../testing/memberCluster';
+import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 const silent = new Logger(
   'error',
@@ -53,7 +54,7 @@ async function hash(at: EtcdClient): Promise<number> {
 withProgram(describe, 'etcdctl', ['version'])('a saved snapshot', () => {
   const etcdctl = (at: string, ...args: readonly string[]) =>
     promisify(execFile)('etcdctl', ['--endpoints', cluster.url(at), ...args], {
-      env: { ...process.env, ETCDCTL_API: '3' },
+      env: programEnvironment({ ETCDCTL_API: '3' }),
     });
 
   it('makes a new cluster with the same state and other members', async () => {

@@ -48,7 +48,7 @@ function shellsIn({ uid }: ImitatedPod): readonly number[] {
 function describeOnLinux(title: string, block: () => void): void {
   describe(title, () => {
     if (process.platform !== 'linux') {
-      it.todo('skipped: the imitation of pods needs Linux');
+      it.todo('skipped: needs Linux');
       return;
     }
     beforeEach(() => {

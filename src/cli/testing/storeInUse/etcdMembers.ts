@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 
 import { freePorts } from '../../../../chaos/targets/freePorts';
+import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
 
 const MEMBERS = 3;
 const READY_LIMIT_MS = 60_000;
@@ -38,7 +39,10 @@ class Child {
     private readonly log: string,
   ) {
     const output = openSync(log, 'a');
-    this.process = spawn(binary, args, { stdio: ['ignore', output, output] });
+    this.process = spawn(binary, args, {
+      stdio: ['ignore', output, output],
+      env: programEnvironment(),
+    });
     closeSync(output);
     // Without a listener an error of `spawn` would end this process; `assertRuns` reports it.
     this.process.on('error', () => undefined);

@@ -14,11 +14,15 @@ import { parseArgs } from 'node:util';
 
 import { perform, plays, type Play } from './plays';
 import { variants } from './variants';
+import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
 
 const binary = process.env['ETCD_BINARY'] ?? 'etcd';
 
 function versionOf(etcd: string): string | undefined {
-  const { error, stdout } = spawnSync(etcd, ['--version'], { encoding: 'utf8' });
+  const { error, stdout } = spawnSync(etcd, ['--version'], {
+    encoding: 'utf8',
+    env: programEnvironment(),
+  });
   return error === undefined ? /etcd Version: (\S+)/.exec(stdout)?.[1] : undefined;
 }
 

@@ -1,0 +1,33 @@
+/**
+ * The engine of the current Docker context. Colima and Rancher Desktop announce their socket only
+ * there, and Testcontainers does not read contexts.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+import { textIn } from '../systemFiles';
+
+const DEFAULT_ENDPOINT = 'unix:///var/run/docker.sock';
+
+/** The endpoint that the `docker` command uses; undefined if it is missing or has no contexts. */
+function contextEndpoint(): string | undefined {
+  const argv = ['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}'];
+  const options = { encoding: 'utf8', timeout: 10_000, env: process.env } as const;
+  const { status, stdout } = spawnSync('docker', argv, options);
+  return (status === 0 && stdout.trim()) || undefined;
+}
+
+/**
+ * The value that DOCKER_HOST needs for Testcontainers to find the context's engine. A host that
+ * the user configured takes precedence. A remote context is never followed, because it may point
+ * at a production machine.
+ */
+export function dockerHostFromContext(): string | undefined {
+  const properties = textIn(join(homedir(), '.testcontainers.properties')) ?? '';
+  if (process.env['DOCKER_HOST'] || /^\s*(?:docker|tc)\.host\b/m.test(properties)) return undefined;
+  const endpoint = contextEndpoint();
+  if (endpoint === DEFAULT_ENDPOINT || !endpoint?.startsWith('unix://')) return undefined;
+  return existsSync(endpoint.slice('unix://'.length)) ? endpoint : undefined;
+}

@@ -1,0 +1,142 @@
+/** Container targets with the images, mirrors and engines that users have. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { partition } from '../../faults/networkFaults';
+import { memberMiB } from '../../stage/gauges/memorySampler';
+import { describeWithDocker, quickTimings } from '../../testing';
+import { waitFor } from '../../wait';
+import { etcdContainers, imageContainers } from '../containerCluster';
+import { dockerHostFromContext } from './dockerContext';
+import { anonymousBytesIn, EngineMemory } from './engineMemory';
+import { localEtcdImage, provideImage } from './images';
+import { connectContainerRuntime, type ContainerRuntime } from './runtime';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-setups-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+afterEach(() => jest.restoreAllMocks());
+
+function setVariables(variables: Record<string, string>): void {
+  jest.replaceProperty(process, 'env', { ...process.env, ...variables });
+}
+
+const docker = (argv: readonly string[], input = ''): string =>
+  execFileSync('docker', argv, { input, encoding: 'utf8', stdio: 'pipe' }).trim();
+const single = { memberCount: 1, ...quickTimings };
+
+describe('the Docker context', () => {
+  const socket = join(directory, 'colima.sock');
+  function hostWith(endpoint: string, DOCKER_HOST = ''): string | undefined {
+    writeFileSync(socket, '');
+    writeFileSync(join(directory, 'docker'), `#!/bin/sh\necho ${endpoint}\n`, { mode: 0o755 });
+    setVariables({ PATH: directory, DOCKER_HOST });
+    return dockerHostFromContext();
+  }
+
+  it('is followed to a local socket', () => {
+    expect(hostWith(`unix://${socket}`)).toBe(`unix://${socket}`);
+  });
+
+  it('is ignored if it is remote, if its socket is gone, or if DOCKER_HOST is set', () => {
+    expect(hostWith('ssh://production.example')).toBeUndefined();
+    expect(hostWith(`unix://${socket}.gone`)).toBeUndefined();
+    expect(hostWith(`unix://${socket}`, 'unix:///chosen.sock')).toBeUndefined();
+  });
+});
+
+describe("the engine's memory counters", () => {
+  it.each([
+    [{ anon: 5, file: 100 }, 5],
+    [{ rss: 5, swap: 2, cache: 100 }, 7],
+    [{ cache: 100 }, undefined],
+    [undefined, undefined],
+  ])('%j mean %s bytes of anonymous memory', (counters, bytes) => {
+    expect(anonymousBytesIn(counters)).toBe(bytes);
+  });
+});
+
+describeWithDocker('with TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX', () => {
+  beforeEach(() => setVariables({ TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX: 'localhost:1/hub/' }));
+
+  it('an image that was built locally is used without a pull', async () => {
+    await using cluster = await etcdContainers(single).start();
+    expect(await cluster.leader()).toBe('m1');
+  });
+
+  it('an image is found under the name that the mirror gave it', async () => {
+    const [image, mirrored] = [
+      `pulled-${process.pid}:1`,
+      `localhost:1/hub/pulled-${process.pid}:1`,
+    ];
+    const real = await connectContainerRuntime();
+    const pull = ({ string }: { string: string }) =>
+      Promise.resolve(void docker(['tag', localEtcdImage, string]));
+    const runtime = { ...real, client: { image: { pull } } } as unknown as ContainerRuntime;
+    try {
+      expect(await provideImage(runtime, image)).toBe(mirrored);
+    } finally {
+      docker(['rmi', mirrored]);
+    }
+  });
+});
+
+describeWithDocker('an image whose start script configures etcd through variables', () => {
+  const image = `raft-crucible/scripted:${process.pid}`;
+
+  beforeAll(() => {
+    const dockerfile = [
+      `FROM ${localEtcdImage}`,
+      'ENV ETCD_NAME=own',
+      'USER 1001',
+      'ENTRYPOINT ["sh", "-c", "ETCD_DATA_DIR=/data exec \\"$@\\"", "sh"]',
+      'CMD ["etcd"]',
+    ];
+    docker(['build', '--quiet', '--tag', image, '-'], dockerfile.join('\n'));
+  });
+  afterAll(() => void docker(['rmi', image]));
+
+  it('does not start with its own entry point', async () => {
+    await expect(imageContainers(image, single).start()).rejects.toThrow('ETCD_DATA_DIR');
+  });
+
+  it('starts with another entry point, and gets the variables that are passed', async () => {
+    const options = { ...single, entrypoint: ['etcd'] };
+    await using cluster = await imageContainers(image, options).start();
+    expect(await cluster.leader()).toBe('m1');
+    const environment = { ETCD_MAX_TXN_OPS: 'many' };
+    const invalid = imageContainers(image, { ...options, environment }).start();
+    await expect(invalid).rejects.toThrow('invalid value "many" for ETCD_MAX_TXN_OPS');
+  });
+});
+
+describeWithDocker('with plain busybox in the pods', () => {
+  it('a partition is confirmed while it lasts, and not before', async () => {
+    await using cluster = await etcdContainers({
+      ...quickTimings,
+      podImage: localEtcdImage,
+    }).start();
+    const [fault, members] = [partition(), ['m1']];
+    expect(await fault.hasStruck!(cluster, members)).toBe(false);
+    await fault.inject(cluster, members);
+    expect(await fault.hasStruck!(cluster, members)).toBe(true);
+  });
+});
+
+describeWithDocker('the memory of a container', () => {
+  it('is about the same in the statistics of the engine as in /proc', async () => {
+    await using cluster = await etcdContainers(single).start();
+    const { engine } = await connectContainerRuntime();
+    const port = Number(new URL(cluster.members()[0]!.clientUrl).port);
+    const all = await engine.listContainers({ filters: { label: ['raft-crucible'] } });
+    const pod = all.find(({ Ports }) => Ports.some(({ PublicPort }) => PublicPort === port))!;
+    const member = all.find(({ HostConfig }) => HostConfig.NetworkMode === `container:${pod.Id}`)!;
+    const memory = new EngineMemory(engine.getContainer(member.Id));
+    const bytes = await waitFor(() => memory.bytes, { what: 'a reading', limitMs: 60_000 });
+    memory.stop();
+    const ratio = bytes / 2 ** 20 / memberMiB(cluster.members()[0]!)!;
+    expect(ratio).toBeGreaterThan(0.5);
+    expect(ratio).toBeLessThan(2);
+  });
+});

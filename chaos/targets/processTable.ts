@@ -1,0 +1,74 @@
+/** The processes of this machine: from /proc on Linux, and from `ps` on other systems. */
+import { spawnSync } from 'node:child_process';
+
+import { hasProc, namesIn, statOf, textIn } from './systemFiles';
+
+export interface ProcessEntry {
+  readonly pid: number;
+  /** The first letter is R, S, D, T (stopped) or Z (exited, but not yet reaped by its parent). */
+  readonly state: string;
+  readonly parent: number;
+  readonly group: number;
+}
+
+/** BSD's `ps` reads everything after `=` as a header, so each column needs its own `-o`. */
+const COLUMNS = ['pid=', 'ppid=', 'pgid=', 'stat='].flatMap((column) => ['-o', column]);
+
+/** What `ps` prints; empty if it finds no process or is not installed. */
+function ps(...argv: readonly string[]): string {
+  const options = { encoding: 'utf8', maxBuffer: 64 * 2 ** 20 } as const;
+  const { stdout, error } = spawnSync('ps', argv, options);
+  return error ? '' : stdout;
+}
+
+function entriesFromPs(...selection: readonly string[]): readonly ProcessEntry[] {
+  const rows = ps(...selection, ...COLUMNS).matchAll(/^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S+)/gm);
+  return [...rows].map(([, pid, parent, group, state]) => {
+    return { pid: Number(pid), state: state!, parent: Number(parent), group: Number(group) };
+  });
+}
+
+/** Undefined if there is no such process, or if the system does not show processes. */
+export function processEntry(pid: number): ProcessEntry | undefined {
+  if (!hasProc()) return entriesFromPs('-p', String(pid))[0];
+  const [state, parent, group] = statOf(pid);
+  if (state === undefined) return undefined;
+  return { pid, state, parent: Number(parent), group: Number(group) };
+}
+
+/** Empty only if the system does not show processes. */
+export function allProcesses(): readonly ProcessEntry[] {
+  if (!hasProc()) return entriesFromPs('-A');
+  const pids = namesIn('/proc').filter((name) => /^\d+$/.test(name));
+  return pids.flatMap((pid) => processEntry(Number(pid)) ?? []);
+}
+
+export function canSeeProcesses(): boolean {
+  return processEntry(process.pid) !== undefined;
+}
+
+export function childrenOf(pid: number): readonly number[] {
+  if (!hasProc()) return allProcesses().flatMap((one) => (one.parent === pid ? [one.pid] : []));
+  return textIn(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g)?.map(Number) ?? [];
+}
+
+/** Undefined if there is no such process. */
+export function commandLine(pid: number): string | undefined {
+  if (hasProc()) return textIn(`/proc/${pid}/cmdline`)?.replaceAll('\0', ' ');
+  return ps('-ww', '-o', 'args=', '-p', String(pid)) || undefined;
+}
+
+/** Whether a process was started with the variable `NAME=VALUE`. */
+export function hasVariable(pid: number, assignment: string): boolean {
+  if (hasProc()) return textIn(`/proc/${pid}/environ`)?.split('\0').includes(assignment) ?? false;
+  // `ps e` appends the variables to the command line, separated by spaces.
+  return `${ps('eww', '-o', 'args=', '-p', String(pid)).trim()} `.includes(` ${assignment} `);
+}
+
+/** When a process started, in the system's own unit; undefined if there is no such process. */
+export function processStart(pid: number): string | undefined {
+  if (!hasProc()) return ps('-o', 'lstart=', '-p', String(pid)).trim() || undefined;
+  const fields = statOf(pid);
+  // A zombie has already exited. The start time is field 22 of the file.
+  return fields[0] === 'Z' ? undefined : fields[19];
+}

@@ -1,0 +1,58 @@
+/**
+ * The environment of every store, companion and store tool that we start.
+ *
+ * A shell on an operator's machine often configures the real store. etcd gives ETCD_CONFIG_FILE
+ * precedence over all its flags, so a test member that inherited it would open production data.
+ * Variables that configure a store are therefore removed unless the user passes them explicitly.
+ * All other variables are inherited, because a user's own store may need any of them.
+ */
+
+import { shellWord } from '../../src/basics/shell';
+
+export type Environment = Readonly<Record<string, string>>;
+
+const STORE_VARIABLES = [
+  /^ETCD(?:CTL|UTL)?_/,
+  /^(?:KINE|T4)_/,
+  // The Kubernetes API server reads feature gates and the address of a real cluster from these.
+  /^KUBE(?:CONFIG$|_|RNETES_)/,
+  // These select the data or the server of a database behind kine. Credentials are inherited.
+  /^PG(?:DATA|DATABASE|HOST|HOSTADDR|PORT|SERVICE)$/,
+  /^MYSQL_(?:HOME|HOST|TCP_PORT|UNIX_PORT)$/,
+  /^NATS_URL$/,
+  // etcd would report its own readiness to the systemd unit that runs the test.
+  /^NOTIFY_SOCKET$/,
+];
+
+/** This one describes the machine, not a cluster: etcd 3.4 does not start on arm64 without it. */
+const ALWAYS_INHERITED = 'ETCD_UNSUPPORTED_ARCH';
+
+export function isStoreVariable(name: string): boolean {
+  return name !== ALWAYS_INHERITED && STORE_VARIABLES.some((pattern) => pattern.test(name));
+}
+
+/** The inherited variables that do not configure a store, overridden by the `explicit` ones. */
+export function programEnvironment(
+  explicit: Environment = {},
+  inherited: NodeJS.ProcessEnv = process.env,
+): NodeJS.ProcessEnv {
+  const kept = Object.entries(inherited).filter(([name]) => !isStoreVariable(name));
+  return { ...Object.fromEntries(kept), ...explicit };
+}
+
+/**
+ * Prefixes a shell script with the removed variables that its text names, as in
+ * `/opt/etcd-$ETCD_VERSION/etcd`. The shell expands them but does not export them to the store.
+ */
+export function withNamedVariables(
+  script: string,
+  inherited: NodeJS.ProcessEnv = process.env,
+): string {
+  const named = new Set([...script.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name!));
+  const assignments = [...named].filter(isStoreVariable).flatMap((name) => {
+    const value = inherited[name];
+    // A value that the user passed explicitly is already set, and takes precedence.
+    return value === undefined ? [] : [`[ "\${${name}+set}" ] || ${name}=${shellWord(value)}; `];
+  });
+  return assignments.join('') + script;
+}

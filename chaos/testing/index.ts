@@ -1,0 +1,34 @@
+/** Common helpers of the tests in `chaos`. */
+import { spawnSync } from 'node:child_process';
+
+import { localEtcdImage } from '../targets/containers/images';
+import { findOnPath } from '../targets/etcdProcess';
+
+/**
+ * `describe` where etcd is installed; elsewhere its one entry is counted as not done and says why,
+ * because a run that passes without its subject proves nothing.
+ */
+export function describeWithEtcd(title: string, block: () => void): void {
+  if (findOnPath('etcd') === undefined) {
+    describe(title, () => it.todo('skipped: no etcd on PATH'));
+    return;
+  }
+  describe(title, block);
+}
+
+function whyNoContainers(): string | undefined {
+  const works = (...argv: readonly string[]): boolean =>
+    spawnSync('docker', argv, { timeout: 20_000 }).status === 0;
+  if (!works('version')) return 'Docker is not running';
+  if (works('image', 'inspect', localEtcdImage)) return undefined;
+  return `no image ${localEtcdImage} (run .ci/dockerImages)`;
+}
+
+/** `describe` where Docker has our images; elsewhere its one entry says what is missing. */
+export function describeWithDocker(title: string, block: () => void): void {
+  const reason = whyNoContainers();
+  describe(title, reason === undefined ? block : () => it.todo(`skipped: ${reason}`));
+}
+
+/** Timings that make elections quick enough for tests. */
+export const quickTimings = { heartbeatMs: 50, electionMs: 500 } as const;

@@ -1,0 +1,49 @@
+/** The command line on Windows and for a user without a name, both imitated. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const main = join(__dirname, '../../dist/src/cli/main.js');
+const directory = mkdtempSync(join(tmpdir(), 'crucible-platform-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+function crucible(imitation: string, words: readonly string[]) {
+  const preload = join(directory, 'imitation.cjs');
+  writeFileSync(preload, imitation);
+  const cwd = mkdtempSync(join(directory, 'run-'));
+  const run = spawnSync(process.execPath, ['-r', preload, main, ...words], {
+    cwd,
+    encoding: 'utf8',
+  });
+  return { ...run, files: readdirSync(cwd) };
+}
+
+describe('on native Windows', () => {
+  const windows = `process.env.TEMP = ${JSON.stringify(directory)};
+    Object.defineProperty(process, 'platform', { value: 'win32' });`;
+
+  it.each(['verify', 'chaos kill', 'validate', 'compare reference reference', 'serve'])(
+    '%s names WSL and writes nothing',
+    (command) => {
+      const { status, stderr, files } = crucible(windows, command.split(' '));
+      expect(stderr).toMatch(/^error: .* WSL .*\n$/);
+      expect({ status, files }).toEqual({ status: 64, files: [] });
+    },
+  );
+
+  it('check works', () => {
+    const history = join(__dirname, 'check/testing/cases/args-list-ok.jsonl');
+    expect(crucible(windows, ['check', history]).status).toBe(0);
+  });
+});
+
+it('a user who is not in /etc/passwd can start members', () => {
+  const nameless = "require('node:os').userInfo = () => { throw new Error('ENOENT'); };";
+  const { status, stderr } = crucible(nameless, ['validate']);
+  expect({ status, stderr }).toMatchObject({ status: 0 });
+});
+
+it('the build makes the program executable', () => {
+  expect(statSync(main).mode & 0o111).toBe(0o111);
+});

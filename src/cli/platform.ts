@@ -1,0 +1,8 @@
+/** Stops a command that starts members before it does anything on a system that cannot run them. */
+import { whyNoMemberProcesses } from '../basics/platforms';
+import { UsageError } from './usageError';
+
+export function requireMemberProcesses(): void {
+  const reason = whyNoMemberProcesses(process.platform);
+  if (reason !== undefined) throw new UsageError(reason);
+}

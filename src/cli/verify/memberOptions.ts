@@ -1,0 +1,93 @@
+/** `--env` and `--entrypoint`: the variables and the program of the members that a run starts. */
+import { InvalidArgumentError, type Command } from 'commander';
+import { isStoreVariable } from '../../../chaos';
+import { shellWord } from '../../basics/shell';
+import { listed } from '../../basics/words';
+import { UsageError } from '../usageError';
+import type { TargetOption } from './target';
+
+export interface MemberOptions {
+  /** Each is `NAME=VALUE`, or `NAME` for the value in our own environment. */
+  readonly env?: readonly string[];
+  readonly entrypoint?: readonly string[];
+}
+
+export function addMemberOptions(command: Command): Command {
+  return command
+    .option(
+      '--env <name[=value]>',
+      'set a variable for started members, which do not inherit ETCD_* and the like; repeatable',
+      addVariable,
+    )
+    .option(
+      '--entrypoint <program>',
+      'image: run this program in place of the image\'s entry point and command, such as "etcd"',
+      parseEntrypoint,
+    );
+}
+
+function addVariable(text: string, earlier: readonly string[] = []): readonly string[] {
+  if (!/^[A-Za-z_][\w.-]*(?:=|$)/.test(text)) {
+    throw new InvalidArgumentError('Expected NAME=VALUE, or the NAME of a variable that is set.');
+  }
+  if (!text.includes('=') && process.env[text] === undefined) {
+    throw new InvalidArgumentError(`${text} is not set. Export it, or write ${text}=VALUE.`);
+  }
+  return [...earlier, text];
+}
+
+function parseEntrypoint(text: string): readonly string[] {
+  const words = text.split(/\s+/).filter(Boolean);
+  if (words.length === 0) throw new InvalidArgumentError('Expected a program, such as "etcd".');
+  return words;
+}
+
+function entryOf(text: string): readonly [name: string, value: string] {
+  const at = text.indexOf('=');
+  return at < 0 ? [text, process.env[text]!] : [text.slice(0, at), text.slice(at + 1)];
+}
+
+/**
+ * Applies the options to the targets of a command, and reports the variables that members do not
+ * inherit: a user who tuned etcd through them must learn that they have no effect.
+ * @throws UsageError for an option that fits none of the targets.
+ */
+export function withMemberOptions(
+  targets: readonly TargetOption[],
+  { env = [], entrypoint }: MemberOptions,
+  say: (line: string) => void,
+): readonly TargetOption[] {
+  if (entrypoint && !targets.some(({ kind }) => kind === 'image')) {
+    throw new UsageError('--entrypoint applies only to an image:REF target');
+  }
+  if (env.length > 0 && targets.some(({ kind }) => kind === 'endpoints')) {
+    throw new UsageError('--env applies only to members that crucible starts');
+  }
+  const environment = Object.fromEntries(env.map(entryOf));
+  const ignored = Object.keys(process.env)
+    .filter((name) => isStoreVariable(name) && !Object.hasOwn(environment, name))
+    // Variables of client tools are common in a shell, and never configured a member.
+    .filter((name) => !/^(?:ETCDCTL_|ETCDUTL_|KUBECONFIG$|KUBERNETES_|NOTIFY_)/.test(name))
+    .sort();
+  if (ignored.length > 0 && targets.some(startsForeignProcesses)) {
+    say(`Members do not inherit ${listed(ignored)}. Use --env NAME to pass a variable on.`);
+  }
+  return targets.map((target) => ({
+    ...target,
+    ...(env.length > 0 && { environment }),
+    ...(entrypoint && target.kind === 'image' && { entrypoint }),
+  }));
+}
+
+/** Containers inherit nothing in any case, and the reference reads none of these variables. */
+function startsForeignProcesses(target: TargetOption): boolean {
+  return target.kind === 'cluster' || (target.kind === 'etcd' && target.runtime === 'process');
+}
+
+/** The options as shell words. `--env NAME` keeps a secret value out of reports. */
+export function memberWords({ env = [], entrypoint }: MemberOptions): readonly string[] {
+  return [
+    ...env.flatMap((text) => ['--env', shellWord(text)]),
+    ...(entrypoint ? ['--entrypoint', shellWord(entrypoint.join(' '))] : []),
+  ];
+}
