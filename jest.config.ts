@@ -48,11 +48,19 @@ const quick = {
 const slow = { ...shared, displayName: 'slow', testMatch: slowFiles };
 
 /** `npm run chaos`: long runs on real clusters, each of which needs the machine for itself. */
-const chaos = { ...shared, displayName: 'chaos', testMatch: ['**/*.chaos.ts'] };
+const chaos = { ...shared, displayName: 'chaos', testMatch: ['<rootDir>/chaos/*/**/*.chaos.ts'] };
+
+/** `npm run test:chaos`: the kill, lag and memory tests, in containers where Docker is available. */
+const core = {
+  ...shared,
+  displayName: 'core',
+  testMatch: ['<rootDir>/chaos/*.chaos.ts'],
+  globalSetup: '<rootDir>/chaos/testing/chooseRuntime.ts',
+};
 
 const config: Config = {
   // `npx jest PATH` must not start half an hour of chaos: that project runs by name only.
-  projects: process.argv.includes('--selectProjects') ? [quick, slow, chaos] : [quick, slow],
+  projects: [quick, slow, core, ...(process.argv.includes('--selectProjects') ? [chaos] : [])],
   reporters: ['default', '<rootDir>/properties/setup/notTested.mjs'],
   // Many times what the slowest property takes: a machine may be shared, and a hang still ends.
   testTimeout: 180_000,

@@ -232,6 +232,12 @@ describe('calls', () => {
     expect(makers.map(({ path }) => path).sort()).toEqual(MAKERS_OF_CLIENTS);
   });
 
+  it('no program that is started gets our whole environment', () => {
+    const starters = product.filter(({ path }) => isBelow(path, 'chaos'));
+    const spread = [[/\.\.\.process\.env\b/, 'use programEnvironment()']] as const;
+    expect(findings(starters, spread, codeOf)).toEqual([]);
+  });
+
   it('nothing unfinished or silenced is left anywhere', () => {
     expect(findings(sources, BANNED_EVERYWHERE, (text) => text)).toEqual([]);
   });
@@ -265,7 +271,7 @@ describe('pull requests', () => {
     const read = (name: string): string => readFileSync(join(ROOT, name), 'utf8');
     const workflow = read('.github/workflows/pullRequest.yml');
     const commands = [...workflow.matchAll(/- run: (.*)/g)].map(([, command]) => command!);
-    expect(commands).toEqual(['npm ci && npm run verify', 'npm test']);
+    expect(commands).toEqual(['npm ci && npm run verify', 'npm test', 'npm run test:chaos']);
     for (const command of commands) expect(read('README.md')).toContain(`\n${command} `);
     const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
     expect(workflow).toContain(`'${engines.node.replace('>=', '')}.0'`);

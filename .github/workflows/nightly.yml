@@ -30,6 +30,20 @@ jobs:
       - run: npm ci && npm test && npm run test:slow
         # Other properties than those that each landing repeats; one that fails prints its seed.
         env: { PROPERTY_SEED: random }
+  core:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - run: npm ci
+      # A failure prints its seed and the shrunk case.
+      - run: npm test -- linearizability.property clusters.property --testTimeout=6000000
+        env: { PROPERTY_SEED: random, PROPERTY_RUNS: '20000' }
+      - if: ${{ !cancelled() }}
+        run: npm run test:chaos
+        env: { CHAOS_RUNTIME: container }
   stores-in-use:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -90,7 +104,7 @@ jobs:
       - run: >-
           sudo env "PATH=$PATH" node dist/src/cli/main.js chaos --all
           --target ${{ matrix.target }} --runtime ${{ matrix.runtime }} --shard ${{ matrix.shard }}
-          --minutes $MINUTES --seed ${{ github.run_id }} --out runs
+          --minutes "$MINUTES" --seed ${{ github.run_id }} --out runs
         # What a foreign store breaks is the result, not a failure of this job.
         continue-on-error: ${{ matrix.target != 'reference' }}
       - id: name
@@ -134,11 +148,11 @@ jobs:
             else : > "$night/$target/result.json"
             fi
           done
-          ls -d nights/*/ | head -n -30 | xargs -r rm -r
+          printf '%s\n' nights/*/ | head -n -30 | xargs -r rm -r
       - run: |
           node dist/src/cli/main.js report nights --exit-code --only-new && code=0 || code=$?
           cat nights/summary.md merged/*/summary.md >> "$GITHUB_STEP_SUMMARY"
-          exit $code
+          exit "$code"
       - if: always()
         uses: actions/cache/save@v5
         with:

@@ -1,5 +1,5 @@
 # What README.md tells a newcomer to run, on the oldest Node that package.json promises and on the
-# newest: a change that breaks it is seen before it is merged. Everything else runs at night.
+# newest, and on macOS. A change that breaks it is seen before it is merged. The rest runs at night.
 name: pull request
 on: pull_request
 permissions:
@@ -9,15 +9,19 @@ concurrency:
   cancel-in-progress: true
 jobs:
   readme:
-    runs-on: ubuntu-latest
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
+        os: [ubuntu-latest]
         node: ['20.19.0', 'latest']
+        # This runner has no Docker, so its chaos tests run on processes.
+        include: [{ os: macos-latest, node: '22' }]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: '${{ matrix.node }}', cache: npm }
       - run: npm ci && npm run verify
       - run: npm test
+      - run: npm run test:chaos

@@ -10,7 +10,7 @@ import { modelFor, modelNamed } from '../../models';
 import type { RegisteredModel, Verdict } from '../../models';
 import { readHistory } from '../../src/history';
 import type { History } from '../../src/history';
-import { findHistories, withoutData } from '../testing/publicData';
+import { findHistories, NO_PUBLIC_DATA } from '../testing/publicData';
 
 type Expected = Verdict['verdict'];
 
@@ -71,25 +71,18 @@ function verdictOfLog({ name }: Stored): Expected {
 
 describe('recorded histories get their known verdicts', () => {
   /** In a clone, or copied out of it. */
-  function testIn(
-    repository: string,
-    folders: readonly string[],
-    title: string,
-    body: (folder: string) => void,
-  ): void {
+  function testIn(folders: readonly string[], title: string, body: (folder: string) => void): void {
     const folder = findHistories(...folders);
-    const missing = withoutData(repository, 'RAFT_CRUCIBLE_HISTORIES');
-    if (folder === undefined) test.todo(`skipped: ${missing}`);
+    if (folder === undefined) test.todo(`skipped: ${NO_PUBLIC_DATA}`);
     else test(title, () => body(folder));
   }
-  const porcupine = 'anishathalye/porcupine';
 
-  testIn(porcupine, ['porcupine/test_data/jepsen', 'jepsen-etcd'], 'logs of etcd', (folder) => {
+  testIn(['porcupine/test_data/jepsen', 'jepsen-etcd'], 'logs of etcd', (folder) => {
     // Number 95 is of a cluster that did not start.
     expectVerdicts(storedIn(folder, /^etcd_(?!095)\d+\.log$/), verdictOfLog);
   });
 
-  testIn(porcupine, ['porcupine/test_data/kv', 'kv'], 'key-value logs', (folder) => {
+  testIn(['porcupine/test_data/kv', 'kv'], 'key-value logs', (folder) => {
     expectVerdicts(storedIn(folder, /^c(?:01|10)-/), ({ name }) =>
       name.includes('-ok') ? 'ok' : 'fail',
     );
@@ -100,7 +93,7 @@ describe('recorded histories get their known verdicts', () => {
     ['bad', 'fail'],
   ] as const) {
     const folders = [`knossos/data/cas-register/${kind}`, `knossos/${kind}`];
-    testIn('jepsen-io/knossos', folders, `the ${kind} registers of Knossos`, (folder) => {
+    testIn(folders, `the ${kind} registers of Knossos`, (folder) => {
       const stored = storedIn(folder, /\.edn$/);
       expectVerdicts(
         stored.filter(({ history }) => history.operations.length > 0),

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withoutData } from '../testing/publicData';
+import { NO_PUBLIC_DATA } from '../testing/publicData';
 import { changeHandler } from './changeScripts';
 import { parseScript, runScript } from './datadriven';
 import { interactionHandler } from './interaction';
@@ -23,7 +23,7 @@ function expectPass(script: Parameters<typeof runFile>[0]): void {
 describe('scripts of etcd-io/raft', () => {
   const scripts = findScripts(scriptFolder());
   if (scripts.length === 0) {
-    test.todo(`skipped: ${withoutData('etcd-io/raft', 'ETCD_RAFT_TESTDATA')}`);
+    test.todo(`skipped: ${NO_PUBLIC_DATA}`);
   }
   for (const script of scripts) test(script.name, () => expectPass(script));
 });

@@ -1,32 +1,37 @@
 /**
- * Ends a run of Jest with what was not tested here and why, a line for each reason, so that nobody
- * takes a run without etcd, Docker or a browser for a whole one. Tests say it with
- * `it.todo('skipped: REASON')`.
+ * Ends a run of Jest with a summary of the skipped tests, so that nobody takes a run without etcd,
+ * Docker or a browser for a complete one. Tests say it with `it.todo('skipped: REASON')`.
  */
-const TITLES_SHOWN_MAX = 3;
+import { basename } from 'node:path';
+
+const FILES_SHOWN_MAX = 2;
+
+/** One line for each reason, with the files that have tests skipped for it. */
+function summaryOf(testResults) {
+  const files = new Map();
+  for (const { testFilePath, testResults: tests } of testResults) {
+    for (const { status, title } of tests) {
+      const [, reason] = (status === 'todo' && /^skipped: (.*)/s.exec(title)) || [];
+      if (reason === undefined) continue;
+      files.set(reason, (files.get(reason) ?? new Set()).add(basename(testFilePath)));
+    }
+  }
+  if (files.size === 0) return '';
+  const lines = [...files].map(([reason, names]) => `  ${reason}: ${listed(names)}\n`).sort();
+  const heading =
+    'The "todo" tests were skipped for these reasons (see CONTRIBUTING.md, Optional tools):';
+  return `\n${heading}\n${lines.join('')}`;
+}
+
+function listed(names) {
+  const shown = [...names].sort().slice(0, FILES_SHOWN_MAX).join(', ');
+  const more = names.size - FILES_SHOWN_MAX;
+  return more > 0 ? `${shown} and ${more} more` : shown;
+}
 
 export default class NotTested {
   onRunComplete(_, { testResults }) {
-    const titles = new Map();
-    for (const { testResults: tests } of testResults) {
-      for (const { status, title, ancestorTitles } of tests) {
-        const [, reason] = (status === 'todo' && /^skipped: (.*)/s.exec(title)) || [];
-        if (reason === undefined) continue;
-        const known = titles.get(reason) ?? new Set();
-        titles.set(reason, known.add(ancestorTitles.join(' ')));
-      }
-    }
-    if (titles.size === 0) return;
-    const lines = [...titles].map(([reason, suites]) => `not tested: ${listed(suites)}${reason}\n`);
     // Jest writes its own summary after all reporters have had their turn.
-    process.once('exit', () => process.stderr.write(`\n${lines.join('')}`));
+    process.once('exit', () => process.stderr.write(summaryOf(testResults)));
   }
-}
-
-function listed(suites) {
-  const names = [...suites].filter((name) => name !== '');
-  if (names.length === 0) return '';
-  const more = names.length - TITLES_SHOWN_MAX;
-  const shown = names.slice(0, TITLES_SHOWN_MAX).join('; ');
-  return `${shown}${more > 0 ? `; and ${more} more` : ''}: `;
 }

@@ -7,6 +7,7 @@
  */
 export const slowTests: Readonly<Record<string, string>> = {
   'properties/mutants/sabotage.test.ts': 'builds and hunts thirty mutants',
+  'chaos/coreTests.test.ts': 'runs the four tests of the README on stores with one defect each',
   'src/cli/verify/defects.test.ts': 'verifies stores with one defect each',
   'src/cli/verify/causes.test.ts': 'kills small stores with one defect each, and judges them',
   'chaos/suite/requests/requests.test.ts':
@@ -26,6 +27,7 @@ export const slowTests: Readonly<Record<string, string>> = {
   'src/chaos/reference.test.ts': 'plays the chaos tests of the manual on real members',
   'chaos/suite/underFaults.test.ts': 'runs chaos on stores with and without a defect',
   'chaos/targets/containerCluster.test.ts': 'starts clusters of containers',
+  'chaos/targets/containers/otherSetups.test.ts': 'starts containers of unusual images',
   'src/cli/commands/memoryAfterLoad.test.ts': 'loads a real member several times, and lets it rest',
   'chaos/suite/situations.test.ts': 'plays situations on real members',
   'chaos/suite/members/outsiders.test.ts': 'cuts off members of a cluster with a defect',

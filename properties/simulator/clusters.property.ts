@@ -12,6 +12,7 @@ import { judgeHistory } from '../../src/cli/simulation/judge';
 import { simulate } from '../../src/simulator';
 import type { Plan } from '../../src/simulator';
 import { plan } from '../arbitraries/plans';
+import { propertyRuns } from '../setup/propertyRuns';
 
 /** Throws with all that a reader needs when the plan breaks something. */
 function holds(candidate: Plan): void {
@@ -62,7 +63,7 @@ describe('a simulated cluster', () => {
   it('keeps every promise under any faults, and converges once they are over', () => {
     check(
       fc.property(plan({ safetyMs: 3_000 }), (candidate) => holds(candidate)),
-      { numRuns: 30, endOnFailure: false },
+      { numRuns: propertyRuns(30), endOnFailure: false },
     );
   });
 

@@ -13,7 +13,5 @@ export function findHistories(...folders: readonly string[]): string | undefined
   return folders.map((folder) => join(histories, folder)).find((path) => existsSync(path));
 }
 
-/** Why a test has no data, and how it gets some. */
-export function withoutData(repository: string, variable: string): string {
-  return `clone ${repository} and set ${variable} (CONTRIBUTING.md)`;
-}
+/** Why a test that reads such data is skipped. */
+export const NO_PUBLIC_DATA = "no copy of other projects' test data";

@@ -1,0 +1,81 @@
+/** The four tests of the README fail on a store that has the defect they are there to find. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+
+import { hasProc } from './targets/systemFiles';
+
+jest.setTimeout(600_000);
+
+const root = join(__dirname, '..');
+const out = mkdtempSync(join(tmpdir(), 'crucible-core-'));
+afterAll(() => rmSync(out, { recursive: true, force: true }));
+
+async function runJest(argv: readonly string[], variables: Record<string, string>) {
+  const env = { ...process.env, CHAOS_TARGET: '', CRUCIBLE_OUT: out, FORCE_COLOR: '0' };
+  const child = spawn(process.execPath, [require.resolve('jest/bin/jest'), ...argv, '-i'], {
+    cwd: root,
+    env: { ...env, ...variables },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  const [output] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  return { code: child.exitCode, output };
+}
+
+async function failureOn(DEFECT: string, ...argv: readonly string[]): Promise<string> {
+  const plant = join(__dirname, 'testing', 'plantInMembers.cjs');
+  const NODE_OPTIONS = `${process.env['NODE_OPTIONS'] ?? ''} --require "${plant}"`;
+  const { code, output } = await runJest(argv, { CHAOS_RUNTIME: 'process', DEFECT, NODE_OPTIONS });
+  expect({ code, output }).toMatchObject({ code: 1 });
+  return output;
+}
+
+test('the linearizability property finds stale reads, and shrinks the failure', async () => {
+  const plant = join(root, 'properties', 'testing', 'plantStaleReads.ts');
+  const argv = ['properties/linearizability.property.ts', `--setupFilesAfterEnv=${plant}`];
+  const { code, output } = await runJest(argv, { PROPERTY_SEED: '', PROPERTY_RUNS: '' });
+  expect(output).toContain('is not linearizable for the model etcd');
+  expect(code).toBe(1);
+  const [plan] = JSON.parse(/Counterexample: (.*)/.exec(output)![1]!) as [Record<string, []>];
+  expect(plan['operations']!.length).toBeLessThanOrEqual(4);
+  expect(plan['faults']!.length).toBeLessThanOrEqual(2);
+});
+
+test('the kill test finds a member that skips an entry after a restart', async () => {
+  const output = await failureOn('skipsEntryAfterRestart', 'chaos/kill.chaos.ts');
+  expect(output).toMatch(/^\s+> \d+ \|\s+await expect\(clients\)\.toHold\(\)/m);
+  expect(output).toMatch(/^\s+witness /m);
+});
+
+test('the lag test finds a leader that never sends a snapshot', async () => {
+  const output = await failureOn('neverSendsSnapshots', 'chaos/lag.chaos.ts', '-t', 'kill');
+  expect(output).toMatch(/m\d to catch up/);
+});
+
+if (hasProc()) {
+  test('the memory test finds a store that keeps its whole log in memory', async () => {
+    const output = await failureOn('keepsEveryEntryInMemory', 'chaos/memory.chaos.ts');
+    expect(output).toMatch(/\d+ MiB written +\d+ MiB of memory/);
+  });
+} else it.todo('skipped: needs Linux');
+
+describe('without a Docker engine', () => {
+  const noEngine = { DOCKER_HOST: `unix://${join(out, 'missing.sock')}` };
+  const argv = ['chaos/kill.chaos.ts'];
+
+  it('the chaos tests pass on processes, and say so', async () => {
+    const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: '' });
+    expect(output).toMatch(/Running reference on local processes, not in containers, because /);
+    expect(output).toContain('1 passed, 1 total');
+    expect(code).toBe(0);
+  });
+
+  it('they fail if containers were demanded', async () => {
+    const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: 'container' });
+    expect(output).toContain('error: cannot run in containers');
+    expect(code).toBe(64);
+  });
+});

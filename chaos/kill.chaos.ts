@@ -1,0 +1,21 @@
+/** Kills members while clients work. Run it with `npm run test:chaos -- kill`. */
+import { faults, withCluster } from '../src/chaos';
+import { store } from './testing/store';
+
+test(
+  'no acknowledged write is lost when the leader, a follower or every member is killed',
+  withCluster(store, async (cluster) => {
+    // Ten clients read, write and compare-and-set until `toHold` stops them.
+    const clients = cluster.clients();
+    await clients.acknowledged(200);
+
+    // `during` sends SIGKILL, waits for the callback, and restarts the members on their data.
+    await cluster.during(faults.kill('leader'), () => clients.acknowledged(200));
+    await cluster.during(faults.kill('follower'), () => clients.acknowledged(200));
+    await cluster.during(faults.kill('all'), () => cluster.sleep(500));
+    await clients.acknowledged(200);
+
+    // The history is linearizable, every acknowledged write survived, and the members agree.
+    await expect(clients).toHold();
+  }),
+);

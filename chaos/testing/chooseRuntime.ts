@@ -1,0 +1,74 @@
+/**
+ * Jest's global setup for the kill, lag and memory tests. If Docker is available, it builds the
+ * image and the tests run in Testcontainers. Otherwise they run on processes, and it says so.
+ * CHAOS_RUNTIME=container or CHAOS_RUNTIME=process turns the fallback off.
+ */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+
+import { providePodImage } from '../targets/containers/images';
+import { connectContainerRuntime } from '../targets/containers/runtime';
+import type { Runtime } from '../targets/makeTarget';
+
+const ROOT = join(__dirname, '..', '..');
+
+function say(line: string): void {
+  process.stderr.write(`\n${line}\n`);
+}
+
+/** Jest would print a stack trace for an error, and these errors are the user's to fix. */
+function fail(message: string): never {
+  say(`error: ${message}`);
+  process.exit(64);
+}
+
+async function whyNoDocker(): Promise<string | undefined> {
+  const { error, status } = spawnSync('docker', ['info'], { timeout: 30_000, env: process.env });
+  if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT') {
+    return 'Docker is not installed';
+  }
+  if (status !== 0) return '"docker info" fails';
+  return connectContainerRuntime().then(
+    () => undefined,
+    () => 'Testcontainers cannot find the engine that "docker info" uses (set DOCKER_HOST)',
+  );
+}
+
+function build(image: string): void {
+  say(`Building the image raft-crucible/${image}. The first build can take a few minutes.`);
+  const { status } = spawnSync(join(ROOT, '.ci', 'dockerImages'), [image], { stdio: 'inherit' });
+  if (status !== 0) fail('the image was not built. CHAOS_RUNTIME=process runs without Docker.');
+}
+
+/** The runtime that the variables demand; undefined if either one will do. */
+function demandedRuntime(target: string): Runtime | undefined {
+  const { CHAOS_RUNTIME: named } = process.env;
+  if (!/^(?:reference|etcd|(?:etcd|image):.+)$/.test(target)) {
+    fail(`CHAOS_TARGET is "${target}"; expected reference, etcd, etcd:PATH or image:REF`);
+  }
+  if (named && named !== 'container' && named !== 'process') {
+    fail(`CHAOS_RUNTIME is "${named}"; expected container or process`);
+  }
+  if (!target.includes(':')) return (named || undefined) as Runtime | undefined;
+  const needed = target.startsWith('image:') ? 'container' : 'process';
+  if (named && named !== needed) fail(`CHAOS_TARGET=${target} needs CHAOS_RUNTIME=${needed}`);
+  return needed;
+}
+
+export default async function chooseRuntime(): Promise<void> {
+  const target = process.env['CHAOS_TARGET'] || 'reference';
+  const demanded = demandedRuntime(target);
+  const obstacle = demanded === 'process' ? undefined : await whyNoDocker();
+  if (demanded === 'container' && obstacle) fail(`cannot run in containers: ${obstacle}`);
+  if (demanded === 'process' || obstacle) {
+    process.env['CHAOS_RUNTIME'] = 'process';
+    const why = obstacle ? `, because ${obstacle}` : '';
+    say(`Running ${target} on local processes, not in containers${why}.`);
+    return;
+  }
+  if (!target.includes(':')) build(target);
+  // Each member's network lives in a helper container, which is built if it cannot be pulled.
+  await providePodImage(await connectContainerRuntime()).catch(() => build('pod'));
+  process.env['CHAOS_RUNTIME'] = 'container';
+  say(`Running ${target} in containers, through Testcontainers.`);
+}

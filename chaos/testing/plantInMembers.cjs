@@ -1,0 +1,42 @@
+// Loaded through NODE_OPTIONS: gives each member of the reference the defect that DEFECT names.
+const { existsSync } = require('node:fs');
+const { dirname, join } = require('node:path');
+
+function classOf(path, name) {
+  return require(join(dirname(process.argv[1]), '..', path))[name].prototype;
+}
+
+/** Calls `intercept` before each put is applied. It drops the put by returning true. */
+function beforePut(intercept) {
+  const machine = classOf('kv/stateMachine', 'StateMachine');
+  const { apply } = machine;
+  machine.apply = function (command, index) {
+    if (command.kind === 'put' && intercept(command)) return void this.skip(index);
+    return apply.call(this, command, index);
+  };
+}
+
+const defects = {
+  // As in etcd-io/etcd#13766, a restarted member believes that it has applied an entry already.
+  skipsEntryAfterRestart() {
+    let isPending = existsSync(process.argv[process.argv.indexOf('--data-dir') + 1]);
+    beforePut(() => {
+      const isSkipped = isPending;
+      isPending = false;
+      return isSkipped;
+    });
+  },
+  neverSendsSnapshots() {
+    classOf('member/snapshots/snapshotSender', 'SnapshotSender').start = () => undefined;
+  },
+  keepsEveryEntryInMemory() {
+    const log = [];
+    beforePut(({ request }) => void log.push(Buffer.from(request.value)));
+  },
+};
+
+// Jest and the reapers inherit NODE_OPTIONS too.
+if (process.argv[2] === 'serve') {
+  require('../../src/packaging/testing/unbundled.cjs');
+  defects[process.env.DEFECT]();
+}

@@ -1,0 +1,23 @@
+/**
+ * The store of the kill, lag and memory tests: the reference, unless CHAOS_TARGET names another.
+ * `chooseRuntime.ts` has set CHAOS_RUNTIME and built the image before the tests load this file.
+ */
+import type { ClusterOptions } from '../../src/chaos';
+import { referenceBytesMax } from '../stage/memory';
+import { localEtcdImage, referenceImage } from '../targets/containers/images';
+
+function storeOf(target: string, isContainer: boolean): ClusterOptions {
+  const [, kind, rest] = /^(\w+):(.+)$/.exec(target) ?? [];
+  if (kind === 'image') return { image: rest! };
+  if (kind === 'etcd') return { binary: rest! };
+  if (target === 'etcd') return isContainer ? { image: localEtcdImage } : { binary: 'etcd' };
+  // `withCluster` would give an image the wider memory cap of a store that it does not know.
+  return isContainer ? { image: referenceImage, memoryBytesMax: referenceBytesMax } : {};
+}
+
+const { CHAOS_TARGET, CHAOS_RUNTIME } = process.env;
+
+export const store: ClusterOptions = storeOf(
+  CHAOS_TARGET || 'reference',
+  CHAOS_RUNTIME === 'container',
+);
