@@ -135,7 +135,8 @@ function isAlive(pid: number, started: string | undefined): boolean {
   try {
     process.kill(pid, 0);
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    // EPERM means that another user's process has the pid, and it may have reused it.
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
   const now = startTime(pid);
   return now === undefined || started === undefined || started === '' || now === started;
