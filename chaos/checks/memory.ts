@@ -21,7 +21,7 @@ import { skipped } from './skipped';
 const MIB = 2 ** 20;
 
 export const memoryUnseen =
-  'the memory of the members cannot be seen from here: they are no processes of this machine';
+  'memory can be measured only for members started in containers, or as processes on Linux';
 
 /** The memory of one member against what was written, and what is known of the store. */
 export interface GrowthOfMember extends Pick<MemoryCriterion, 'budgetBytes' | 'warmUpBytes'> {

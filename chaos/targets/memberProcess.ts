@@ -41,7 +41,7 @@ const stopLimitMs = 10_000;
 const signalLimitMs = 5_000;
 /** Nothing outlives SIGKILL, but on a machine with too much to do even an end takes its time. */
 const killLimitMs = 30_000;
-/** How often to look for a store whose script has exited. Each look without /proc runs `ps`. */
+/** How often to poll for a store whose script has exited. Without /proc, each poll runs `ps`. */
 const exitPollMs = hasProc() ? 50 : 500;
 
 export class MemberProcess implements MemberUnit {

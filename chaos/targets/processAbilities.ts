@@ -36,7 +36,7 @@ export function processAbilities(question: AbilityQuestion): Abilities {
   const { partitions = canIdentifySockets(), disks = 'shared' } = question;
   const noProxies = partitions
     ? undefined
-    : 'the system does not show which process owns a connection';
+    : 'network faults between processes need Linux; containers have them on any system';
   const noDisk = disks === 'shared' ? 'members share the disk of this machine' : whyNoLoopDisks();
   const reasons: Readonly<Record<Capability, string | undefined>> = {
     kill: undefined,

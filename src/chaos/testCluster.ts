@@ -4,6 +4,7 @@
  */
 import { inspect } from 'node:util';
 
+import { memoryUnseen } from '../../chaos/checks/memory';
 import type { Fault } from '../../chaos/faults/fault';
 import { healEverything, mendLinks } from '../../chaos/faults/healing';
 import type { Random } from '../../chaos/random';
@@ -190,7 +191,7 @@ export class TestCluster {
     const all = await this.state.step('boundedMemory()', () =>
       stage.boundedMemory({ ...this.memoryCap, ...options }),
     );
-    if (all.every(({ verdict }) => verdict === 'skipped')) throw new Unsupported(all[0]?.reason);
+    if (all.every(({ verdict }) => verdict === 'skipped')) throw new Unsupported(memoryUnseen);
     const properties = () => Promise.resolve(weighed(all));
     const history = (): History => stage.recorder.history();
     await assertHolds(judgeable({}, this.state, { name: 'memory', history, properties }));

@@ -39,7 +39,7 @@ function argvOf(command: string, chosen: Readonly<Record<string, string>>): read
   const filled = line
     .replace(/\$\{\{ matrix\.(\w+) \}\}/g, (_, name: string) => chosen[name]!)
     .replace(/\$\{\{ github\.run_id \}\}/g, '0123abcd')
-    .replace(/\$MINUTES/g, '30')
+    .replace(/"\$MINUTES"/g, '30')
     .replace(/\$target/g, 'reference');
   expect(filled).not.toContain('${{');
   return filled
