@@ -44,6 +44,9 @@ const STREAMS = 2;
 /** Of these no change ever comes. */
 const NEVER = [2n ** 63n - 1n, 2n ** 53n] as const;
 
+/** An id that a server also assigns by itself, to the fourth watch of a stream. */
+const LOW_ID = 3n;
+
 const key = fc.constantFrom(...keys);
 const value = fc.constantFrom('', 'x', 'y');
 const write = fc.oneof(
@@ -78,7 +81,7 @@ const watch = fc.record({
     progressNotify: fc.boolean(),
     fragment: fc.boolean(),
     filters: fc.constantFrom<readonly WatchFilter[]>([], [], ['noput'], ['nodelete']),
-    watchId: fc.constantFrom(0n, 0n, 0n, 3n, -1n, -7n, 2n ** 62n),
+    watchId: fc.constantFrom(0n, 0n, 0n, LOW_ID, -1n, -7n, 2n ** 62n),
   }),
 });
 
@@ -198,12 +201,15 @@ class Side {
       'back' in start ? BigInt(Math.max(1, this.newest + 1 - start.back)) : start.revision;
     const created = () => log.responses.filter((response) => response.created);
     const before = created().length;
-    // Etcd never gives the number of a watch free that it has ended itself.
+    // etcd never frees the id of a watch that it canceled itself, and the reference does. So no
+    // such id is requested again, and none is chosen that the servers' own numbering could reach.
+    const isCompacted = startRevision !== 0n && startRevision < this.compacted;
+    const isReachable = isCompacted && watch.watchId === LOW_ID;
     const isSpent = this.asked.some(
       (asked) =>
         asked.log === log && asked.answer.watchId === watch.watchId && endedByServer(asked),
     );
-    const watchId = isSpent ? 0n : (watch.watchId ?? 0n);
+    const watchId = isSpent || isReachable ? 0n : (watch.watchId ?? 0n);
     const value = { ...watchCreateRequest(watch), watchId, startRevision };
     log.stream.send({ $case: 'createRequest', value });
     const from = log.responses.length;
@@ -213,7 +219,7 @@ class Side {
     const starts = !NEVER.some((never) => never === startRevision);
     const asked = { log, answer, filters, starts, from, isCanceled: answer.canceled };
     this.asked.push(asked);
-    if (answer.canceled || startRevision === 0n || startRevision >= this.compacted) return;
+    if (answer.canceled || !isCompacted) return;
     await until(log, 'the end of a compacted watch', () => endOf(asked) !== undefined);
   }
 
