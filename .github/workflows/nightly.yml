@@ -148,7 +148,7 @@ jobs:
             else : > "$night/$target/result.json"
             fi
           done
-          printf '%s\n' nights/*/ | head -n -30 | xargs -r rm -r
+          printf '%s\n' nights/*/ | sort -r | tail -n +31 | xargs -r rm -r
       - run: |
           node dist/src/cli/main.js report nights --exit-code --only-new && code=0 || code=$?
           cat nights/summary.md merged/*/summary.md >> "$GITHUB_STEP_SUMMARY"

@@ -20,5 +20,5 @@ export const quickBuilds: Builds = {
   all: ['quick'],
   canRun: () => true,
   programOf: ({ kind }) => ['/bin/sh', '-c', SCRIPT, kind],
-  programIn: () => ['/bin/false'],
+  programIn: () => ['false'],
 };
