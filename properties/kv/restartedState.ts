@@ -13,6 +13,8 @@ import {
   StateMachine,
 } from '../../src/kv';
 import type { KeyCommand } from '../../src/kv';
+import type { DurableTable } from '../../src/kv/store/durableTable';
+import { META_KEY } from '../../src/kv/store/longKeys';
 import { insist, insistSame } from '../../models/oracle/insist';
 import { show } from '../../models/oracle/show';
 import { commands } from './commands';
@@ -82,7 +84,12 @@ function run({ list, events, keyBytesMax, flushBytes }: Input): void {
   const store = new OverlayStore(anew);
   new OverlayStore(table).scan('', undefined, (key, value) => store.batch([{ key, value }]));
   store.syncNow();
-  insistSame('the entries of the table', table.entries, anew.entries);
+  insistSame('the entries of the table', dataEntries(table), dataEntries(anew));
+}
+
+/** The id counter of long keys stays after the last of them is gone, and is no leaked piece. */
+function dataEntries(table: DurableTable): number {
+  return table.entries - (table.get(META_KEY) === undefined ? 0 : 1);
 }
 
 /** As the log has it. */

@@ -22,7 +22,7 @@ import type { LoadValue, StoreOp, Visit, VisitKey } from './orderedStore';
 
 const ROOT = '0';
 const BRANCH = '1';
-const META_KEY = '2';
+export const META_KEY = '2';
 const ID_BYTES = 6;
 
 function branchOf(id: string): string {
