@@ -64,8 +64,10 @@ describe('a leader whose disk', () => {
     waitFor(poll, { what, limitMs: PATIENCE_MS, intervalMs: 20 });
 
   // The log and the state race for the first write that fails; LMDB reports no code but a text.
+  // It reports a write that fits only in part as an I/O error, so the member adds the free space.
+  const full = /"error":"[^"]*m\d[^"]*(ENOSPC|No space left|output error; \d{1,6} bytes are free)/;
   it.each([
-    ['is full', 'fill', /"error":"[^"]*m\d[^"]*(ENOSPC|No space left on device)/],
+    ['is full', 'fill', full],
     ['fails', 'fail', /"error":"[^"]*m\d[^"]*(EIO|Input\/output error)/],
   ] as const)(
     '%s ends, and has all that was acknowledged when the disk works again',
