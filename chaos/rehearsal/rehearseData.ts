@@ -51,7 +51,8 @@ export async function rehearseData(options: RehearseDataOptions): Promise<void> 
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     // Ctrl-C reaches this process alone, which stops the other in order.
     detached: true,
-    env: programEnvironment({ PATH: sealedPath, TMPDIR: directory }),
+    // Nothing is inherited: HTTP_PROXY, for one, would send peers to a proxy they cannot reach.
+    env: programEnvironment({ PATH: sealedPath, TMPDIR: directory }, {}),
   });
   let end: SealedNews['end'];
   child.on('message', (news: SealedNews) => {
