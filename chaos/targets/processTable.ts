@@ -28,19 +28,22 @@ function entriesFromPs(...selection: readonly string[]): readonly ProcessEntry[]
   });
 }
 
-/** Undefined if there is no such process, or if the system does not show processes. */
-export function processEntry(pid: number): ProcessEntry | undefined {
-  if (!hasProc()) return entriesFromPs('-p', String(pid))[0];
+function entryFromProc(pid: number): ProcessEntry | undefined {
   const [state, parent, group] = statOf(pid);
   if (state === undefined) return undefined;
   return { pid, state, parent: Number(parent), group: Number(group) };
+}
+
+/** Undefined if there is no such process, or if the system does not show processes. */
+export function processEntry(pid: number): ProcessEntry | undefined {
+  return hasProc() ? entryFromProc(pid) : entriesFromPs('-p', String(pid))[0];
 }
 
 /** Empty only if the system does not show processes. */
 export function allProcesses(): readonly ProcessEntry[] {
   if (!hasProc()) return entriesFromPs('-A');
   const pids = namesIn('/proc').filter((name) => /^\d+$/.test(name));
-  return pids.flatMap((pid) => processEntry(Number(pid)) ?? []);
+  return pids.flatMap((pid) => entryFromProc(Number(pid)) ?? []);
 }
 
 export function canSeeProcesses(): boolean {
