@@ -158,6 +158,8 @@ export interface Cluster {
   readonly capabilities: ReadonlySet<Capability>;
   /** Why each capability is missing, e.g. `needs root`; no entry if it is never possible. */
   readonly missing?: ReadonlyMap<Capability, string>;
+  /** The missing capabilities that the same cluster would have on another machine. */
+  readonly machineLacks?: ReadonlySet<Capability> | undefined;
   /**
    * Starts the members and waits until all of them respond and there is a leader.
    * @throws TargetError if the binary is missing or the members are not ready in time.
@@ -312,6 +314,18 @@ export class TargetError extends Error {
     super(message, options);
     this.name = 'TargetError';
   }
+}
+
+/** The machine lacks a permission, a tool or a kernel feature. Only this skips a user's test. */
+export class MachineLimit extends TargetError {
+  constructor(message: string, options?: ErrorOptions) {
+    super('notCapable', message, options);
+  }
+}
+
+/** A mistake in a test or in its set-up. It fails the test; the message says what to change. */
+export class TestMistake extends Error {
+  override readonly name = 'TestMistake';
 }
 
 /** Whether the error means that the target does not support the operation. */

@@ -70,6 +70,7 @@ export async function sweepCrashPoints(
   { aim = 'random', faults = ['kill'] }: SweepOptions,
 ): Promise<SweepResult> {
   stage.require(faults.flatMap((fault) => callFaults[fault]));
+  if (aim === 'leader' || aim === 'follower') stage.require(['leader']);
   const pickMember = async (): Promise<string> =>
     (await resolveAim(aim, stage.cluster, stage.random, stage.signal))[0]!;
   const traced = await pickMember();

@@ -47,6 +47,8 @@ export interface ClientsOptions {
   readonly timeoutMs?: number;
   /** Number of additional etcd watch clients. Default 0 (`kubernetes` workload: 3). */
   readonly watchers?: number;
+  /** The clients are only load, so they are not checked when the test ends. Default false. */
+  readonly loadOnly?: boolean;
 }
 
 export interface Turn {

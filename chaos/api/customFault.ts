@@ -9,7 +9,7 @@ export type Struck = readonly [string, ...string[]];
 
 export interface OwnFault {
   readonly name: string;
-  /** Required capabilities. The test is skipped if the target lacks any of them. Default none. */
+  /** Required capabilities. The test is skipped if the machine lacks one of them. Default none. */
   readonly needs?: readonly Capability[];
   /** Which members to target. Default `random`. */
   readonly aim?: Aim;

@@ -66,7 +66,7 @@ declare module 'expect' {
 }
 /* oxlint-enable typescript/no-namespace, typescript/no-empty-object-type */
 
-interface CheckSubject {
+export interface CheckSubject {
   readonly name: string;
   properties(): Promise<readonly CheckResult[]>;
   history(): History;
@@ -154,7 +154,8 @@ async function runRule(
   return failed(check, evidence, findingOf(check, { observed: `rule returned ${outputText}` }));
 }
 
-function messageOf(properties: readonly CheckResult[], { stage }: TestState): string {
+/** Describes the results of one subject's checks, most severe finding first. */
+export function messageOf(properties: readonly CheckResult[], { stage }: TestState): string {
   const verdict = overallVerdict(properties);
   if (verdict === 'ok') return `${headline(properties)}, but a failure was expected`;
   if (verdict === 'unknown') {

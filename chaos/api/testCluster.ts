@@ -8,7 +8,8 @@ import { MEMORY_UNMEASURABLE_REASON } from '../checks/memory';
 import type { Fault } from '../faults/fault';
 import { healEverything, healLinks } from '../faults/healing';
 import type { Random } from '../random';
-import { Unsupported, type MemoryOptions, type Stage, type WriteOptions } from '../stage';
+import type { MemoryOptions, Stage, WriteOptions } from '../stage';
+import { capabilities, MachineLimit, unsupportedReason } from '../target';
 import type { Capability, MemberState, RunningCluster } from '../target';
 import { memberAddressOf, type Address } from '../targets/customStore';
 import { workloads, type Workload } from '../workloads';
@@ -22,9 +23,10 @@ import { assertHolds, registerSubject } from './matcher';
 import { checkOptions, type Schema } from '../checkOptions';
 import { CustomClients, type ClientsOptions, type OwnWorkload } from './customClients';
 import type { Struck } from './customFault';
+import { RequestedSkip } from './skips';
 import type { TestState } from './testState';
 
-/** Clients that run until `expect(clients).toHold()` stops them and checks their history. */
+/** Clients that run until `expect(clients).toHold()` or the end of the test checks them. */
 export interface TestClients {
   /**
    * Waits for `count` more successful operations. Throws if none succeeds for `limitMs`, which
@@ -40,6 +42,7 @@ const clientsSchema: Schema<ClientsOptions> = {
   pauseMs: 'a number of 0 or more',
   timeoutMs: 'a positive integer',
   watchers: 'a number of 0 or more',
+  loadOnly: 'a boolean',
 };
 
 const writeSchema: Schema<WriteOptions> = {
@@ -111,7 +114,10 @@ export class TestCluster {
 
   /** Skips the test unless the cluster has these capabilities. */
   require(...needs: readonly Capability[]): void {
-    this.stage.require(needs);
+    for (const need of needs)
+      checkOptions('require', { need }, { need: Object.keys(capabilities) }, ['need']);
+    const reason = unsupportedReason(needs, this.stage.target);
+    if (reason !== undefined) throw new RequestedSkip(reason);
   }
 
   /** Returns the name of the leader, waiting for an election if necessary. */
@@ -144,6 +150,7 @@ export class TestCluster {
             options,
           );
     if (group instanceof CustomClients) state.customClients.push(group);
+    if (!options.loadOnly) state.clientsToCheck.push(group);
     const clients: TestClients = {
       history: () => group.history(),
       acknowledged: (count, limitMs) => {
@@ -236,7 +243,7 @@ export class TestCluster {
       stage.boundedMemory({ ...this.memoryCap, ...options }),
     );
     if (results.every(({ verdict }) => verdict === 'skipped'))
-      throw new Unsupported(MEMORY_UNMEASURABLE_REASON);
+      throw new MachineLimit(MEMORY_UNMEASURABLE_REASON);
     const properties = () => Promise.resolve(requireEvidence(results));
     const history = (): History => stage.recorder.history();
     await assertHolds(registerSubject({}, this.state, { name: 'memory', history, properties }));

@@ -3,11 +3,29 @@ import { crashOf, describeCrash } from '../checks/crash';
 import { MemberCrash, type Stage } from '../stage';
 import { pause } from '../wait';
 import type { CheckResult } from '../../reports';
+import type { CheckSubject } from './matcher';
+
+/** A promise that knows whether anyone awaited it. `await` calls `then` only on a subclass. */
+class StepPromise<T> extends Promise<T> {
+  isAwaited = false;
+
+  // oxlint-disable-next-line unicorn/no-thenable
+  override then<A = T, B = never>(
+    onFulfilled?: ((value: T) => A | PromiseLike<A>) | null,
+    onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null,
+  ): Promise<A | B> {
+    this.isAwaited = true;
+    return super.then(onFulfilled, onRejected);
+  }
+}
 
 export class TestState {
   /** Results of `toHold`, by history name. */
   readonly checkResults = new Map<string, readonly CheckResult[]>();
   readonly customClients: { stop(): Promise<void> }[] = [];
+  /** The groups of clients that are not only load. */
+  readonly clientsToCheck: CheckSubject[] = [];
+  private readonly failedSteps = new Map<StepPromise<unknown>, unknown>();
   private readonly steps = new Set<{ readonly what: string; readonly frames: string }>();
   private readonly unmetConditions = new Set<Condition>();
 
@@ -26,13 +44,15 @@ export class TestState {
   step<T>(what: string, work: () => Promise<T>): Promise<T> {
     const step = { what, frames: callerFrames() };
     this.steps.add(step);
-    const stepPromise = (async () => work())()
+    const working = (async () => work())()
       .catch((error: unknown) => {
         throw withFrames(error, step.frames);
       })
       .finally(() => this.steps.delete(step));
+    const stepPromise = new StepPromise<T>((resolve, reject) => void working.then(resolve, reject));
     // Avoid an unhandled rejection if the test never awaits this step; `conclude` reports that.
-    void stepPromise.catch(() => undefined);
+    void stepPromise.catch((error: unknown) => this.failedSteps.set(stepPromise, error));
+    stepPromise.isAwaited = false;
     return stepPromise;
   }
 
@@ -52,6 +72,7 @@ export class TestState {
     const [pendingStep] = this.pending;
     if (pendingStep !== undefined)
       throw this.errorAtStep(`the test ended during ${pendingStep}: an await is missing`);
+    for (const [step, error] of this.failedSteps) if (!step.isAwaited) throw error;
     for (const clients of this.customClients) await clients.stop();
     const [exit] = cluster.unexpectedExits();
     const allResults = [...this.checkResults.values()].flat();

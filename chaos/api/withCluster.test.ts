@@ -3,10 +3,11 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import * as fileGate from '../targets/fileCalls/fileGate';
 import { commandLine } from '../targets/processTable';
 import { ILLEGAL, type Model } from '../../models';
 import { faults, makeFault, Refused, withCluster } from '.';
-import type { ClusterOptions, OwnWorkload, TestCluster } from '.';
+import type { ClusterOptions, Fault, OwnWorkload, TestCluster } from '.';
 
 let out: string;
 let pids: readonly number[];
@@ -19,6 +20,7 @@ beforeEach(() => {
 });
 
 afterEach(() => {
+  jest.restoreAllMocks();
   rmSync(out, { recursive: true });
   expect(pids.filter((pid) => commandLine(pid)?.includes('sleep'))).toEqual([]);
 });
@@ -65,9 +67,28 @@ describe('withCluster', () => {
     expect(files.filter((name) => name.startsWith('m1'))).toEqual(['m1.log']);
   });
 
-  it('skips a test, with the reason, if the target does not support its fault', async () => {
-    expect(await runTest((cluster) => cluster.during(faults.diskFull(), () => 0))).toBeUndefined();
+  it('skips a test that asks for a capability which the cluster lacks', async () => {
+    expect(await runTest((cluster) => cluster.require('disk'))).toBeUndefined();
     expect(skip.mock.calls).toEqual([[expect.stringContaining("disks: 'own'")]]);
+  });
+
+  it('skips a test whose fault the machine cannot inject', async () => {
+    jest.spyOn(fileGate, 'fileGateSkipReason').mockReturnValue('the kernel is too old');
+    const body = (cluster: TestCluster) => cluster.sweepCrashPoints(() => 0);
+    expect(await runTest(body, { fileCalls: true })).toBeUndefined();
+    expect(skip.mock.calls).toEqual([['the kernel is too old']]);
+  });
+
+  it.each<[string, Fault, ClusterOptions?]>([
+    ["aim at 'random'", faults.kill('leader')],
+    ["disks: 'own'", faults.diskFull('random')],
+    ['fakeClock: true', faults.clockJump('random')],
+    ['fileCalls: true', faults.atFileCall('random')],
+    ['the option `image`', makeFault({ name: 'lossy', needs: ['loss'], inject: () => 0 })],
+    ['a single member has no peers', faults.partition('random'), { members: 1 }],
+  ])('fails a test that no machine can run, and says: %s', async (...[advice, fault, options]) => {
+    expect(await runTest((cluster) => cluster.during(fault, () => 0), options)).toContain(advice);
+    expect(skip).not.toHaveBeenCalled();
   });
 
   it('reports which step was running when the test runner aborted a test', async () => {
@@ -90,6 +111,8 @@ describe('withCluster', () => {
     ['sometimes("rain") was never true', (cluster) => cluster.sometimes('rain', () => false)],
     ['an await is missing', (cluster) => void cluster.sleep(600_000)],
     ['m1 crashed (SIGKILL)', crash],
+    ['"need" must be one of', (cluster) => cluster.require('lose' as never)],
+    ['no `leader` function', (cluster) => [cluster.leader(), cluster.sleep(50)][1]],
     ['unknown fault target "m1"', (cluster) => cluster.during(faults.kill('m1' as never), () => 0)],
     ["needs etcd's API", (cluster) => cluster.clients()],
   ])('fails the test with the message: %s', async (message, body) => {
@@ -166,6 +189,33 @@ describe('custom clients checked against a user-defined model', () => {
       await expect(clients).toHold();
     });
     expect(failure).toBeUndefined();
+  });
+
+  it.each([
+    [{}, expect.stringMatching(/cannot be linearized.*loadOnly: true/s)],
+    [{ loadOnly: true }, undefined],
+  ])('are checked at the end unless they are only load: %j', async (options, expected) => {
+    const workload = ticketWorkload(() => 1);
+    expect(await runTest((cluster) => cluster.clients(workload, options).acknowledged(30))).toEqual(
+      expected,
+    );
+  });
+
+  it('pass the check at the end, also if the test left a member down', async () => {
+    const failure = await runTest(async (cluster) => {
+      await cluster.clients(ticketWorkload((draw) => draw())).acknowledged(30);
+      await cluster.control.kill('m1');
+    });
+    expect(failure).toBeUndefined();
+  });
+
+  it('fail a test that is skipped after a fault has caused a violation', async () => {
+    const failure = await runTest(async (cluster) => {
+      const clients = cluster.clients(ticketWorkload(() => 1));
+      await cluster.during(faults.pause('random'), () => clients.acknowledged(30));
+      cluster.require('loss');
+    });
+    expect(failure).toContain('cannot be linearized');
   });
 
   it('fail the test when the step function itself throws', async () => {

@@ -17,15 +17,16 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-import { runTest, Unsupported, type Stage } from '../stage';
-import { isNotCapable } from '../target';
+import { runTest, type Stage } from '../stage';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { asError, describeCluster, withParagraphs, writeReport } from './failure';
 import { checkOptions, type Schema } from '../checkOptions';
 import { takeOverJestTimeout, exitWithParent, runnerOf, type TestRunner } from './runners';
+import { explainMistake, isSkip } from './skips';
 import { validateStoreOptions, storeSchema, buildTestTarget, type StoreOptions } from './store';
 import { TestCluster } from './testCluster';
 import { TestState } from './testState';
+import { checkUncheckedClients } from './uncheckedClients';
 
 export interface ClusterOptions extends StoreOptions {
   /**
@@ -66,8 +67,9 @@ type TestFunction = (...context: readonly unknown[]) => Promise<void>;
  * Returns a test function that starts a cluster, calls `body(cluster)` and cleans up.
  *
  * The test also fails if a member crashes, a fault has no effect, or `body` returns while one of
- * its steps is still running. It is skipped if the cluster does not support one of its faults;
- * `CRUCIBLE_NO_SKIP=1` makes that a failure. Timers must be real.
+ * its steps is still running. Clients that `body` did not check are checked at the end. The test is
+ * skipped if the machine cannot inject one of its faults; `CRUCIBLE_NO_SKIP=1` makes that a
+ * failure. Timers must be real.
  */
 export function withCluster(options: ClusterOptions, body: TestBody): TestFunction;
 /** Returns a test function that calls `body` with a new cluster of the reference store. */
@@ -122,15 +124,15 @@ class TestRun {
     const makeCluster = () => buildTestTarget(options, directory, signal);
     const run = (stage: Stage): Promise<void> => this.runScript(stage, body);
     const stopTimeoutWatch = this.watchTimeout();
-    const { stop } = await runTest(
+    const { stop, target } = await runTest(
       { name: 'test', promise: runner.name, needs: [], seconds: 0, tags: [], run },
       { makeCluster, seed, directory, signal, healLimitMs, checkLimitMs },
     );
     stopTimeoutWatch();
     const error = this.failure ?? (stop && this.effectiveError(stop.error));
-    const isUnsupported = error instanceof Unsupported || isNotCapable(error);
     const skip = process.env['CRUCIBLE_NO_SKIP'] === '1' ? undefined : runner.skip;
-    if (error && !isUnsupported) throw await this.withDiagnostics(error);
+    if (error && !isSkip(error, target))
+      throw await this.withDiagnostics(explainMistake(error, target));
     await this.state?.close();
     rmSync(directory, { recursive: true, force: true });
     forgetDirectory(directory);
@@ -143,9 +145,21 @@ class TestRun {
     const { signal } = this.interruption;
     const state = new TestState(stage);
     this.state = state;
+    const checkClients = async (): Promise<void> => {
+      const what = 'the final check of the clients';
+      const failure = await state.step(what, () => checkUncheckedClients(state));
+      if (failure !== undefined) throw new Error(failure);
+    };
     const runBody = async (): Promise<void> => {
-      await body(new TestCluster(state, this.options.memoryBytesMax));
-      await state.conclude();
+      try {
+        await body(new TestCluster(state, this.options.memoryBytesMax));
+        await state.conclude();
+      } catch (error) {
+        // A skip must not hide a violation in the part of the test that ran.
+        if (isSkip(asError(error), stage.target) && stage.faults.count > 0) await checkClients();
+        throw error;
+      }
+      await checkClients();
     };
     try {
       signal.throwIfAborted();

@@ -1,8 +1,16 @@
 /** Errors that end a test script before it has a verdict. */
+import type { Capability } from '../target';
 
 /** The target or the store lacks something that the test needs: the test is skipped. */
 export class Unsupported extends Error {
   override readonly name = 'Unsupported';
+  /** The capabilities that the target lacks, if those are the reason. */
+  readonly lacks: readonly Capability[];
+
+  constructor(message: string, options?: ErrorOptions & { lacks?: readonly Capability[] }) {
+    super(message, options);
+    this.lacks = options?.lacks ?? [];
+  }
 }
 
 /** A step that the test depends on did not succeed: the test is inconclusive. */

@@ -146,7 +146,8 @@ export class Session {
   /** @throws Unsupported if the target lacks one of these capabilities. */
   require(needs: readonly Capability[]): void {
     const skipReason = unsupportedReason(needs, this.target);
-    if (skipReason !== undefined) throw new Unsupported(skipReason);
+    const lacks = needs.filter((need) => !this.target.capabilities.has(need));
+    if (skipReason !== undefined) throw new Unsupported(skipReason, { lacks });
   }
 
   /** Awaits a request that must succeed for the test to continue. */

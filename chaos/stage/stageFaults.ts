@@ -63,7 +63,7 @@ export class StageFaults extends Injector {
     } catch (error) {
       // The first error is the root cause; an error from healing is kept in `notHealed`.
       await this.end(fault, targets).catch(() => undefined);
-      throw isNotCapable(error) ? new Unsupported(error.message) : error;
+      throw isNotCapable(error) ? new Unsupported(error.message, { cause: error }) : error;
     }
     await this.end(fault, targets);
     return result;

@@ -1,8 +1,13 @@
 /** Capabilities of container clusters, and the reasons for missing ones. */
 import type { PodTools } from './containers/podLinks';
 import { unsupportedByCustomStore, type CustomStoreOptions } from './customStore';
-import { abilitiesOf, testClusterAbilities, unsupportedAlone } from './processAbilities';
-import type { Abilities } from './processAbilities';
+import {
+  abilitiesOf,
+  onThisMachine,
+  testClusterAbilities,
+  unsupportedAlone,
+} from './processAbilities';
+import type { Abilities, MissingReason } from './processAbilities';
 
 const NO_DISK = 'containers share one disk; for disk faults, run the members as processes as root';
 
@@ -17,8 +22,8 @@ export function containerAbilities(
   tools?: PodTools,
 ): Abilities {
   const noPermission = partitions ? undefined : 'the pods were not given NET_ADMIN';
-  const reasonUnless = <Value>(value: Value | undefined, reason: string): string | undefined =>
-    noPermission ?? (tools !== undefined && !value ? reason : undefined);
+  const reasonUnless = <Value>(value: Value | undefined, reason: string): MissingReason =>
+    noPermission ?? (tools !== undefined && !value ? onThisMachine(reason) : undefined);
   const noNetem = reasonUnless(tools?.hasNetem, 'the kernel has no netem');
   const canDrop = tools?.hasNetem === true || tools?.cutter?.lose !== undefined;
   return abilitiesOf({

@@ -91,6 +91,7 @@ export class ContainerCluster implements Cluster {
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly missing: ReadonlyMap<Capability, string>;
+  readonly machineLacks: ReadonlySet<Capability> | undefined;
 
   constructor(
     private readonly options: ContainerClusterOptions,
@@ -109,6 +110,7 @@ export class ContainerCluster implements Cluster {
     const abilities = containerAbilities(options, tools);
     this.capabilities = abilities.capabilities;
     this.missing = abilities.missing;
+    this.machineLacks = abilities.machineLacks;
   }
 
   /**

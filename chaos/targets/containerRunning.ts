@@ -2,7 +2,7 @@
 import type { MemberContainer } from './containers/memberContainer';
 import type { Pod } from './containers/pod';
 import { cutPodLink, needsNetem, shapeLink, wasLinkHit } from './containers/podLinks';
-import type { LinkShape, MemberLimits } from '../target';
+import { MachineLimit, type LinkShape, type MemberLimits } from '../target';
 import { RunningMembers, type PlacedMember } from './runningMembers';
 
 /** A member with its addresses, log, pod and container. */
@@ -22,7 +22,8 @@ export class RunningContainerCluster extends RunningMembers<MemberContainer, Pla
 
   async shape(from: string, to: string, shape: LinkShape): Promise<void> {
     const sender = this.memberNamed(from).pod;
-    if (needsNetem(shape) && !sender.tools.hasNetem) throw this.notCapable('netem kernel module');
+    if (needsNetem(shape) && !sender.tools.hasNetem)
+      throw new MachineLimit('the kernel has no netem');
     await shapeLink(sender, this.memberNamed(to).pod, shape);
   }
 
@@ -79,6 +80,6 @@ export class RunningContainerCluster extends RunningMembers<MemberContainer, Pla
   }
 
   private assertCanCut(): void {
-    if (!this.capabilities.has('partition')) throw this.notCapable('support for partitions');
+    if (!this.capabilities.has('partition')) throw new MachineLimit('the pods cannot cut links');
   }
 }

@@ -5,7 +5,7 @@
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { TargetError, type MemberLimits } from '../target';
+import { MachineLimit, TargetError, type MemberLimits } from '../target';
 import { forgetGroup, rememberGroup, removeGroup } from './processRegistry';
 
 const ROOT = '/sys/fs/cgroup';
@@ -95,7 +95,7 @@ export class ProcessLimits {
     values: readonly (readonly [string | undefined, string | undefined, string])[],
   ): void {
     const reason = limitSkipReason(controller);
-    if (reason !== undefined) throw new TargetError('notCapable', reason);
+    if (reason !== undefined) throw new MachineLimit(reason);
     const version2 = isVersion2();
     const key = version2 ? '' : controller;
     const group = this.groups.get(key) ?? this.makeGroup(pid, key);

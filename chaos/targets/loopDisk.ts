@@ -13,7 +13,7 @@ import { mkdir, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { TargetError, type MemberDisk } from '../target';
+import { MachineLimit, type MemberDisk } from '../target';
 import { waitFor } from '../wait';
 import { forgetMount, rememberMount } from './processRegistry';
 import { tryReadFile } from './systemFiles';
@@ -77,7 +77,7 @@ export class LoopDisk implements MemberDisk {
     return this.options.lies ? join(this.options.directory, 'lying') : join(this.mountPoint, 'top');
   }
 
-  /** Creates and mounts the file system. @throws TargetError `notCapable` if not permitted. */
+  /** Creates and mounts the file system. @throws MachineLimit if not permitted. */
   static async create(options: LoopDiskOptions): Promise<LoopDisk> {
     const disk = new LoopDisk(options);
     try {
@@ -92,7 +92,7 @@ export class LoopDisk implements MemberDisk {
     } catch (cause) {
       await disk.remove();
       const message = `no disk can be mounted here: ${(cause as Error).message}`;
-      throw new TargetError('notCapable', message, { cause });
+      throw new MachineLimit(message, { cause });
     }
   }
 

@@ -10,7 +10,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 
-import { TargetError, type MemberState, type UnexpectedExit } from '../target';
+import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
@@ -154,7 +154,7 @@ export class MemberProcess implements MemberUnit {
   async pause(): Promise<void> {
     const child = this.requireChild('pause');
     const reason = pauseSkipReason();
-    if (reason !== undefined) throw new TargetError('notCapable', reason);
+    if (reason !== undefined) throw new MachineLimit(reason);
     if (this.options.gate) signalAll(this.withoutGate(child.pid!), 'SIGSTOP');
     else signalFamily(child.pid!, 'SIGSTOP');
     this.current = 'paused';

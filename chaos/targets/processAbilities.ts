@@ -1,6 +1,6 @@
 /** Capabilities of process clusters on this machine, and the reasons for missing ones. */
 import type { Capability } from '../target';
-import { fakeClockSkipReason } from './fakeClock';
+import { fakeClockLibrary, fakeClockSkipReason } from './fakeClock';
 import { fileGateSkipReason } from './fileCalls/fileGate';
 import { limitSkipReason } from './limits';
 import { canIdentifySockets } from './socketTable';
@@ -33,6 +33,15 @@ export interface AbilityOptions extends CustomStoreOptions {
 export interface Abilities {
   readonly capabilities: ReadonlySet<Capability>;
   readonly missing: ReadonlyMap<Capability, string>;
+  readonly machineLacks?: ReadonlySet<Capability>;
+}
+
+/** Why a capability is missing; undefined if it is not. A plain string holds on every machine. */
+export type MissingReason = string | { readonly onThisMachine: string } | undefined;
+
+/** Marks a reason as a limit of this machine, for which a user's test is skipped. */
+export function onThisMachine(reason: string | undefined): MissingReason {
+  return reason === undefined ? undefined : { onThisMachine: reason };
 }
 
 const NO_PACKET_FAULTS = 'members are linked by TCP proxies, which cannot affect single packets';
@@ -43,14 +52,18 @@ export function processAbilities(options: AbilityOptions): Abilities {
   const { partitions = canIdentifySockets(), disks = 'shared' } = options;
   const noProxies = partitions
     ? undefined
-    : 'network faults between processes need Linux; containers have them on any system';
+    : onThisMachine(
+        'network faults between processes need Linux; containers have them on any system',
+      );
   const noDisk =
-    disks === 'shared' ? 'members share the disk of this machine' : loopDiskSkipReason();
+    disks === 'shared'
+      ? 'members share the disk of this machine'
+      : onThisMachine(loopDiskSkipReason());
   const noPlainText = options.tls ? 'Raft messages cannot be read through TLS' : undefined;
-  const reasons: Readonly<Record<Capability, string | undefined>> = {
+  const reasons: Readonly<Record<Capability, MissingReason>> = {
     kill: undefined,
     stop: undefined,
-    pause: pauseSkipReason(),
+    pause: onThisMachine(pauseSkipReason()),
     rejoin: undefined,
     ...testClusterAbilities,
     partition: noProxies,
@@ -61,21 +74,26 @@ export function processAbilities(options: AbilityOptions): Abilities {
     duplicate: NO_PACKET_FAULTS,
     reorder: NO_PACKET_FAULTS,
     disk: noDisk,
-    slowDisk: noDisk ?? limitSkipReason('blkio'),
-    memory: limitSkipReason('memory'),
-    cpu: limitSkipReason('cpu'),
+    slowDisk: noDisk ?? onThisMachine(limitSkipReason('blkio')),
+    memory: onThisMachine(limitSkipReason('memory')),
+    cpu: onThisMachine(limitSkipReason('cpu')),
     clock: options.fakeClock
-      ? fakeClockSkipReason(options.command)
+      ? noFakeClock(options.command)
       : 'members share the clock of this machine',
     files: undefined,
-    fileCalls: options.fileCalls ? fileGateSkipReason() : NO_GATE,
-    messages: options.messages ? (noProxies ?? noPlainText) : NO_MESSAGE_PROXIES,
+    fileCalls: options.fileCalls ? onThisMachine(fileGateSkipReason()) : NO_GATE,
+    messages: options.messages ? (noPlainText ?? noProxies) : NO_MESSAGE_PROXIES,
     ...(options.versions === undefined ? {} : { upgrade: undefined }),
     ...unsupportedByCustomStore(options),
     ...unsupportedAlone(options.memberCount),
     ...options.known,
   };
   return abilitiesOf(reasons);
+}
+
+function noFakeClock(program: string): MissingReason {
+  const reason = fakeClockSkipReason(program);
+  return fakeClockLibrary() === undefined ? onThisMachine(reason) : reason;
 }
 
 /** Capabilities of every cluster that was started for the run. */
@@ -110,12 +128,14 @@ export function unsupportedAlone(memberCount = 3): Partial<Record<Capability, st
 }
 
 /** Splits capabilities into supported (no reason) and missing (with a reason). */
-export function abilitiesOf(reasons: Readonly<Record<Capability, string | undefined>>): Abilities {
+export function abilitiesOf(reasons: Readonly<Record<Capability, MissingReason>>): Abilities {
   const capabilities = new Set<Capability>();
   const missing = new Map<Capability, string>();
-  for (const [name, reason] of Object.entries(reasons) as [Capability, string | undefined][]) {
+  const machineLacks = new Set<Capability>();
+  for (const [name, reason] of Object.entries(reasons) as [Capability, MissingReason][]) {
     if (reason === undefined) capabilities.add(name);
-    else missing.set(name, reason);
+    else missing.set(name, typeof reason === 'string' ? reason : reason.onThisMachine);
+    if (typeof reason === 'object') machineLacks.add(name);
   }
-  return { capabilities, missing };
+  return { capabilities, missing, machineLacks };
 }

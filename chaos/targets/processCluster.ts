@@ -12,7 +12,7 @@ import { join, resolve } from 'node:path';
 
 import { unsupportedPlatformReason } from '../../src/basics/platforms';
 import {
-  TargetError,
+  MachineLimit,
   type Capability,
   type Cluster,
   type ClusterDescription,
@@ -141,6 +141,7 @@ export class ProcessCluster implements Cluster {
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly missing: ReadonlyMap<Capability, string>;
+  readonly machineLacks: ReadonlySet<Capability> | undefined;
 
   constructor(private readonly options: ProcessClusterOptions) {
     const { target, command, argvPrefix = [], memberCount = 3 } = options;
@@ -152,11 +153,12 @@ export class ProcessCluster implements Cluster {
     const abilities = processAbilities(options);
     this.capabilities = abilities.capabilities;
     this.missing = abilities.missing;
+    this.machineLacks = abilities.machineLacks;
   }
 
   async start(signal?: AbortSignal): Promise<RunningCluster> {
     const unsupportedReason = unsupportedPlatformReason(process.platform);
-    if (unsupportedReason !== undefined) throw new TargetError('notCapable', unsupportedReason);
+    if (unsupportedReason !== undefined) throw new MachineLimit(unsupportedReason);
     sweepLeftovers();
     const isTemporary = this.options.directory === undefined;
     const directory = isTemporary

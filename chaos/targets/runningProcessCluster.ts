@@ -5,7 +5,7 @@
 import { rm, stat, writeFile } from 'node:fs/promises';
 
 import type { FileCallHandler, MessageHandler } from '../intercepted';
-import type { Companions, LinkShape, MemberLimits } from '../target';
+import { MachineLimit, type Companions, type LinkShape, type MemberLimits } from '../target';
 import { waitFor } from '../wait';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';
@@ -159,7 +159,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
 
   private linkProxies(): LinkProxies {
     if (this.proxies) return this.proxies;
-    throw this.notCapable('links that could be cut');
+    throw new MachineLimit('the members have no proxies between them that could cut a link');
   }
 }
 

@@ -30,11 +30,12 @@ export async function withUsers(make: (access: UserAccess) => Promise<Cluster>):
   const login = new Login({ name: USER, password: PASSWORD });
   const rootLogin = new Login({ name: ROOT, password: PASSWORD });
   const cluster = await make({ login, rootLogin });
-  const { description, capabilities, missing } = cluster;
+  const { description, capabilities, missing, machineLacks } = cluster;
   return {
     description,
     capabilities,
     ...(missing && { missing }),
+    machineLacks,
     start: async (signal) => {
       const running = await cluster.start(signal);
       try {

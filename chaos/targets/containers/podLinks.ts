@@ -1,5 +1,5 @@
 /** Cuts and shapes the links of a Docker or Kubernetes pod through a shell in its namespace. */
-import { TargetError, type LinkShape } from '../../target';
+import { MachineLimit, type LinkShape } from '../../target';
 import type { LinkCutter } from './linkCutter';
 import {
   PROBE_TC_CLASSES,
@@ -39,7 +39,7 @@ export class PodLinks {
   /** Cuts the link for one address. Does nothing if it is already cut. */
   async cut(address: string): Promise<void> {
     if (!this.shell || !this.cutter) {
-      throw new TargetError('notCapable', `pod ${this.name} cannot cut links`);
+      throw new MachineLimit(`pod ${this.name} cannot cut links`);
     }
     if (this.cuts.get(address) === 'all') return;
     await this.shell.run(this.cutter.cut(address));
@@ -49,7 +49,7 @@ export class PodLinks {
   /** Drops a fraction of the packets from an address. Needs iptables; ARP cannot do this. */
   async lose(address: string, share: number): Promise<void> {
     if (!this.shell || !this.cutter?.lose) {
-      throw new TargetError('notCapable', `pod ${this.name} cannot drop packets`);
+      throw new MachineLimit(`pod ${this.name} cannot drop packets`);
     }
     await this.shell.run(this.cutter.lose(address, share));
     if (!this.cuts.has(address)) this.cuts.set(address, 'some');
@@ -57,7 +57,7 @@ export class PodLinks {
 
   /** Makes the traffic to an address slow or unreliable. */
   async shape(address: string, shape: LinkShape): Promise<void> {
-    if (!this.shell) throw new TargetError('notCapable', `pod ${this.name} cannot shape links`);
+    if (!this.shell) throw new MachineLimit(`pod ${this.name} cannot shape links`);
     this.shapes.set(address, shape);
     await this.shell.run(shapeCommand(this.shapes));
   }

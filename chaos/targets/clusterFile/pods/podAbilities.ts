@@ -5,13 +5,14 @@
 import { isIPv4 } from 'node:net';
 import { TargetError, type Capability } from '../../../target';
 import type { PodTools } from '../../containers/podLinks';
+import { onThisMachine, type MissingReason } from '../../processAbilities';
 import type { Control } from '../control';
 import { Kubectl } from './kubectl';
 import { unsafeDeletionReason, type PodInfo } from './podFacts';
 import { SidecarShell } from './sidecarShell';
 
 /** Why each capability is missing; undefined means that it is supported. */
-export type PodAbilities = Partial<Readonly<Record<Capability, string | undefined>>>;
+export type PodAbilities = Partial<Readonly<Record<Capability, MissingReason>>>;
 
 /** Cache of pod probes. A run probes only once, as probing fails while faults are injected. */
 const probeCache = new WeakMap<Control, Promise<PodAbilities>>();
@@ -35,8 +36,8 @@ async function probe(
   if (deletionBlocker === undefined) await forEachPod(kubectls, (kubectl) => kubectl.tryDelete());
   const tools = await forEachPod(kubectls, (kubectl, i) => toolsIn(kubectl, pods[i]!));
   const noIPv4 = pods.every(({ address }) => isIPv4(address)) ? undefined : 'the pods use IPv6';
-  const unless = (has: (pod: PodTools) => unknown, reason: string): string | undefined =>
-    noIPv4 ?? (tools.every(has) ? undefined : reason);
+  const unless = (has: (pod: PodTools) => unknown, reason: string): MissingReason =>
+    onThisMachine(noIPv4 ?? (tools.every(has) ? undefined : reason));
   const noNetem = unless((pod) => pod.hasNetem && pod.canSlow, 'the kernel of a node has no netem');
   const noFilter = unless((pod) => pod.cutter, 'iptables cannot drop packets in the pods');
   return {
