@@ -8,6 +8,7 @@ export type { StepMark } from './offence';
 export { hasResponse } from './session';
 export type { StageOptions } from './session';
 export { Stage } from './stage';
+export type { StreamOptions } from './stage';
 export { inParallel } from './writer';
 export type { WriteOptions } from './writer';
 export { isInProfile, notRunResult, runTest, stoppedResult, clusterOptionsOf } from './runTest';

@@ -12,7 +12,7 @@ import {
   type CheckResult,
   type TargetReport,
 } from '../../reports';
-import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
+import type { RequestOptions, WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
 import type { HistoryMeta, HistoryRecorder } from '../../src/history';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
@@ -38,6 +38,11 @@ import { checkSameState } from './sameState';
 import { Session, type StageOptions } from './session';
 import { StageFaults } from './stageFaults';
 import { Writer, type WriteOptions } from './writer';
+
+export interface StreamOptions extends Pick<RequestOptions, 'token' | 'requireLeader'> {
+  /** Whether the test disconnects the stream on purpose, so that its end casts no doubt. */
+  readonly mayEnd?: boolean;
+}
 
 export class Stage extends Session implements AsyncDisposable {
   readonly faults: StageFaults;
@@ -105,15 +110,15 @@ export class Stage extends Session implements AsyncDisposable {
   }
 
   /** Opens a watch stream whose actions are recorded in the trace. */
-  watch(handlers: Partial<WatchHandlers>, endpoint = 0): WatchStream {
+  watch(handlers: Partial<WatchHandlers>, endpoint = 0, options: StreamOptions = {}): WatchStream {
     const { onResponse = () => undefined } = handlers;
+    const { mayEnd = false, ...metadata } = options;
     const onEnd = (end: WatchEnd): void => {
-      if (end.code === 'unavailable') this.brokenWatches.set(endpoint, end.error);
+      if (end.code === 'unavailable' && !mayEnd) this.brokenWatches.set(endpoint, end.error);
       handlers.onEnd?.(end);
     };
-    return loggedStream(this.client.watch({ onResponse, onEnd }, { endpoint }), (text) =>
-      this.note(text),
-    );
+    const stream = this.client.watch({ onResponse, onEnd }, { ...metadata, endpoint });
+    return loggedStream(stream, (text) => this.note(text));
   }
 
   /** Describes a watch disconnect from a healthy member, which makes a failure inconclusive. */

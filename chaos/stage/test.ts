@@ -84,6 +84,8 @@ export interface FailVerdict extends FailDetails {
   readonly verdict: 'fail';
   /** Complete findings, crashes included, of a test that uses several clusters. Default none. */
   readonly findings?: readonly ProvenFinding[];
+  /** Independent failures of the same run, each of another `kind`. Default none. */
+  readonly others?: readonly FailVerdict[];
   /** What the store did in the offending step; `expected` is what it should have done. */
   readonly actual: string;
   readonly expected: string;

@@ -70,10 +70,11 @@ export async function runSituation(
         ? { verdict: 'skipped', reason: stop.error.message.split('\n', 1)[0]! }
         : noVerdict(stop.reason.split('\n', 1)[0]!);
   const failure = judgement.verdict === 'fail' ? judgement : undefined;
+  const violations = failure ? [failure, ...(failure.others ?? [])] : [];
   const exits = failure?.findings ? [] : (stage?.unexpectedExits ?? []);
   return {
     judgement,
-    failures: failure ? (failure.findings ?? [failureOf(situation, stage!, failure)]) : [],
+    failures: failure?.findings ?? violations.map((one) => failureOf(situation, stage!, one)),
     crashes: exits.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
     failedToStart: stage === undefined && stop?.verdict === 'unknown',
     isInterrupted: stop !== undefined && options.signal?.aborted === true,

@@ -72,6 +72,11 @@ export class MemberProcess implements MemberUnit {
     return first === undefined ? undefined : chainFrom(first).at(-1);
   }
 
+  /** The program and arguments of the next start. */
+  get program(): Pick<MemberProcessOptions, 'command' | 'argv'> {
+    return { command: this.command, argv: this.argv };
+  }
+
   /** Sets the arguments for future starts. */
   setArgv(argv: readonly string[]): void {
     this.argv = argv;

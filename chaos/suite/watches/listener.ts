@@ -1,7 +1,7 @@
 /** Watch streams for tests, which record each message in arrival order. */
 import type { WatchResponse } from '../../../src/api';
 import type { WatchInit, WatchStream } from '../../../src/client';
-import { violation, Undecided, watchMark, type TestVerdict, type Stage } from '../../stage';
+import { hasResponse, violation, Undecided, watchMark, type TestVerdict, type Stage, type StreamOptions } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
 
 /** One event, notification or state change of a watch stream. */
@@ -24,6 +24,7 @@ export class Listener implements Disposable {
   constructor(
     private readonly stage: Stage,
     private readonly endpoint = 0,
+    options: StreamOptions = {},
   ) {
     this.stream = stage.watch(
       {
@@ -32,6 +33,7 @@ export class Listener implements Disposable {
           this.messages.push({ kind: 'ended', watchId: -1, revision: 0, text: `ended (${error})` }),
       },
       endpoint,
+      options,
     );
   }
 
@@ -57,7 +59,7 @@ export class Listener implements Disposable {
     const outcome = await untilIdle({
       isDone: condition,
       count: () => this.messages.length,
-      ping: async () => (await client.range({ key: 'still' }, { endpoint })).type === 'ok',
+      ping: async () => hasResponse(await client.range({ key: 'still' }, { endpoint })),
       limitMs: WAIT_LIMIT_MS,
       signal,
     });
