@@ -1,8 +1,18 @@
 /** Watch streams for tests, which record each message in arrival order. */
 import type { WatchResponse } from '../../../src/api';
 import type { WatchInit, WatchStream } from '../../../src/client';
-import { hasResponse, violation, Undecided, watchMark, type TestVerdict, type Stage, type StreamOptions } from '../../stage';
+import {
+  hasResponse,
+  violation,
+  Undecided,
+  watchMark,
+  type FailVerdict,
+  type TestVerdict,
+  type Stage,
+  type StreamOptions,
+} from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
+import { WatchAudit } from './watchAudit';
 
 /** One event, notification or state change of a watch stream. */
 export interface WatchMessage {
@@ -15,26 +25,38 @@ export interface WatchMessage {
 }
 
 const WAIT_LIMIT_MS = 90_000;
+/** etcd serves watches that are behind every 100 ms, so this wait spans two such passes. */
+const SETTLE_MS = 250;
 
 /** One stream of watches. Disposing of it closes the stream. */
 export class Listener implements Disposable {
   readonly messages: WatchMessage[] = [];
   readonly stream: WatchStream;
+  private readonly audit: WatchAudit;
 
   constructor(
     private readonly stage: Stage,
     private readonly endpoint = 0,
     options: StreamOptions = {},
   ) {
+    this.audit = new WatchAudit(stage);
     this.stream = stage.watch(
       {
-        onResponse: (response) => this.messages.push(...messagesIn(response)),
+        onResponse: (response) => {
+          this.audit.observe(response);
+          for (const message of messagesIn(response)) this.messages.push(message);
+        },
         onEnd: ({ error }) =>
           this.messages.push({ kind: 'ended', watchId: -1, revision: 0, text: `ended (${error})` }),
       },
       endpoint,
       options,
     );
+  }
+
+  /** The first response that no correct store sends, such as a second cancellation. */
+  get excess(): FailVerdict | undefined {
+    return this.audit.failure;
   }
 
   /** Returns the messages of this kind for one watch, or for all watches. */
@@ -65,6 +87,13 @@ export class Listener implements Disposable {
     });
     if (outcome !== 'busy') return outcome === 'done';
     throw new Undecided(`events were still arriving after ${WAIT_LIMIT_MS} ms`);
+  }
+
+  /** Gives responses that should not come time to arrive, where no later event can prove that. */
+  async settle(): Promise<void> {
+    await this.stage.sleep(SETTLE_MS);
+    // The read shares the connection, so it also shows that neither side was starved of CPU.
+    await this.stage.client.range({ key: 'still' }, { endpoint: this.endpoint });
   }
 
   /** Creates a watch with this id, and returns whether it was confirmed in time. */

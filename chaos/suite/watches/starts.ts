@@ -1,6 +1,14 @@
 /** Test cases for a watch's start revision: past, negative, compacted or future. */
 import { FROM_KEY } from '../../../src/client';
-import { violation, pass, inParallel, noVerdict, watchMark, type Stage } from '../../stage';
+import {
+  violation,
+  pass,
+  inParallel,
+  noVerdict,
+  watchMark,
+  type Stage,
+  type TestVerdict,
+} from '../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
 import type { Situation } from '../situation';
@@ -164,10 +172,46 @@ const manyWatches: Situation = {
   },
 };
 
-/** Every watch on a compacted revision must be canceled, even on a stream that is read slowly. */
+/** etcd catches up at most 512 watches in one pass, so a burst has several times as many. */
+const BURST_SIZE = 2_500;
+/** Bursts to try, since on a busy machine one may arrive too slowly to overload the stream. */
+const BURST_COUNT = 3;
+
+/** Creates a burst of watches from a compacted revision, and checks their cancellations. */
+async function checkBurst(stage: Stage, compacted: number): Promise<TestVerdict | undefined> {
+  using listener = new Listener(stage);
+  listener.stream.pause();
+  for (let i = 1; i <= BURST_SIZE; i += 1) {
+    listener.stream.create({ key: 'late', revision: 2, watchId: BigInt(i) });
+  }
+  await stage.sleep(500);
+  listener.stream.resume();
+  await listener.untilOrIdle(() => listener.of('created').length >= BURST_SIZE);
+  await listener.settle();
+  // A watch that lost its cancellation stays open, and proves that by delivering this put.
+  await stage.retried(() => stage.client.put({ key: 'late', value: '1' }));
+  const canceledIds = () => new Set(listener.of('canceled').map(({ watchId }) => watchId));
+  const isFaulty = () => listener.of('event').length > 0 || listener.excess !== undefined;
+  await listener.untilOrIdle(() => isFaulty() || canceledIds().size >= BURST_SIZE);
+  await listener.settle();
+  const canceled = canceledIds();
+  const ids = Array.from({ length: BURST_SIZE }, (_, i) => i + 1);
+  const event = listener.of('event').find(({ watchId }) => !canceled.has(watchId));
+  // While cancellations repeat, they crowd out the first cancellations of the other watches.
+  const openId =
+    event?.watchId ?? (listener.excess ? undefined : ids.find((id) => !canceled.has(id)));
+  if (openId === undefined) return listener.excess;
+  const details = { step: watchMark(openId), traits: ['not-canceled'] };
+  const actual = event === undefined ? 'not canceled' : `not canceled, and then ${event.text}`;
+  return (
+    (await ignoredCompaction(stage, compacted)) ??
+    violation(actual, 'canceled as compacted', details)
+  );
+}
+
 const manyCompactedWatches: Situation = {
   name: 'hundreds-of-late-watches',
-  promise: 'Every watch from a compacted revision is canceled, even on an overloaded stream',
+  promise: 'Every watch from a compacted revision is canceled once, even on an overloaded stream',
   failureTitle: 'Watches that started before the compacted revision were not canceled',
   category: 'events',
   trigger: 'client',
@@ -176,26 +220,13 @@ const manyCompactedWatches: Situation = {
   clusterOptions: { memberCount: 1 },
   seconds: 8,
   run: async (stage) => {
-    const { client, random } = stage;
     const newest = await putSome(stage, 10);
-    await stage.done(client.compact({ revision: newest, physical: true }));
-    const count = 2_500 + random.integer(1_500);
-    using listener = new Listener(stage);
-    listener.stream.pause();
-    for (let i = 1; i <= count; i += 1) {
-      listener.stream.create({ key: nthKey('k', i), revision: 2, watchId: BigInt(i) });
+    await stage.done(stage.client.compact({ revision: newest, physical: true }));
+    for (let i = 0; i < BURST_COUNT; i += 1) {
+      const failure = await checkBurst(stage, newest);
+      if (failure !== undefined) return failure;
     }
-    await stage.sleep(1_000);
-    listener.stream.resume();
-    const canceledCount = (): number => listener.of('canceled').length;
-    await listener.untilOrIdle(() => canceledCount() >= count);
-    if (canceledCount() >= count) return pass({ watches: count });
-    const ignored = await ignoredCompaction(stage, newest);
-    if (ignored !== undefined) return ignored;
-    const canceled = new Set(listener.of('canceled').map(({ watchId }) => watchId));
-    const openId = Array.from({ length: count }, (_, i) => i + 1).find((id) => !canceled.has(id));
-    const actual = `not canceled (${count - canceledCount()} of ${count} watches were not)`;
-    return violation(actual, 'canceled as compacted', { step: watchMark(openId) });
+    return pass({ watches: BURST_COUNT * BURST_SIZE });
   },
 };
 
