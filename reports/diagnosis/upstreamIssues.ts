@@ -313,10 +313,26 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
   {
     id: 'etcd-io/etcd#17529',
     title: 'Watches on an overloaded stream lose responses',
-    checks: ['hundreds-of-late-watches'],
+    checks: [{ check: 'hundreds-of-late-watches', traits: ['not-canceled'] }],
     trigger: 'client',
     isSentByKubernetes: true,
     fixedIn: ['3.4.31', '3.5.13'],
+  },
+  {
+    id: 'etcd-io/etcd#22294',
+    title: 'Compacted watches are canceled again and again while 512 or more watches are behind',
+    checks: [{ check: 'hundreds-of-late-watches', traits: ['canceled-again'] }],
+    trigger: 'client',
+    isSentByKubernetes: true,
+    fixedIn: [],
+  },
+  {
+    id: 'etcd-io/etcd#22209',
+    title: 'A keys-only read omits the leases of the keys',
+    checks: [{ check: 'requests', traits: ['lease of a keys-only range'] }],
+    trigger: 'client',
+    introducedIn: ['3.7.0'],
+    fixedIn: [],
   },
   {
     id: 'etcd-io/etcd#18089',

@@ -3,6 +3,7 @@ import { describeOutput } from '../../../models/etcd/etcdDescribe';
 import { OracleRejection, type OracleResponse } from '../../../models/oracle/naiveModel';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { EtcdOutput, OutputOf } from '../../../src/history';
+import { ALL_VERSIONS, type SkippedComparisons } from './difference';
 import type { SequenceStep } from './steps';
 
 export function describeResponse(response: OracleResponse): string {
@@ -11,21 +12,47 @@ export function describeResponse(response: OracleResponse): string {
   return describeOutput(response, true);
 }
 
+/** The mismatch of a keys-only read that is right except for the leases of its keys. */
+const KEYS_ONLY_LEASE = 'lease of a keys-only range';
+
+/**
+ * Mismatches that would recur in many requests. Each is named separately, so that once it has been
+ * reported, the other fields of those responses are still compared.
+ */
+const recurringMismatches = [KEYS_ONLY_LEASE, 'id of a granted lease'] as const;
+type RecurringMismatch = (typeof recurringMismatches)[number];
+
+export function isRecurring(wrong: string): boolean {
+  return recurringMismatches.some((name) => name === wrong);
+}
+
+const COMPACTED = 'has been compacted';
+
 /**
  * Returns the first field in which the responses differ, `refused` or `served` if only one is a
- * rejection, else undefined. Any two rejections match, since etcd versions differ in their errors.
+ * rejection, else undefined. `exemptions.ts` explains why most rejections match each other.
  */
 export function mismatchIn(
   step: SequenceStep,
   expected: OracleResponse,
   actual: OracleResponse,
-  ignoresVersions = false,
+  leftOut: SkippedComparisons,
 ): string | undefined {
-  if (expected instanceof OracleRejection)
-    return actual instanceof OracleRejection ? undefined : 'served';
+  if (expected instanceof OracleRejection) {
+    if (!(actual instanceof OracleRejection)) return 'served';
+    const isSpecified = step.f === 'range' && expected.message.includes(COMPACTED);
+    return isSpecified && !actual.message.includes(COMPACTED) ? 'error' : undefined;
+  }
   if (actual instanceof OracleRejection) return 'refused';
-  const [left, right] = [expected, actual].map((result) => comparable(step, result));
-  return firstDifferent(left, right, 'answer', ignoresVersions);
+  const mismatchWithout = (ignored: readonly RecurringMismatch[]): string | undefined => {
+    const [left, right] = [expected, actual].map((result) => without(ignored, step, result));
+    return firstDifferent(left, right, 'answer', leftOut.has(ALL_VERSIONS));
+  };
+  if (mismatchWithout([]) === undefined) return undefined;
+  return (
+    mismatchWithout(recurringMismatches) ??
+    recurringMismatches.find((name) => !leftOut.has(name) && mismatchWithout([name]) === undefined)
+  );
 }
 
 function firstDifferent(
@@ -52,14 +79,21 @@ function isPlainObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null;
 }
 
-function comparable(step: SequenceStep | undefined, output: OutputOf | EtcdOutput): object {
-  // Do not compare the granted lease id: some stores choose their own. Later requests reveal that.
-  if (step?.f === 'leaseGrant') return { ...output, lease: undefined };
-  // Keys-only reads include the lease before etcd 3.7, but not from 3.7 on.
-  if (step?.f === 'range' && step.value.keysOnly && 'kvs' in output) {
+/** Returns a response without the fields in which these mismatches occur. */
+function without(
+  ignored: readonly RecurringMismatch[],
+  step: SequenceStep | undefined,
+  output: OutputOf | EtcdOutput,
+): object {
+  if (step?.f === 'leaseGrant' && ignored.includes('id of a granted lease')) {
+    return { ...output, lease: undefined };
+  }
+  const isKeysOnly = step?.f === 'range' && step.value.keysOnly;
+  if (isKeysOnly && 'kvs' in output && ignored.includes(KEYS_ONLY_LEASE)) {
     return { ...output, kvs: output.kvs.map((kv) => ({ ...kv, lease: undefined })) };
   }
   if (step?.f !== 'txn' || !('results' in output)) return output;
   const branch = output.succeeded ? step.value.success : step.value.failure;
-  return { ...output, results: output.results.map((result, i) => comparable(branch[i], result)) };
+  const results = output.results.map((result, i) => without(ignored, branch[i], result));
+  return { ...output, results };
 }

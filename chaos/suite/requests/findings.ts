@@ -7,6 +7,7 @@ import { findingKinds, findingOf } from '../../../models';
 import type { Crash, Finding, FindingDetails, FindingKind } from '../../../models';
 import { crashFinding } from '../../checks/crash';
 import { responsesCheck, durabilityCheck } from './checks';
+import { isRecurring } from './comparison';
 import type { SequenceFailure } from './difference';
 import { areSentByKubernetes, featuresOf, isOpenRangeFailure, triggerOf } from './features';
 import { describeStep, type SequenceStep } from './steps';
@@ -67,9 +68,10 @@ function fromCrash(
 }
 
 function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
-  const { sent, actual, expected, member, isRejected } = failure;
+  const { sent, wrong, actual, expected, member, isRejected } = failure;
   const last = sent.at(-1);
   const traits = new Set(traitsOf(sent).flatMap((set) => [...set]));
+  if (isRecurring(wrong)) traits.add(wrong);
   const isSentByKubernetes = isOpenRangeFailure(failure) ? undefined : areSentByKubernetes(sent);
   const isRestarted = sent.some(({ f }) => f === 'restart');
   return {
@@ -85,6 +87,7 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
 
 function responseKindOf({ sent, wrong, isRejected }: SequenceFailure): FindingKind {
   if (wrong.startsWith('served')) return wronglyAccepted;
+  if (wrong.startsWith('error') || isRecurring(wrong)) return responsesCheck;
   if (isRejected) return wronglyRejected;
   const { f } = sent.at(-1)!;
   if (f === 'watch') return { ...responsesCheck, category: 'events' };
@@ -97,6 +100,7 @@ function responseKindOf({ sent, wrong, isRejected }: SequenceFailure): FindingKi
 /** Returns the request features, sorted, that distinguish this defect from others of its kind. */
 function triggersOf({ sent, wrong, shows, isRejected }: SequenceFailure): readonly string[] {
   if (shows === 'compactionIgnored') return [];
+  if (isRecurring(wrong)) return [wrong];
   const last = sent.at(-1)!;
   // The members diverged on a rejected request; why it was rejected does not matter.
   if (shows === 'diverged' && isRejected) return [`rejected ${nameOf(last)}`];

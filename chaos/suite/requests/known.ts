@@ -6,6 +6,7 @@
  * Plain requests cannot be avoided, so later failures that follow from a defect in them are not
  * reported. A crash counts as known only if the same crash was seen before.
  */
+import { isRecurring } from './comparison';
 import {
   ALL_VERSIONS,
   comparisonNameOf,
@@ -39,7 +40,8 @@ export class KnownFailures {
       const pattern = patternOf(sent, wrong);
       if (shows === 'hang' && pattern.traits.every(isUsual)) this.plainHang = failure;
       else this.byPattern.set(pattern, failure);
-    } else this.learnDifference(failure);
+    } else if (isRecurring(wrong)) this.dropped.add(wrong);
+    else this.learnDifference(failure);
   }
 
   private learnDifference(failure: SequenceFailure): void {

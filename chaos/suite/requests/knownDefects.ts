@@ -23,6 +23,13 @@ export const rejectedWrites: readonly (readonly SequenceStep[])[] = [
   [op.txn({ success: [op.put('a', '1'), op.range('a', { revision: 5 })] })],
 ];
 
+/** A keys-only read of a key that has a lease (etcd-io/etcd#22209). */
+export const leasedKeyRead: readonly SequenceStep[] = [
+  { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 120 } },
+  op.put('a', '1', { lease: '1' }),
+  op.range('a', { keysOnly: true }),
+];
+
 const call = (rpc: string, request: object): SequenceStep => ({ f: 'call', rpc, request });
 const key = Buffer.from('a');
 const grant = (perm: object | undefined): SequenceStep =>

@@ -18,7 +18,7 @@ import { calls, runCalls } from './calls/runCalls';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
-import { multiCallCrashes, rejectedWrites, rewrittenKeys } from './knownDefects';
+import { leasedKeyRead, multiCallCrashes, rejectedWrites, rewrittenKeys } from './knownDefects';
 import { basicSequences, basicWrites } from './plainSteps';
 import { skippedResults, searchResults, type CheckSearch } from './results';
 import { RequestSearch, type SearchOptions } from './search';
@@ -70,7 +70,7 @@ const searchPlans = [
     check: responsesCheck,
     drawn: sequences,
     play: runSequence,
-    first: () => [basicWrites],
+    first: () => [basicWrites, leasedKeyRead],
     share: 0.25,
     wishes: {},
   },
@@ -172,7 +172,7 @@ class SearchRun {
     const isOwn = part === undefined;
     const store = { client: unrecordedClient(stage), members: stage.names, isOwn };
     const first = this.search(store, part);
-    await first.find(sequences, runSequence, seconds * (1 - AGREEMENT_SHARE));
+    await first.find(sequences, runSequence, seconds * (1 - AGREEMENT_SHARE), [leasedKeyRead]);
     const searched: CheckSearch[] = [{ check: responsesCheck, search: first }];
     const divergenceRisk = 'the replicas of a live cluster could diverge permanently';
     const reason = isOwn ? agreementSkipReason(store) : divergenceRisk;

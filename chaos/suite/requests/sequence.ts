@@ -4,8 +4,7 @@
  * Each request goes to the next member, so all members must respond alike. At the end, all keys are
  * read at the current and at every past revision, as are the keys of each lease.
  *
- * A live cluster may be compacted by its operator at any moment, may restrict this user, and may
- * report revision 0 in lease responses. None of these counts as a mismatch.
+ * `exemptions.ts` lists the differences that do not count as a mismatch.
  */
 import { quoted } from '../../../models/etcd/etcdDescribe';
 import {
@@ -15,6 +14,7 @@ import {
 } from '../../../models/oracle/naiveModel';
 import { type Failure, type Ok, type RequestOutcome } from '../../../src/client';
 import { op, type OutputOf } from '../../../src/history';
+import { isUnsupported } from '../validation/probeContext';
 import { describeResponse, mismatchIn } from './comparison';
 import {
   ALL_VERSIONS,
@@ -159,7 +159,7 @@ class SequenceRunner {
     const { revision } = step.value;
     const member = this.asked++ % this.store.members.length;
     this.record(step, member);
-    // The events at the compacted revision itself depend on the etcd version.
+    // Situations check watches from compacted and future revisions, and report each defect once.
     if (revision <= this.model.compacted || revision > this.model.revision) return true;
     const wanted = this.model.events.slice(revision).flat();
     const { events, canceled, doubt } = await watchedEvents(this.store.client, this.sandbox, {
@@ -177,14 +177,15 @@ class SequenceRunner {
     return this.recordMismatch(expected, actual, 'events', details);
   }
 
-  /** If a write's response has no revision, derives the revision from a follow-up read. */
+  /** If a lease response has no revision, derives the revision from a follow-up read. */
   private async withRevision(
     step: SequenceStep,
     member: number,
     outcome: RequestOutcome<OutputOf>,
   ): Promise<RequestOutcome<OutputOf>> {
     const { isOwn, client } = this.store;
-    if (isOwn || outcome.type !== 'ok' || outcome.revision > 0 || isRead(step)) return outcome;
+    if (isOwn || outcome.type !== 'ok' || outcome.revision > 0 || !isLeaseRequest(step))
+      return outcome;
     const read = await client.send(readOwnKeys, this.sandbox.optionsFor(member));
     if (read.type !== 'ok') throw this.noResponse(`${read.code}: ${read.error}`);
     const { kvs } = read.value;
@@ -231,8 +232,14 @@ class SequenceRunner {
     const exists = this.model.leases.has(id);
     const step = { f: 'leaseTimeToLive', value: { lease: id, keys: true } } as const;
     const outcome = await this.store.client.send(step, this.sandbox.optionsFor(0));
-    // Not every store that has leases supports LeaseTimeToLive.
-    if (outcome.type !== 'ok') return true;
+    if (outcome.type !== 'ok') {
+      const isGone = outcome.code === 'notFound' && !exists;
+      if (isGone || isUnsupported(outcome) || this.isIndeterminate(outcome)) return true;
+      this.record(step, 0);
+      const wanted = exists ? 'its TTL and its keys' : 'no such lease';
+      const actual = describeResponse(new OracleRejection(outcome.code, outcome.error));
+      return this.recordMismatch(wanted, actual, 'refused', { isRejected: true });
+    }
     // A paused leader may report a negative TTL and revoke the lease at any moment, so skip it.
     if (outcome.value.ttlSeconds < 0 && outcome.value.grantedTtlSeconds! > 0) return true;
     const { keys = [] } = outcome.value;
@@ -243,17 +250,20 @@ class SequenceRunner {
     return this.recordMismatch(wanted, received, 'lease');
   }
 
-  private checkFailure(step: SequenceStep, { type, code, error }: Failure): boolean {
-    if (code === 'unimplemented' || /not supported|unsupported|not implemented/i.test(error)) {
+  /** Whether a failure says nothing about the request. `unavailable` never does. */
+  private isIndeterminate({ type, code }: Failure): boolean {
+    const isThrottled = !this.store.isOwn && userErrorCodes.has(code);
+    return type === 'info' || code === 'unavailable' || isThrottled;
+  }
+
+  private checkFailure(step: SequenceStep, failure: Failure): boolean {
+    const { code, error } = failure;
+    if (isUnsupported(failure)) {
       this.dropLast();
       this.unsupported.push(`${describeStep(step)}: ${error}`);
       return true;
     }
-    const isThrottled = !this.store.isOwn && userErrorCodes.has(code);
-    // `unavailable` counts as no response, even if the request certainly failed.
-    if (type === 'info' || code === 'unavailable' || isThrottled) {
-      throw this.noResponse(`${code}: ${error}`);
-    }
+    if (this.isIndeterminate(failure)) throw this.noResponse(`${code}: ${error}`);
     if (this.isLeftOut('refused')) {
       this.dropLast();
       return true;
@@ -281,10 +291,6 @@ class SequenceRunner {
 
   /** Checks the header revision: a write must add exactly one revision, and a read none. */
   private isRevisionRight({ revision }: Ok<unknown>, hasWritten: boolean, member: number): boolean {
-    if (revision === 0 && !this.store.isOwn) {
-      if (hasWritten) throw this.noResponse('the response to a write has no revision');
-      return true;
-    }
     const expected = this.sandbox.newestRevision(member) + (hasWritten ? 1 : 0);
     if (this.store.isOwn ? revision === expected : revision >= expected) return true;
     if (this.isLeftOut('revision') && (!hasWritten || revision > expected)) return true;
@@ -296,7 +302,7 @@ class SequenceRunner {
   }
 
   private compare(step: SequenceStep, wanted: OracleResponse, received: OracleResponse): boolean {
-    const wrong = mismatchIn(step, wanted, received, this.leftOut.has(ALL_VERSIONS));
+    const wrong = mismatchIn(step, wanted, received, this.leftOut);
     if (wrong !== undefined && !this.isLeftOut(wrong)) {
       this.wrongResponse = received;
       return this.recordMismatch(describeResponse(wanted), describeResponse(received), wrong, {
@@ -347,6 +353,10 @@ class SequenceRunner {
     const isRestarted = steps.some(({ f }) => f === 'restart');
     this.difference = { ...difference, shows: findingKindFor(missedWriteKind, isRestarted) };
   }
+}
+
+function isLeaseRequest({ f }: SequenceStep): boolean {
+  return f === 'leaseGrant' || f === 'leaseRevoke';
 }
 
 function list(keys: readonly string[]): string {

@@ -185,7 +185,7 @@ export async function detectWriteMode(ctx: ProbeContext): Promise<WriteMode> {
 }
 
 /** Whether the store lacks the call itself, as opposed to rejecting this request. */
-function isUnsupported({ code, error }: Failure): boolean {
+export function isUnsupported({ code, error }: Failure): boolean {
   return code === 'unimplemented' || /(?:un|not )(?:supported|implemented)/i.test(error);
 }
 
