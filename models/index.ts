@@ -33,6 +33,7 @@ export { setFull } from './jepsen/setFull';
 export { totalQueue } from './jepsen/totalQueue';
 export { lock, mutex } from './objects/lock';
 export { reentrantLock } from './objects/reentrantLock';
+export { monotonicReads, readYourWrites, sequential } from './sessions/sessionModels';
 export { matchersWith } from './matcher';
 export type { LinearizabilityMatchers } from './matcher';
 export { defineCheck, findingOf } from './check';

@@ -60,17 +60,18 @@ function matchLinearizable<State>(
   const reason = vacuous ?? result.verdict.reason;
   const why = result.counterexamples[0]?.message ?? explanation?.message;
   const subject = `the history of ${counted(operations, 'operation')}`;
+  const quality = model.guarantee === undefined ? 'linearizable' : 'valid';
   switch (verdict) {
     case 'ok':
       return {
         pass: true,
         message: () =>
-          `${subject} is linearizable for the model ${model.name}, but was expected not to be`,
+          `${subject} is ${quality} for the model ${model.name}, but was expected not to be`,
       };
     case 'fail':
       return {
         pass: false,
-        message: () => `${subject} is not linearizable for the model ${model.name}: ${why}`,
+        message: () => `${subject} is not ${quality} for the model ${model.name}: ${why}`,
       };
     case 'unknown':
       return {

@@ -17,6 +17,7 @@
  */
 
 import { valueText, type History, type Operation } from '../src/history';
+import type { Check } from './check';
 import type { Budget } from './checker/budget';
 import type { Decider, Decision, Partition } from './checker/decider';
 import type { ShortExplanation } from './objects/twoHolders';
@@ -93,6 +94,9 @@ export interface Model<State> {
 
   /** Checks a whole partition instead of `step`, for conditions other than linearizability. */
   readonly criterion?: (part: Partition, budget: Budget) => Decision;
+
+  /** Set if `criterion` is a session guarantee: the check that replaces linearizability. */
+  readonly guarantee?: Check;
 
   /** Returns a variant of this model adapted to the history, or undefined to keep this one. */
   readonly forHistory?: (history: History) => Model<State> | undefined;

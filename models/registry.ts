@@ -6,6 +6,7 @@
  */
 
 import type { History, Operation } from '../src/history';
+import type { Check } from './check';
 import { checkLinearizable, splitCheck } from './checker/linearizability';
 import type { CheckOptions, SplitCheck, Verdict } from './checker/linearizability';
 import { describeOperation } from './checker/explain';
@@ -31,6 +32,7 @@ import { isReentrant, reentrantLock } from './objects/reentrantLock';
 import { register } from './objects/register';
 import { hasRevisions, revisionedKv } from './objects/revisionedKv';
 import { set } from './objects/set';
+import { monotonicReads, readYourWrites, sequential } from './sessions/sessionModels';
 import { vacuousReason } from './judge/vacuous';
 import { uncheckedResponses } from './judge/uncheckedResponses';
 import { hasVersions, isVersionedOperation, versionedKv } from './objects/versionedKv';
@@ -52,6 +54,8 @@ export interface RegisteredModel {
   readonly tooStrict?: string;
   /** A stricter model to run as well, if this one mirrors the checker of a tool like Jepsen. */
   readonly stricter?: StricterModel;
+  /** For a session guarantee: the check that replaces linearizability. */
+  readonly guarantee?: Check;
   /** Whether the model supports every operation of the history. */
   readonly fits: (history: History) => boolean;
   /** Returns why every store would pass the history; undefined if some store could fail. */
@@ -99,6 +103,7 @@ export function registerModel<State>(
   registration: Registration,
 ): RegisteredModel {
   const { summary, needs, historyNeeds, stricter, easy, tooStrict } = registration;
+  const { guarantee } = model;
   const knownNames = new Set(model.operations);
   return {
     name: model.name,
@@ -107,7 +112,10 @@ export function registerModel<State>(
     ...(easy === undefined ? {} : { easy }),
     ...(tooStrict === undefined ? {} : { tooStrict }),
     ...(stricter === undefined ? {} : { stricter }),
+    ...(guarantee === undefined ? {} : { guarantee }),
+    // A weaker guarantee applies only on request, never because the operations fit.
     fits: (history) =>
+      guarantee === undefined &&
       history.operations.length > 0 &&
       history.operations.every((o) => knownNames.has(o.f) && needs?.(o) !== false) &&
       historyNeeds?.(history.operations) !== false,
@@ -285,6 +293,17 @@ export const registeredModels: readonly RegisteredModel[] = [
     needs: isMultiRegisterOperation,
     historyNeeds: isLongForkWorkload,
     stricter: { name: 'multi-register', asks: 'no stale reads', settles: true },
+  }),
+  registerModel(sequential(), {
+    summary: 'sequential consistency per key: reads may be stale, but all see one order',
+    easy: 'no value is written twice',
+  }),
+  registerModel(monotonicReads(), {
+    summary: 'no process reads an older value of a key than it has read before',
+    easy: 'no value is written twice',
+  }),
+  registerModel(readYourWrites(), {
+    summary: 'no process reads an older value of a key than it has written',
   }),
 ];
 

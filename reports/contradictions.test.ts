@@ -62,7 +62,7 @@ describe('a contradiction (operations that cannot be linearized together)', () =
   it('is printed in the singular when it has only one operation', () => {
     const [, , culprit] = sampleContradiction().operations;
     const singleOperation = { ...sampleContradiction(), operations: [culprit!], order: [] };
-    expect(contradictionLines(singleOperation)[1]).toBe('this operation cannot be linearized:');
+    expect(contradictionLines(singleOperation)[1]).toBe('this operation is impossible:');
   });
 });
 

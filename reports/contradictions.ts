@@ -57,7 +57,7 @@ export function operationsIntro(
   const hasContext = needed < operations.length;
   if (needed === 1) {
     const subject = hasContext ? culpritName : 'this operation';
-    return `${subject} cannot be linearized:`;
+    return `${subject} is impossible:`;
   }
   const subset = hasContext ? `${needed} of these ${operations.length}` : `these ${needed}`;
   return `${subset} operations contradict each other, and none can be omitted:`;

@@ -13,6 +13,7 @@ import { lease, lock, multiRegister, queue, reentrantLock, revisionedKv, set } f
 import { versionedKv, versionedRegister } from '../models';
 import { answeringCounter, map } from '../models';
 import { bank, counter, longFork, mutex, setFull, totalQueue } from '../models';
+import { monotonicReads, readYourWrites, sequential } from '../models';
 import { explainFailure as explain, guardedModel } from '../models';
 import type { CheckOptions, Counterexample, CounterexampleOptions } from '../models';
 import type { Model, Verdict } from '../models';
@@ -43,6 +44,9 @@ export const models = {
   counter,
   bank,
   longFork,
+  sequential,
+  monotonicReads,
+  readYourWrites,
 } as const;
 
 /** Wraps a user's model in error guards; built-in ones (`deciders`, `criterion`) need none. */

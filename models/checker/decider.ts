@@ -51,6 +51,11 @@ export interface Explanation {
    * other operations, so that shrinking can be skipped.
    */
   readonly isMinimal?: boolean;
+  /**
+   * The writes whose values `involved` has read. Set only by a decider that shrinks its own
+   * counterexample, which is then used as it is.
+   */
+  readonly context?: readonly Operation[] | undefined;
   /** Whether the violation is a write that took effect twice. */
   readonly isDoubled?: true;
 }

@@ -137,7 +137,8 @@ class Minimizer<State> {
         index === -1 ? pickCulprit(this.model, whole, [...whole.operations.keys()]) : index
       ]!;
     const isTooLong = explanation !== undefined && this.totalOperations > OPERATIONS_MAX;
-    if (explanation?.isMinimal === true || isTooLong) return this.fromExplanation(explanation);
+    const isShrunk = explanation?.isMinimal === true || explanation?.context !== undefined;
+    if (isShrunk || isTooLong) return this.fromExplanation(explanation);
     // Try the history up to the failing operation's return first; it usually holds the conflict.
     const grown =
       this.growIn(truncateAt(whole, whole.ret[whole.operations.indexOf(operation)]!), operation) ??
@@ -175,9 +176,14 @@ class Minimizer<State> {
     culprit = this.part.operations.indexOf(explanation!.operation),
   ): Counterexample {
     const { operations } = this.part;
-    const involved = (explanation?.involved ?? []).map((op) => operations.indexOf(op));
-    const core = this.inOrder([...new Set([...involved, culprit])].filter((i) => i !== -1));
-    const { message, ...commonFields } = this.commonFields(core, [], culprit, undefined);
+    const indexesOf = (list: readonly Operation[] = []): readonly number[] => {
+      const wanted = new Set(list);
+      return [...operations.keys()].filter((i) => wanted.has(operations[i]!));
+    };
+    const involved = [...indexesOf(explanation?.involved), culprit];
+    const core = this.inOrder([...new Set(involved)].filter((i) => i !== -1));
+    const context = indexesOf(explanation?.context);
+    const { message, ...commonFields } = this.commonFields(core, context, culprit, undefined);
     const index = explanation?.message ?? message;
     const isMinimal = explanation?.isMinimal === true;
     return { ...commonFields, message: index, orders: [], isMinimal };

@@ -31,7 +31,7 @@ export interface JudgeLimits extends CheckOptions {
 }
 
 export interface ModelResult {
-  /** Id of the check: `linearizable`, or `linearizable-revisions` if revisions are checked too. */
+  /** Id of the check: `linearizable`, `linearizable-revisions`, or that of a session guarantee. */
   readonly id: string;
   readonly check: Check;
   readonly model: RegisteredModel;
@@ -118,8 +118,10 @@ function* judgeSteps(recorded: History, limits: JudgeLimits): SearchSteps<Judgem
   );
   const limitsNow = limitsLeft(limits);
   const suspects = results.filter(fails).map((result) => suspectOf(result, history, limitsNow));
+  // The rules and the search for root causes assume a linearizable store.
+  const isWeak = results.some(({ model }) => model.guarantee !== undefined);
   const { rules, models: causes } =
-    !explains && suspects.length > 0
+    isWeak || (!explains && suspects.length > 0)
       ? { rules: [], models: undefined }
       : judgeWithModels(history, shapeCheck, explains && findsCauses ? suspects : undefined);
   const appliedRules = rules.filter(({ looked }) => looked > 0);
@@ -127,7 +129,7 @@ function* judgeSteps(recorded: History, limits: JudgeLimits): SearchSteps<Judgem
   for (let result of results) {
     if (appliedRules.length === 0) result = inconclusiveIfVacuous(history, result);
     if (limits.model === undefined) result = yield* withStricter(history, result, limits);
-    const isOwnCause = explains && !findsCauses && fails(result);
+    const isOwnCause = explains && (isWeak || !findsCauses) && fails(result);
     const cause = isOwnCause ? { violation: violationOfModel(result, history) } : undefined;
     models.push({ ...result, ...(cause ?? causes?.get(result.id)) });
   }
@@ -168,8 +170,10 @@ function* runModels(history: History, limits: JudgeLimits): SearchSteps<readonly
     limits.model === undefined ? modelsOf(history) : [{ id: 'linearizable', model: limits.model }];
   const results: ModelResult[] = [];
   for (const { id, model, settled } of selected.toReversed()) {
-    const check = id === linearizable.id ? linearizable : linearizableRevisions;
-    const resultOf = (verdict: Verdict) => ({ id, check, model, counterexamples: [], verdict });
+    const check =
+      model.guarantee ?? (id === linearizable.id ? linearizable : linearizableRevisions);
+    const common = { id: check.id, check, model, counterexamples: [] };
+    const resultOf = (verdict: Verdict) => ({ ...common, verdict });
     if (settled !== undefined) {
       const verdict = { ...withoutSearch(history, model, 'unknown'), reason: settled.reason };
       results.unshift({

@@ -3,13 +3,22 @@
 import type { Operation } from '../../src/history';
 import type { Model } from '../model';
 
+/** From this length on, a history without sessions is a recording mistake, not an example. */
+const SESSIONLESS_LENGTH_MIN = 20;
+
+function lacksSessions(operations: readonly Operation[]): boolean {
+  const processes = new Set(operations.map(({ process }) => process));
+  return processes.size === operations.length && processes.size >= SESSIONLESS_LENGTH_MIN;
+}
+
 /** Returns why every store would pass this history; undefined if some store could fail it. */
 export function vacuousReason<State>(
   operations: readonly Operation[],
-  { effect }: Pick<Model<State>, 'effect'>,
+  { effect, guarantee }: Pick<Model<State>, 'effect' | 'guarantee'>,
 ): string | undefined {
   if (operations.length === 0) return undefined;
   if (operations.every(({ outcome }) => outcome === 'info')) return 'no operation has a response';
+  if (guarantee && lacksSessions(operations)) return 'no process has more than one operation';
   if (effect === undefined) return undefined;
   let reads = 0;
   for (const operation of operations) {

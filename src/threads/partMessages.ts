@@ -21,6 +21,7 @@ interface EncodedExplanation {
   readonly message: string;
   readonly operation: number;
   readonly involved: readonly number[];
+  readonly context: readonly number[] | undefined;
   readonly linearized: readonly number[];
   readonly state: string;
   readonly rejected: readonly { readonly operation: number; readonly why: string }[];
@@ -48,6 +49,7 @@ export function encodeVerdict({ operations }: Partition, verdict: PartVerdict): 
       ...explanation,
       operation: indexOf(explanation.operation),
       involved: explanation.involved.map(indexOf),
+      context: explanation.context?.map(indexOf),
       linearized: explanation.linearized.map(indexOf),
       rejected: explanation.rejected.map((item) => ({
         ...item,
@@ -70,6 +72,7 @@ export function decodeVerdict({ operations }: Partition, encoded: EncodedVerdict
             ...explanation,
             operation: at(explanation.operation),
             involved: explanation.involved.map(at),
+            context: explanation.context?.map(at),
             linearized: explanation.linearized.map(at),
             rejected: explanation.rejected.map((item) => ({
               ...item,

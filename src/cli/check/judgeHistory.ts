@@ -92,8 +92,8 @@ function noModel({ file, history }: CheckRequest): UnusableFile {
     return new UnusableFile(`${file}: its model is ${skipped.reason}; choose one with --model`);
   }
   const names = [...new Set(history.operations.map(({ f }) => f))].sort();
-  const partialModels = registeredModels.filter(({ operations }) => {
-    return names.some((name) => operations.includes(name));
+  const partialModels = registeredModels.filter(({ operations, guarantee }) => {
+    return guarantee === undefined && names.some((name) => operations.includes(name));
   });
   const closest = partialModels.map(({ name, operations }) => `${name} (${operations.join(', ')})`);
   const aliasModel = suggestModelByAliases(history);

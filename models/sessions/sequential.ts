@@ -1,0 +1,147 @@
+/**
+ * Sequential consistency of one key: one order of all accesses explains every response, and keeps
+ * the accesses of each session in their order.
+ *
+ * With repeated values the problem is NP-complete. If the linear checks find no violation, a search
+ * builds the order from the front, trying the oldest operations first. Most stores order their
+ * writes by real time and only serve old reads, so a much smaller search tries such orders first.
+ */
+
+import { INITIAL, NONE, sessionsOf, type Access, type SessionCheck } from './accesses';
+import { backtrack, type Puzzle } from './backtrack';
+import { checkReadYourWrites } from './readYourWrites';
+import { checkBlockOrder } from './sequentialGraph';
+
+/** Counts, for one value, the accesses that are not in the order yet. */
+interface Remaining {
+  writes: number;
+  reads: number;
+  certainReads: number;
+}
+
+class Interleaving implements Puzzle<Access> {
+  private value = INITIAL;
+  private certainLeft = 0;
+  /** For each session, its accesses with a response, and how many of them are in the order. */
+  private readonly lanes = new Map<number, { readonly accesses: Access[]; done: number }>();
+  private readonly uncertain: readonly Access[];
+  private readonly usedUncertain = new Set<Access>();
+  private readonly remaining = new Map<number, Remaining>();
+
+  /** With `isTimely`, no write goes before an access that returned before its call. */
+  constructor(
+    accesses: readonly Access[],
+    private readonly isTimely: boolean,
+  ) {
+    for (const session of sessionsOf(accesses)) {
+      const certain = session.filter(({ isCertain }) => isCertain);
+      if (certain.length > 0) this.lanes.set(session[0]!.session, { accesses: certain, done: 0 });
+    }
+    for (const access of accesses) this.count(access, 1);
+    this.uncertain = accesses.filter(
+      ({ isCertain, writes }) => !isCertain && this.remainingOf(writes).reads > 0,
+    );
+  }
+
+  isSolved(): boolean {
+    return this.certainLeft === 0;
+  }
+
+  moves(): readonly Access[] {
+    const { value } = this;
+    const writes: Access[] = [];
+    /** For each value that a session waits for, the index of the oldest such access. */
+    const awaited = new Map<number, number>();
+    let deadline = Infinity;
+    for (const { accesses, done } of this.lanes.values()) {
+      const next = accesses[done];
+      if (next === undefined) continue;
+      // A read changes nothing, so it never hurts to take it as soon as possible.
+      if (next.reads === value && next.writes === NONE) return [next];
+      if (this.isTimely) deadline = Math.min(deadline, next.ret);
+      if (next.reads === value || next.reads === NONE) writes.push(next);
+      else awaited.set(next.reads, Math.min(next.at, awaited.get(next.reads) ?? Infinity));
+    }
+    const possible = [...writes, ...this.usefulUncertain(awaited)].filter(
+      ({ call }) => call < deadline,
+    );
+    const { certainReads, writes: writesLeft } = this.remainingOf(value);
+    // The last write of a value must stay in place until all its readers have read it.
+    if (certainReads > 0 && writesLeft === 0)
+      return certainReads > 1
+        ? []
+        : possible.filter(({ reads, isCertain }) => isCertain && reads === value);
+    // A write that nobody reads can go before any other plain write.
+    const unread = possible.find((write) => this.remainingOf(write.writes).reads === 0);
+    if (unread && possible.every(({ reads }) => reads === NONE)) return [unread];
+    const ageOf = ({ at, writes: written, isCertain }: Access): number =>
+      Math.min(isCertain ? at : Infinity, Math.max(at, awaited.get(written) ?? Number.MAX_VALUE));
+    return possible.sort((a, b) => ageOf(a) - ageOf(b));
+  }
+
+  make(access: Access): () => void {
+    const { value } = this;
+    const lane = access.isCertain ? this.lanes.get(access.session) : undefined;
+    if (lane) lane.done++;
+    else this.usedUncertain.add(access);
+    if (access.writes !== NONE) this.value = access.writes;
+    this.count(access, -1);
+    return () => {
+      if (lane) lane.done--;
+      else this.usedUncertain.delete(access);
+      this.value = value;
+      this.count(access, 1);
+    };
+  }
+
+  key(): string {
+    const done = [...this.lanes.values()].map((lane) => lane.done);
+    const used = [...this.usedUncertain].map(({ at }) => at).sort((a, b) => a - b);
+    return [this.value, ...done, ...used].join();
+  }
+
+  /** The writes without a response that can take effect now, and whose value can be read next. */
+  private usefulUncertain(awaited: ReadonlyMap<number, number>): readonly Access[] {
+    const useful = new Map<string, Access>();
+    for (const access of this.uncertain) {
+      const { at, session, reads, writes } = access;
+      if ((reads !== NONE && reads !== this.value) || this.usedUncertain.has(access)) continue;
+      const { reads: readsLeft, certainReads } = this.remainingOf(writes);
+      if (!awaited.has(writes) && readsLeft === certainReads) continue;
+      // Once their sessions have reached them, equal writes are interchangeable.
+      const kind = `${reads} ${writes}`;
+      const lane = this.lanes.get(session);
+      if (at < (lane?.accesses[lane.done]?.at ?? Infinity) && !useful.has(kind))
+        useful.set(kind, access);
+    }
+    return [...useful.values()];
+  }
+
+  private count({ reads, writes, isCertain }: Access, change: number): void {
+    this.remainingOf(writes).writes += change;
+    this.remainingOf(reads).reads += change;
+    if (!isCertain) return;
+    this.remainingOf(reads).certainReads += change;
+    this.certainLeft += change;
+  }
+
+  private remainingOf(value: number): Remaining {
+    if (!this.remaining.has(value))
+      this.remaining.set(value, { writes: 0, reads: 0, certainReads: 0 });
+    return this.remaining.get(value)!;
+  }
+}
+
+const TIMELY_NODES_PER_ACCESS = 200;
+
+export const checkSequential: SessionCheck = (accesses, budget) => {
+  const byBlocks = checkBlockOrder(accesses);
+  if (byBlocks !== 'unknown') return byBlocks;
+  const bySession = checkReadYourWrites(accesses, budget);
+  if (bySession !== 'ok') return bySession;
+  const timely = budget.attempt(TIMELY_NODES_PER_ACCESS * accesses.length, (attemptBudget) =>
+    backtrack(new Interleaving(accesses, true), attemptBudget),
+  );
+  const verdict = timely === 'ok' ? timely : backtrack(new Interleaving(accesses, false), budget);
+  return verdict === 'fail' ? accesses : verdict;
+};
