@@ -125,7 +125,7 @@ export interface FindingDetails {
   /** Set by a scenario of many short attempts: the one that showed the defect. */
   readonly attempt?: Attempt;
   /** Whether Kubernetes sends requests like those of the counterexample. Default: unknown. */
-  readonly isSentByKubernetes?: boolean;
+  readonly isSentByKubernetes?: boolean | undefined;
 }
 
 export interface Finding extends FindingDetails {

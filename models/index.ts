@@ -18,7 +18,14 @@ export { register } from './objects/register';
 export { etcdRegister } from './etcd/etcdRegister';
 export { etcd } from './etcd/etcd';
 export { kv } from './objects/kv';
-export { modelFor, modelNamed, registeredModels, registerModel } from './registry';
+export { findLostWrites } from './judge/lostWrites';
+export {
+  builtInModelLike,
+  modelFor,
+  modelNamed,
+  registeredModels,
+  registerModel,
+} from './registry';
 export type { RegisteredModel } from './registry';
 export { set } from './objects/set';
 export { multiRegister } from './objects/multiRegister';

@@ -5,7 +5,7 @@
  * the meta line, or else gets the strictest model that supports all its operations.
  */
 
-import type { History, Operation } from '../src/history';
+import { sameValue, type History, type Operation } from '../src/history';
 import type { Check } from './check';
 import { checkLinearizable, splitCheck } from './checker/linearizability';
 import type { CheckOptions, SplitCheck, Verdict } from './checker/linearizability';
@@ -97,6 +97,9 @@ interface Registration {
   readonly historyNeeds?: (operations: readonly Operation[]) => boolean;
 }
 
+/** The model that each registered model wraps. */
+const definitions = new WeakMap<RegisteredModel, object>();
+
 /** Wraps a model as a `RegisteredModel`, hiding its state type. */
 export function registerModel<State>(
   model: Model<State>,
@@ -105,7 +108,7 @@ export function registerModel<State>(
   const { summary, needs, historyNeeds, stricter, easy, tooStrict } = registration;
   const { guarantee } = model;
   const knownNames = new Set(model.operations);
-  return {
+  const registered: RegisteredModel = {
     name: model.name,
     summary,
     operations: model.operations ?? [],
@@ -128,6 +131,8 @@ export function registerModel<State>(
       counterexamples(history, model, verdict, options),
     picture: (history, verdict, options) => pictureOf(history, model, verdict, options),
   };
+  definitions.set(registered, model);
+  return registered;
 }
 
 /** Whether the response carries revisions, as the etcd register model requires. */
@@ -310,6 +315,17 @@ export const registeredModels: readonly RegisteredModel[] = [
 /** Returns the built-in model with this name, or undefined. */
 export function modelNamed(name: string): RegisteredModel | undefined {
   return registeredModels.find((model) => model.name === name);
+}
+
+/** Returns the built-in model that has the same name, code and initial state, if there is one. */
+export function builtInModelLike<State>(model: Model<State>): RegisteredModel | undefined {
+  const builtIn = modelNamed(model.name);
+  const definition = builtIn && (definitions.get(builtIn) as Model<unknown>);
+  if (definition === undefined) return undefined;
+  // Each call of a factory makes new closures, so functions are compared by their source.
+  const codeOf = (fields: object): string => Object.entries(fields).map(String).sort().join();
+  const isSame = codeOf(model) === codeOf(definition) && sameValue(model.init(), definition.init());
+  return isSame ? builtIn : undefined;
 }
 
 /** Returns the built-in model that fits a history, or undefined. */

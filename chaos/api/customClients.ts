@@ -4,27 +4,15 @@
  * Invariant: a call that throws or never returns has an unknown outcome, unless it threw `Refused`.
  * Any other error in a step is a bug in the test, and fails the test.
  */
-import { join } from 'node:path';
-
 import { checkExercised } from '../checks/exercised';
-import { modelCheckResult, checkerRuntime } from '../checks/linearizable';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
 import { withTimeout } from '../targets/containers/withTimeout';
 import { chaosDefaults } from '../options';
 import type { Random } from '../random';
-import type { Stage } from '../stage';
+import { Undecided, type Stage } from '../stage';
 import { memberAddressOf, type Address } from '../targets/customStore';
 import { pause, WaitTimeout } from '../wait';
-import {
-  defineCheck,
-  findingKinds,
-  findingOf,
-  guardedModel,
-  judge,
-  modelNamed,
-  registerModel,
-  type Model,
-} from '../../models';
+import { defineCheck, findingKinds, findingOf, findLostWrites, type Model } from '../../models';
 import {
   countDuringFaults,
   failed,
@@ -37,6 +25,7 @@ import { requireModel, type History, type HistoryRecorder } from '../../src/hist
 import { wrapClient, type WrappedMethods } from '../../src/history/wrapClient';
 import { Refused } from '../../src/property/methods';
 import { checkOptions } from '../checkOptions';
+import { checkAgainstModel, metaOf, registered } from './customChecks';
 
 export interface ClientsOptions {
   /** Number of concurrent clients. Default 10. */
@@ -94,6 +83,8 @@ interface ClientSlot<Client> {
 /** Backoff after an error; a down member would flood the checker with unknown outcomes. */
 const ERROR_PAUSE_MS = 100;
 
+const READ_AFTER_FAILURE_MS = 3_000;
+
 const servesFinalReads = defineCheck({
   ...findingKinds.hang,
   id: 'available',
@@ -132,7 +123,7 @@ export class CustomClients<Client extends object, State> {
       close: aFunction,
     };
     checkOptions('clients', workload, schema, ['model', 'connect', 'record', 'step']);
-    this.recorder = stage.record(name, { model: requireModel(workload.model).name });
+    this.recorder = stage.record(name, metaOf(requireModel(workload.model)));
     this.members = stage.cluster.members().map(memberAddressOf);
     const length = options.clients ?? chaosDefaults.clients;
     this.clientLoops = Promise.all(Array.from({ length }, (_, index) => this.run(index)));
@@ -153,7 +144,7 @@ export class CustomClients<Client extends object, State> {
       if (this.testBug) throw this.testBug.error;
       if (this.okCount > prev) continue;
       const progress = `${prev - startCount} of ${count} operations were acknowledged`;
-      throw new Error(`${progress}, then none for ${limitMs} ms: ${this.lastError}`);
+      throw new Undecided(`${progress}, then none for ${limitMs} ms: ${this.lastError}`);
     }
   }
 
@@ -161,7 +152,16 @@ export class CustomClients<Client extends object, State> {
   async properties(): Promise<readonly CheckResult[]> {
     if (this.stage.faults.faultedMembers.length > 0)
       throw new Error('call toHold() after during() returns, not inside it');
-    return (this.checkResults ??= this.finish());
+    return (this.checkResults ??= this.finish(this.stage.healLimitMs));
+  }
+
+  /** Like `properties`, but does not wait long for a store that the test has given up on. */
+  async propertiesAfterFailure(): Promise<readonly CheckResult[]> {
+    // A broken step has been reported, and may have recorded nonsense.
+    if (this.testBug) return [];
+    // A check that the end of the test has interrupted starts again, without the final reads.
+    const results = await this.checkResults?.catch(() => undefined);
+    return results ?? this.finish(Math.min(this.stage.healLimitMs, READ_AFTER_FAILURE_MS));
   }
 
   /** Resolves once all connections are closed. @throws the first test bug thrown by a step. */
@@ -255,41 +255,64 @@ export class CustomClients<Client extends object, State> {
       await withTimeout(this.timeoutMs, 'a client to close', closed).catch(() => undefined);
   }
 
-  private async readBack(read: (client: Client) => unknown): Promise<CheckResult> {
+  /** Reads at every member, and marks these reads as final if they can prove that data is lost. */
+  private async readBack(read: (client: Client) => unknown, limitMs: number): Promise<CheckResult> {
     const { stage, members } = this;
+    const firstFinalProcess = this.processCount;
     const slots = members.map((member): ClientSlot<Client> => ({ member }));
     let unread = slots;
+    // In some stores only the leader serves reads, so rejections from the others are fine.
+    const silent = () => unread.filter(({ error }) => !(error instanceof Refused));
     const isRead = async (): Promise<boolean> => {
       const readSucceeded = await Promise.all(
         unread.map((client) => this.attempt(client, read, 5 * this.timeoutMs)),
       );
       unread = unread.filter((_, i) => !readSucceeded[i]);
-      // In some stores only the leader serves reads, so rejections from the others are fine.
-      return unread.length < slots.length && unread.every(({ error }) => error instanceof Refused);
+      return unread.length < slots.length && silent().length === 0;
     };
     const evidence = { counts: { members: members.length } };
     try {
-      if (await stage.becomesTrue(stage.healLimitMs, isRead))
-        return passed(servesFinalReads, evidence);
+      const isServed = await stage.becomesTrue(limitMs, isRead);
+      const isMajority = 2 * silent().length < slots.length;
+      this.recorder.addMeta({ firstFinalProcess: isMajority ? firstFinalProcess : null });
+      if (isServed) return passed(servesFinalReads, evidence);
       const errors = unread.map(({ member, error }) => `${member.name} (${String(error)})`);
-      const observed = `no final read within ${stage.healLimitMs} ms at ${errors.join(', ')}`;
+      const observed = `no final read within ${limitMs} ms at ${errors.join(', ')}`;
       return failed(servesFinalReads, evidence, findingOf(servesFinalReads, { observed }));
     } finally {
       await Promise.all(slots.map((slot) => this.disconnect(slot)));
     }
   }
 
-  private async finish(): Promise<readonly CheckResult[]> {
+  /** Under a weaker guarantee a final read may be stale, so the replicas get time to catch up. */
+  private async readUntilCaughtUp(limitMs: number): Promise<readonly CheckResult[]> {
+    const { readBack, model } = this.workload;
+    if (readBack === undefined || this.stage.signal.aborted) return [];
+    const endMs = performance.now() + limitMs;
+    for (let pauseMs = ERROR_PAUSE_MS; ; pauseMs *= 2) {
+      const result = await this.readBack(readBack, limitMs);
+      const leftMs = endMs - performance.now();
+      const mayCatchUp = model.guarantee !== undefined && leftMs > 0;
+      if (!mayCatchUp || !findLostWrites(this.history(), registered(model))) return [result];
+      await this.stage.sleep(Math.min(pauseMs, leftMs));
+    }
+  }
+
+  private async finish(limitMs: number): Promise<readonly CheckResult[]> {
     const { stage, workload } = this;
     await this.stop();
-    const availability = workload.readBack ? [await this.readBack(workload.readBack)] : [];
+    const availability = await this.readUntilCaughtUp(limitMs);
     this.recorder.close();
     const history = this.history();
     const { operations } = history;
     const racingCount = countDuringFaults(operations, faultWindows(history.faults));
     const faults = history.faults.filter(({ phase }) => phase === 'injected').length;
     const properties = [
-      this.checkAgainstModel(history, racingCount),
+      ...checkAgainstModel(stage, workload.model, {
+        name: this.name,
+        history,
+        racing: racingCount,
+      }),
       ...availability,
       checkHealed(stage.faults, stage.healLimitMs),
       ...checkAlive(
@@ -301,33 +324,5 @@ export class CustomClients<Client extends object, State> {
     ];
     const markedResults = markOutageSymptoms(properties, isDownAfterCrash(stage.cluster));
     return requireEvidence(markedResults, history, { isScripted: true });
-  }
-
-  private checkAgainstModel(history: History, racingCount: number): CheckResult {
-    const { name, stage } = this;
-    const customModel = this.workload.model;
-    const isBuiltIn = modelNamed(customModel.name) !== undefined;
-    const model = registerModel(isBuiltIn ? customModel : guardedModel(customModel), {
-      summary: customModel.name,
-    });
-    const budgetMs = stage.options.checkLimitMs ?? chaosDefaults.checkLimitMs;
-    const { decisive } = judge(history, { ...checkerRuntime, budgetMs, model });
-    const directory = join(stage.options.directory ?? '.', name);
-    const promise = `The history is linearizable for the model ${customModel.name}`;
-    const replay = `crucible check ${join(directory, 'history.jsonl')}`;
-    const property = modelCheckResult(decisive!, {
-      history,
-      promise,
-      name,
-      racing: racingCount,
-      directory,
-      replay,
-    });
-    const { counterexample } = property;
-    if (isBuiltIn || counterexample === undefined) return property;
-    return {
-      ...property,
-      counterexample: { ...counterexample, replay: `${replay} --model ./YOUR-MODEL.js` },
-    };
   }
 }

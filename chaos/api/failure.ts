@@ -22,8 +22,16 @@ export function asError(thrown: unknown): Error {
 
 /** Appends paragraphs to an error in place, so the runner still shows its diff and location. */
 export function withParagraphs(error: Error, paragraphs: readonly string[]): Error {
+  return withMessage(error, [error.message.trimEnd(), ...paragraphs].join('\n\n'));
+}
+
+/** Puts the cause of an error before its message, in place. */
+export function withCause(error: Error, cause: string): Error {
+  return withMessage(error, `${cause}\n\nThe test stopped with: ${error.message}`);
+}
+
+function withMessage(error: Error, message: string): Error {
   const { message: oldMessage, stack = '' } = error;
-  const message = [oldMessage.trimEnd(), ...paragraphs].join('\n\n');
   const start = stack.includes(oldMessage) ? stack.indexOf(oldMessage) + oldMessage.length : 0;
   const frames = /\n\s+at .*/s.exec(stack.slice(start))?.[0] ?? '';
   const setProperty = (name: string, value: unknown): boolean =>

@@ -15,8 +15,8 @@ import {
   passed,
   type CheckResult,
 } from '../../reports';
-import type { FaultRecord, History, Operation } from '../../src/history';
-import type { TestState } from './testState';
+import type { FaultRecord, Operation } from '../../src/history';
+import type { CheckSubject, TestState } from './testState';
 
 /** The history passed to custom rules. Times are nanoseconds since the cluster became ready. */
 export interface RuleHistory {
@@ -65,12 +65,6 @@ declare module 'expect' {
   interface Matchers<R extends void | Promise<void>, T = unknown> extends ChaosMatchers {}
 }
 /* oxlint-enable typescript/no-namespace, typescript/no-empty-object-type */
-
-export interface CheckSubject {
-  readonly name: string;
-  properties(): Promise<readonly CheckResult[]>;
-  history(): History;
-}
 
 const subjects = new WeakMap<object, readonly [TestState, CheckSubject]>();
 const FINDINGS_MAX = 3;

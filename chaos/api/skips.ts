@@ -33,7 +33,8 @@ export function isSkip(error: Error, target: Cluster | undefined): boolean {
 
 /** Turns an error about an unsupported step into one that says what to change. */
 export function explainMistake(error: Error, target: Cluster | undefined): Error {
-  if (!(error instanceof Unsupported) && !isNotCapable(error)) return error;
+  const isUnsupported = error instanceof Unsupported || isNotCapable(error);
+  if (!isUnsupported || isSkip(error, target)) return error;
   const lacks = error instanceof Unsupported ? error.lacks : [];
   const needs = lacks.filter((need) => !target?.machineLacks?.has(need));
   const reason = (target && unsupportedReason(needs, target)) ?? error.message;

@@ -25,6 +25,7 @@ import { CustomClients, type ClientsOptions, type OwnWorkload } from './customCl
 import type { Struck } from './customFault';
 import { RequestedSkip } from './skips';
 import type { TestState } from './testState';
+import { builtInGroup } from './uncheckedClients';
 
 /** Clients that run until `expect(clients).toHold()` or the end of the test checks them. */
 export interface TestClients {
@@ -150,7 +151,11 @@ export class TestCluster {
             options,
           );
     if (group instanceof CustomClients) state.customClients.push(group);
-    if (!options.loadOnly) state.clientsToCheck.push(group);
+    if (!options.loadOnly) {
+      state.clientsToCheck.push(
+        group instanceof CustomClients ? group : builtInGroup(group, this.stage),
+      );
+    }
     const clients: TestClients = {
       history: () => group.history(),
       acknowledged: (count, limitMs) => {

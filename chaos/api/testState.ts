@@ -3,7 +3,19 @@ import { crashOf, describeCrash } from '../checks/crash';
 import { MemberCrash, type Stage } from '../stage';
 import { pause } from '../wait';
 import type { CheckResult } from '../../reports';
-import type { CheckSubject } from './matcher';
+import type { History } from '../../src/history';
+
+/** Something that `toHold` can check. */
+export interface CheckSubject {
+  readonly name: string;
+  properties(): Promise<readonly CheckResult[]>;
+  history(): History;
+}
+
+export interface ClientGroup extends CheckSubject {
+  /** Checks what can still be checked after the test has failed, perhaps on a dead cluster. */
+  propertiesAfterFailure(): Promise<readonly CheckResult[]>;
+}
 
 /** A promise that knows whether anyone awaited it. `await` calls `then` only on a subclass. */
 class StepPromise<T> extends Promise<T> {
@@ -24,7 +36,7 @@ export class TestState {
   readonly checkResults = new Map<string, readonly CheckResult[]>();
   readonly customClients: { stop(): Promise<void> }[] = [];
   /** The groups of clients that are not only load. */
-  readonly clientsToCheck: CheckSubject[] = [];
+  readonly clientsToCheck: ClientGroup[] = [];
   private readonly failedSteps = new Map<StepPromise<unknown>, unknown>();
   private readonly steps = new Set<{ readonly what: string; readonly frames: string }>();
   private readonly unmetConditions = new Set<Condition>();

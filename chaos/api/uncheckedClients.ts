@@ -1,20 +1,46 @@
-/** Checks the clients that a test started and never passed to `toHold`. */
+/** Checks the clients that a test started and never passed to `toHold`, however the test ended. */
 import { healEverything } from '../faults/healing';
-import { overallVerdict } from '../../reports';
+import { MemberCrash, Undecided, type Clients, type Stage } from '../stage';
+import { waitFor, WaitTimeout } from '../wait';
+import { findingKinds } from '../../models';
+import { overallVerdict, type CheckResult } from '../../reports';
+import { withCause, withParagraphs } from './failure';
 import { messageOf } from './matcher';
-import type { TestState } from './testState';
+import type { ClientGroup, TestState } from './testState';
 
 const ADVICE =
   'The test did not call toHold() on these clients, so they were checked when it ended. ' +
   'If they are only load, start them with { loadOnly: true }.';
 
+const HEAL_AFTER_TIMEOUT_MS = 5_000;
+
+export function builtInGroup(clients: Clients, { faults }: Stage): ClientGroup {
+  return {
+    name: clients.name,
+    history: () => clients.history(),
+    properties: () => clients.properties(),
+    async propertiesAfterFailure() {
+      // After a timeout, the fault that was active is still being healed.
+      const isHealed = (): true | undefined => faults.faultedMembers.length === 0 || undefined;
+      await waitFor(isHealed, { what: 'the end of the fault', limitMs: HEAL_AFTER_TIMEOUT_MS });
+      return clients.properties();
+    },
+  };
+}
+
+function uncheckedClients({ clientsToCheck, checkResults }: TestState): readonly ClientGroup[] {
+  return clientsToCheck.filter(({ name }) => !checkResults.has(name));
+}
+
 /**
- * Returns the failure message for the first group of unchecked clients that fails. An inconclusive
- * check fails only if no operation succeeded, because the test did not ask for a verdict.
+ * Throws for the first group of clients that fails. The test did not ask for a verdict, so an
+ * inconclusive check fails it only if it ran to its end and no operation succeeded.
  */
-export async function checkUncheckedClients(state: TestState): Promise<string | undefined> {
-  const unchecked = state.clientsToCheck.filter(({ name }) => !state.checkResults.has(name));
-  if (unchecked.length === 0) return undefined;
+export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<void> {
+  const hasSucceeded = (clients: ClientGroup): boolean =>
+    clients.history().operations.some(({ outcome }) => outcome === 'ok');
+  const unchecked = uncheckedClients(state).filter((group) => !isSkipped || hasSucceeded(group));
+  if (unchecked.length === 0) return;
   // The final reads need the members that the test stopped or cut off through `control`.
   await healEverything(state.stage.cluster);
   for (const clients of unchecked) {
@@ -23,9 +49,38 @@ export async function checkUncheckedClients(state: TestState): Promise<string | 
     const verdict = overallVerdict(results);
     if (verdict === 'ok') continue;
     const message = `${messageOf(results, state)}\n\n${ADVICE}`;
-    const hasSucceeded = clients.history().operations.some(({ outcome }) => outcome === 'ok');
-    if (verdict === 'fail' || !hasSucceeded) return message;
-    process.stderr.write(`${message}\n`);
+    if (verdict === 'fail' || !hasSucceeded(clients)) throw new Error(message);
+    if (!isSkipped) process.stderr.write(`${message}\n`);
   }
-  return undefined;
+}
+
+/**
+ * Checks the clients of a test that has failed, and adds what they found to its error. A wait
+ * that ran out is only a symptom of such a finding, so it goes second.
+ */
+export async function checkAfterFailure(state: TestState, error: Error): Promise<void> {
+  const { stage, checkResults } = state;
+  const failures: CheckResult[] = [];
+  for (const clients of uncheckedClients(state)) {
+    const results = await clients.propertiesAfterFailure();
+    checkResults.set(
+      clients.name,
+      results.filter(({ verdict }) => verdict !== 'unknown'),
+    );
+    // The error already says that the store is unavailable, or the test has left it so.
+    failures.push(...results.filter((result) => result.verdict === 'fail' && !isOutage(result)));
+  }
+  const isCrashOnly = failures.every(({ finding }) => finding?.crash !== undefined);
+  if (failures.length === 0 || (error instanceof MemberCrash && isCrashOnly)) return;
+  const findings = messageOf(failures, state);
+  const isSymptom =
+    stage.faults.notHealed.length > 0 ||
+    stage.options.signal?.aborted === true ||
+    [WaitTimeout, Undecided, MemberCrash].some((type) => error instanceof type);
+  if (isSymptom) withCause(error, findings);
+  else withParagraphs(error, [`The check of the clients found:\n${findings}`]);
+}
+
+function isOutage({ finding }: CheckResult): boolean {
+  return finding?.category === 'outage' && finding.kind !== findingKinds.crash.kind;
 }

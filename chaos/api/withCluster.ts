@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { runTest, type Stage } from '../stage';
+import { TestMistake } from '../target';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { asError, describeCluster, withParagraphs, writeReport } from './failure';
 import { checkOptions, type Schema } from '../checkOptions';
@@ -26,7 +27,7 @@ import { explainMistake, isSkip } from './skips';
 import { validateStoreOptions, storeSchema, buildTestTarget, type StoreOptions } from './store';
 import { TestCluster } from './testCluster';
 import { TestState } from './testState';
-import { checkUncheckedClients } from './uncheckedClients';
+import { checkAfterFailure, checkAtEnd } from './uncheckedClients';
 
 export interface ClusterOptions extends StoreOptions {
   /**
@@ -145,21 +146,18 @@ class TestRun {
     const { signal } = this.interruption;
     const state = new TestState(stage);
     this.state = state;
-    const checkClients = async (): Promise<void> => {
-      const what = 'the final check of the clients';
-      const failure = await state.step(what, () => checkUncheckedClients(state));
-      if (failure !== undefined) throw new Error(failure);
-    };
+    const checkClients = (isSkipped: boolean): Promise<void> =>
+      state.step('the final check of the clients', () => checkAtEnd(state, isSkipped));
     const runBody = async (): Promise<void> => {
       try {
         await body(new TestCluster(state, this.options.memoryBytesMax));
         await state.conclude();
       } catch (error) {
         // A skip must not hide a violation in the part of the test that ran.
-        if (isSkip(asError(error), stage.target) && stage.faults.count > 0) await checkClients();
+        if (isSkip(asError(error), stage.target)) await checkClients(true);
         throw error;
       }
-      await checkClients();
+      await checkClients(false);
     };
     try {
       signal.throwIfAborted();
@@ -168,10 +166,14 @@ class TestRun {
       await Promise.race([runBody(), aborted]);
       signal.throwIfAborted();
     } catch (error) {
-      this.failure = this.effectiveError(error);
+      const failure = explainMistake(this.effectiveError(error), stage.target);
+      this.failure = failure;
+      if (isSkip(failure, stage.target)) return;
       await this.attempt('describe the cluster', () =>
         this.paragraphs.push(...describeCluster(stage)),
       );
+      if (failure instanceof TestMistake) return;
+      await this.attempt('check the clients', () => checkAfterFailure(state, failure));
     }
   }
 

@@ -12,6 +12,7 @@ import type { Counterexample } from '../explain/counterexample';
 import { modelNamed, type RegisteredModel } from '../registry';
 import { findMalformed, withoutMalformed } from '../rules/responseShape';
 import type { RuleResult, Violation } from '../rules/rule';
+import { findLostWrites } from './lostWrites';
 import { linearizable, linearizableRevisions, suspectOf, violationOfModel } from './modelChecks';
 import { judgeWithModels, modelsOf, type SelectedModel } from './selection';
 
@@ -134,7 +135,37 @@ function* judgeSteps(recorded: History, limits: JudgeLimits): SearchSteps<Judgem
     models.push({ ...result, ...(cause ?? causes?.get(result.id)) });
   }
   const decisive = models.findLast(fails) ?? models.findLast(({ isSkipped }) => !isSkipped);
-  return { verdict: verdictOf(decisive, appliedRules), models, decisive, rules, history };
+  const verdict = verdictOf(decisive, appliedRules);
+  return withLostWrites({ verdict, models, decisive, rules, history });
+}
+
+/** Adds the writes that the final reads prove lost, as the cause of their keys' failures. */
+function withLostWrites(judgement: Judgement): Judgement {
+  const { decisive, history, models, rules } = judgement;
+  // A history with `judge` options names the rule that checks its final reads.
+  if (decisive === undefined || history.meta['judge'] !== undefined) return judgement;
+  const { model, verdict, counterexamples } = decisive;
+  const failedParts = verdict.partitions.filter((part) => part.verdict === 'fail');
+  const failedKeys = new Set(failedParts.map(({ key }) => key));
+  const hasFailed = (key: string): boolean => failedKeys.has(key) || failedKeys.has(undefined);
+  const loss = findLostWrites(history, model, model.guarantee ? undefined : hasFailed);
+  if (loss === undefined) return judgement;
+  const isExplained = (key: string | undefined): boolean => key === undefined || loss.keys.has(key);
+  const others = counterexamples.filter(({ key }) => !isExplained(key));
+  let result = decisive;
+  if (others.length > 0) {
+    const violation = violationOfModel({ ...decisive, counterexamples: others }, history);
+    result = { ...decisive, violation };
+  } else if (fails(decisive)) {
+    result = { ...decisive, follows: loss.result.rule };
+  }
+  return {
+    verdict: 'fail',
+    models: models.map((other) => (other === decisive ? result : other)),
+    decisive: result,
+    rules: [loss.result, ...rules],
+    history,
+  };
 }
 
 /** Returns a function that gives the limits for re-running a model; all share one deadline. */

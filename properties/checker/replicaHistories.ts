@@ -1,6 +1,6 @@
 /** Long histories of a store like ZooKeeper: one log of writes, and replicas that lag behind it. */
-import seedrandom from 'seedrandom';
 import type { Operation } from '../../src/history';
+import { randomFrom } from './hardHistories';
 
 export interface ReplicaOptions {
   readonly seed: number;
@@ -17,7 +17,7 @@ export interface ReplicaOptions {
 /** Returns a history of one key that is sequentially consistent, but has stale reads. */
 export function replicaHistory(options: ReplicaOptions): readonly Operation[] {
   const { length, clients = 10, values, deletes = 0, cas = 0, timeouts = 0 } = options;
-  const random = seedrandom(String(options.seed));
+  const random = randomFrom(options.seed);
   const below = (count: number): number => Math.floor(random() * count);
   const log: (number | null)[] = [null];
   const sessions = Array.from({ length: clients }, (_, process) => ({ process, seen: 0, end: 0 }));

@@ -21,13 +21,12 @@ export interface WrappedCall {
   readonly value?: unknown;
 }
 
-type Method = (...args: never[]) => unknown;
+type ArgumentsOf<Method> = Method extends (...args: infer Args) => unknown ? Args : never;
 
 /** For each method to record, a function that maps its arguments to an operation. */
 export type WrappedMethods<Client> = {
-  readonly [Name in keyof Client]?: Client[Name] extends Method
-    ? (...args: Parameters<Client[Name]>) => WrappedCall
-    : never;
+  // A conditional type around the function would leave the parameters of inline functions untyped.
+  readonly [Name in keyof Client]?: (...args: ArgumentsOf<Client[Name]>) => WrappedCall;
 };
 
 export function wrapClient<Client extends object>(

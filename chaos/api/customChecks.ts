@@ -1,0 +1,63 @@
+/** Checks the history of custom clients against their model, and says how to repeat that check. */
+import { join } from 'node:path';
+
+import { checkerRuntime, modelCheckResult } from '../checks/linearizable';
+import { ruleCheckResult } from '../checks/ruleCheckResult';
+import { chaosDefaults } from '../options';
+import type { Stage } from '../stage';
+import { builtInModelLike, guardedModel, judge, modelNamed, registerModel } from '../../models';
+import type { Model, RegisteredModel } from '../../models';
+import type { CheckResult } from '../../reports';
+import { shellWord } from '../../src/basics/shell';
+import type { History, HistoryMeta } from '../../src/history';
+
+/** A test that has timed out must end before its runner gives up on the clean-up. */
+const CHECK_LIMIT_INTERRUPTED_MS = 5_000;
+
+/** Names the model for the history file. `crucible check` takes `model` for a built-in one. */
+export function metaOf<State>(model: Model<State>): HistoryMeta {
+  const isNamesake = modelNamed(model.name) !== undefined && !builtInModelLike(model);
+  return isNamesake ? { customModel: model.name } : { model: model.name };
+}
+
+export function registered<State>(model: Model<State>): RegisteredModel {
+  const guarded = builtInModelLike(model) ? model : guardedModel(model);
+  return registerModel(guarded, { summary: model.name });
+}
+
+export function checkAgainstModel<State>(
+  stage: Stage,
+  customModel: Model<State>,
+  context: { readonly name: string; readonly history: History; readonly racing: number },
+): readonly CheckResult[] {
+  const { name, history } = context;
+  const { checkLimitMs = chaosDefaults.checkLimitMs, signal } = stage.options;
+  const budgetMs = signal?.aborted ? CHECK_LIMIT_INTERRUPTED_MS : checkLimitMs;
+  const limits = { ...checkerRuntime, budgetMs };
+  const { verdict, decisive, rules } = judge(history, {
+    ...limits,
+    model: registered(customModel),
+  });
+  // A built-in model can have options that its name does not carry, so try it before naming it.
+  const builtIn = verdict === 'fail' ? builtInModelLike(customModel) : undefined;
+  const isReproduced =
+    builtIn && judge(history, { ...limits, model: builtIn, explains: false }).verdict === 'fail';
+  const directory = join(stage.options.directory ?? '.', name);
+  const command = `crucible check ${shellWord(join(directory, 'history.jsonl'))}`;
+  const replay = `${command} --model ${isReproduced ? customModel.name : './YOUR-MODEL.js'}`;
+  const promise = `The history is linearizable for the model ${customModel.name}`;
+  const losses = rules.filter(({ violation }) => violation?.counts?.['lost'] !== undefined);
+  const results = [
+    ...losses.map((loss) =>
+      ruleCheckResult(loss, { name, history, evidence: { operations: loss.looked } }),
+    ),
+    modelCheckResult(decisive!, { ...context, promise, directory, replay: command }),
+  ];
+  return results.map((result) => {
+    if (result.verdict !== 'fail') return result;
+    // Names such as `get` and `put` do not make these requests those of Kubernetes.
+    const finding = { ...result.finding, isSentByKubernetes: undefined };
+    const counterexample = result.counterexample && { ...result.counterexample, replay };
+    return { ...result, finding, ...(counterexample && { counterexample }) };
+  });
+}
