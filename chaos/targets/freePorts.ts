@@ -14,6 +14,11 @@ const EPHEMERAL_MIN_DEFAULT = 32_768;
 /** The range has about 20,000 ports, so this many failed attempts mean a real problem. */
 const TRIES_MAX = 200;
 
+/** The ports handed out last. Their member may be down, so another cluster must not get them. */
+const recentPorts = new Set<number>();
+/** The share of the range that is held back in this way. */
+const RECENT_SHARE = 0.1;
+
 /** Returns the first ephemeral port, or the usual default if the system does not report it. */
 function ephemeralMin(): number {
   const first = Number.parseInt(tryReadFile('/proc/sys/net/ipv4/ip_local_port_range') ?? '', 10);
@@ -43,7 +48,11 @@ export async function freePorts(count: number): Promise<readonly number[]> {
       );
     }
     const port = randomInt(PORT_MIN, portEnd);
-    if (!ports.includes(port) && (await canBind(port))) ports.push(port);
+    if (recentPorts.has(port)) continue;
+    recentPorts.add(port);
+    if (recentPorts.size > RECENT_SHARE * (portEnd - PORT_MIN))
+      recentPorts.delete(recentPorts.values().next().value!);
+    if (await canBind(port)) ports.push(port);
   }
   return ports;
 }
