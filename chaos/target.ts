@@ -58,6 +58,10 @@ export const capabilities = {
   ownStore: 'this run has exclusive use of the store: its keys, quota and memory',
   /** Processes started with `--target etcd:OLD,NEW`. */
   upgrade: 'members can be started again as another version of the store, with their data',
+  /** etcd as processes, without TLS. */
+  grpcProxy: "etcd's gRPC proxy can be started in front of a member",
+  /** etcd as processes. */
+  recovery: 'a new cluster can be started from the data of one member, or from a snapshot',
 } as const;
 
 export type Capability = keyof typeof capabilities;
@@ -267,6 +271,10 @@ export interface RunningCluster extends AsyncDisposable {
   wipe(name: string): Promise<void>;
   /** Starts a member without data as a new member of the running cluster. */
   startAnew(name: string, initialCluster: string): Promise<void>;
+  /** Starts a stopped member once with `--force-new-cluster`. Needs the capability `recovery`. */
+  forceNewCluster?(name: string): Promise<void>;
+  /** Returns a member's binary and flags. Needs the capability `recovery`. */
+  program?(name: string): { readonly command: string; readonly argv: readonly string[] };
   /** Returns the URL at which other members reach this member. */
   peerUrl(name: string): string;
   /** Returns the path of a member's data directory. Needs the capability `files`. */

@@ -65,6 +65,7 @@ export async function restore(
   { command }: VersionedBinary,
   snapshot: string,
   location: DataLocation,
+  extraFlags: readonly string[] = [],
 ): Promise<void> {
   const flags = {
     name: location.name,
@@ -76,7 +77,9 @@ export async function restore(
   const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   try {
     const env = programEnvironment(v3Api);
-    await execFileAsync(command, ['snapshot', 'restore', snapshot, ...args], { env });
+    await execFileAsync(command, ['snapshot', 'restore', snapshot, ...args, ...extraFlags], {
+      env,
+    });
   } catch (error) {
     const { stderr = '', message } = error as Error & { stderr?: string };
     const lastLine = stderr.trim().split('\n').at(-1) ?? message;

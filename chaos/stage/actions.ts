@@ -42,7 +42,7 @@ const processLabels = {
   mendAll: () => 'heal all links',
 };
 
-const memberLabels: Labels<RunningCluster> = {
+const memberLabels: Labels<Required<RunningCluster>> = {
   ...processLabels,
   cut: (from, to) => `cut the link from ${from} to ${to}`,
   shape: (from, to, shape) => `shape the link from ${from} to ${to}: ${JSON.stringify(shape)}`,
@@ -50,6 +50,7 @@ const memberLabels: Labels<RunningCluster> = {
   setClock: (name, offsetMs) => `offset the clock of ${name} by ${offsetMs} ms`,
   wipe: (name) => `delete the data of ${name}`,
   startAnew: (name) => `start ${name} as a new member`,
+  forceNewCluster: (name) => `start ${name} with --force-new-cluster`,
 };
 
 const companionLabels: Labels<Companions> = { ...processLabels, cut: (name) => `cut ${name} off` };
@@ -72,7 +73,7 @@ function diskLabels(name: string): Labels<MemberDisk> {
 
 /** For each method: the name of the fault that it injects, and the methods that heal the fault. */
 const faultsByMethod: Readonly<Record<string, readonly [name: string, ...healers: string[]]>> = {
-  kill: ['kill', 'start', 'startAnew'],
+  kill: ['kill', 'start', 'startAnew', 'forceNewCluster'],
   stop: ['stop', 'start', 'startAnew'],
   pause: ['pause', 'resume'],
   cut: ['partition', 'mendAll'],
@@ -109,7 +110,7 @@ export function loggedCluster(
   onExitAllowed: (name: string) => void,
 ): RunningCluster {
   const { companions, versions } = cluster;
-  return logCalls(cluster, memberLabels, log, {
+  return logCalls(cluster, memberLabels as Labels<RunningCluster>, log, {
     allowExit: (name: string, isAllowed = true) => {
       if (isAllowed) onExitAllowed(name);
       cluster.allowExit(name, isAllowed);

@@ -40,7 +40,7 @@ export function findOnPath(program: string): string | undefined {
   return directories.map((directory) => join(directory, program)).find(isExecutable);
 }
 
-function findBinary(binary: string): string {
+export function findBinary(binary: string): string {
   const command = findOnPath(binary);
   if (command !== undefined) return command;
   throw new TargetError(
@@ -83,5 +83,10 @@ export function etcdProcess(options: EtcdProcessOptions = {}): ProcessCluster {
   const versioned = hasVersionedOptions ? versionedFlags(versionOf(command), byVersion) : [];
   const bcrypt = cheapHashes === true ? cheapHashFlags(command) : [];
   const common = { target: 'etcd', command, argvExtra: [...argvExtra, ...bcrypt, ...versioned] };
-  return new ProcessCluster({ ...rest, ...versions, ...common });
+  const known = {
+    ...(rest.tls !== true && { grpcProxy: undefined }),
+    recovery: newer === undefined ? undefined : 'disaster recovery is tested on one version only',
+    ...rest.known,
+  };
+  return new ProcessCluster({ ...rest, ...versions, ...common, known });
 }

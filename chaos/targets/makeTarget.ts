@@ -5,7 +5,8 @@ import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
 import { probedEndpoints, type EndpointsOptions } from './endpoints';
-import { etcdProcess } from './etcdProcess';
+import { etcdProcess, findBinary } from './etcdProcess';
+import { behindGrpcProxy } from './grpcProxy';
 import type { DiskKind } from './processAbilities';
 import type { Environment } from './programEnvironment';
 import { referenceProcess } from './referenceProcess';
@@ -75,6 +76,8 @@ export interface TargetOptions extends VersionedOptions {
   readonly cheapHashes?: boolean;
   /** With two versions, how many members start as the newer one. Default half of them. */
   readonly upgraded?: number;
+  /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
+  readonly grpcProxy?: boolean;
 }
 
 /** Disables authentication, for tests that enable it themselves or do not need it. */
@@ -92,7 +95,11 @@ export async function makeTarget(
   const hasUsers = 'auth' in choice && choice.auth === true;
   if (hasUsers)
     return withUsers((access) => buildTarget(choice, directory, { ...options, access }, signal));
-  return buildTarget(choice, directory, options, signal);
+  const { grpcProxy = false, ...others } = options;
+  const cluster = await buildTarget(choice, directory, others, signal);
+  if (!grpcProxy || choice.kind !== 'etcd' || !cluster.capabilities.has('grpcProxy'))
+    return cluster;
+  return behindGrpcProxy(cluster, findBinary(choice.binary ?? 'etcd'));
 }
 
 interface MakeOptions extends TargetOptions {

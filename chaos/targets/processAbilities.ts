@@ -106,6 +106,9 @@ export const testClusterAbilities = {
   leader: undefined,
   companion: 'the members have no companion process',
   upgrade: 'the target has only one version of the store',
+  grpcProxy: "the gRPC proxy is started only for etcd's own binary, as a process without TLS",
+  recovery:
+    "--force-new-cluster and snapshot restore are tested only on etcd's binary as a process",
 } as const;
 
 const needPeers: readonly Capability[] = [

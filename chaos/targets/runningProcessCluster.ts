@@ -116,6 +116,17 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     await unit.start();
   }
 
+  async forceNewCluster(name: string): Promise<void> {
+    const { unit } = this.memberNamed(name);
+    const { argv } = unit.program;
+    unit.setArgv([...argv, '--force-new-cluster']);
+    await this.start(name).finally(() => unit.setArgv(argv));
+  }
+
+  program(name: string): MemberProcess['program'] {
+    return this.memberNamed(name).unit.program;
+  }
+
   dataDirectory(name: string): string {
     return this.memberNamed(name).dataDirectory;
   }

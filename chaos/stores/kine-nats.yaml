@@ -1,0 +1,8 @@
+# kine on NATS JetStream: one kine server and one NATS server, both from PATH.
+name: kine on NATS
+command: >-
+  kine --listen-address 127.0.0.1:{port} --metrics-bind-address 0
+  --endpoint 'nats://127.0.0.1:{nats.port}?noEmbed'
+companions:
+  nats:
+    command: nats-server --addr 127.0.0.1 --port {port} --jetstream --store_dir {data}
