@@ -34,6 +34,11 @@ import {
 } from '../history';
 import { Connection, type CallSettings, type ConnectionOptions, type Method } from './connection';
 import { exchange, unary, type AnyResponse, type Rpc } from './exchange';
+import {
+  openKeepAliveStream,
+  type KeepAliveHandlers,
+  type KeepAliveStream,
+} from './keepAliveStream';
 import type { Namespace } from './keys';
 import type { Login, LoginTarget, User } from './login';
 import { LoginWatchCall } from './loginWatchCall';
@@ -174,6 +179,12 @@ export class EtcdClient {
   /** Renews a lease once, on its own stream. The TTL is 0 if the lease does not exist. */
   leaseKeepAlive(lease: string, options?: RequestOptions): Reply<'leaseKeepAlive'> {
     return this.send({ f: 'leaseKeepAlive', value: { lease } }, options);
+  }
+
+  /** Opens a stream for many renewals. Observers do not see them, and `login` is not used. */
+  keepAliveStream(handlers: KeepAliveHandlers, options?: RequestOptions): KeepAliveStream {
+    const settings = this.settings(options, options?.token ?? this.token);
+    return openKeepAliveStream(this.connection(options), settings, handlers, this.gate);
   }
 
   memberList(

@@ -2,6 +2,7 @@
 
 export { EtcdClient } from './etcdClient';
 export type { EtcdClientOptions, Keyed, RequestOptions } from './etcdClient';
+export type { KeepAliveStream } from './keepAliveStream';
 export { Login } from './login';
 export type { User } from './login';
 export { fetchMetrics, metricsUrl } from './metrics';
