@@ -1,4 +1,6 @@
 /** All cluster tests: short ones (situations) for `verify`, long ones (scenarios) for `chaos`. */
+import { afterErrorSituations } from './afterErrors/afterErrors';
+import { busyKeySituations } from './busyKeys/busyKeys';
 import { crashes, shortCrashSweep } from './crashes/sweep';
 import { corruption } from './durability/corruption';
 import {
@@ -16,6 +18,8 @@ import { pairSituations } from './durability/pairs';
 import { kubernetesSituations } from './kubernetes';
 import { leases } from './leases/manyLeases';
 import { leaseSituations } from './leases/renewals';
+import { smallFaultSituations } from './liveness/smallFaults';
+import { startUpSituation } from './liveness/startUp';
 import { lockSituations } from './locks/locks';
 import { longLifeSituations } from './longLives/longLives';
 import { memberListSituations } from './members/lists';
@@ -25,6 +29,7 @@ import { removedLeaderSituations } from './members/removedLeaders';
 import { upgradeSituations } from './members/upgrades';
 import { messages } from './messages/messages';
 import { permissionSituations } from './permissions/permissions';
+import { recoverySituations } from './recovery/recovery';
 import { costSituations } from './resources/costs';
 import { easegress } from './resources/easegress';
 import { memorySituations } from './resources/heldMemory';
@@ -61,6 +66,11 @@ const situationGroups: readonly (readonly Situation[])[] = [
   leaseSituations,
   lockSituations,
   kubernetesSituations,
+  busyKeySituations,
+  afterErrorSituations,
+  recoverySituations,
+  smallFaultSituations,
+  [startUpSituation],
   alarmSituations,
   fullDiskSituations,
   acceptedValueSituations,

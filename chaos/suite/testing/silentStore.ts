@@ -27,7 +27,7 @@ export function silentClient(responseModeOf: (request: number) => ResponseMode):
     if (name === 'observe' || name === 'close') return () => () => undefined;
     if (name === 'healthy')
       return async () => ((await respond()) as { type: string }).type === 'ok';
-    return name === 'watch' ? () => stream : respond;
+    return name === 'watch' || name === 'keepAliveStream' ? () => stream : respond;
   };
   return new Proxy({}, { get }) as EtcdClient;
 }

@@ -22,6 +22,8 @@ export interface WatchMessage {
   readonly revision: number;
   /** The message as text, such as `put "a" = "1"`, `delete "a"` or `canceled (REASON)`. */
   readonly text: string;
+  /** Set for a cancellation that is also the response to the create request. */
+  readonly isRejection?: true;
 }
 
 const WAIT_LIMIT_MS = 90_000;
@@ -118,7 +120,13 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
   if (created) messages.push({ kind: 'created', watchId, revision, text: 'created' });
   if (canceled) {
     const text = `canceled (${cancelReason || 'compacted'})`;
-    messages.push({ kind: 'canceled', watchId, revision, text });
+    messages.push({
+      kind: 'canceled',
+      watchId,
+      revision,
+      text,
+      ...(created && { isRejection: true }),
+    });
   }
   if (messages.length === 0 && !response.fragment) {
     messages.push({ kind: 'progress', watchId, revision, text: `progress to ${revision}` });
