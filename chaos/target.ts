@@ -7,6 +7,7 @@
  */
 
 import type { EtcdClientOptions } from '../src/client';
+import type { MemberInfo, NamedPorts } from './addresses';
 import type { FileCallHandler, MessageHandler } from './intercepted';
 
 /**
@@ -111,6 +112,8 @@ export interface Member {
   readonly name: string;
   /** `http://host:port` of the client API. */
   readonly clientUrl: string;
+  /** The additional named ports, on the host of `clientUrl`. Default none. */
+  readonly ports?: NamedPorts | undefined;
   /** The process id, if the member has a live local process. */
   readonly pid: number | undefined;
   /** Anonymous memory as the container engine reports it, for a member whose pid we cannot see. */
@@ -137,6 +140,8 @@ export interface MemberStatus {
   readonly clusterId?: bigint;
   /** Id of the leader; zero while the member knows no leader. */
   readonly leaderId: bigint;
+  /** Set if the member reports that it does not lead, but cannot name the leader. */
+  readonly isFollower?: true;
   readonly raftTerm: bigint;
   readonly raftIndex: bigint;
   readonly revision: bigint;
@@ -233,6 +238,10 @@ export interface RunningCluster extends AsyncDisposable {
   readonly capabilities: ReadonlySet<Capability>;
   /** Returns the current state of the members, in a fixed order. */
   members(): readonly Member[];
+  /** Returns the processes that run beside the members. Faults apply to them by name. */
+  helpers?(): readonly Member[];
+  /** Describes a member or helper that this run has started. */
+  info?(name: string): MemberInfo;
   /** Returns the crashes of members and their companion processes so far, oldest first. */
   unexpectedExits(): readonly UnexpectedExit[];
   /** Queries a member's status. Rejects if it does not respond in time. */
@@ -289,6 +298,11 @@ export interface RunningCluster extends AsyncDisposable {
    * capability `messages`.
    */
   interceptMessages?(handler: MessageHandler): Promise<() => void>;
+}
+
+/** Returns the members, followed by the helpers. */
+export function membersAndHelpers(cluster: RunningCluster): readonly Member[] {
+  return [...cluster.members(), ...(cluster.helpers?.() ?? [])];
 }
 
 /** Returns why a target does not support the needed capabilities; undefined if it does. */

@@ -4,6 +4,7 @@ import { inspect, stripVTControlCharacters, types } from 'node:util';
 import { crashFinding, crashOf } from '../checks/crash';
 import { reportOf } from '../report';
 import { MemberCrash, type Stage } from '../stage';
+import { membersAndHelpers } from '../target';
 import { fileTail } from '../targets/memberProcess';
 import { defineCheck, findingOf } from '../../models';
 import { failed, writeReports, type CheckResult } from '../../reports';
@@ -55,7 +56,7 @@ export function describeCluster(stage: Stage): readonly string[] {
   const notHealed = faults.notHealed.map(
     ({ fault, members, reason }) => `${fault} (${members.join(', ')}): ${reason}`,
   );
-  const processes = [...cluster.members(), ...(cluster.companions?.list() ?? [])];
+  const processes = [...membersAndHelpers(cluster), ...(cluster.companions?.list() ?? [])];
   const logs = processes.flatMap(({ name, state }) => {
     const file = cluster.log(name);
     if (file === undefined) return [];

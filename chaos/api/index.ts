@@ -5,7 +5,9 @@ export type { CorruptionOptions, FileCallOptions, MessageOptions } from '../faul
 export type { Aim, Fault } from '../faults/fault';
 export type { WriteOptions } from '../stage';
 export type { Capability, RunningCluster } from '../target';
-export type { Address, MemberSetup } from '../targets/customStore';
+export type { HelperOptions } from '../targets/customStore';
+export type { Address, MemberInfo } from '../addresses';
+export type { MemberSetup } from '../targets/memberSetup';
 export type { Workload } from '../workloads';
 export { Refused } from '../../src/property/methods';
 export { assertHolds, chaosMatchers } from './matcher';

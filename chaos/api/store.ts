@@ -1,20 +1,23 @@
 /** Options that select the store under test, and the target built from them. */
 import { dirname, resolve } from 'node:path';
 
+import type { MemberInfo } from '../addresses';
 import type { Cluster } from '../target';
 import {
   clusterFileNamed,
   clusterFromFile,
   readClusterFile,
 } from '../targets/clusterFile/clusterFile';
-import { imageContainers } from '../targets/containerCluster';
+import { ContainerCluster } from '../targets/containerCluster';
 import { probedEndpoints } from '../targets/endpoints';
 import { etcdProcess } from '../targets/etcdProcess';
-import type { MemberCommand, CustomApi } from '../targets/customStore';
+import type { CustomApi, HelperOptions } from '../targets/customStore';
+import { helperKindProblem, portNamesProblem } from '../targets/memberSetup';
+import type { MemberCommand, MemberFiles } from '../targets/memberSetup';
 import { ProcessCluster } from '../targets/processCluster';
 import { referenceProcess } from '../targets/referenceProcess';
 import { withUsers, type UserAccess } from '../targets/users';
-import type { Schema } from '../checkOptions';
+import { checkOptions, type Schema } from '../checkOptions';
 
 /** The store to test. Without `binary`, `image`, `command` or `cluster`: the reference store. */
 export interface StoreOptions extends Partial<CustomApi> {
@@ -32,9 +35,17 @@ export interface StoreOptions extends Partial<CustomApi> {
    * Function that returns a member's command line, given its name, ports, peers and data directory.
    *
    * The program must stay in the foreground. Members must reach each other at `peers`, and
-   * advertise `peers[index]`. With `image`, the result is passed to the container's entry point.
+   * announce `advertised`. With `image`, the result is passed to the container's entry point.
    */
   readonly command?: MemberCommand;
+  /** Function that returns a member's configuration files, as `{ path: text }`. Needs `command`. */
+  readonly files?: MemberFiles;
+  /** Function that runs once all members are ready, before a leader is awaited. It is retried. */
+  readonly init?: (member: MemberInfo) => unknown;
+  /** Kinds of processes that run beside the members and get no clients. Needs `command`. */
+  readonly helpers?: Readonly<Record<string, HelperOptions>>;
+  /** The store's name in messages and reports. Needs `command` or `image`. */
+  readonly name?: string;
   /** Path or name of a cluster file, which describes how to start or reach the members. */
   readonly cluster?: string;
   /** Number of members, from 1 to 9. Default 3. */
@@ -49,6 +60,12 @@ export interface StoreOptions extends Partial<CustomApi> {
   readonly environment?: Readonly<Record<string, string>>;
   /** Uses one port for clients and peers. Needs `command`. Default false. */
   readonly singlePort?: boolean;
+  /** Names of additional ports of each member, all of them proxied. Needs `command`. */
+  readonly ports?: readonly string[];
+  /** Makes `peers[index]` the address to listen on. Needs `command`. Default false. */
+  readonly listensOnOwnEntry?: boolean;
+  /** Members listen at 127.0.0.2, on their proxies' ports. Needs `command`. Default false. */
+  readonly samePorts?: boolean;
   /**
    * Election timeout, passed as an etcd flag. Default 500.
    *
@@ -76,11 +93,18 @@ export const storeSchema: Schema<StoreOptions> = {
   image: 'a string',
   entrypoint: 'a list',
   command: 'a function',
+  files: 'a function',
+  init: 'a function',
+  helpers: 'an object',
+  name: 'a string',
   cluster: 'a string',
   members: 'a positive integer',
   flags: 'a list',
   environment: 'an object',
   singlePort: 'a boolean',
+  ports: 'a list',
+  listensOnOwnEntry: 'a boolean',
+  samePorts: 'a boolean',
   ready: 'a function',
   leader: 'a function',
   electionMs: 'a positive integer',
@@ -93,6 +117,24 @@ export const storeSchema: Schema<StoreOptions> = {
   readyLimitMs: 'a positive integer',
 };
 
+const helperSchema: Schema<HelperOptions> = {
+  count: 'a positive integer',
+  command: 'a function',
+  files: 'a function',
+  ready: 'a function',
+  image: 'a string',
+};
+
+const HELPERS_MAX = 9;
+const needCommand = [
+  'files',
+  'helpers',
+  'singlePort',
+  'ports',
+  'listensOnOwnEntry',
+  'samePorts',
+] as const;
+
 type OptionName = keyof StoreOptions;
 
 const conflicts: readonly (readonly [OptionName, readonly OptionName[], why: string])[] = [
@@ -104,6 +146,7 @@ const conflicts: readonly (readonly [OptionName, readonly OptionName[], why: str
   ],
   ['command', ['electionMs'], "a custom command does not get etcd's flags"],
   ['command', ['fakeClock'], 'a fake clock needs a fixed program; use a cluster file'],
+  ['samePorts', ['messages'], 'the proxies for Raft messages need ports of their own'],
   ['ready', ['users'], "users are created through etcd's API"],
 ];
 
@@ -124,8 +167,27 @@ export function validateStoreOptions(store: StoreOptions): void {
   if (store.leader && !store.ready) throw new TypeError('withCluster: "leader" needs "ready"');
   if (store.entrypoint && !store.image)
     throw new TypeError('withCluster: "entrypoint" needs "image"');
-  if (store.singlePort && !store.command)
-    throw new TypeError('withCluster: "singlePort" needs "command"');
+  const orphan = needCommand.find((key) => store[key] && !store.command);
+  const hint = store.cluster ? '; set it in the cluster file instead' : '';
+  if (orphan) throw new TypeError(`withCluster: "${orphan}" needs "command"${hint}`);
+  if (store.name && !store.command && !store.image)
+    throw new TypeError(`withCluster: "name" needs "command" or "image"${hint}`);
+  const portsProblem = portNamesProblem(store.ports ?? []);
+  if (portsProblem) throw new TypeError(`withCluster: "ports" ${portsProblem}`);
+  validateHelpers(store);
+}
+
+function validateHelpers({ helpers = {}, image }: StoreOptions): void {
+  for (const [kind, helper] of Object.entries(helpers)) {
+    const problem = helperKindProblem(kind);
+    if (problem) throw new TypeError(`withCluster: "helpers" ${problem}`);
+    const caller = `withCluster: helpers.${kind}`;
+    checkOptions(caller, helper, helperSchema, ['command']);
+    if ((helper.count ?? 1) > HELPERS_MAX)
+      throw new TypeError(`${caller}: "count" must be at most ${HELPERS_MAX}, got ${helper.count}`);
+    if (helper.image && !image)
+      throw new TypeError(`${caller}: "image" needs members that run in containers too`);
+  }
 }
 
 /** Builds the cluster. The members' data and logs go into `directory`. */
@@ -135,18 +197,22 @@ export async function buildTestTarget(
   signal: AbortSignal,
 ): Promise<Cluster> {
   const buildCluster = async (access?: UserAccess): Promise<Cluster> => {
-    const { binary, image, command, cluster } = store;
+    const { binary, image, command, cluster, name } = store;
     const options = { ...clusterOptions(store), directory, ...(access && { access }) };
-    if (image !== undefined) return imageContainers(image, options).probe(signal);
+    if (image !== undefined) {
+      const target = name ?? `image:${image}`;
+      return new ContainerCluster({ ...options, target, image }).probe(signal);
+    }
     if (binary !== undefined) return etcdProcess({ ...options, binary });
-    if (command) return new ProcessCluster({ ...options, target: 'custom', command: 'processes' });
+    if (command)
+      return new ProcessCluster({ ...options, target: name ?? 'custom', command: 'processes' });
     if (cluster === undefined) return referenceProcess(options);
     const file = clusterFileNamed(cluster);
     const document = readClusterFile(file);
     if (!('urls' in document)) return clusterFromFile({ ...options, file });
-    if (store.ready ?? store.users) {
+    if (store.ready ?? store.init ?? store.users) {
       throw new TypeError(
-        `${file} describes a running store, so "ready" and "users" cannot be used`,
+        `${file} describes a running store, so "ready", "init" and "users" cannot be used`,
       );
     }
     const { urls, commands, sidecars } = document;
@@ -174,7 +240,13 @@ function clusterOptions(store: StoreOptions) {
     environment: store.environment ?? {},
     entrypoint: store.entrypoint,
     memberCommand: store.command,
+    files: store.files,
+    init: store.init,
+    helpers: store.helpers,
     singlePort: store.singlePort,
+    ports: store.ports,
+    listensOnOwnEntry: store.listensOnOwnEntry,
+    samePorts: store.samePorts,
     api: ready && { ready, leader },
     electionMs,
     heartbeatMs: Math.ceil(electionMs / 10),

@@ -4,14 +4,15 @@
  */
 import { inspect } from 'node:util';
 
+import type { MemberInfo } from '../addresses';
 import { MEMORY_UNMEASURABLE_REASON } from '../checks/memory';
 import type { Fault } from '../faults/fault';
 import { healEverything, healLinks } from '../faults/healing';
 import type { Random } from '../random';
 import type { MemoryOptions, Stage, WriteOptions } from '../stage';
 import { capabilities, MachineLimit, unsupportedReason } from '../target';
-import type { Capability, MemberState, RunningCluster } from '../target';
-import { memberAddressOf, type Address } from '../targets/customStore';
+import type { Capability, Member, MemberState, RunningCluster } from '../target';
+import { memberAddressOf } from '../targets/customStore';
 import { workloads, type Workload } from '../workloads';
 import { requireEvidence } from '../../reports';
 import type { EtcdClient } from '../../src/client';
@@ -86,11 +87,14 @@ export class TestCluster {
     });
   }
 
-  /** The members with their states and addresses. Addresses do not change across restarts. */
-  get members(): readonly (Address & { readonly state: MemberState })[] {
-    return this.control
-      .members()
-      .map((member) => ({ ...memberAddressOf(member), state: member.state }));
+  /** The members, each with its state, address, named ports and data directory. */
+  get members(): readonly (MemberInfo & { readonly state: MemberState })[] {
+    return this.describe(this.control.members());
+  }
+
+  /** The helper processes, described like `members`. */
+  get helpers(): readonly (MemberInfo & { readonly state: MemberState })[] {
+    return this.describe(this.control.helpers?.() ?? []);
   }
 
   /** Low-level operations, such as `kill(name)`, `start(name)` and `cut(from, to)`. */
@@ -273,6 +277,15 @@ export class TestCluster {
    */
   sometimes(name: string, holds: () => boolean | Promise<boolean>): void {
     this.state.sometimes(name, holds);
+  }
+
+  private describe(processes: readonly Member[]): TestCluster['members'] {
+    const members = processes.map(memberAddressOf);
+    // Of a store that was already running, only the client addresses are known.
+    const known = { members, peers: [], helpers: [], dataDirectory: undefined };
+    return processes.map(({ name, state }, index) => {
+      return { ...(this.control.info?.(name) ?? { ...members[index]!, index, ...known }), state };
+    });
   }
 
   private requireEtcdApi(what: string): Stage {

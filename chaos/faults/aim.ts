@@ -1,11 +1,12 @@
 /** Resolves a fault's aim (`leader`, `minority`, ...) to member names when it is injected. */
 import type { Random } from '../random';
-import { TargetError, type RunningCluster } from '../target';
+import { membersAndHelpers, TargetError, type RunningCluster } from '../target';
 import { WaitTimeout, waitFor } from '../wait';
-import type { Aim } from './fault';
+import { namesIn, type Aim } from './fault';
 
 /** How long to wait for a leader election when targeting the leader. */
 const LEADER_LIMIT_MS = 5_000;
+const AIMS = "leader, follower, minority, majority, all, random or a list such as ['m1', 'm2']";
 
 /**
  * Returns the members that an aim selects, in cluster order. If no leader is elected in time,
@@ -18,6 +19,7 @@ export async function resolveAim(
   random: Random,
   signal?: AbortSignal,
 ): Promise<readonly string[]> {
+  if (typeof aim === 'object') return namedTargets(namesIn(aim), cluster);
   const allNames = cluster.members().map(({ name }) => name);
   const runningNames = cluster
     .members()
@@ -28,12 +30,6 @@ export async function resolveAim(
     const chosenNames = new Set(random.shuffled(runningNames).slice(0, count));
     return allNames.filter((name) => chosenNames.has(name));
   };
-  if (typeof aim === 'object') {
-    if (!allNames.includes(aim.member)) {
-      throw new TargetError('noSuchMember', `there is no member called ${aim.member}`);
-    }
-    return [aim.member];
-  }
   switch (aim) {
     case 'all':
       return runningNames;
@@ -54,10 +50,21 @@ export async function resolveAim(
       return followers.length === 0 ? pick(1) : [random.pick(followers)];
     }
     default: {
-      const aims = "leader, follower, minority, majority, all, random or { member: 'm1' }";
-      throw new TargetError('noSuchMember', `unknown fault target "${String(aim)}"; use ${aims}`);
+      throw new TargetError('noSuchMember', `unknown fault target "${String(aim)}"; use ${AIMS}`);
     }
   }
+}
+
+function namedTargets(names: readonly string[], cluster: RunningCluster): readonly string[] {
+  const known = membersAndHelpers(cluster).map(({ name }) => name);
+  if (names.length === 0)
+    throw new TargetError('noSuchMember', `the fault targets no member; use ${AIMS}`);
+  for (const name of names) {
+    if (known.includes(name)) continue;
+    const message = `there is no member called ${name}; the names are ${known.join(', ')}`;
+    throw new TargetError('noSuchMember', message);
+  }
+  return known.filter((name) => names.includes(name));
 }
 
 async function leaderOrNone(

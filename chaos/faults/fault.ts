@@ -3,10 +3,18 @@
  * its chart style. Its targets are resolved at injection time, when the leader is known.
  */
 import type { Random } from '../random';
-import type { Capability, MemberState, RunningCluster } from '../target';
+import {
+  membersAndHelpers,
+  type Capability,
+  type MemberState,
+  type RunningCluster,
+} from '../target';
 import { waitFor } from '../wait';
 
-/** Which members a fault targets: `minority` is just under half, `majority` just over half. */
+/**
+ * Which members a fault targets: `minority` is just under half, `majority` just over half. Helpers
+ * are targeted only by name.
+ */
 export type Aim =
   | 'leader'
   | 'follower'
@@ -14,7 +22,8 @@ export type Aim =
   | 'majority'
   | 'all'
   | 'random'
-  | { readonly member: string };
+  | { readonly member: string }
+  | readonly string[];
 
 export interface Shading {
   /** A short label for the shaded interval that shows the fault in the report's chart. */
@@ -77,8 +86,7 @@ export function membersInState(
   state: MemberState,
 ): readonly string[] {
   const matchingNames = new Set(
-    cluster
-      .members()
+    membersAndHelpers(cluster)
       .filter((member) => member.state === state)
       .map(({ name }) => name),
   );
@@ -102,11 +110,17 @@ export function missingCapabilities(
 }
 
 export function describeAim(aim: Aim): string {
-  return typeof aim === 'string' ? aim : aim.member;
+  return typeof aim === 'string' ? aim : namesIn(aim).join(', ');
+}
+
+/** Returns the names that an aim lists. */
+export function namesIn(aim: Exclude<Aim, string>): readonly string[] {
+  if (Array.isArray(aim)) return aim as readonly string[];
+  return 'member' in aim ? [aim.member] : [];
 }
 
 /**
- * Waits until every member responds and all report the same leader, if the store has one. Probing
+ * Waits until all processes respond and the members agree on the leader, if there is one. Probing
  * only the targeted members would miss that the others still follow another leader.
  */
 export async function untilAllFollowOneLeader(
@@ -116,9 +130,12 @@ export async function untilAllFollowOneLeader(
   const members = cluster.members();
   await waitFor(
     async () => {
-      const statuses = await Promise.all(members.map(({ name }) => cluster.status(name, 1_000)));
+      const statuses = await Promise.all(
+        membersAndHelpers(cluster).map(({ name }) => cluster.status(name, 1_000)),
+      );
       if (!cluster.capabilities.has('leader')) return true;
-      const leaders = new Set(statuses.map(({ leaderId }) => leaderId));
+      const reports = statuses.slice(0, members.length).filter(({ isFollower }) => !isFollower);
+      const leaders = new Set(reports.map(({ leaderId }) => leaderId));
       const [leader] = leaders;
       return leaders.size === 1 && leader !== 0n ? true : undefined;
     },

@@ -1,5 +1,5 @@
 /** The steps that undo each kind of fault, shared by the faults and by `healEverything`. */
-import type { Capability, RunningCluster } from '../target';
+import { membersAndHelpers, type Capability, type RunningCluster } from '../target';
 import { forEachMember, membersInState } from './fault';
 
 /** Undoes one kind of fault. Does nothing to unaffected members. */
@@ -59,10 +59,10 @@ const healSteps: readonly (readonly [step: HealStep, needsOneOf?: readonly Capab
   [startStopped],
 ];
 
-/** Undoes all faults on the links and on the given members (default: all members). */
+/** Undoes all faults on the links and on the given members (default: all, and the helpers). */
 export async function healEverything(
   cluster: RunningCluster,
-  names: readonly string[] = cluster.members().map(({ name }) => name),
+  names: readonly string[] = membersAndHelpers(cluster).map(({ name }) => name),
 ): Promise<void> {
   for (const [step, needs] of healSteps) {
     const isNeeded = needs?.some((need) => cluster.capabilities.has(need)) ?? true;

@@ -6,7 +6,7 @@
  * result names the fault that could not be healed.
  */
 import type { Random } from '../random';
-import { isNotCapable } from '../target';
+import { isNotCapable, TestMistake } from '../target';
 import { pause } from '../wait';
 import { resolveAim } from './aim';
 import { untilAllFollowOneLeader, type Fault } from './fault';
@@ -72,7 +72,7 @@ export type NemesisResult = Pick<
 
 const RETRY_HEAL_MS = 5_000;
 
-/** Injects and heals each fault of the plan. A fault's error is recorded, never thrown. */
+/** Injects and heals each fault of the plan. Errors are recorded, except for a `TestMistake`. */
 export async function runNemesis(
   options: NemesisOptions,
   injector = new Injector(options),
@@ -93,6 +93,7 @@ export async function runNemesis(
       await injector.heal(fault, targets);
       onFault?.(fault, targets, 'healed');
     } catch (error) {
+      if (error instanceof TestMistake) throw error;
       if (signal?.aborted && targets === undefined) break;
       injector.failed(fault.name, targets ?? [], error, isNotCapable(error));
       if (notHealed.length > 0) break;

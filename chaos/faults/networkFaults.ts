@@ -2,7 +2,7 @@
  * Network faults between members: partitions of various shapes, and slow or lossy links. Clients
  * can still reach every member, so stale responses can be detected.
  */
-import type { Capability, LinkShape, RunningCluster } from '../target';
+import { membersAndHelpers, type Capability, type LinkShape, type RunningCluster } from '../target';
 import { pause } from '../wait';
 import { describeAim, forEachMember, defineFault, type Aim, type Fault } from './fault';
 import { healLinks } from './healing';
@@ -28,21 +28,26 @@ async function hitsTraffic(cluster: RunningCluster, links: Links): Promise<boole
   }
 }
 
-function cutFault(name: string, aim: Aim, chooseLinks: ChooseLinks): Fault {
+/** `among` lists the processes whose links can be chosen. Default: the members and the helpers. */
+function cutFault(name: string, aim: Aim, chooseLinks: ChooseLinks, among = namesOf): Fault {
   return defineFault({
     name,
     needs: ['partition'],
     aim,
     colour: CUT_COLOUR,
     inject: async (cluster, members) => {
-      for (const [from, to] of chooseLinks(namesOf(cluster), members)) await cluster.cut(from, to);
+      for (const [from, to] of chooseLinks(among(cluster), members)) await cluster.cut(from, to);
     },
-    hasStruck: (cluster, members) => hitsTraffic(cluster, chooseLinks(namesOf(cluster), members)),
+    hasStruck: (cluster, members) => hitsTraffic(cluster, chooseLinks(among(cluster), members)),
     heal: healLinks,
   });
 }
 
 function namesOf(cluster: RunningCluster): readonly string[] {
+  return membersAndHelpers(cluster).map(({ name }) => name);
+}
+
+function memberNamesOf(cluster: RunningCluster): readonly string[] {
   return cluster.members().map(({ name }) => name);
 }
 
@@ -91,18 +96,19 @@ export function deafen(aim: Aim = 'leader'): Fault {
 
 /** Cuts the link between each targeted member and the next one. Both still reach a majority. */
 export function cutLink(aim: Aim = 'random'): Fault {
-  return cutFault(`cut link of ${describeAim(aim)}`, aim, (all, members) =>
-    members.flatMap((name) => bothWays([name], [all[(all.indexOf(name) + 1) % all.length]!])),
-  );
+  const chooseLinks: ChooseLinks = (all, members) =>
+    members.flatMap((name) => bothWays([name], [all[(all.indexOf(name) + 1) % all.length]!]));
+  return cutFault(`cut link of ${describeAim(aim)}`, aim, chooseLinks, memberNamesOf);
 }
 
 /** Splits the cluster into two halves that are connected only through the targeted member. */
 export function bridge(aim: Aim = 'random'): Fault {
-  return cutFault(`bridge at ${describeAim(aim)}`, aim, (all, members) => {
+  const chooseLinks: ChooseLinks = (all, members) => {
     const others = without(all, members.slice(0, 1));
     const half = Math.ceil(others.length / 2);
     return bothWays(others.slice(0, half), others.slice(half));
-  });
+  };
+  return cutFault(`bridge at ${describeAim(aim)}`, aim, chooseLinks, memberNamesOf);
 }
 
 /**
@@ -110,7 +116,7 @@ export function bridge(aim: Aim = 'random'): Fault {
  * impossible in both directions, so only each member's traffic to the next one is dropped.
  */
 export function ring(): Fault {
-  return cutFault('ring', 'all', (all) => {
+  const chooseLinks: ChooseLinks = (all) => {
     const n = all.length;
     if (n < 5) return all.map((name, i) => [name, all[(i + 1) % n]!] as const);
     const radius = Math.floor((Math.floor(n / 2) + 1) / 2);
@@ -118,7 +124,8 @@ export function ring(): Fault {
       const distant = all.filter((_, j) => Math.min((n + i - j) % n, (n + j - i) % n) > radius);
       return linksBetween([name], distant);
     });
-  });
+  };
+  return cutFault('ring', 'all', chooseLinks, memberNamesOf);
 }
 
 function shapeFault(name: string, aim: Aim, needs: readonly Capability[], shape: LinkShape): Fault {

@@ -13,7 +13,7 @@ import {
   type NemesisPlanOptions,
 } from '../faults/nemesis';
 import { interleave, planUpgrade, remainingSteps, UPGRADE_STEP_MS } from '../faults/upgrade';
-import { isNotCapable, type RunningCluster } from '../target';
+import { isNotCapable, TestMistake, type RunningCluster } from '../target';
 import { Unsupported } from './errors';
 import type { Session } from './session';
 
@@ -61,8 +61,10 @@ export class StageFaults extends Injector {
     try {
       result = await this.inject(fault, targets, () => work(targets));
     } catch (error) {
-      // The first error is the root cause; an error from healing is kept in `notHealed`.
-      await this.end(fault, targets).catch(() => undefined);
+      // The first error is the root cause, unless healing finds a mistake in the test's set-up.
+      await this.end(fault, targets).catch((healError: unknown) => {
+        if (healError instanceof TestMistake) throw healError;
+      });
       throw isNotCapable(error) ? new Unsupported(error.message, { cause: error }) : error;
     }
     await this.end(fault, targets);
@@ -120,7 +122,7 @@ export class StageFaults extends Injector {
       if (this.session.isClosed) return;
       await this.heal(fault, targets, () => active.delete(targets) && active.size === 0);
     } catch (error) {
-      this.failed(fault.name, targets, error);
+      if (!(error instanceof TestMistake)) this.failed(fault.name, targets, error);
       throw error;
     } finally {
       active.delete(targets);

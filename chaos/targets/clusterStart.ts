@@ -1,7 +1,9 @@
 /** Startup code shared by process and container clusters whose members take etcd's flags. */
 import { counted, listed } from '../../src/basics/words';
 import {
+  membersAndHelpers,
   TargetError,
+  TestMistake,
   type ClusterDescription,
   type MemberStatus,
   type StoreAccess,
@@ -109,19 +111,18 @@ export async function untilReady<Unit extends MemberUnit>(
   let problems = '';
   const attempt = async (): Promise<true | undefined> => {
     running.assertNoneExited();
-    const names = running.members().map(({ name }) => name);
+    const names = membersAndHelpers(running).map(({ name }) => name);
     const results = await Promise.allSettled(names.map((name) => running.status(name, STATUS_MS)));
     const needsLeader = running.capabilities.has('leader');
+    const memberNames = names.slice(0, memberCount);
     problems = [
       ...unresponsiveAmong(names, results),
-      ...(needsLeader ? leaderlessAmong(names, results, leaderHint) : []),
+      ...(needsLeader ? leaderlessAmong(memberNames, results, leaderHint) : []),
     ].join('; ');
-    if (results.some(({ status }) => status === 'rejected')) return undefined;
-    if (!needsLeader) return true;
-    const allKnowLeader = results.every(
-      (result) => result.status === 'fulfilled' && result.value.leaderId !== 0n,
-    );
-    return allKnowLeader && (await running.leader()) !== undefined ? true : undefined;
+    if (problems !== '') return undefined;
+    if (!needsLeader || (await running.leader()) !== undefined) return true;
+    problems = 'no member reports that it is the leader';
+    return undefined;
   };
   const what = `${counted(memberCount, 'member')} of ${target} to be ready`;
   const isFinal = (error: unknown): boolean => error instanceof TargetError;
@@ -150,7 +151,9 @@ function leaderlessAmong(
 ): readonly string[] {
   const leaderless = names.filter((_, i) => {
     const result = results[i]!;
-    return result.status === 'fulfilled' && result.value.leaderId === 0n;
+    return (
+      result.status === 'fulfilled' && result.value.leaderId === 0n && !result.value.isFollower
+    );
   });
   if (leaderless.length === 0) return [];
   const verbs = leaderless.length === 1 ? 'responds but reports' : 'respond but report';
@@ -161,6 +164,7 @@ function leaderlessAmong(
 /** Builds the error for a failed start. `logs` holds the members' last log lines. */
 export function startError(error: unknown, signal: AbortSignal | undefined, logs?: string): Error {
   if (signal?.aborted) return new TargetError('aborted', 'aborted while the cluster started');
+  if (error instanceof TestMistake) return error;
   if (error instanceof TargetError && error.code === 'notFound') return error;
   const message = [(error as Error).message, logs].filter(Boolean).join('\n');
   return new TargetError('notReady', message, { cause: error });

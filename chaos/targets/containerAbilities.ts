@@ -1,6 +1,7 @@
 /** Capabilities of container clusters, and the reasons for missing ones. */
 import type { PodTools } from './containers/podLinks';
 import { unsupportedByCustomStore, type CustomStoreOptions } from './customStore';
+import { rolesOf } from './memberSetup';
 import {
   abilitiesOf,
   onThisMachine,
@@ -48,6 +49,6 @@ export function containerAbilities(
     fileCalls: 'the gate on file system calls would have to be in the image; use processes',
     messages: 'there is no proxy between containers that could read their messages',
     ...unsupportedByCustomStore(store),
-    ...unsupportedAlone(memberCount),
+    ...unsupportedAlone(rolesOf(memberCount ?? 3, store.helpers).length),
   });
 }

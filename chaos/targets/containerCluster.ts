@@ -43,7 +43,8 @@ import {
 import { RunningContainerCluster, type PlacedContainer } from './containerRunning';
 import { containerAbilities } from './containerAbilities';
 import { freePorts } from './freePorts';
-import { buildMemberCommand } from './customStore';
+import { buildMemberCommand, buildMemberFiles, rolesOf, setupOf } from './memberSetup';
+import type { MemberLocation, MemberSetup, Role } from './memberSetup';
 import { writeCertificates, type ClusterTlsFiles } from './tlsFiles';
 
 export interface ContainerClusterOptions extends StartedClusterOptions {
@@ -70,6 +71,8 @@ const PEER_PORT_DEFAULT = 2_380;
 /** Members keep their data below /tmp, which is writable whatever user the image uses. */
 const DATA_DIRECTORY = '/tmp/raft-crucible-data';
 const TLS_DIRECTORY = '/raft-crucible-tls';
+/** The folder that holds `config`, the directory of a member's configuration files. */
+const FILES_DIRECTORY = '/raft-crucible';
 
 /** A cluster of the reference store's image, which .ci/dockerImages builds. */
 export function referenceContainers(options: ContainerOptions = {}): ContainerCluster {
@@ -126,7 +129,7 @@ export class ContainerCluster implements Cluster {
     const id = randomUUID();
     const reaper = startReaper(id);
     try {
-      const [pod] = await this.startPods({ runtime, podImage, signal }, id, 1);
+      const [pod] = await this.startPods({ runtime, podImage, signal }, id, rolesOf(1));
       pod!.close();
       return new ContainerCluster(this.options, pod!.tools);
     } finally {
@@ -167,16 +170,22 @@ export class ContainerCluster implements Cluster {
       await reaper.dismiss();
     };
     try {
-      const pods = await this.startPods(context, id, this.description.memberCount);
+      const { memberCount } = this.description;
+      const roles = rolesOf(memberCount, this.options.helpers);
+      const pods = await this.startPods(context, id, roles);
       const hosts = [runtime.host, ...pods.map(({ address }) => address)];
       const tls = this.options.tls
         ? await writeCertificates(directory, { hosts, seenIn: TLS_DIRECTORY })
         : undefined;
-      const members = await this.placeMembers(context, { id, pods, tls });
+      const locations = roles.map((role, i) => this.locationOf(role, pods[i]!));
+      const placed: PlacedContainer[] = [];
+      for (const i of pods.keys())
+        placed.push(await this.placeMember(context, { id, pods, locations, tls }, i));
       runningCluster = new RunningContainerCluster({
         description: this.description,
         capabilities: containerAbilities(this.options, pods[0]?.tools).capabilities,
-        members,
+        members: placed.slice(0, memberCount),
+        helpers: placed.slice(memberCount),
         api: this.options.api,
         access: { ...this.options.access, ...(tls && { tls: tls.client }) },
         cleanUp: async () => {
@@ -187,6 +196,7 @@ export class ContainerCluster implements Cluster {
       signal?.throwIfAborted();
       await runningCluster.startAll();
       const limitMs = this.options.readyLimitMs ?? READY_LIMIT_MS_DEFAULT;
+      await runningCluster.initialize(limitMs, signal);
       await untilReady(runningCluster, this.description, { limitMs, signal });
       return runningCluster;
     } catch (error) {
@@ -200,18 +210,19 @@ export class ContainerCluster implements Cluster {
   private async startPods(
     { runtime, podImage: image, signal }: PodContext,
     id: string,
-    count: number,
+    roles: readonly Role[],
   ): Promise<readonly Pod[]> {
     const network = `raft-crucible-${id}`;
     const Labels = { ...labelsOf(id) };
     await runtime.client.network.create({ Name: network, Driver: 'bridge', Labels });
     if (signal?.aborted) throw startError(signal.reason, signal);
-    const ports = await freePorts(count);
+    const ports = [CLIENT_PORT, ...Object.values(this.namedPorts)];
+    const hostPorts = [...(await freePorts(roles.length * ports.length))];
     const partitions = this.capabilities.has('partition');
-    const podStarts = ports.map((hostPort, i) => {
-      const name = `m${i + 1}`;
+    const podStarts = roles.map(({ name }) => {
+      const published = ports.map((container) => ({ container, host: hostPorts.pop()! }));
       const labels = { ...labelsOf(id), [MEMBER_LABEL]: name };
-      return Pod.start(runtime, { name, image, network, hostPort, labels, partitions });
+      return Pod.start(runtime, { name, image, network, published, labels, partitions });
     });
     // Await all starts before reporting a failure, so that no pod is created after the cleanup.
     const settled = await Promise.allSettled(podStarts);
@@ -221,76 +232,96 @@ export class ContainerCluster implements Cluster {
     });
   }
 
-  private async placeMembers(
-    { runtime, image, directory }: StartContext,
+  private async placeMember(
+    context: StartContext,
     layout: ClusterLayout,
-  ): Promise<readonly PlacedContainer[]> {
-    const { entrypoint, environment = {}, memoryBytesMax, argvExtra = [] } = this.options;
-    const { id, pods, tls } = layout;
+    index: number,
+  ): Promise<PlacedContainer> {
+    const { runtime, directory } = context;
+    const { options } = this;
+    const { id, pods, locations, tls } = layout;
+    const [pod, own] = [pods[index]!, locations[index]!];
+    const { name } = own;
+    const helper = own.helper === undefined ? undefined : options.helpers?.[own.helper];
+    // Use /tmp, which is writable in any image: some stores do not create their data directory.
+    const paths = { dataDirectory: '/tmp', configDirectory: `${FILES_DIRECTORY}/config` };
+    const setup = setupOf(own, locations, { ...paths, tls: tls?.paths });
+    const hostPortOf = await publishedPorts(pod);
+    const clientUrl = `${tls ? 'https' : 'http'}://${runtime.host}:${hostPortOf(CLIENT_PORT)}`;
+    const joinCommand = await this.etcdCommand(context, layout, setup, clientUrl);
+    const { memberCommand, argvExtra = [] } = options;
+    const ownCommand = memberCommand && [
+      ...buildMemberCommand(helper?.command ?? memberCommand, setup),
+      ...(helper ? [] : argvExtra),
+    ];
+    const contents = buildMemberFiles((helper ?? options).files, setup);
+    // The engine would create the directory for root alone, and a store may rewrite its files.
+    const source = join(directory, 'files');
+    if (contents.size > 0) await mkdir(join(source, 'config'), { recursive: true });
+    const logFile = join(directory, `${name}.log`);
+    const unit = new MemberContainer(runtime, {
+      name,
+      image: helper?.image ? await provideImage(runtime, helper.image) : context.image,
+      entrypoint: helper?.image ? undefined : options.entrypoint,
+      environment: options.environment ?? {},
+      memoryBytesMax: options.memoryBytesMax,
+      pod,
+      logFile,
+      files: tls?.files ?? [],
+      contents,
+      directories: contents.size > 0 ? [{ source, target: FILES_DIRECTORY }] : [],
+      command: ownCommand ?? joinCommand(),
+      labels: { ...labelsOf(id), [MEMBER_LABEL]: name },
+    });
+    const ports = Object.entries(own.ports).map(([key, port]) => [key, hostPortOf(port)] as const);
+    const addresses = {
+      clientUrl,
+      peerUrl: setup.advertised.url,
+      ports: Object.fromEntries(ports),
+    };
+    const probes = { ready: helper?.ready, init: options.init };
+    return { name, ...addresses, ...probes, setup, logFile, pod, unit, joinCommand };
+  }
+
+  /** Returns a function that builds a command with etcd's flags, to found a cluster or join one. */
+  private async etcdCommand(
+    { runtime, image }: StartContext,
+    { id, tls }: ClusterLayout,
+    setup: MemberSetup,
+    advertiseClient: string,
+  ): Promise<(joins?: string) => readonly string[]> {
+    const { entrypoint, argvExtra = [] } = this.options;
     const program =
       this.options.program ?? (entrypoint ? [] : await programOfImage(runtime, image));
-    const scheme = tls === undefined ? 'http' : 'https';
-    const peerUrlOf = ({ address }: Pod): string => `${scheme}://${address}:${this.peerPort}`;
-    const initialMembers = pods.map((pod) => `${pod.name}=${peerUrlOf(pod)}`).join(',');
-    const members: PlacedContainer[] = [];
-    for (const [index, pod] of pods.entries()) {
-      const { name } = pod;
-      const clientUrl = `${scheme}://${runtime.host}:${await publishedPort(pod)}`;
-      const peerUrl = peerUrlOf(pod);
-      const logFile = join(directory, `${name}.log`);
-      const command = (initialCluster: string, state: 'new' | 'existing'): readonly string[] => [
-        ...program,
-        ...etcdFlags({
-          name,
-          dataDirectory: DATA_DIRECTORY,
-          initialCluster,
-          state,
-          token: id,
-          extraFlags: [...argvExtra, ...(tls?.flags ?? [])],
-          listenClient: `${scheme}://0.0.0.0:${CLIENT_PORT}`,
-          advertiseClient: clientUrl,
-          listenPeer: `${scheme}://0.0.0.0:${this.peerPort}`,
-          advertisePeer: peerUrl,
-          ...timingsOf(this.options),
-        }),
-      ];
-      const unit = new MemberContainer(runtime, {
-        name,
-        image,
-        entrypoint,
-        environment,
-        memoryBytesMax,
-        pod,
-        logFile,
-        files: tls?.files ?? [],
-        command: this.ownCommand(layout, index) ?? command(initialMembers, 'new'),
-        labels: { ...labelsOf(id), [MEMBER_LABEL]: name },
-      });
-      const joinCommand = (initial: string): readonly string[] => command(initial, 'existing');
-      members.push({ name, clientUrl, peerUrl, logFile, pod, unit, joinCommand });
-    }
-    return members;
+    return (joins) => [
+      ...program,
+      ...etcdFlags({
+        name: setup.name,
+        dataDirectory: DATA_DIRECTORY,
+        initialCluster: joins ?? setup.peers.map(({ name, url }) => `${name}=${url}`).join(','),
+        state: joins === undefined ? 'new' : 'existing',
+        token: id,
+        extraFlags: [...argvExtra, ...(tls?.flags ?? [])],
+        listenClient: setup.clientUrl,
+        advertiseClient,
+        listenPeer: setup.peerUrl,
+        advertisePeer: setup.advertised.url,
+        ...timingsOf(this.options),
+      }),
+    ];
   }
 
-  private get peerPort(): number {
-    return this.options.singlePort ? CLIENT_PORT : PEER_PORT_DEFAULT;
+  /** The named ports inside each pod, which follow the peer port. */
+  private get namedPorts(): Readonly<Record<string, number>> {
+    const { ports = [] } = this.options;
+    return Object.fromEntries(ports.map((name, i) => [name, PEER_PORT_DEFAULT + 1 + i]));
   }
 
-  private ownCommand({ pods, tls }: ClusterLayout, index: number): readonly string[] | undefined {
-    const { memberCommand, argvExtra = [] } = this.options;
-    if (!memberCommand) return undefined;
-    const { peerPort } = this;
-    const args = buildMemberCommand(memberCommand, {
-      index,
-      host: '0.0.0.0',
-      clientPort: CLIENT_PORT,
-      peerPort,
-      peers: pods.map(({ name, address }) => ({ name, host: address, port: peerPort })),
-      // Use /tmp, which is writable in any image: some stores do not create their data directory.
-      dataDirectory: '/tmp',
-      tls: tls?.paths,
-    });
-    return [...args, ...argvExtra];
+  private locationOf(role: Role, { address }: Pod): MemberLocation {
+    const peerPort = this.options.singlePort ? CLIENT_PORT : PEER_PORT_DEFAULT;
+    const ports = this.namedPorts;
+    const advertised = { host: address, port: peerPort, ports };
+    return { ...role, host: '0.0.0.0', clientPort: CLIENT_PORT, peerPort, ports, advertised };
   }
 }
 
@@ -304,6 +335,7 @@ function startReaper(cluster: string, directory?: string): Reaper {
 interface ClusterLayout {
   readonly id: string;
   readonly pods: readonly Pod[];
+  readonly locations: readonly MemberLocation[];
   readonly tls: ClusterTlsFiles | undefined;
 }
 
@@ -320,11 +352,12 @@ interface StartContext extends PodContext {
   readonly isTemporary: boolean;
 }
 
-async function publishedPort(pod: Pod): Promise<string> {
+/** Returns a function that maps a port in the pod to its port on the Docker host. */
+async function publishedPorts(pod: Pod): Promise<(port: number) => number> {
   const { NetworkSettings } = await pod.container.inspect();
-  const port = NetworkSettings.Ports[`${CLIENT_PORT}/tcp`]?.[0]?.HostPort;
-  if (port === undefined) {
-    throw new TargetError('notReady', `port ${CLIENT_PORT} of pod ${pod.name} is not published`);
-  }
-  return port;
+  return (port) => {
+    const hostPort = NetworkSettings.Ports[`${port}/tcp`]?.[0]?.HostPort;
+    if (hostPort !== undefined) return Number(hostPort);
+    throw new TargetError('notReady', `port ${port} of pod ${pod.name} is not published`);
+  };
 }

@@ -37,7 +37,7 @@ export class RunningContainerCluster extends RunningMembers<MemberContainer, Pla
 
   async mendAll(): Promise<void> {
     this.assertCanCut();
-    await Promise.all(this.parts.members.map(({ pod }) => pod.heal()));
+    await Promise.all(this.placed.map(({ pod }) => pod.heal()));
   }
 
   async limit(name: string, { memoryBytes, diskBytesPerSecond, cpus }: MemberLimits) {
@@ -67,7 +67,7 @@ export class RunningContainerCluster extends RunningMembers<MemberContainer, Pla
   /** Closes this process's own resources: status probes, shells and log files. */
   close(): void {
     this.closeProbes();
-    for (const { unit, pod } of this.parts.members) {
+    for (const { unit, pod } of this.placed) {
       unit.close();
       pod.close();
     }

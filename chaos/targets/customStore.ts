@@ -1,49 +1,12 @@
 /** Support for stores with a custom command line or a non-etcd API, in processes and containers. */
 import { withTimeout } from './containers/withTimeout';
-import { TargetError, type Capability, type Member, type MemberStatus } from '../target';
+import type { Capability, Member, MemberStatus } from '../target';
+import type { Address, MemberInfo } from '../addresses';
+import type { MemberCommand, MemberFiles } from './memberSetup';
 
-/** The client address of a member. */
-export interface Address {
-  /** The member's name: `m1`, `m2`, ... */
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-  /** `http://host:port`, or `https://host:port` with TLS. */
-  readonly url: string;
-}
+export type { Address };
 
-/** Paths of the PEM files as a member sees them. All members share one certificate. */
-export interface TlsPaths {
-  readonly caFile: string;
-  readonly certFile: string;
-  readonly keyFile: string;
-}
-
-/** The inputs for a member's command line. None of them changes across restarts. */
-export interface MemberSetup {
-  readonly name: string;
-  /** The member's zero-based position in `peers`. */
-  readonly index: number;
-  /** The address to listen on. */
-  readonly host: string;
-  /** The port to listen on for clients. */
-  readonly clientPort: number;
-  readonly clientUrl: string;
-  /** The port to listen on for other members. */
-  readonly peerPort: number;
-  readonly peerUrl: string;
-  /** Peer addresses of all members, including this one. Network faults act on these addresses. */
-  readonly peers: readonly Address[];
-  /** An existing directory that is kept across restarts. */
-  readonly dataDirectory: string;
-  /** Paths of the certificates; undefined if TLS is disabled. */
-  readonly tls: TlsPaths | undefined;
-}
-
-/** Returns a member's program and arguments or, for an image, the entry point's arguments. */
-export type MemberCommand = (member: MemberSetup) => readonly (string | number)[];
-
-type LeaderName = string | null | undefined;
+type LeaderReport = string | boolean | null | undefined;
 
 /** How to probe the members of a store without etcd's API. */
 export interface CustomApi {
@@ -51,20 +14,44 @@ export interface CustomApi {
    * Readiness probe for a store without etcd's API. It throws or returns `false` until the member
    * is serving.
    */
-  readonly ready: (member: Address) => unknown;
+  readonly ready: (member: MemberInfo) => unknown;
   /**
-   * Function that asks a member for the leader's name. Needs `ready`.
+   * Function that asks a member for the leader's name, or whether it leads itself. Needs `ready`.
    *
    * Without it, faults cannot target the leader or a follower.
    */
-  readonly leader?: ((member: Address) => LeaderName | Promise<LeaderName>) | undefined;
+  readonly leader?: ((member: MemberInfo) => LeaderReport | Promise<LeaderReport>) | undefined;
+}
+
+/** A kind of process that runs beside the members, such as a sentinel. It gets no clients. */
+export interface HelperOptions {
+  /** Number of such processes, from 1 to 9. Default 1. */
+  readonly count?: number;
+  readonly command: MemberCommand;
+  readonly files?: MemberFiles;
+  /** Throws or returns `false` until the helper is ready. Default: it is ready once it runs. */
+  readonly ready?: (helper: MemberInfo) => unknown;
+  /** The helper's image, if the members run in containers. Default: the members' image. */
+  readonly image?: string;
 }
 
 export interface CustomStoreOptions {
   /** Builds each member's command line. Default: the program with etcd's flags. */
   readonly memberCommand?: MemberCommand | undefined;
+  /** Builds each member's configuration files. Default none. */
+  readonly files?: MemberFiles | undefined;
   /** Whether members use one port for both clients and peers, as Redis does. Default false. */
   readonly singlePort?: boolean | undefined;
+  /** The names of each member's additional ports. Default none. */
+  readonly ports?: readonly string[] | undefined;
+  /** Whether a member's own entry in `peers` is the address that it listens on. Default false. */
+  readonly listensOnOwnEntry?: boolean | undefined;
+  /** Whether members listen on the port numbers of their proxies, at another loopback address. */
+  readonly samePorts?: boolean | undefined;
+  /** The kinds of helpers, by name. Default none. */
+  readonly helpers?: Readonly<Record<string, Partial<HelperOptions>>> | undefined;
+  /** Runs with the first member once all members respond, before a leader is awaited. */
+  readonly init?: ((member: MemberInfo) => unknown) | undefined;
   /** How to probe members that lack etcd's API. Default: members speak etcd's API. */
   readonly api?: CustomApi | undefined;
 }
@@ -74,39 +61,12 @@ export interface StatusProbe {
   close(): void;
 }
 
-export function memberAddressOf({ name, clientUrl }: Pick<Member, 'name' | 'clientUrl'>): Address {
+export function memberAddressOf(member: Pick<Member, 'name' | 'clientUrl' | 'ports'>): Address {
+  const { name, clientUrl, ports = {} } = member;
   const url = clientUrl.includes('://') ? clientUrl : `http://${clientUrl}`;
   const { hostname, port, protocol } = new URL(url);
-  return { name, host: hostname, port: Number(port || (protocol === 'https:' ? 443 : 80)), url };
-}
-
-type Placement = Omit<MemberSetup, 'name' | 'clientUrl' | 'peerUrl' | 'peers'> & {
-  readonly peers: readonly Omit<Address, 'url'>[];
-};
-
-/** Builds a member's command line. @throws TargetError if `command` returns an invalid one. */
-export function buildMemberCommand(
-  command: MemberCommand,
-  placement: Placement,
-): readonly string[] {
-  const scheme = placement.tls === undefined ? 'http' : 'https';
-  const { name } = placement.peers[placement.index]!;
-  const args: unknown = command({
-    ...placement,
-    name,
-    clientUrl: `${scheme}://${placement.host}:${placement.clientPort}`,
-    peerUrl: `${scheme}://${placement.host}:${placement.peerPort}`,
-    peers: placement.peers.map((peer) => ({
-      ...peer,
-      url: `${scheme}://${peer.host}:${peer.port}`,
-    })),
-  });
-  const isArg = (word: unknown): boolean => typeof word === 'string' || typeof word === 'number';
-  if (Array.isArray(args) && args.length > 0 && args.every(isArg)) return args.map(String);
-  throw new TargetError(
-    'notFound',
-    `the command of ${name} must be a list of strings and numbers, got ${JSON.stringify(args)}`,
-  );
+  const defaultPort = protocol === 'https:' ? 443 : 80;
+  return { name, host: hostname, port: Number(port || defaultPort), url, ports };
 }
 
 /** Returns the capabilities that a custom store lacks, with the reasons. */
@@ -123,22 +83,40 @@ export function unsupportedByCustomStore(
   };
 }
 
-/** Adapts a custom API to etcd's status. A member's id is its 1-based position in `names`. */
+/**
+ * Numbers the claims of members that report only their own role. A deposed leader may keep its
+ * claim, so the claim that was first seen last must win, as the highest term does in Raft.
+ */
+export class LeaderClaims {
+  private readonly terms = new Map<string, bigint>();
+  private latestTerm = 0n;
+
+  termOf(name: string, isLeader: boolean): bigint {
+    if (!isLeader) this.terms.delete(name);
+    else if (!this.terms.has(name)) this.terms.set(name, (this.latestTerm += 1n));
+    return this.terms.get(name) ?? 0n;
+  }
+}
+
+/** Adapts a custom API to etcd's status. A member's id is its 1-based position in the cluster. */
 export function statusProbeOf(
   api: CustomApi,
-  member: Address,
-  names: readonly string[],
+  member: MemberInfo,
+  claims = new LeaderClaims(),
 ): StatusProbe {
+  const names = member.members.map(({ name }) => name);
   const idOf = (name: string): bigint => BigInt(names.indexOf(name) + 1);
   const query = async (): Promise<MemberStatus> => {
     if ((await api.ready(member)) === false) throw new Error('`ready` returned false');
     const leader = (await api.leader?.(member)) ?? '';
-    if (leader !== '' && !names.includes(leader)) {
-      const expected = `one of ${names.join(', ')}, or undefined`;
-      throw new Error(`\`leader\` returned ${JSON.stringify(leader)}; expected ${expected}`);
-    }
-    const [memberId, leaderId] = [idOf(member.name), idOf(leader)];
-    return { memberId, leaderId, raftTerm: 0n, raftIndex: 0n, revision: 0n, version: '' };
+    const memberId = idOf(member.name);
+    const raftTerm = claims.termOf(member.name, leader === true);
+    const status = { memberId, raftTerm, raftIndex: 0n, revision: 0n, version: '' };
+    if (leader === true) return { ...status, leaderId: memberId };
+    if (leader === false) return { ...status, leaderId: 0n, isFollower: true };
+    if (leader === '' || names.includes(leader)) return { ...status, leaderId: idOf(leader) };
+    const expected = `one of ${names.join(', ')}, a boolean, or undefined`;
+    throw new Error(`\`leader\` returned ${JSON.stringify(leader)}; expected ${expected}`);
   };
   return {
     status: (timeoutMs = 1_000) => withTimeout(timeoutMs, `${member.name} to respond`, query()),

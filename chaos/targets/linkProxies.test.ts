@@ -4,6 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { waitFor } from '../wait';
 import { freePorts } from './freePorts';
 import { LinkProxies } from './linkProxies';
+import { MemberSockets } from './memberSockets';
 import { canIdentifySockets } from './socketTable';
 
 describe('the TCP proxies between members', () => {
@@ -13,6 +14,7 @@ describe('the TCP proxies between members', () => {
   }
   const sockets: Socket[] = [];
   let proxies: LinkProxies;
+  let members: MemberSockets;
   let server: Server;
   let peerPort: number;
   let proxyPort: number;
@@ -29,12 +31,10 @@ describe('the TCP proxies between members', () => {
     [peerPort, proxyPort] = (await freePorts(2)) as [number, number];
     server = createServer((socket) => sockets.push(socket)).listen(peerPort, '127.0.0.1');
     await once(server, 'listening');
-    const members = [{ name: 'b', peerPort, proxyPort }];
-    const pids: Readonly<Record<string, number>> = { a: process.pid };
-    proxies = await LinkProxies.open({
-      members: [{ name: 'a', peerPort: 1, proxyPort: (await freePorts(1))[0]! }, ...members],
-      pidOf: (name) => pids[name],
-    });
+    const unit = { pid: process.pid, pids: () => [process.pid] };
+    members = new MemberSockets([{ name: 'a', clientPort: 1, peerPort: 1, ports: {}, unit }]);
+    const route = { from: undefined, to: 'b', port: peerPort, proxyPort };
+    proxies = await LinkProxies.forRoutes([route], members);
   });
 
   afterEach(() => {
@@ -74,24 +74,11 @@ describe('the TCP proxies between members', () => {
     expect(() => proxies.cut('a', 'b')).toThrow('no member has connected through the proxy');
   });
 
-  it('refuse to cut a link if a member bypasses them', async () => {
-    await dial(proxyPort);
-    await dial(peerPort);
-    expect(() => proxies.cut('a', 'b')).toThrow(`a has connected to b at port ${peerPort}, not`);
-  });
-
   it('look up which member owns a connection only when a fault needs it', async () => {
-    const [port] = (await freePorts(1)) as [number];
-    const ownersOf = jest.fn((ports: readonly number[]) => new Map(ports.map((one) => [one, 'a'])));
-    const route = { from: undefined, to: 'b', port: peerPort, proxyPort: port };
-    const countingProxies = await LinkProxies.forRoutes([route], ownersOf);
-    try {
-      for (let i = 0; i < 3; i += 1) await dial(port);
-      expect(ownersOf).not.toHaveBeenCalled();
-      countingProxies.cut('a', 'b');
-      expect(ownersOf.mock.calls[0]![0]).toHaveLength(3);
-    } finally {
-      countingProxies.close();
-    }
+    const ownersOf = jest.spyOn(members, 'ownersOf');
+    for (let i = 0; i < 3; i += 1) await dial(proxyPort);
+    expect(ownersOf).not.toHaveBeenCalled();
+    proxies.cut('a', 'b');
+    expect(ownersOf.mock.calls[0]![0]).toHaveLength(3);
   });
 });

@@ -11,29 +11,23 @@
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
-import { TargetError } from '../target';
+import { TargetError, TestMistake } from '../target';
 import { LinkFlow, type FlowShape } from './linkFlow';
-import { ConnectionReader, connections, ownersOfPorts, type TcpConnection } from './socketTable';
+import type { MemberSockets } from './memberSockets';
+import { SocketReader, socketsOf, tcpSockets, type TcpSocket } from './socketTable';
 
 /** A proxied route to one process. */
 export interface LinkRoute {
   /** The connecting member; undefined if it must be looked up in the socket table. */
   readonly from: string | undefined;
   readonly to: string;
-  /** The port that `to` really listens on. */
+  /** The address and port that `to` really listens on. Default address: 127.0.0.1. */
+  readonly host?: string;
   readonly port: number;
   /** The proxy port that is advertised to others. */
   readonly proxyPort: number;
   /** The port of another proxy that traffic goes through next. Default none. */
   readonly viaPort?: number | undefined;
-}
-
-export interface ProxiedMember extends Pick<LinkRoute, 'viaPort'> {
-  readonly name: string;
-  /** The port the member really listens on for its peers. */
-  readonly peerPort: number;
-  /** The proxy port that is advertised to the other members. */
-  readonly proxyPort: number;
 }
 
 /** A TCP connection through a proxy, with its sockets on both sides. */
@@ -48,13 +42,7 @@ interface Link {
   flows: readonly [LinkFlow, LinkFlow] | undefined;
 }
 
-export interface LinkProxiesOptions {
-  readonly members: readonly ProxiedMember[];
-  /** Returns a member's current pid, used to recognize its connections. */
-  readonly pidOf: (name: string) => number | undefined;
-  /** Random source in [0, 1) for delay jitter. Default `Math.random`. */
-  readonly random?: () => number;
-}
+type Members = Pick<MemberSockets, 'ownersOf' | 'assertNoBypass'>;
 
 export class LinkProxies {
   private readonly servers: Server[] = [];
@@ -64,7 +52,9 @@ export class LinkProxies {
   /** Directions (`from>to`) in which a fault has affected traffic since the last heal. */
   private readonly hits = new Set<string>();
 
-  private readonly reader = new ConnectionReader();
+  private readonly reader = new SocketReader();
+  /** The local ports of all connections that the proxies have opened. */
+  private readonly sourcePorts = new Set<number | undefined>();
   private isLookingUp = false;
   private wasUsed = false;
   /** Whether members were verified to use these proxies since the last heal. */
@@ -72,31 +62,17 @@ export class LinkProxies {
 
   private constructor(
     private readonly routes: readonly LinkRoute[],
-    private readonly ownersOf: OwnersOf,
+    private readonly members: Members | undefined,
     private readonly random: () => number,
   ) {}
 
-  /** Opens one proxy per member, shared by all of its peers. */
-  static open({ members, pidOf, random }: LinkProxiesOptions): Promise<LinkProxies> {
-    const routes = members.map(({ name, peerPort, proxyPort, viaPort }) => {
-      return { from: undefined, to: name, port: peerPort, proxyPort, viaPort };
-    });
-    const ownersOf: OwnersOf = (ports, table) => {
-      return ownersOfPorts(
-        ports,
-        table,
-        members.map(({ name }) => [name, pidOf(name)]),
-      );
-    };
-    return LinkProxies.forRoutes(routes, ownersOf, random);
-  }
-
+  /** Opens one proxy per route. `members` identifies who connects to a route without `from`. */
   static async forRoutes(
     routes: readonly LinkRoute[],
-    ownersOf: OwnersOf = () => new Map(),
+    members?: Members,
     random: () => number = Math.random,
   ): Promise<LinkProxies> {
-    const proxies = new LinkProxies(routes, ownersOf, random);
+    const proxies = new LinkProxies(routes, members, random);
     try {
       for (const route of routes) await proxies.listen(route);
     } catch (error) {
@@ -106,7 +82,7 @@ export class LinkProxies {
     return proxies;
   }
 
-  /** Drops traffic from `from` to `to`. @throws TargetError if members bypass the proxies. */
+  /** Drops traffic from `from` to `to`. @throws TestMistake if members bypass the proxies. */
   cut(from: string, to: string): void {
     this.assertNotBypassed();
     this.cuts.add(`${from}>${to}`);
@@ -135,6 +111,12 @@ export class LinkProxies {
     return this.hits.has(`${from}>${to}`);
   }
 
+  /** Whether a proxy may have opened a connection from this local port. */
+  hasDialledFrom(port: number): boolean {
+    // A proxy for Raft messages opens connections of its own.
+    return this.sourcePorts.has(port) || this.routes.some(({ viaPort }) => viaPort !== undefined);
+  }
+
   healAll(): void {
     this.hits.clear();
     this.cuts.clear();
@@ -160,55 +142,44 @@ export class LinkProxies {
   private assertNotBypassed(): void {
     const newLinks = this.unidentified();
     if (this.isUseVerified && newLinks.length === 0) return;
-    const established = connections();
-    this.identify(newLinks, established);
+    const table = tcpSockets();
+    this.identify(newLinks, table);
     if (this.isUseVerified) return;
-    const links = [...this.links];
-    // Ignore connections that were just closed, since their owner can no longer be looked up.
-    const openLinks = links.filter(({ near }) =>
-      established.some(({ local }) => local === near.remotePort),
-    );
-    const areProxiesUsed =
-      links.some(({ from }) => from !== undefined) || (openLinks.length === 0 && this.wasUsed);
-    if (!areProxiesUsed) {
+    this.members?.assertNoBypass(table);
+    if (!this.areUsed(table)) {
       const ports = this.routes.map(({ proxyPort }) => proxyPort).join(', ');
       const reason = `no member has connected through the proxy ports (${ports})`;
-      throw new TargetError('notCapable', reason);
-    }
-    const proxyPorts = new Set(links.map(({ far }) => far?.localPort));
-    const directLinks = established.flatMap(({ local, remote }) => {
-      const route = this.routes.find(({ port }) => port === local);
-      return route === undefined || proxyPorts.has(remote) ? [] : [{ route, remote }];
-    });
-    const owners = this.ownersOf(
-      directLinks.map(({ remote }) => remote),
-      established,
-    );
-    for (const { remote, route } of directLinks) {
-      const opener = owners.get(remote);
-      if (opener === undefined || opener === route.to) continue;
-      const destination = `${route.to} at port ${route.port}`;
-      throw new TargetError(
-        'notCapable',
-        `${opener} has connected to ${destination}, not through its proxy`,
+      if (this.members === undefined) throw new TargetError('notCapable', reason);
+      throw new TestMistake(
+        `${reason}, so network faults would have no effect. Give the members the addresses in ` +
+          '`peers` (in a cluster file, {cluster}). If they connect only on demand, let clients ' +
+          'run before the fault.',
       );
     }
     this.isUseVerified = true;
+  }
+
+  /** Whether members use the proxies, rather than nobody or processes that cannot be identified. */
+  private areUsed(table: readonly TcpSocket[]): boolean {
+    const links = [...this.links];
+    if (links.some(({ from }) => from !== undefined)) return true;
+    // Ignore the test's own connections, and closed ones, whose owner can no longer be looked up.
+    const ownSockets = new Set(socketsOf(process.pid));
+    const inodes = links.flatMap((link) => diallingSocket(link, table)?.inode ?? []);
+    return this.wasUsed && inodes.every((inode) => ownSockets.has(inode));
   }
 
   /**
    * Finds the members that opened new connections. Listing sockets is slow enough to make starting
    * members time out, so it is batched and done only when a fault needs it.
    */
-  private identify(links: readonly Link[], table: readonly TcpConnection[]): void {
+  private identify(links: readonly Link[], table: readonly TcpSocket[]): void {
     const newLinks = links.filter(({ isLookedUp }) => !isLookedUp);
     if (newLinks.length === 0) return;
-    const owners = this.ownersOf(
-      newLinks.flatMap(({ near }) => near.remotePort ?? []),
-      table,
-    );
-    for (const link of newLinks) {
-      link.from = owners.get(link.near.remotePort ?? 0);
+    const inodes = newLinks.map((link) => diallingSocket(link, table)?.inode);
+    const owners = this.members?.ownersOf(inodes.filter((inode) => inode !== undefined));
+    for (const [i, link] of newLinks.entries()) {
+      link.from = owners?.get(inodes[i] ?? '')?.name;
       link.isLookedUp = true;
     }
   }
@@ -288,7 +259,9 @@ export class LinkProxies {
   private dial(link: Link): void {
     const { near, route } = link;
     const port = route.viaPort ?? route.port;
-    const far = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
+    const host = (route.viaPort === undefined ? route.host : undefined) ?? '127.0.0.1';
+    const far = connect({ port, host, allowHalfOpen: true });
+    far.once('connect', () => this.sourcePorts.add(far.localPort));
     link.far = far;
     this.closeLinkWith(far, link);
     far.pause();
@@ -305,8 +278,7 @@ export class LinkProxies {
   }
 }
 
-/** Maps each local port to the member whose process owns that socket. */
-type OwnersOf = (
-  ports: readonly number[],
-  table: readonly TcpConnection[],
-) => ReadonlyMap<number, string>;
+/** Returns the socket at the other end of a connection to a proxy, if it is still open. */
+function diallingSocket({ near, route }: Link, table: readonly TcpSocket[]): TcpSocket | undefined {
+  return table.find(({ local, remote }) => local === near.remotePort && remote === route.proxyPort);
+}

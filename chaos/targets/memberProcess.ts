@@ -12,12 +12,14 @@ import type { Duplex } from 'node:stream';
 
 import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
+import { writeMissingFiles } from './configFiles';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { chainFrom, familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { forgetChild, MARKER_VARIABLE, rememberChild } from './processRegistry';
+import type { FileContents } from './memberSetup';
 import type { MemberUnit } from './memberUnit';
-import { canSeeProcesses, processEntry } from './processTable';
+import { canSeeProcesses, processEntry, type ProcessEntry } from './processTable';
 import { hasProc, tryListDirectory, statOf } from './systemFiles';
 import { programEnvironment } from './programEnvironment';
 
@@ -34,6 +36,8 @@ export interface MemberProcessOptions {
   readonly stopSignal?: NodeJS.Signals;
   /** Working directory, created if missing. Default: that of this process. */
   readonly workingDirectory?: string;
+  /** Configuration files, which are written before a start if they are missing. Default none. */
+  readonly files?: FileContents;
   /** The gate that the member's file system calls go through. Default none. */
   readonly gate?: FileGate | undefined;
 }
@@ -77,6 +81,11 @@ export class MemberProcess implements MemberUnit {
     return { command: this.command, argv: this.argv };
   }
 
+  /** Returns the pids of all of the member's processes, given those of the machine. */
+  pids(all: readonly ProcessEntry[]): readonly number[] {
+    return this.child?.pid === undefined ? [] : familyOf(this.child.pid, all);
+  }
+
   /** Sets the arguments for future starts. */
   setArgv(argv: readonly string[]): void {
     this.argv = argv;
@@ -102,6 +111,7 @@ export class MemberProcess implements MemberUnit {
     if (this.child) throw this.wrongState('start');
     const { workingDirectory } = this.options;
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
+    if (this.options.files) writeMissingFiles(this.options.files);
     const log = openSync(logFile, 'a');
     try {
       const child = spawn(command, argv, {

@@ -1,33 +1,38 @@
 /** Opens the proxies between member processes: for links, and behind those for Raft messages. */
 import type { Capability } from '../target';
-import { LinkProxies, type ProxiedMember } from './linkProxies';
+import { BypassWatch } from './bypassWatch';
+import { LinkProxies, type LinkRoute } from './linkProxies';
+import type { MemberLocation } from './memberSetup';
 import { MessageProxies } from './messages/messageProxies';
+import { MemberSockets } from './memberSockets';
 import type { PlacedProcess, ProcessClusterParts } from './runningProcessCluster';
 
-export interface Ports {
-  readonly client: number;
-  readonly peer: number;
-  /** The advertised peer port: the proxy's port, or else the peer port itself. */
-  readonly advertised: number;
-}
+export type PeerProxies = Pick<ProcessClusterParts, 'proxies' | 'messageProxies' | 'bypassWatch'>;
 
-export type PeerProxies = Pick<ProcessClusterParts, 'proxies' | 'messageProxies'>;
-
+/** `isCustom`: whether the user chose the addresses on the command line, and may have erred. */
 export async function openPeerProxies(
-  members: readonly PlacedProcess[],
-  ports: readonly Ports[],
+  processes: readonly PlacedProcess[],
+  locations: readonly MemberLocation[],
   capabilities: ReadonlySet<Capability>,
+  isCustom: boolean,
 ): Promise<PeerProxies> {
-  if (!capabilities.has('partition')) return { proxies: undefined, messageProxies: undefined };
+  if (!capabilities.has('partition')) return { proxies: undefined };
   const messageProxies = capabilities.has('messages') ? new MessageProxies() : undefined;
   try {
-    const proxied: ProxiedMember[] = [];
-    for (const [i, { name }] of members.entries()) {
-      const { peer: peerPort, advertised: proxyPort } = ports[i]!;
-      proxied.push({ name, peerPort, proxyPort, viaPort: await messageProxies?.listen(peerPort) });
+    const routes: LinkRoute[] = [];
+    for (const { name, host, peerPort, ports, advertised } of locations) {
+      const route = { from: undefined, to: name, host };
+      const viaPort = await messageProxies?.listen(peerPort);
+      routes.push({ ...route, port: peerPort, proxyPort: advertised.port, viaPort });
+      for (const [portName, port] of Object.entries(ports))
+        routes.push({ ...route, port, proxyPort: advertised.ports[portName]! });
     }
-    const pidOf = (name: string) => members.find((member) => member.name === name)?.unit.pid;
-    return { proxies: await LinkProxies.open({ members: proxied, pidOf }), messageProxies };
+    const sockets = new MemberSockets(
+      locations.map((location, i) => ({ ...location, unit: processes[i]!.unit })),
+    );
+    const proxies = await LinkProxies.forRoutes(routes, sockets);
+    const bypassWatch = isCustom ? new BypassWatch(sockets, proxies, processes) : undefined;
+    return { proxies, messageProxies, bypassWatch };
   } catch (error) {
     messageProxies?.close();
     throw error;

@@ -6,6 +6,7 @@ import { limitSkipReason } from './limits';
 import { canIdentifySockets } from './socketTable';
 import { loopDiskSkipReason } from './loopDisk';
 import { pauseSkipReason } from './memberProcess';
+import { rolesOf } from './memberSetup';
 import { unsupportedByCustomStore, type CustomStoreOptions } from './customStore';
 
 /**
@@ -85,7 +86,7 @@ export function processAbilities(options: AbilityOptions): Abilities {
     messages: options.messages ? (noPlainText ?? noProxies) : NO_MESSAGE_PROXIES,
     ...(options.versions === undefined ? {} : { upgrade: undefined }),
     ...unsupportedByCustomStore(options),
-    ...unsupportedAlone(options.memberCount),
+    ...unsupportedAlone(rolesOf(options.memberCount ?? 3, options.helpers).length),
     ...options.known,
   };
   return abilitiesOf(reasons);

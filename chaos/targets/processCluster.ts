@@ -30,12 +30,13 @@ import {
 } from './clusterStart';
 import type { VersionedBinary } from './binaryVersions';
 import { clockEnvironment } from './fakeClock';
-import { freePorts } from './freePorts';
 import { FileGate } from './fileCalls/fileGate';
 import { LoopDisk } from './loopDisk';
 import { MemberProcess } from './memberProcess';
-import { openPeerProxies, type PeerProxies, type Ports } from './peerProxies';
-import { buildMemberCommand } from './customStore';
+import { openPeerProxies, type PeerProxies } from './peerProxies';
+import { buildMemberCommand, buildMemberFiles, rolesOf, setupOf } from './memberSetup';
+import type { MemberFiles, MemberLocation, MemberSetup } from './memberSetup';
+import { locateProcesses, SECOND_HOST } from './processLayout';
 import { processAbilities, type DiskKind } from './processAbilities';
 import { forgetDirectory, rememberDirectory, sweepLeftovers } from './processRegistry';
 import { clockOffset, RunningProcessCluster, type PlacedProcess } from './runningProcessCluster';
@@ -59,7 +60,7 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   /** Size of each member's own disk. Default 384 MiB. */
   readonly diskBytes?: number;
   /** How each member is started. Default: `command` with etcd's flags. */
-  readonly programOf?: (place: MemberLocation, all: readonly MemberLocation[]) => MemberProgram;
+  readonly programOf?: (place: Placement) => MemberProgram;
   /** Returns a member's client URL. Default: its client port, without TLS. */
   readonly clientUrlOf?: (place: MemberLocation) => string;
   /** Starts the processes that the members depend on, before the members. Default none. */
@@ -90,15 +91,11 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   readonly upgraded?: number;
 }
 
-/** The ports and directory from which a member's command is built. */
-export interface MemberLocation {
-  readonly name: string;
-  readonly clientPort: number;
-  /** The port that the member listens on for peers, and the advertised one (usually a proxy's). */
-  readonly peerPort: number;
-  readonly advertisedPeerPort: number;
-  /** The member's data directory, created by the store or by us as its working directory. */
-  readonly dataDirectory: string;
+/** What the program of a member or helper is built from. */
+export interface Placement {
+  readonly own: MemberLocation;
+  readonly all: readonly MemberLocation[];
+  readonly setup: MemberSetup;
   readonly companions: OwnedCompanions | undefined;
 }
 
@@ -112,11 +109,12 @@ export interface DataLocation {
   readonly token: string;
 }
 
-export interface MemberProgram {
+export interface MemberProgram extends Pick<PlacedProcess, 'ready' | 'init'> {
   readonly command: string;
   readonly argv: readonly string[];
   readonly stopSignal?: NodeJS.Signals;
   readonly workingDirectory?: string;
+  readonly files?: MemberFiles | undefined;
 }
 
 /** The processes that this cluster's members depend on, which are stopped with it. */
@@ -130,8 +128,8 @@ const READY_LIMIT_MS_DEFAULT = 30_000;
 
 interface ClusterLayout {
   readonly directory: string;
-  readonly names: readonly string[];
-  readonly ports: readonly Ports[];
+  /** The members, followed by the helpers. */
+  readonly locations: readonly MemberLocation[];
   readonly token: string;
   readonly companions: OwnedCompanions | undefined;
   readonly tls: ClusterTlsFiles | undefined;
@@ -178,6 +176,7 @@ export class ProcessCluster implements Cluster {
         const { readyLimitMs: limitMs = READY_LIMIT_MS_DEFAULT, leaderHint } = this.options;
         if (this.options.oneByOne) await running.startOneByOne(limitMs, signal);
         else await running.startAll();
+        await running.initialize(limitMs, signal);
         await untilReady(running, this.description, { limitMs, signal, leaderHint });
         await this.upgradeFirst(running, limitMs, signal);
         return running;
@@ -215,28 +214,26 @@ export class ProcessCluster implements Cluster {
   ): Promise<RunningProcessCluster> {
     const { description, capabilities, options } = this;
     const count = description.memberCount;
-    const hasProxies = capabilities.has('partition');
-    const numbers = await freePorts(count * (hasProxies ? 3 : 2));
-    const ports = Array.from({ length: count }, (_, i): Ports => {
-      const peer = numbers[options.singlePort ? i : count + i]!;
-      return { client: numbers[i]!, peer, advertised: hasProxies ? numbers[2 * count + i]! : peer };
-    });
-    const names = ports.map((_, i) => `m${i + 1}`);
+    const roles = rolesOf(count, options.helpers);
+    const locations = await locateProcesses(roles, options, capabilities.has('partition'));
+    const names = roles.map(({ name }) => name);
     const companions = await options.startCompanions?.(names, directory, signal);
     const token = `crucible-${randomUUID()}`;
     const { certifiedUser: user } = options;
     const isSecure = options.tls === true || user !== undefined;
-    const tls = isSecure ? await writeCertificates(directory, { user }) : undefined;
-    const layout: ClusterLayout = { directory, names, ports, token, companions, tls };
-    const members: PlacedProcess[] = [];
+    const hosts = options.samePorts ? [SECOND_HOST] : [];
+    const tls = isSecure ? await writeCertificates(directory, { user, hosts }) : undefined;
+    const layout: ClusterLayout = { directory, locations, token, companions, tls };
+    const placed: PlacedProcess[] = [];
     let peerProxies: PeerProxies;
     try {
-      for (const [i] of names.entries()) members.push(await this.placeMember(layout, i));
-      await this.fillData(members, token);
-      peerProxies = await openPeerProxies(members, ports, capabilities);
+      for (const location of locations) placed.push(await this.placeMember(layout, location));
+      await this.fillData(placed, token);
+      const isCustom = (options.memberCommand ?? options.programOf) !== undefined;
+      peerProxies = await openPeerProxies(placed, locations, capabilities, isCustom);
     } catch (error) {
       await companions?.[Symbol.asyncDispose]();
-      for (const { disk } of members) await disk?.remove();
+      for (const { disk } of placed) await disk?.remove();
       throw error;
     }
     const cleanUp = async (): Promise<void> => {
@@ -247,10 +244,12 @@ export class ProcessCluster implements Cluster {
       }
     };
     const access = { ...options.access, ...(tls && { tls: tls.client }) };
+    const members = placed.slice(0, count);
     const parts = {
       description,
       capabilities,
       members,
+      helpers: placed.slice(count),
       ...peerProxies,
       access,
       cleanUp,
@@ -278,68 +277,66 @@ export class ProcessCluster implements Cluster {
     });
   }
 
-  private async placeMember(layout: ClusterLayout, i: number): Promise<PlacedProcess> {
+  private async placeMember(layout: ClusterLayout, own: MemberLocation): Promise<PlacedProcess> {
     const { options } = this;
-    const { directory, token } = layout;
-    const name = layout.names[i]!;
-    const port = layout.ports[i]!;
+    const { directory, token, locations: all, companions, tls } = layout;
+    const { name } = own;
     const memberPath = join(directory, name);
-    await mkdir(memberPath, { recursive: true });
+    const configDirectory = join(memberPath, `config-${token}`);
+    await mkdir(configDirectory, { recursive: true });
     rememberDirectory(memberPath);
     const logFile = join(directory, `${name}.log`);
     let unit: MemberProcess | undefined = undefined;
     const disk = await this.makeDisk(memberPath, () => unit!);
-    const dataDirectory = join(disk?.path ?? memberPath, `data-${token}`);
-    const clockFile = this.capabilities.has('clock') ? join(memberPath, 'clock') : undefined;
-    if (clockFile !== undefined) await writeFile(clockFile, clockOffset(0));
-    const { environment = {}, programOf } = options;
-    const all = layout.names.map((_, k) => locationOf(layout, k, dataDirectory));
-    const program = programOf?.(all[i]!, all) ?? (await this.program(layout, i, dataDirectory));
-    const gate = this.capabilities.has('fileCalls') ? new FileGate(dataDirectory) : undefined;
-    unit = new MemberProcess({
-      ...program,
-      gate,
-      name,
-      marker: dataDirectory,
-      logFile,
-      environment: { ...environment, ...(clockFile ? clockEnvironment(clockFile) : {}) },
-    });
-    const scheme = schemeOf(layout);
-    const clientUrl = options.clientUrlOf?.(all[i]!) ?? `${scheme}://127.0.0.1:${port.client}`;
-    return {
-      name,
-      clientUrl,
-      logFile,
-      unit,
-      disk,
-      dataDirectory,
-      gate,
-      clockFile,
-      peerUrl: `${scheme}://127.0.0.1:${port.advertised}`,
-      joinArgv: (initialCluster) => this.argv(layout, i, dataDirectory, initialCluster),
-    };
+    try {
+      const dataDirectory = join(disk?.path ?? memberPath, `data-${token}`);
+      const clockFile = this.capabilities.has('clock') ? join(memberPath, 'clock') : undefined;
+      if (clockFile !== undefined) await writeFile(clockFile, clockOffset(0));
+      const paths = { dataDirectory, configDirectory, tls: tls?.paths };
+      const setup = setupOf(own, all, paths, options.listensOnOwnEntry);
+      const { files, ready, init, ...program } =
+        options.programOf?.({ own, all, setup, companions }) ?? this.program(layout, own, setup);
+      const gate = this.capabilities.has('fileCalls') ? new FileGate(dataDirectory) : undefined;
+      if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
+      unit = new MemberProcess({
+        ...program,
+        files: buildMemberFiles(files, setup),
+        gate,
+        name,
+        marker: dataDirectory,
+        logFile,
+        environment: { ...options.environment, ...(clockFile ? clockEnvironment(clockFile) : {}) },
+      });
+      return {
+        name,
+        clientUrl: options.clientUrlOf?.(own) ?? setup.clientUrl,
+        // A test uses the proxies too, so that only a bypass connects to the ports behind them.
+        ports: own.advertised.ports,
+        logFile,
+        unit,
+        disk,
+        dataDirectory,
+        gate,
+        clockFile,
+        setup,
+        ready,
+        init: options.init ?? init,
+        peerUrl: setup.advertised.url,
+        joinArgv: (initialCluster) => this.argv(layout, setup, initialCluster),
+      };
+    } catch (error) {
+      await disk?.remove();
+      throw error;
+    }
   }
 
-  private async program(
-    layout: ClusterLayout,
-    index: number,
-    dataDirectory: string,
-  ): Promise<MemberProgram> {
-    const { command, memberCommand, argvExtra = [] } = this.options;
-    if (!memberCommand) return { command, argv: this.argv(layout, index, dataDirectory) };
-    const { names, ports, tls } = layout;
-    const host = '127.0.0.1';
-    await mkdir(dataDirectory, { mode: 0o700 });
-    const [program, ...argv] = buildMemberCommand(memberCommand, {
-      index,
-      host,
-      clientPort: ports[index]!.client,
-      peerPort: ports[index]!.peer,
-      peers: names.map((name, i) => ({ name, host, port: ports[i]!.advertised })),
-      dataDirectory,
-      tls: tls?.paths,
-    });
-    return { command: program!, argv: [...argv, ...argvExtra] };
+  private program(layout: ClusterLayout, own: MemberLocation, setup: MemberSetup): MemberProgram {
+    const { command, memberCommand, files, helpers, argvExtra = [] } = this.options;
+    if (!memberCommand) return { command, argv: this.argv(layout, setup) };
+    const helper = own.helper === undefined ? undefined : helpers?.[own.helper];
+    const [program = '', ...argv] = buildMemberCommand(helper?.command ?? memberCommand, setup);
+    if (helper) return { command: program, argv, files: helper.files, ready: helper.ready };
+    return { command: program, argv: [...argv, ...argvExtra], files };
   }
 
   private async makeDisk(
@@ -368,54 +365,28 @@ export class ProcessCluster implements Cluster {
 
   /** Builds a member's flags. `joins` lists the running cluster to join; omit it for a new one. */
   private argv(
-    layout: ClusterLayout,
-    i: number,
-    dataDirectory: string,
+    { token, tls }: ClusterLayout,
+    { name, dataDirectory, clientUrl, peerUrl, advertised, peers }: MemberSetup,
     joins?: string,
   ): readonly string[] {
-    const { names, ports, token, tls } = layout;
     const { argvPrefix = [], argvExtra = [] } = this.options;
-    const { client, peer, advertised } = ports[i]!;
-    const origin = `${schemeOf(layout)}://127.0.0.1`;
-    const clientUrl = `${origin}:${client}`;
-    const initialMembers = ports.map((port, k) => `${names[k]}=${origin}:${port.advertised}`);
     return [
       ...argvPrefix,
       ...etcdFlags({
-        name: names[i]!,
+        name,
         dataDirectory,
         token,
         extraFlags: [...argvExtra, ...(tls?.flags ?? [])],
         listenClient: clientUrl,
         advertiseClient: clientUrl,
-        listenPeer: `${origin}:${peer}`,
-        advertisePeer: `${origin}:${advertised}`,
-        initialCluster: joins ?? initialMembers.join(','),
+        listenPeer: peerUrl,
+        advertisePeer: advertised.url,
+        initialCluster: joins ?? peers.map((peer) => `${peer.name}=${peer.url}`).join(','),
         state: joins === undefined ? 'new' : 'existing',
         ...timingsOf(this.options),
       }),
     ];
   }
-}
-
-function schemeOf({ tls }: ClusterLayout): 'http' | 'https' {
-  return tls === undefined ? 'http' : 'https';
-}
-
-function locationOf(
-  { names, ports, companions }: ClusterLayout,
-  i: number,
-  dataDirectory: string,
-): MemberLocation {
-  const { client, peer, advertised } = ports[i]!;
-  return {
-    name: names[i]!,
-    clientPort: client,
-    peerPort: peer,
-    advertisedPeerPort: advertised,
-    dataDirectory,
-    companions,
-  };
 }
 
 function isAddressInUse(error: unknown): boolean {

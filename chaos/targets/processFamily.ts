@@ -31,8 +31,7 @@ export function isProcessAlive(pid: number): boolean {
  * Returns the live processes in the group of `leader` and their descendants. If processes cannot be
  * listed, the leader's pid stands for the whole group as long as the group exists.
  */
-export function familyOf(leader: number): readonly number[] {
-  const processes = allProcesses();
+export function familyOf(leader: number, processes = allProcesses()): readonly number[] {
   if (processes.length === 0) return exists(-leader) ? [leader] : [];
   const family = new Set([leader, ...processes.filter(({ group }) => group === leader).map(pidOf)]);
   for (let previousSize = 0; previousSize < family.size;) {

@@ -1,4 +1,5 @@
 /** Base class of running process and container clusters. Disposal is idempotent. */
+import type { MemberInfo, NamedPorts } from '../addresses';
 import { MemberProbe } from './memberProbe';
 import {
   TargetError,
@@ -13,11 +14,14 @@ import {
   type StoreAccess,
   type UnexpectedExit,
 } from '../target';
-import { waitFor } from '../wait';
+import { WaitTimeout, waitFor } from '../wait';
+import { withTimeout } from './containers/withTimeout';
 import { leaderAmong } from './leader';
 import { fileTail } from './memberProcess';
 import type { MemberUnit } from './memberUnit';
-import { memberAddressOf, statusProbeOf, type CustomApi, type StatusProbe } from './customStore';
+import { LeaderClaims, memberAddressOf, statusProbeOf } from './customStore';
+import type { CustomApi, StatusProbe } from './customStore';
+import type { MemberSetup } from './memberSetup';
 
 /** A member with its addresses, log file, and process or container. */
 export interface PlacedMember<Unit extends MemberUnit> {
@@ -28,6 +32,16 @@ export interface PlacedMember<Unit extends MemberUnit> {
   readonly unit: Unit;
   /** The member's dedicated disk, if it has one. */
   readonly disk?: MemberDisk | undefined;
+  /** The named ports at which a test reaches the member. Default none. */
+  readonly ports?: NamedPorts;
+  /** The data directory, if it is on this machine. */
+  readonly dataDirectory?: string;
+  /** The addresses that the member was given. Default: it was given none. */
+  readonly setup?: Pick<MemberSetup, 'index' | 'peers' | 'helpers'>;
+  /** The readiness probe of a helper. Default: it is ready while it runs. */
+  readonly ready?: ((helper: MemberInfo) => unknown) | undefined;
+  /** Initializes the cluster through this member. Only the first member's function is called. */
+  readonly init?: ((member: MemberInfo) => unknown) | undefined;
 }
 
 /** A process whose crash counts as a crash of the store. */
@@ -37,6 +51,8 @@ export interface ClusterParts<Placed> {
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly members: readonly Placed[];
+  /** The processes that run beside the members and get no clients. Default none. */
+  readonly helpers?: readonly Placed[];
   /** The processes that the members depend on, such as a database. Default none. */
   readonly companionUnits?: readonly LoggedUnit[];
   /** Client credentials. Default none. */
@@ -56,6 +72,8 @@ export abstract class RunningMembers<
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly access: StoreAccess;
+  /** The members, followed by the helpers. */
+  protected readonly placed: readonly Placed[];
   private readonly probes: ReadonlyMap<string, StatusProbe>;
   /** Exits in the order they were first seen, so that callers can pick out the new ones. */
   private readonly exits = new Map<UnexpectedExit, UnexpectedExit>();
@@ -66,13 +84,15 @@ export abstract class RunningMembers<
     this.capabilities = parts.capabilities;
     const access = parts.access ?? {};
     this.access = access;
-    const { api, members } = parts;
-    const names = members.map(({ name }) => name);
-    const probe = (member: Placed): StatusProbe =>
-      api
-        ? statusProbeOf(api, memberAddressOf(member), names)
-        : new MemberProbe(member.clientUrl, access);
-    this.probes = new Map(members.map((member) => [member.name, probe(member)]));
+    const { api, members, helpers = [] } = parts;
+    this.placed = [...members, ...helpers];
+    const claims = new LeaderClaims();
+    const probe = (member: Placed): StatusProbe => {
+      const { name, clientUrl, unit, ready = () => unit.state === 'running' } = member;
+      if (helpers.includes(member)) return statusProbeOf({ ready }, this.info(name));
+      return api ? statusProbeOf(api, this.info(name), claims) : new MemberProbe(clientUrl, access);
+    };
+    this.probes = new Map(this.placed.map((member) => [member.name, probe(member)]));
   }
 
   abstract cut(from: string, to: string): Promise<void>;
@@ -87,26 +107,29 @@ export abstract class RunningMembers<
   protected abstract stopAll(): Promise<void>;
 
   members(): readonly Member[] {
-    return this.parts.members.map(({ name, clientUrl, unit }) => ({
-      name,
-      clientUrl,
-      state: unit.state,
-      reportedMemoryBytes: unit.reportedMemoryBytes,
-      // `pid` is lazy, because it reads /proc and `members()` may be called for every request.
-      get pid() {
-        return unit.pid;
-      },
-    }));
+    return this.parts.members.map(currentState);
+  }
+
+  helpers(): readonly Member[] {
+    return this.parts.helpers?.map(currentState) ?? [];
+  }
+
+  info(name: string): MemberInfo {
+    const member = this.memberNamed(name);
+    const { index = this.placed.indexOf(member), peers = [], helpers = [] } = member.setup ?? {};
+    const members = this.parts.members.map(memberAddressOf);
+    const { dataDirectory } = member;
+    return { ...memberAddressOf(member), index, members, peers, helpers, dataDirectory };
   }
 
   unexpectedExits(): readonly UnexpectedExit[] {
-    const { members, companionUnits = [] } = this.parts;
+    const { companionUnits = [] } = this.parts;
     const exitsOf = (all: readonly LoggedUnit[]) => all.flatMap(({ unit }) => unit.unexpectedExits);
     // List crashes of companion processes first, since they often cause a member's exit.
     for (const exit of exitsOf(companionUnits)) {
       if (!this.exits.has(exit)) this.exits.set(exit, { ...exit, isCompanion: true });
     }
-    for (const exit of exitsOf(members)) this.exits.set(exit, exit);
+    for (const exit of exitsOf(this.placed)) this.exits.set(exit, exit);
     return [...this.exits.values()];
   }
 
@@ -165,30 +188,32 @@ export abstract class RunningMembers<
     return this.disposal;
   }
 
-  /** Starts all members. Throws the first error once all starts have settled. */
+  /** Starts all members and helpers. Throws the first error once all starts have settled. */
   async startAll(): Promise<void> {
-    const startPromises = this.parts.members.map(({ unit }) => unit.start());
+    const startPromises = this.placed.map(({ unit }) => unit.start());
     for (const outcome of await Promise.allSettled(startPromises)) {
       if (outcome.status === 'rejected') throw outcome.reason;
     }
   }
 
-  /** Starts each member after the previous one responds. */
+  /** Starts each member after the previous one responds, and then the helpers. */
   async startOneByOne(limitMs: number, signal: AbortSignal | undefined): Promise<void> {
     for (const { name, unit } of this.parts.members) {
       await unit.start();
-      const probe = async (): Promise<unknown> => {
-        this.assertNoneExited();
-        return this.status(name, 500);
-      };
-      await waitFor(probe, {
-        what: `${name} to respond`,
-        limitMs,
-        intervalMs: 50,
-        signal,
-        isFinal: (error) => error instanceof TargetError,
-      });
+      await this.untilUp(name, limitMs, signal);
     }
+    for (const { unit } of this.parts.helpers ?? []) await unit.start();
+  }
+
+  /** Runs `init`, if there is one, once all members respond. It is retried while it throws. */
+  async initialize(limitMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { members } = this.parts;
+    const { name, init } = members[0]!;
+    if (init === undefined) return;
+    for (const member of members) await this.untilUp(member.name, limitMs, signal);
+    const attempt = (): Promise<unknown> =>
+      withTimeout(limitMs, 'it to return', Promise.resolve(init(this.info(name))));
+    await this.retryDuringStart('`init` to succeed', attempt, limitMs, signal);
   }
 
   /** Throws if any process has crashed during startup, as the cluster will never be ready. */
@@ -201,8 +226,7 @@ export abstract class RunningMembers<
 
   /** Returns the last lines of every log, for an error message. */
   describeForError(): string {
-    const { members, companionUnits = [] } = this.parts;
-    return [...members, ...companionUnits]
+    return [...this.placed, ...(this.parts.companionUnits ?? [])]
       .map(({ name, logFile, unit }) => {
         const tail = fileTail(logFile, LOG_TAIL_BYTES).trimEnd();
         return `--- ${name} (${unit.state}), end of ${logFile}:\n${tail || '(nothing)'}`;
@@ -211,7 +235,7 @@ export abstract class RunningMembers<
   }
 
   protected memberNamed(name: string): Placed {
-    const member = this.parts.members.find((candidate) => candidate.name === name);
+    const member = this.placed.find((candidate) => candidate.name === name);
     if (!member) throw noSuchMember(name);
     return member;
   }
@@ -225,11 +249,53 @@ export abstract class RunningMembers<
     for (const probe of this.probes.values()) probe.close();
   }
 
+  /** Waits until a member responds. It is not asked for the leader, as there may be none yet. */
+  private untilUp(name: string, limitMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { api } = this.parts;
+    const probe = api
+      ? statusProbeOf({ ready: api.ready }, this.info(name))
+      : this.probes.get(name);
+    return this.retryDuringStart(`${name} to respond`, () => probe!.status(500), limitMs, signal);
+  }
+
+  private async retryDuringStart(
+    what: string,
+    work: () => Promise<unknown>,
+    limitMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const attempt = (): Promise<true> => {
+      this.assertNoneExited();
+      return work().then(() => true);
+    };
+    const isFinal = (error: unknown): boolean => error instanceof TargetError;
+    try {
+      await waitFor(attempt, { what, limitMs, intervalMs: 100, signal, isFinal });
+    } catch (error) {
+      if (!(error instanceof WaitTimeout)) throw error;
+      throw new WaitTimeout(`${what}: ${String(error.cause)}`, limitMs, { cause: error.cause });
+    }
+  }
+
   private async dispose(): Promise<void> {
     this.closeProbes();
     await this.stopAll();
     await this.parts.cleanUp();
   }
+}
+
+function currentState({ name, clientUrl, ports, unit }: PlacedMember<MemberUnit>): Member {
+  return {
+    name,
+    clientUrl,
+    ports,
+    state: unit.state,
+    reportedMemoryBytes: unit.reportedMemoryBytes,
+    // `pid` is lazy, because it reads /proc and `members()` may be called for every request.
+    get pid() {
+      return unit.pid;
+    },
+  };
 }
 
 export function noSuchMember(name: string): TargetError {

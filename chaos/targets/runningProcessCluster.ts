@@ -7,6 +7,7 @@ import { rm, stat, writeFile } from 'node:fs/promises';
 import type { FileCallHandler, MessageHandler } from '../intercepted';
 import { MachineLimit, type Companions, type LinkShape, type MemberLimits } from '../target';
 import { waitFor } from '../wait';
+import type { BypassWatch } from './bypassWatch';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';
 import { ProcessLimits } from './limits';
@@ -29,6 +30,7 @@ export interface PlacedProcess extends PlacedMember<MemberProcess> {
 export interface ProcessClusterParts extends ClusterParts<PlacedProcess> {
   readonly proxies: LinkProxies | undefined;
   readonly messageProxies?: MessageProxies | undefined;
+  readonly bypassWatch?: BypassWatch | undefined;
   /** The processes that the members depend on, which are stopped after the members. */
   readonly companions?: (Companions & AsyncDisposable) | undefined;
   /** Tracks which version each member runs; undefined unless members can be upgraded. */
@@ -45,12 +47,14 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   readonly versions?: RunningVersions;
   private readonly proxies: LinkProxies | undefined;
   private readonly messageProxies: MessageProxies | undefined;
+  private readonly bypassWatch: BypassWatch | undefined;
   private readonly ownedCompanions: AsyncDisposable | undefined;
 
   constructor(parts: ProcessClusterParts) {
     super(parts);
     this.proxies = parts.proxies;
     this.messageProxies = parts.messageProxies;
+    this.bypassWatch = parts.bypassWatch;
     this.ownedCompanions = parts.companions;
     if (parts.companions !== undefined) this.companions = parts.companions;
     if (parts.versions !== undefined) this.versions = parts.versions;
@@ -60,6 +64,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     this.memberNamed(from);
     this.memberNamed(to);
     this.linkProxies().cut(from, to);
+    this.bypassWatch?.start();
     return Promise.resolve();
   }
 
@@ -69,6 +74,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     const { loss = 0, duplicate = 0, reorder = 0 } = shape;
     if (loss + duplicate + reorder > 0) return Promise.reject(this.notCapable(NEEDS_NETEM));
     this.linkProxies().shape(from, to, shape);
+    this.bypassWatch?.start();
     return Promise.resolve();
   }
 
@@ -82,9 +88,9 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     return Promise.resolve();
   }
 
-  mendAll(): Promise<void> {
+  async mendAll(): Promise<void> {
     this.linkProxies().healAll();
-    return Promise.resolve();
+    await this.bypassWatch?.stop();
   }
 
   async limit(name: string, limits: MemberLimits): Promise<void> {
@@ -155,8 +161,9 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   protected async stopAll(): Promise<void> {
+    await this.bypassWatch?.close();
     await Promise.all(
-      this.parts.members.map(async ({ unit, disk, name }) => {
+      this.placed.map(async ({ unit, disk, name }) => {
         await disk?.thaw();
         if (unit.state !== 'down') await unit.kill();
         this.limits.get(name)?.clear(undefined);

@@ -1,4 +1,4 @@
-/** The TCP connections of this machine and the processes that own them, as Linux shows them. */
+/** The TCP sockets of this machine and the processes that own them, as Linux shows them. */
 import { once } from 'node:events';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
@@ -10,78 +10,81 @@ export function canIdentifySockets(): boolean {
   return Boolean(tryReadFile('/proc/net/tcp')) && tryListDirectory('/proc/self/fd').length > 0;
 }
 
-export function ownersOfPorts(
-  ports: readonly number[],
-  table: readonly TcpConnection[],
-  pids: readonly (readonly [name: string, pid: number | undefined])[],
-): ReadonlyMap<number, string> {
-  if (ports.length === 0) return new Map();
-  const wantedPorts = new Set(ports);
-  const portOf = new Map(
-    table.flatMap(({ local, inode }) => (wantedPorts.has(local) ? [[inode, local] as const] : [])),
-  );
-  return new Map(
-    pids.flatMap(([name, pid]) =>
-      (pid === undefined ? [] : socketsOf(pid)).flatMap((inode) => {
-        const port = portOf.get(inode);
-        return port === undefined ? [] : [[port, name] as const];
-      }),
-    ),
-  );
-}
-
-export interface TcpConnection {
+export interface TcpSocket {
+  /** `closed` stands for TIME_WAIT, in which a socket has no owner. */
+  readonly state: 'established' | 'listening' | 'closed';
+  /** The last four bytes of the address, in the kernel's little-endian hex. */
+  readonly localHost: string;
   readonly local: number;
+  readonly remoteHost: string;
   readonly remote: number;
   readonly inode: string;
 }
 
-const tableFiles = ['/proc/net/tcp', '/proc/net/tcp6'];
-
-/** Returns both ends of all established connections. */
-export function connections(): readonly TcpConnection[] {
-  const existingFiles = tableFiles.filter((table) => existsSync(table));
-  return parse(existingFiles.flatMap((table) => readFileSync(table, 'utf8').split('\n')));
+export function isLoopback(host: string): boolean {
+  return host.endsWith('7F');
 }
 
-function parse(lines: readonly string[]): readonly TcpConnection[] {
-  return lines.flatMap((line) => {
-    if (!line.includes(' 01 ')) return [];
-    // Fields: number, local address, remote address, state (01 is established), ..., inode.
-    const [, local = '', remote = '', state, , , , , , inode = ''] = line.trim().split(/\s+/);
-    if (state !== '01') return [];
-    const [near, far] = [local, remote].map((address) => parseInt(address.slice(-4), 16));
-    return [{ local: near!, remote: far!, inode }];
-  });
+const stateByCode = { '01': 'established', '0A': 'listening', '06': 'closed' } as const;
+const OPEN_ROW = / (?:01|0A) \w{8}:/;
+const OPEN_OR_CLOSED_ROW = / (?:01|0A|06) \w{8}:/;
+
+function tableFiles(): readonly string[] {
+  return ['/proc/net/tcp', '/proc/net/tcp6'].filter((table) => existsSync(table));
+}
+
+/** Returns the listening sockets, and both ends of all established connections. */
+export function tcpSockets(rowPattern = OPEN_ROW): readonly TcpSocket[] {
+  const rows = tableFiles().flatMap((table) => readFileSync(table, 'utf8').split('\n'));
+  return rows.filter((row) => rowPattern.test(row)).map(parseRow);
+}
+
+function parseRow(row: string): TcpSocket {
+  // Fields: number, local address, remote address, state, ..., inode.
+  const [, local = '', remote = '', code, , , , , , inode = ''] = row.trim().split(/\s+/);
+  return {
+    state: stateByCode[code as keyof typeof stateByCode],
+    localHost: local.slice(-13, -5),
+    local: parseInt(local.slice(-4), 16),
+    remoteHost: remote.slice(-13, -5),
+    remote: parseInt(remote.slice(-4), 16),
+    inode,
+  };
 }
 
 const READER_PROGRAM = `
   const { readFileSync } = require('node:fs');
-  const { parentPort, workerData } = require('node:worker_threads');
+  const { parentPort, workerData: { files, source } } = require('node:worker_threads');
+  const rowPattern = new RegExp(source);
   parentPort.on('message', () => {
-    const lines = workerData.flatMap((table) => readFileSync(table, 'utf8').split('\\n'));
-    parentPort.postMessage(lines.filter((line) => line.includes(' 01 ')));
+    const rows = files.flatMap((table) => readFileSync(table, 'utf8').split('\\n'));
+    parentPort.postMessage(rows.filter((row) => rowPattern.test(row)));
   });`;
 
 /**
- * Reads the connection table on a worker thread. The kernel can take longer than an election
- * timeout to list it on a busy machine, and the proxies must keep forwarding meanwhile.
+ * Reads the socket table on a worker thread. The kernel can take longer than an election timeout
+ * to list it on a busy machine, and the proxies must keep forwarding meanwhile.
  */
-export class ConnectionReader {
+export class SocketReader {
   private worker: Worker | undefined;
+  private readonly rowPattern: RegExp;
 
-  /** Lists the TCP connections. Do not call concurrently. Never settles if closed meanwhile. */
-  async read(): Promise<readonly TcpConnection[]> {
+  constructor({ withClosed = false } = {}) {
+    this.rowPattern = withClosed ? OPEN_OR_CLOSED_ROW : OPEN_ROW;
+  }
+
+  /** Lists the TCP sockets. Do not call concurrently. Never settles if closed meanwhile. */
+  async read(): Promise<readonly TcpSocket[]> {
     try {
-      const workerData = tableFiles.filter((table) => existsSync(table));
+      const workerData = { files: tableFiles(), source: this.rowPattern.source };
       this.worker ??= new Worker(READER_PROGRAM, { eval: true, workerData, execArgv: [] });
       this.worker.postMessage('read');
-      const [lines] = (await once(this.worker, 'message')) as [string[]];
-      return parse(lines);
+      const [rows] = (await once(this.worker, 'message')) as [string[]];
+      return rows.map(parseRow);
     } catch {
       // No worker thread is available, so read synchronously.
       this.close();
-      return connections();
+      return tcpSockets(this.rowPattern);
     }
   }
 
@@ -92,7 +95,7 @@ export class ConnectionReader {
 }
 
 /** The inodes of the sockets that a process has open. */
-function socketsOf(pid: number): readonly string[] {
+export function socketsOf(pid: number): readonly string[] {
   const directory = `/proc/${pid}/fd`;
   return tryListDirectory(directory).flatMap((descriptor) => {
     try {

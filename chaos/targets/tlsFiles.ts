@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { TlsOptions } from '../../src/client';
 import { makeCertificates } from './certificates';
-import type { TlsPaths } from './customStore';
+import type { TlsPaths } from './memberSetup';
 
 export interface ClusterTlsFiles {
   /** The CA that clients trust, and their certificate if members require one. */

@@ -12,8 +12,7 @@ import { readText } from '../../../src/runtime/textFile';
 import type { Capability, Cluster, StoreAccess } from '../../target';
 import type { CustomApi } from '../customStore';
 import type { DiskKind } from '../processAbilities';
-import { ProcessCluster, type MemberLocation, type MemberProgram } from '../processCluster';
-import type { ProcessClusterOptions } from '../processCluster';
+import { ProcessCluster, type ProcessClusterOptions } from '../processCluster';
 import type { Environment } from '../programEnvironment';
 import { expandCommand, RunningCompanions } from './companions';
 import {
@@ -25,12 +24,13 @@ import {
   type CommandText,
   type RunningDocument,
 } from './document';
-import { expandTemplate, TemplateError, type Variables } from './template';
+import { clientUrlOf, programOf, validatePrograms } from './programs';
+import { TemplateError } from './template';
 import { parseAsTyped } from './yamlText';
 
 export interface ClusterFileOptions extends Pick<
   ProcessClusterOptions,
-  'diskBytes' | 'fileCalls' | 'messages'
+  'diskBytes' | 'init' | 'fileCalls' | 'messages'
 > {
   readonly file: string;
   /** Directory for logs and data. */
@@ -91,21 +91,9 @@ function contentOf(file: string): unknown {
 }
 
 /** Expands all templates once, so that a misspelled placeholder is reported before any start. */
-function validateTemplates({ cluster, command, companions, url }: ClusterDocument): void {
-  const member = { name: 'm1', index: 1, port: 1 };
-  const companionPorts = companions.map(({ name }) => [`${name}.port`, 3] as const);
-  expandCommand(command, {
-    ...member,
-    peerPort: 2,
-    advertisedPeerPort: 2,
-    data: '/data',
-    here: '/',
-    ...Object.fromEntries(companionPorts),
-    ...(cluster === undefined ? {} : { cluster: 'm1' }),
-  });
-  expandTemplate(url, member);
-  expandTemplate(cluster ?? '', { ...member, peerPort: 2 });
-  for (const { name, command: startCommand, prepare, ready } of companions) {
+function validateTemplates(document: ClusterDocument): void {
+  validatePrograms(document);
+  for (const { name, command: startCommand, prepare, ready } of document.companions) {
     for (const text of [startCommand, prepare, ready]) {
       if (text !== undefined) expandCommand(text, { port: 1, data: '/data', here: '/', name });
     }
@@ -116,7 +104,8 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
   const document = readClusterFile(options.file);
   if ('urls' in document)
     throw new ClusterFileError(`${options.file}: describes a running store, not how to start one`);
-  const { companions, environment, members, name, readySeconds } = document;
+  const { companions, members, name, readySeconds } = document;
+  const environment = { ...document.environment, ...options.environment };
   const {
     file,
     disks,
@@ -134,8 +123,16 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     directory,
     readyLimitMs,
     memberCount: members,
-    environment: { ...environment, ...options.environment },
-    partitions: document.cluster !== undefined,
+    environment,
+    partitions: document.hasPeers,
+    helpers: Object.fromEntries(
+      Object.entries(document.helpers).map(([kind, { count }]) => [kind, { count }]),
+    ),
+    ports: document.ports,
+    singlePort: document.singlePort,
+    listensOnOwnEntry: document.listensOnOwnEntry,
+    samePorts: document.samePorts,
+    init: options.init,
     ...(disks === undefined ? {} : { disks }),
     ...(fakeClock === undefined ? {} : { fakeClock }),
     ...(diskBytes === undefined ? {} : { diskBytes }),
@@ -146,9 +143,8 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     oneByOne: document.oneByOne,
     known: declaredCapabilities(document),
     leaderHint: '`leader: false`, if this store has none',
-    programOf: (place, locations) => programOf(document, fileDirectory, place, locations),
-    clientUrlOf: (place) =>
-      expandTemplate(document.url, { ...placeVariables(place), port: place.clientPort }),
+    programOf: (place) => programOf({ ...document, environment }, fileDirectory, place),
+    clientUrlOf: (location) => clientUrlOf(document, location),
     ...(companions.length === 0
       ? {}
       : {
@@ -171,59 +167,17 @@ const SCRIPT_CLOCK_REASON = 'the members are started by a script, so libfaketime
 function declaredCapabilities(
   document: ClusterDocument,
 ): Partial<Record<Capability, string | undefined>> {
-  const { cluster, companions, hasLeader, without } = document;
+  const { hasPeers, companions, hasLeader, without } = document;
   const noPeerLinks = 'members of this store have no peer links';
   return {
     ...(binaryPathOf(document.command) === undefined ? { clock: SCRIPT_CLOCK_REASON } : {}),
     rejoin: 'a cluster file cannot describe how a new member joins',
     ...(companions.length === 0 ? {} : { companion: undefined }),
     ...(hasLeader ? {} : { leader: 'this store has no leader', moveLeader: 'it has no leader' }),
-    ...(cluster !== undefined
+    ...(hasPeers
       ? {}
       : { partition: noPeerLinks, reset: noPeerLinks, delay: noPeerLinks, bandwidth: noPeerLinks }),
     ...Object.fromEntries(without.map((one) => [one, 'the cluster file lists it under "without"'])),
-  };
-}
-
-function placeVariables({ name }: MemberLocation): Variables {
-  return { name, index: Number(name.slice(1)) };
-}
-
-function programOf(
-  document: ClusterDocument,
-  fileDirectory: string,
-  place: MemberLocation,
-  locations: readonly MemberLocation[],
-): MemberProgram {
-  const { cluster, command, stopSignal } = document;
-  const clusterVariable =
-    cluster === undefined
-      ? {}
-      : {
-          cluster: locations
-            .map((entry) =>
-              expandTemplate(cluster, {
-                ...placeVariables(entry),
-                port: entry.clientPort,
-                peerPort: entry.advertisedPeerPort,
-              }),
-            )
-            .join(','),
-        };
-  const variables = {
-    ...placeVariables(place),
-    ...clusterVariable,
-    here: fileDirectory,
-    data: place.dataDirectory,
-    port: place.clientPort,
-    peerPort: place.peerPort,
-    advertisedPeerPort: place.advertisedPeerPort,
-    ...place.companions?.variablesFor(place.name),
-  };
-  return {
-    ...expandCommand(command, variables),
-    stopSignal,
-    workingDirectory: place.dataDirectory,
   };
 }
 

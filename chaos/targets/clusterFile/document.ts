@@ -3,6 +3,7 @@
  * lists the valid ones, because a misspelled field would silently do nothing.
  */
 import { capabilities, type Capability } from '../../target';
+import { helperKindProblem, portNamesProblem } from '../memberSetup';
 import { controlActions, controllers, type ControlCommands, type Sidecar } from './control';
 import { expandTemplate, type Variables } from './template';
 
@@ -25,13 +26,35 @@ export interface CompanionDocument extends ProgramDocument {
   readonly ready: CommandText | undefined;
 }
 
-export interface ClusterDocument extends ProgramDocument {
+/** The program of a member or helper. */
+export interface PeerDocument extends Omit<ProgramDocument, 'environment'> {
+  /** Templates of the configuration files, by a template of their path. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+export interface HelperDocument extends PeerDocument {
+  readonly count: number;
+  /** Readiness command, which exits with 0 when ready. Default: the process runs. */
+  readonly ready: CommandText | undefined;
+}
+
+export interface ClusterDocument extends ProgramDocument, PeerDocument {
   readonly name: string;
   readonly members: number;
   /** Template of a member's client URL. */
   readonly url: string;
   /** Template of each member's entry in the `{cluster}` peer list; undefined without peers. */
   readonly cluster: string | undefined;
+  /** Whether any template gives the address of a peer. */
+  readonly hasPeers: boolean;
+  /** The names of each member's additional ports. */
+  readonly ports: readonly string[];
+  readonly singlePort: boolean;
+  readonly listensOnOwnEntry: boolean;
+  readonly samePorts: boolean;
+  /** Command that is run once all members respond, and again until it exits with 0. */
+  readonly init: CommandText | undefined;
+  readonly helpers: Readonly<Record<string, HelperDocument>>;
   /** Whether the members elect a leader and report it. */
   readonly hasLeader: boolean;
   /** Capabilities that a store started by the run normally has, but this store lacks. */
@@ -48,6 +71,7 @@ export class ClusterFileError extends Error {}
 type Fields = Readonly<Record<string, unknown>>;
 
 const MEMBERS_MAX = 9;
+const PEER_PLACEHOLDER = /\{[A-Za-z]+\d\.(?:peerPort\}|ports\.)/;
 const READY_SECONDS_DEFAULT = 60;
 const clusterFields = [
   'name',
@@ -62,7 +86,15 @@ const clusterFields = [
   'readySeconds',
   'oneByOne',
   'companions',
+  'files',
+  'init',
+  'helpers',
+  'ports',
+  'singlePort',
+  'listensOnOwnEntry',
+  'samePorts',
 ] as const;
+const helperFields = ['count', 'command', 'files', 'stopSignal', 'ready'] as const;
 const companionFields = ['command', 'environment', 'stopSignal', 'prepare', 'ready'] as const;
 
 const runningFields = ['name', 'urls', 'control', ...Object.keys(controllers), 'sidecar'] as const;
@@ -137,13 +169,27 @@ export function clusterDocument(file: string, raw: unknown): ClusterDocument {
   const fields = new FieldReader(file, '', raw, clusterFields);
   const members = fields.number('members', 1, MEMBERS_MAX) ?? 1;
   const cluster = fields.text('cluster');
+  const program = { ...programOf(fields), files: fields.stringMap('files') };
+  const helpers = helpersOf(file, fields);
+  const hasPeers =
+    cluster !== undefined || PEER_PLACEHOLDER.test(JSON.stringify([program, helpers]));
+  const ports = fields.list('ports');
+  const portsProblem = portNamesProblem(ports);
+  if (portsProblem !== undefined) throw fields.error('ports', portsProblem);
   return {
-    ...programOf(fields),
+    ...program,
+    hasPeers,
+    helpers,
+    ports: ports as readonly string[],
+    singlePort: fields.flag('singlePort') ?? false,
+    listensOnOwnEntry: fields.flag('listensOnOwnEntry') ?? false,
+    samePorts: fields.flag('samePorts') ?? false,
+    init: fields.command('init'),
     name: fields.text('name') ?? file,
     members,
     cluster,
-    url: fields.text('url') ?? 'http://127.0.0.1:{port}',
-    hasLeader: fields.flag('leader') ?? cluster !== undefined,
+    url: fields.text('url') ?? `http://${fields.flag('samePorts') ? '{host}' : '127.0.0.1'}:{port}`,
+    hasLeader: fields.flag('leader') ?? hasPeers,
     without: missingCapabilitiesOf(fields),
     readySeconds: fields.number('readySeconds', 1, 3_600) ?? READY_SECONDS_DEFAULT,
     oneByOne: fields.flag('oneByOne') ?? false,
@@ -173,6 +219,19 @@ function missingCapabilitiesOf(fields: FieldReader): readonly Capability[] {
   if (invalid === undefined) return raw as readonly Capability[];
   const valid = Object.keys(capabilities).join(', ');
   throw fields.error('without', `has ${JSON.stringify(invalid)}, which is not one of ${valid}`);
+}
+
+function helpersOf(file: string, fields: FieldReader): ClusterDocument['helpers'] {
+  const entries = Object.entries(fields.map('helpers')).map(([kind, raw]) => {
+    const problem = helperKindProblem(kind);
+    if (problem !== undefined) throw fields.error('helpers', problem);
+    const reader = new FieldReader(file, `helpers.${kind}.`, raw, helperFields);
+    const { command, stopSignal } = programOf(reader);
+    const count = reader.number('count', 1, MEMBERS_MAX) ?? 1;
+    const [files, ready] = [reader.stringMap('files'), reader.command('ready')];
+    return [kind, { command, stopSignal, count, files, ready }] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 function companionsOf(file: string, fields: FieldReader): readonly CompanionDocument[] {

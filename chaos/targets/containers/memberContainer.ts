@@ -8,6 +8,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 
 import { endOfLog } from '../memberProcess';
+import type { FileContents } from '../memberSetup';
 import type { MemberUnit } from '../memberUnit';
 import { TargetError, type MemberState, type UnexpectedExit } from '../../target';
 import { waitFor } from '../../wait';
@@ -30,6 +31,10 @@ export interface MemberContainerOptions {
   readonly pod: Pod;
   /** Files to copy into the container before its first start, readable by any user. */
   readonly files: readonly { readonly source: string; readonly target: string }[];
+  /** Configuration files to create before the first start, writable by any user. */
+  readonly contents: FileContents;
+  /** Directories to copy into the container before its first start, writable by any user. */
+  readonly directories: readonly { readonly source: string; readonly target: string }[];
   /** Memory limit in bytes, above which the container is OOM-killed. Default none. */
   readonly memoryBytesMax?: number | undefined;
   /** File that stdout and stderr are appended to. */
@@ -169,6 +174,7 @@ export class MemberContainer implements MemberUnit {
   private async create(): Promise<void> {
     const { GenericContainer } = this.runtime.library;
     const { image, entrypoint, environment, labels, pod, memoryBytesMax, files } = this.options;
+    const { contents, directories } = this.options;
     const beforeStart = async (id: string): Promise<void> => {
       this.container = this.runtime.engine.getContainer(id);
       await this.attach(this.container);
@@ -196,6 +202,10 @@ export class MemberContainer implements MemberUnit {
       .withNetworkMode(`container:${pod.container.id}`)
       .withEnvironment(environment)
       .withCopyFilesToContainer(files.map((file) => ({ ...file, mode: 0o644 })))
+      .withCopyDirectoriesToContainer(directories.map((folder) => ({ ...folder, mode: 0o777 })))
+      .withCopyContentToContainer(
+        [...contents].map(([target, content]) => ({ target, content, mode: 0o666 })),
+      )
       .withCommand([...this.command])
       .withWaitStrategy(new NoWait());
     if (entrypoint) member.withEntrypoint([...entrypoint]);

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { faults, withCluster, type Address, type MemberSetup } from '../../api';
 import { partition } from '../../faults/networkFaults';
 import { memberMiB } from '../../stage/gauges/memorySampler';
 import { describeWithDocker, quickTimings } from '../../testing';
@@ -138,5 +139,49 @@ describeWithDocker('the memory of a container', () => {
     const ratio = bytes / 2 ** 20 / memberMiB(cluster.members()[0]!)!;
     expect(ratio).toBeGreaterThan(0.5);
     expect(ratio).toBeLessThan(2);
+  });
+});
+
+describeWithDocker('a custom store in containers', () => {
+  const get = async ({ host, port }: Pick<Address, 'host' | 'port'>, path: string) =>
+    (await fetch(`http://${host}:${port}/${path}`)).text();
+  const serve = (port: number | undefined, { configDirectory }: MemberSetup) => {
+    return ['busybox', 'httpd', '-f', '-p', port!, '-h', configDirectory];
+  };
+
+  it('gets its files, named ports, helpers and init', async () => {
+    const init = jest.fn();
+    const script = ({ peers: [m1], configDirectory }: MemberSetup): string =>
+      `cd ${configDirectory}; busybox ls -ld . > mode; ` +
+      'while sleep 0.1; do ' +
+      `busybox wget -q -O seen http://${m1!.host}:${m1!.ports['admin']}/id; done`;
+    await withCluster(
+      {
+        image: LOCAL_ETCD_IMAGE,
+        members: 1,
+        ports: ['admin'],
+        files: ({ name }) => ({ id: name }),
+        command: (setup) => serve(setup.ports['admin'], setup),
+        ready: ({ host, ports }) => get({ host, port: ports['admin']! }, 'id'),
+        init,
+        helpers: {
+          watcher: {
+            files: (setup) => ({ 'watch.sh': script(setup) }),
+            command: (setup) => {
+              const server = serve(setup.clientPort, setup).join(' ');
+              return ['sh', '-c', `${server} & sh ${setup.configDirectory}/watch.sh`];
+            },
+            ready: async (helper) => (await get(helper, 'seen')) === 'm1',
+          },
+        },
+        out: DIRECTORY,
+      },
+      async (cluster) => {
+        expect(init).toHaveBeenCalledTimes(1);
+        expect(await get(cluster.helpers[0]!, 'mode')).toMatch(/^drwxrwxrwx/);
+        // The test fails unless the partition drops the helper's requests to the named port.
+        await cluster.during(faults.partition(['watcher1']), () => cluster.sleep(500));
+      },
+    )();
   });
 });

@@ -21,8 +21,8 @@ export interface PodOptions {
   readonly image: string;
   /** The network that all pods of the cluster are on. */
   readonly network: string;
-  /** The port on the Docker host that is mapped to the member's client port. */
-  readonly hostPort: number;
+  /** The member's ports that a test can reach, each with its port on the Docker host. */
+  readonly published: readonly { readonly container: number; readonly host: number }[];
   readonly labels: Readonly<Record<string, string>>;
   /** Whether to request NET_ADMIN, which is needed to cut links. */
   readonly partitions: boolean;
@@ -58,13 +58,15 @@ export class Pod extends PodLinks {
 
 async function create(runtime: ContainerRuntime, options: PodOptions): Promise<EngineContainer> {
   const { GenericContainer } = runtime.library;
-  const { name, image, network, hostPort, labels, partitions } = options;
+  const { name, image, network, published, labels, partitions } = options;
   class PodContainer extends GenericContainer {
     /** Binds to loopback only, so that other machines cannot reach a store without passwords. */
     protected override beforeContainerCreated(): Promise<void> {
       if (runtime.isLocal) {
-        const binding = { HostIp: '127.0.0.1', HostPort: String(hostPort) };
-        this.hostConfig.PortBindings = { [`${CLIENT_PORT}/tcp`]: [binding] };
+        const bindings = published.map(({ container, host }) => {
+          return [`${container}/tcp`, [{ HostIp: '127.0.0.1', HostPort: String(host) }]] as const;
+        });
+        this.hostConfig.PortBindings = Object.fromEntries(bindings);
       }
       return Promise.resolve();
     }
@@ -76,7 +78,7 @@ async function create(runtime: ContainerRuntime, options: PodOptions): Promise<E
     .withNetworkMode(network)
     .withEntrypoint(['sleep'])
     .withCommand(['2147483647'])
-    .withExposedPorts({ container: CLIENT_PORT, host: hostPort })
+    .withExposedPorts(...published)
     .withWaitStrategy(new NoWait());
   if (partitions) pod.withAddedCapabilities('NET_ADMIN');
   try {

@@ -1,0 +1,105 @@
+/** Expands the templates of a cluster file into the programs and files of members and helpers. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import type { Address, NamedPorts } from '../../addresses';
+import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
+import type { MemberProgram, Placement } from '../processCluster';
+import { programEnvironment } from '../programEnvironment';
+import { expandCommand } from './companions';
+import type { ClusterDocument, CommandText } from './document';
+import { expandTemplate, type Variables } from './template';
+
+function prefixed(prefix: string, values: Variables): Variables {
+  return Object.fromEntries(Object.entries(values).map(([key, value]) => [prefix + key, value]));
+}
+
+function identityOf({ name, index, host, clientPort }: MemberLocation): Variables {
+  return { name, index: index + 1, host, port: clientPort };
+}
+
+function peerVariables({ host, port, ports }: Address): Variables {
+  return { host, peerPort: port, ...prefixed('ports.', ports) };
+}
+
+export function clientUrlOf({ url }: ClusterDocument, location: MemberLocation): string {
+  return expandTemplate(url, identityOf(location));
+}
+
+function variablesOf({ cluster }: ClusterDocument, here: string, place: Placement): Variables {
+  const { own, all, setup, companions } = place;
+  const entries = setup.peers.map((peer, i) =>
+    expandTemplate(cluster ?? '', { ...identityOf(all[i]!), ...peerVariables(peer) }),
+  );
+  const others = [...setup.peers, ...setup.helpers].flatMap((peer) =>
+    Object.entries(prefixed(`${peer.name}.`, peerVariables(peer))),
+  );
+  return {
+    ...identityOf(own),
+    peerPort: own.peerPort,
+    advertisedPeerPort: own.advertised.port,
+    ...prefixed('ports.', own.ports),
+    ...prefixed('advertisedPorts.', own.advertised.ports),
+    data: setup.dataDirectory,
+    config: setup.configDirectory,
+    here,
+    ...companions?.variablesFor(own.name),
+    ...(cluster !== undefined && { cluster: entries.join(',') }),
+    ...Object.fromEntries(others),
+  };
+}
+
+/** Builds the program of a member or helper. `here` is the directory of the cluster file. */
+export function programOf(
+  document: ClusterDocument,
+  here: string,
+  place: Placement,
+): MemberProgram {
+  const variables = variablesOf(document, here, place);
+  return expandProgram(document, place.own, variables);
+}
+
+function expandProgram(
+  document: ClusterDocument,
+  own: MemberLocation,
+  variables: Variables,
+): MemberProgram {
+  const helper = own.helper === undefined ? undefined : document.helpers[own.helper];
+  const { command, stopSignal, files } = helper ?? document;
+  const workingDirectory = String(variables['data']);
+  const runnerOf = (text: CommandText | undefined) => {
+    if (text === undefined) return undefined;
+    const { command: program, argv } = expandCommand(text, variables);
+    const env = programEnvironment(document.environment);
+    const options = { cwd: workingDirectory, env, timeout: document.readySeconds * 1_000 };
+    return () => promisify(execFile)(program, argv, { ...options, killSignal: 'SIGKILL' });
+  };
+  const contents = Object.entries(files).map(
+    ([path, text]) => [expandTemplate(path, variables), expandTemplate(text, variables)] as const,
+  );
+  return {
+    ...expandCommand(command, variables),
+    stopSignal,
+    workingDirectory,
+    files: () => Object.fromEntries(contents),
+    ready: runnerOf(helper?.ready),
+    init: runnerOf(document.init),
+  };
+}
+
+/** Expands the templates with made-up addresses. @throws TemplateError if one is invalid. */
+export function validatePrograms(document: ClusterDocument): void {
+  const ports: NamedPorts = Object.fromEntries(document.ports.map((name) => [name, 1]));
+  const address = { host: '127.0.0.1', port: 1, ports };
+  const all = rolesOf(document.members, document.helpers).map((role): MemberLocation => {
+    return { ...role, host: address.host, clientPort: 1, peerPort: 1, ports, advertised: address };
+  });
+  const paths = { dataDirectory: '/data', configDirectory: '/config', tls: undefined };
+  const companionPorts = document.companions.map(({ name }) => [`${name}.port`, 1] as const);
+  for (const own of all) {
+    const place = { own, all, setup: setupOf(own, all, paths), companions: undefined };
+    const variables = variablesOf(document, '/', place);
+    expandProgram(document, own, { ...variables, ...Object.fromEntries(companionPorts) });
+    clientUrlOf(document, own);
+  }
+}

@@ -1,0 +1,32 @@
+/** Assigns addresses on this machine to the members and helpers of a cluster of processes. */
+import type { NamedPorts } from '../addresses';
+import type { CustomStoreOptions } from './customStore';
+import { freePorts } from './freePorts';
+import type { MemberLocation, Role } from './memberSetup';
+
+const PROXY_HOST = '127.0.0.1';
+/** Where members listen if their proxies have the same port numbers. Linux routes all of 127/8. */
+export const SECOND_HOST = '127.0.0.2';
+
+export async function locateProcesses(
+  roles: readonly Role[],
+  { ports: names = [], singlePort, samePorts }: CustomStoreOptions,
+  hasProxies: boolean,
+): Promise<readonly MemberLocation[]> {
+  const hasProxyPorts = hasProxies && !samePorts;
+  const countEach = 1 + (1 + names.length) * (hasProxyPorts ? 2 : 1);
+  const numbers = [...(await freePorts(roles.length * countEach))];
+  const next = (): number => numbers.pop()!;
+  const nextNamed = (): NamedPorts => Object.fromEntries(names.map((name) => [name, next()]));
+  return roles.map((role) => {
+    const clientPort = next();
+    const peerPort = singlePort ? clientPort : next();
+    const ports = nextNamed();
+    const proxies = hasProxyPorts
+      ? { port: next(), ports: nextNamed() }
+      : { port: peerPort, ports };
+    const host = hasProxies && samePorts ? SECOND_HOST : PROXY_HOST;
+    const advertised = { host: PROXY_HOST, ...proxies };
+    return { ...role, host, clientPort, peerPort, ports, advertised };
+  });
+}
