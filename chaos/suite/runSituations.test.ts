@@ -15,10 +15,8 @@ import {
 } from '../stage';
 import { stubCluster } from '../stage/testing';
 import type { Cluster, UnexpectedExit } from '../target';
-import { situations } from '.';
-import { runSituations } from './runSituations';
+import { runSituations, type RunSituationsOptions } from './runSituations';
 import type { Situation } from './situation';
-import { secondsForAll } from './timetable';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-situations-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
@@ -56,18 +54,16 @@ function situation(script: Situation['run'], overrides: Partial<Situation> = {})
 async function runAll(
   situations: readonly Situation[],
   stub: StubOptions = {},
-  seconds = 100,
-  onLeftOut: (count: number, secondsForAll: number) => void = () => undefined,
+  overrides: Partial<RunSituationsOptions> = {},
 ): Promise<readonly PropertyResult[]> {
   return runSituations({
-    onLeftOut,
     situations,
-    seconds,
+    seconds: 100,
     seed: 'test',
     directory: DIRECTORY,
     makeCluster: () => Promise.resolve(stubTarget(stub)),
     signal: new AbortController().signal,
-    onProgress: () => undefined,
+    ...overrides,
   });
 }
 
@@ -262,10 +258,10 @@ it('tests for known defects run first, then their repeats, then all other tests'
 });
 
 it('runSituations stops when the store fails to start several times in a row', async () => {
-  const many = Array.from({ length: 9 }, (_, i) => ({ ...failing, name: `s${i}` }));
+  const many = Array.from({ length: 50 }, (_, i) => ({ ...failing, name: `s${i}` }));
   const results = await runAll(many, { startError: 'no leader' });
-  expect(results.length).toBeLessThanOrEqual(5);
-  expect(results.at(-1)!.reason).toMatch(/could not be started . times in a row: .*s8$/);
+  expect(results.length).toBeLessThan(40);
+  expect(results.at(-1)!.reason).toMatch(/could not be started \d+ times in a row: .*s49$/);
 });
 
 it('a failure is inconclusive if a watch was disconnected from a healthy member', async () => {
@@ -298,20 +294,61 @@ describe('tests that do not fit the time budget', () => {
     expect(results[1]!.reason).toContain('long');
   });
 
-  it('are counted, and reported with the time needed to run all supported tests', async () => {
+  it('are named to the caller, unless the store does not support them', async () => {
     const onLeftOut = jest.fn();
-    await runAll([situation(script), longTest, unsupported], {}, 100, onLeftOut);
-    expect(onLeftOut.mock.calls).toEqual([[2, 1_200]]);
-    const notCalled = jest.fn();
-    await runAll([situation(script)], {}, 100, notCalled);
-    expect(notCalled).not.toHaveBeenCalled();
+    await runAll([situation(script), longTest, unsupported], {}, { onLeftOut });
+    await runAll([situation(script)], {}, { onLeftOut });
+    expect(onLeftOut.mock.calls).toEqual([[[longTest]]]);
   });
 
-  it('would all fit in the time budget that the report suggests', () => {
-    const seconds = secondsForAll(situations, 2);
-    const longest = Math.max(...situations.map((item) => item.seconds));
-    const sum = situations.reduce((total, item) => total + item.seconds, 0);
-    expect(seconds).toBeGreaterThan(Math.max(longest, sum / 2));
-    expect(seconds).toBeLessThan(2 * sum);
+  it('include a test that a strict budget had to stop', async () => {
+    const hanging = situation((stage) => stage.until('ever', () => false, 60_000).then(script), {
+      seconds: 0.01,
+    });
+    const results = await runAll([hanging], {}, { seconds: 1, isStrict: true });
+    expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
+  });
+});
+
+describe('a run without a time budget', () => {
+  const runWhole = (tests: readonly Situation[], overrides: Partial<RunSituationsOptions> = {}) =>
+    runAll(tests, {}, { seconds: undefined, ...overrides });
+  const [ok, timeout] = [pass({ things: 1 }), noVerdict('timed out')];
+
+  it('runs every test once, except those that need minutes', async () => {
+    const tests = [100, 1, 330].map((seconds) => ({ ...stubTest(), name: `s${seconds}`, seconds }));
+    const results = await runWhole(tests);
+    expect(results.map(({ id, evidence }) => [id, evidence.counts])).toEqual([
+      ['situations/s100', { things: 1 }],
+      ['situations/s1', { things: 1 }],
+      ['situations/left-out', undefined],
+    ]);
+  });
+
+  it('repeats a test that failed, was inconclusive, or missed a known defect', async () => {
+    const countsOf = async (test: Situation, isExpected = false) =>
+      (await runWhole([test], { isExpectedToFail: () => isExpected }))[0]!.evidence.counts;
+    expect(await countsOf(failing)).toEqual({ played: 2, failed: 2 });
+    expect(await countsOf(stubTest(timeout, timeout))).toMatchObject({ played: 3, things: 1 });
+    const late = stubTest(ok, ok, violation('a', 'b'));
+    expect(await countsOf(late, true)).toEqual({ played: 4, failed: 1 });
+  });
+
+  it('runs measured tests alone, and the others side by side', async () => {
+    const events: string[] = [];
+    const logged = (name: string, tags: Situation['tags'] = []): Situation => {
+      const run: Situation['run'] = async (stage) => {
+        events.push(`${name} starts`);
+        if (tags.length > 0) await stage.sleep(20);
+        else await stage.until('both', () => events.length >= 7, 60_000);
+        events.push(`${name} ends`);
+        return ok;
+      };
+      return situation(run, { name, tags });
+    };
+    const tests = [logged('a'), logged('m', ['measured']), logged('b'), logged('n', ['measured'])];
+    await runWhole(tests, { onMeasured: () => events.push('measured') });
+    expect(events.slice(0, 5)).toEqual(['m starts', 'm ends', 'n starts', 'n ends', 'measured']);
+    expect(events.slice(5, 7).sort()).toEqual(['a starts', 'b starts']);
   });
 });

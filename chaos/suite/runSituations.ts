@@ -1,126 +1,146 @@
 /**
- * Runs situations (short, targeted tests) two at a time, each on its own cluster; those tagged
- * `measured` run alone. Tests for known defects go first, then repeats of those expected to fail on
- * this store, then the rest. A failure is rerun on a new cluster to see whether it reproduces. An
- * inconclusive first run is rerun too, and passes are repeated while time remains.
+ * Runs situations (short, targeted tests), each on its own cluster. Those tagged `measured` run
+ * first and alone. The others run side by side, as many as the CPUs allow (`admission.ts`).
  */
 import { join } from 'node:path';
 
 import { skipped, type CheckResult } from '../../reports';
+import { sum } from '../../src/basics/lists';
+import { counted } from '../../src/basics/words';
 import { hasTag, clusterOptionsOf, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../target';
+import { pause } from '../wait';
+import { Admission, SAMPLE_MS } from './admission';
 import type { Situation } from './situation';
-import {
-  hasFailed,
-  hasPassed,
-  isInconclusive,
-  isSuspicious,
-  situationResults,
-} from './situationResults';
+import { isInconclusive, situationResults } from './situationResults';
 import { runSituation, type SituationRun } from './situationRun';
-import { knownDefectCount, secondsForAll } from './timetable';
+import { prioritiesOf, startOrder, type RepeatOptions } from './timetable';
 
-export interface RunSituationsOptions extends RunTestOptions {
-  /** The tests in run order: those that find the most defects per second come first. */
+export interface RunSituationsOptions
+  extends Omit<RunTestOptions, 'seconds' | 'onProgress'>, RepeatOptions {
+  /** The tests, in the order in which they get a share of a time budget. */
   readonly situations: readonly Situation[];
-  /** Time budget for all tests; those that do not fit are left out. */
-  readonly seconds: number;
-  /** How many times a passing test is run if there is time. Default 5. */
-  readonly runsMax?: number;
-  /** Whether this store is known to have a defect that the test finds. Default: never. */
-  readonly isExpectedToFail?: (situation: Situation) => boolean;
+  /** Whether tests that are still running at the end of the budget are stopped. Default false. */
+  readonly isStrict?: boolean;
   readonly directory: string;
   readonly signal: AbortSignal;
-  readonly onProgress: (text: string) => void;
-  /** Called if tests were left out, with their count and the time that all would need. */
-  readonly onLeftOut?: (count: number, secondsForAll: number) => void;
+  /** Runs one test once. Default: in this process. */
+  readonly runOnce?: typeof runSituation;
+  /** Called several times a second, with the tests that have run at least once. */
+  readonly onProgress?: (finished: readonly Situation[]) => void;
+  /** Called when the measured tests are over, so that other work no longer disturbs them. */
+  readonly onMeasured?: () => void;
+  /** Called with the tests that this store supports, but that there was no time for. */
+  readonly onLeftOut?: (situations: readonly Situation[]) => void;
 }
 
-const CONCURRENCY = 2;
-/** Default maximum number of runs per test; further runs are unlikely to find a defect. */
-const RUNS_MAX_DEFAULT = 5;
-/** Give up after this many failed cluster starts in a row: more than one load spike can fail. */
-const START_FAILURES_MAX = CONCURRENCY + 1;
+/** The store is given up after this many failed starts, unless one of its clusters has started. */
+const START_FAILURES_MAX = 3;
+/** The least share of a time budget for the measured tests, which cannot share their time. */
+const MEASURED_SHARE_MIN = 0.2;
+
+export function isMeasured(test: Situation): boolean {
+  return hasTag(test, 'measured');
+}
 
 export async function runSituations(
   options: RunSituationsOptions,
 ): Promise<readonly CheckResult[]> {
-  const { situations, seconds, signal } = options;
-  const endMs = performance.now() + seconds * 1_000;
-  const history = new Map<Situation, readonly SituationRun[]>();
-  const runsOf = (test: Situation): readonly SituationRun[] => history.get(test) ?? [];
-  const running = new Set<string>();
-  let startFailures = 0;
-  const stopReason = (): string | undefined => {
-    if (signal.aborted) return 'the run was interrupted';
-    return startFailures < START_FAILURES_MAX
-      ? undefined
-      : `the store could not be started ${startFailures} times in a row`;
-  };
-  const isOver = (test: Situation): boolean =>
-    stopReason() !== undefined || performance.now() + test.seconds * 1_000 > endMs;
-  const worker = async (queue: Situation[]): Promise<void> => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      if (isOver(next)) continue;
-      running.add(next.name);
-      options.onProgress(`situations: ${[...running].join(', ')}`);
-      const run = await runSituation(next, runsOf(next).length + 1, options);
-      history.set(next, [...runsOf(next), run]);
-      if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement) {
-        options.onNotice?.(`${next.name}: a run was inconclusive: ${run.judgement.reason}`);
-      }
-      startFailures = run.failedToStart ? startFailures + 1 : 0;
-      running.delete(next.name);
-    }
-  };
-  const isMeasured = (test: Situation): boolean => hasTag(test, 'measured');
-  const runPhase = async (shouldRun: ShouldRun): Promise<void> => {
-    for (;;) {
-      const selected = situations.filter((test) => !isOver(test) && shouldRun(test, runsOf(test)));
-      if (selected.length === 0) return;
-      const queue = selected.filter((test) => !isMeasured(test));
-      await Promise.all(Array.from({ length: CONCURRENCY }, () => worker(queue)));
-      await worker(selected.filter(isMeasured));
-    }
-  };
-  for (const shouldRun of phasesOf(options)) await runPhase(shouldRun);
-  const notRun = situations.filter((test) => !history.has(test));
+  const { situations, seconds = Infinity } = options;
+  const startMs = performance.now();
+  const runner = new Runner(options, startMs + seconds * 1_000);
+  const ordered = startOrder(situations, options);
+  const measured = ordered.filter(isMeasured);
+  const secondsOf = (tests: readonly Situation[]): number => sum(tests.map((test) => test.seconds));
+  const share = Math.max(MEASURED_SHARE_MIN, secondsOf(measured) / secondsOf(ordered) || 0);
+  await runner.run(measured, (running) => running === 0, startMs + share * seconds * 1_000);
+  options.onMeasured?.();
+  const admission = new Admission();
+  const others = ordered.filter((test) => !isMeasured(test));
+  await runner.run(others, (running) => admission.admits(running));
+
+  const { history, stopReason } = runner;
   const results = situations.flatMap((test) =>
-    history.has(test) ? situationResults(test, runsOf(test)) : [],
+    history.has(test) ? situationResults(test, history.get(test)!) : [],
   );
+  const notRun = situations.filter((test) => !history.has(test));
   if (notRun.length === 0) return results;
-  const supported = await filterSupported(notRun, options);
-  if (stopReason() === undefined && supported.length > 0) {
-    const runnable = situations.filter((test) => history.has(test) || supported.includes(test));
-    options.onLeftOut?.(notRun.length, secondsForAll(runnable, CONCURRENCY));
-  }
-  return [...results, leftOutResult(notRun, stopReason())];
+  const supported = stopReason === undefined ? await filterSupported(notRun, options) : [];
+  if (supported.length > 0) options.onLeftOut?.(supported);
+  return [...results, leftOutResult(notRun, stopReason)];
 }
 
-/** Whether a test should run now, given its previous runs. */
-type ShouldRun = (situation: Situation, runs: readonly SituationRun[]) => boolean;
+class Runner {
+  readonly history = new Map<Situation, readonly SituationRun[]>();
+  private readonly deadline = new AbortController();
+  private startFailures = 0;
+  private hasStartedCluster = false;
 
-function phasesOf(options: RunSituationsOptions): readonly ShouldRun[] {
-  const { runsMax = RUNS_MAX_DEFAULT, isExpectedToFail = () => false } = options;
-  const hasFailedJustNow: ShouldRun = (_, runs) =>
-    runs.length > 0 && runs.findIndex(hasFailed) === runs.length - 1;
-  const hasTriesLeft = (runs: readonly SituationRun[]): boolean =>
-    runs.length < runsMax && !runs.some(hasFailed);
-  const hasStarted = ({ judgement, failedToStart }: SituationRun): boolean =>
-    judgement.verdict !== 'skipped' && !failedToStart;
-  const isWorthRepeating = (run: SituationRun): boolean => hasPassed(run) || isSuspicious(run);
-  return [
-    (test, runs) => runs.length === 0 && knownDefectCount(test) > 0,
-    (test, runs) => runs.some(hasStarted) && hasTriesLeft(runs) && isExpectedToFail(test),
-    (test, runs) => runs.length === 0 || hasFailedJustNow(test, runs),
-    (test, runs) =>
-      hasFailedJustNow(test, runs) ||
-      (runs.length === 1 &&
-        runs.every(hasStarted) &&
-        runs.every(isInconclusive) &&
-        hasTriesLeft(runs)) ||
-      (runs.some(isWorthRepeating) && hasTriesLeft(runs) && !hasTag(test, 'measured')),
-  ];
+  constructor(
+    private readonly options: RunSituationsOptions,
+    private readonly endMs: number,
+  ) {}
+
+  get stopReason(): string | undefined {
+    if (this.options.signal.aborted) return 'the run was interrupted';
+    return this.hasStartedCluster || this.startFailures < START_FAILURES_MAX
+      ? undefined
+      : `the store could not be started ${this.startFailures} times in a row`;
+  }
+
+  /** Runs the tests until none needs another run, or none would end by `endMs`. */
+  async run(
+    tests: readonly Situation[],
+    admits: (runningCount: number) => boolean,
+    endMs = this.endMs,
+  ): Promise<void> {
+    const priorities = prioritiesOf(this.options);
+    const running = new Map<Situation, Promise<unknown>>();
+    const next = (): Situation | undefined => {
+      if (this.stopReason !== undefined) return undefined;
+      const fitting = tests.filter(
+        (test) => !running.has(test) && performance.now() + test.seconds * 1_000 <= endMs,
+      );
+      return priorities.flatMap((shouldRun) =>
+        fitting.filter((test) => shouldRun(test, this.history.get(test) ?? [])),
+      )[0];
+    };
+    for (let test = next(); test !== undefined || running.size > 0; test = next()) {
+      if (test !== undefined && admits(running.size)) {
+        const started = test;
+        running.set(
+          started,
+          this.runOnce(started).finally(() => running.delete(started)),
+        );
+      } else {
+        await Promise.race([...running.values(), pause(SAMPLE_MS)]);
+      }
+      if (this.options.isStrict === true && performance.now() > this.endMs) this.deadline.abort();
+      this.options.onProgress?.([...this.history.keys()]);
+    }
+  }
+
+  private async runOnce(test: Situation): Promise<void> {
+    const { options, deadline } = this;
+    const { runOnce = runSituation } = options;
+    const runs = this.history.get(test) ?? [];
+    const run = await runOnce(test, runs.length + 1, {
+      ...testOptionsOf(options),
+      signal: AbortSignal.any([options.signal, deadline.signal]),
+    });
+    // A test that the deadline cut short proves nothing, so it counts as not run.
+    if (deadline.signal.aborted && run.crashes.length === 0) return;
+    this.history.set(test, [...runs, run]);
+    if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement) {
+      options.onNotice?.(`${test.name}: a run was inconclusive: ${run.judgement.reason}`);
+    }
+    if (run.failedToStart) this.startFailures += 1;
+    else if (run.judgement.verdict !== 'skipped') this.hasStartedCluster = true;
+  }
+}
+
+function testOptionsOf(options: RunSituationsOptions): RunTestOptions & { directory: string } {
+  return { ...options, seconds: 0, onProgress: undefined };
 }
 
 /** Returns the tests whose required capabilities the target has. */
@@ -133,7 +153,7 @@ async function filterSupported(
   const supported: Situation[] = [];
   for (const test of situations) {
     const { name, needs } = test;
-    const cluster = clusterOptionsOf(test, options);
+    const cluster = clusterOptionsOf(test, testOptionsOf(options));
     const key = JSON.stringify(cluster);
     const pending =
       targets.get(key) ?? makeCluster(join(directory, name), cluster).catch(() => undefined);
@@ -147,10 +167,8 @@ async function filterSupported(
 
 /** Returns one result for all tests that were left out, so as not to bury the findings. */
 function leftOutResult(notRun: readonly Situation[], stopReason: string | undefined): CheckResult {
-  const seconds = notRun.reduce((sum, test) => sum + test.seconds, 0) / CONCURRENCY;
-  const cause =
-    stopReason ?? `${Math.ceil(seconds)} s more needed (--minutes, --situation-seconds)`;
-  const title = notRun.length === 1 ? '1 more situation' : `${notRun.length} more situations`;
+  const cause = stopReason ?? 'more time is needed (--minutes, --situation)';
+  const title = counted(notRun.length, 'more situation');
   const names = notRun.map(({ name }) => name).join(', ');
   const summary = stopReason === undefined ? `no time for ${title}` : `${title}: ${stopReason}`;
   return skipped({ id: 'situations/left-out', title }, `${cause}: ${names}`, summary);

@@ -9,6 +9,7 @@ const outputFlags = [
   '--out',
   '--json',
   '--rows',
+  '--list',
   '--html',
   '--name',
   '--report-url',

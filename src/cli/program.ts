@@ -7,7 +7,7 @@ import { unknownName } from './usage/names';
 
 const DESCRIPTION =
   'Tests Raft key-value stores that speak the etcd v3 API.\n' +
-  'Start with "crucible verify", which takes about two minutes.';
+  'Start with "crucible verify", which takes about four minutes.';
 
 /** Applies the shared help layout and error handling to a command and its subcommands. */
 function configure(command: Command): Command {

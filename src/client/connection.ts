@@ -88,6 +88,7 @@ export class Connection {
     const client = this.client;
     const tracker = sendTracker(settings.metadata);
     return new Promise((resolve) => {
+      using _ = withoutStackTraces();
       client.makeUnaryRequest(
         method.path,
         (message: Buffer) => message,
@@ -154,6 +155,7 @@ export class Connection {
   private channelOptions(serverName: string | undefined): ChannelOptions {
     return {
       'grpc.enable_retries': 0,
+      'grpc.enable_channelz': 0,
       'grpc.service_config_disable_resolution': 1,
       'grpc.enable_http_proxy': 0,
       // Two clients must not share a connection: a fault on one would hit the other.
@@ -184,6 +186,13 @@ export class Connection {
   private assertOpen(): void {
     if (this.isClosed) throw new Error(`the client of ${this.endpoint} is closed`);
   }
+}
+
+/** grpc-js records the caller's stack for every call, which is slow and never shown. */
+function withoutStackTraces(): Disposable {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  return { [Symbol.dispose]: () => void (Error.stackTraceLimit = stackTraceLimit) };
 }
 
 /** Detects when a call is put on a connection, which is when grpc-js fetches its metadata. */

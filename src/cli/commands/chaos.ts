@@ -4,6 +4,7 @@ import { hasTag, scenarios, situations, type ProfileName, type Scenario } from '
 import { runScenarios } from '../chaos/runScenarios';
 import { onInterrupt } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
+import { listOption, listTests } from '../listTests';
 import { ProgressLine } from '../../runtime/command/progress';
 import { addRunOptions, drawSeed, finishRun, type RunFlags } from '../runOutput';
 import { parseShard } from '../shard';
@@ -27,6 +28,7 @@ import { unknownName } from '../usage/names';
 
 interface ChaosCommandOptions extends TargetOptions, RunFlags {
   readonly all?: boolean;
+  readonly list?: boolean;
   readonly minutes: number;
   readonly short?: boolean;
   readonly strict?: boolean;
@@ -56,7 +58,8 @@ const helpSections = [
 ];
 
 const optionGroups = {
-  'Common options': '--target --endpoints --all --minutes --short --profile --known --seed --out',
+  'Common options':
+    '--target --endpoints --all --list --minutes --short --profile --known --seed --out',
   'Reproducing a finding': '--point',
   'In CI': '--shard --strict --update-known',
 };
@@ -65,6 +68,7 @@ export function chaosCommand(): Command {
   const command = new Command('chaos')
     .addArgument(new Argument('[scenarios...]', 'scenario names, and optionally the target'))
     .option('--all', 'run all scenarios')
+    .addOption(listOption())
     .option(
       '--minutes <time>',
       'total time for the timed scenarios; the others write a fixed amount of data',
@@ -95,6 +99,7 @@ async function chaos(
   options: ChaosCommandOptions,
   command: Command,
 ): Promise<void> {
+  if (options.list === true) return listTests(options);
   const { minutes, short, profile, seed = drawSeed(), shard, out, members, point } = options;
   const names = operands.filter((word) => !isTarget(word)).flatMap((word) => word.split(','));
   const selected = shardOf(selectScenarios(names, options.all === true), shard);

@@ -10,17 +10,17 @@ import {
 import { sum } from '../../basics/lists';
 import { onInterrupt } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
+import { listOption, listTests } from '../listTests';
 import { ProgressLine } from '../../runtime/command/progress';
 import { positiveInteger } from '../numbers';
 import { addRunOptions, allRowsOption, drawSeed, finishRun, type RunFlags } from '../runOutput';
 import { nameListParser } from '../usage/names';
-import type { PlannedPart } from '../../runtime/command/timeLeft';
 import { checkApiServerOption, type ApiServerFlags } from '../verify/apiServerOption';
 import { checkMemberCount, membersOption } from '../verify/memberOptions';
 import { profileOption } from '../verify/profileOption';
 import { addAuthOption, addTargetArgument, addTargetOptions } from '../verify/targetOptions';
 import { settleTarget, targetFromOptions } from '../verify/targetOptions';
-import { runVerify, SITUATION_SHARE, type VerifyRequest } from '../verify/verify';
+import { runVerify, type VerifyRequest } from '../verify/verify';
 import { addHelpSections, examples, paragraph, RUN_EXIT_CODES } from '../help/layout';
 import { groupOptions } from '../help/optionGroups';
 import { duration } from '../units';
@@ -31,6 +31,7 @@ interface VerifyOptions extends ApiServerFlags, RunFlags {
   readonly minutes?: number;
   readonly simulationSeconds: number;
   readonly requestSeconds: number;
+  readonly list?: boolean;
   readonly situationSeconds?: number;
   readonly situation?: readonly string[];
   readonly only?: readonly string[];
@@ -39,13 +40,15 @@ interface VerifyOptions extends ApiServerFlags, RunFlags {
   readonly members?: number;
 }
 
-/** Default time for the workloads, chosen so that all of `verify` takes about two minutes. */
+/** Default time for the workloads, which lets them end before the situations on two cores. */
 const SECONDS_DEFAULT = 45;
-const SITUATION_SECONDS_DEFAULT = 15;
 const REQUEST_SECONDS_DEFAULT = 15;
 const SIMULATION_SECONDS_DEFAULT = 15;
+/** The largest share of `--minutes` that the simulator and the random requests each get by default. */
+const SHORT_PART_SHARE = 0.08;
 /** A test chosen with `--situation` gets this many times its duration: two runs plus slack. */
 const NAMED_TIME_FACTOR = 3;
+const NAMED_SECONDS_MIN = 15;
 const CLIENTS_DEFAULT = 10;
 const partNames = ['simulation', 'requests', 'situations', 'workloads'];
 const situationNames = situations.map(({ name }) => name);
@@ -72,7 +75,7 @@ const helpSections = [
 
 const optionGroups = {
   'Common options': '--target --endpoints --minutes --profile --known --update-known --seed --out',
-  'What to run': '--only --workload --situation --clients --apiserver',
+  'What to run': '--list --only --workload --situation --clients --apiserver',
   'Time for each part':
     '--simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
 };
@@ -81,11 +84,12 @@ export function verifyCommand(): Command {
   const command = new Command('verify')
     .option(
       '--minutes <time>',
-      `total time for situations (up to ${100 * SITUATION_SHARE}%) and workloads; ` +
-        'the other parts add about 30 s (default: 1)',
+      'total time of the run; leaves out tests that do not fit, or repeats tests to fill it ' +
+        '(default: as long as the short tests take, about 3)',
       duration('minutes'),
     )
     .addOption(profileOption())
+    .addOption(listOption())
     .option(
       '--apiserver <path>',
       `kube-apiserver binary for the ${API_SERVER_TEST_NAME} workload; ` +
@@ -100,7 +104,7 @@ export function verifyCommand(): Command {
     .option('--clients <n>', 'concurrent clients', positiveInteger, CLIENTS_DEFAULT)
     .option(
       '--situation <names>',
-      'situations (scripted tests, each on a new cluster) to run (default: all that fit the time)',
+      'situations (scripted tests, each on a new cluster) to run (default: all short ones)',
       nameListParser('situation', situationNames),
     )
     .option(
@@ -140,8 +144,7 @@ function addTimeOptions(command: Command): Command {
     )
     .option(
       '--situation-seconds <time>',
-      'time for situations; 0 skips them ' +
-        `(default: ${SITUATION_SECONDS_DEFAULT}; more with --situation or --update-known)`,
+      'time for situations; 0 skips them (default: as long as they take)',
       secondsOrZero,
     )
     .option(
@@ -173,28 +176,18 @@ function rejectTestName(operand: string): void {
 }
 
 async function verify(options: VerifyOptions, command: Command): Promise<void> {
+  if (options.list === true) return listTests(options);
   await checkApiServerOption(options);
   const progress = new ProgressLine(process.stderr);
   using interrupt = onInterrupt((text) => progress.line(text));
-  const minutes = options.minutes === undefined ? undefined : options.minutes * 60;
-  const isSelected = (part: string): boolean => options.only?.includes(part) ?? true;
-  const budget = minutes === undefined ? defaultSeconds(options) : minutes * SITUATION_SHARE;
-  const situationSeconds = isSelected('situations') ? (options.situationSeconds ?? budget) : 0;
-  const sharesSeconds = minutes !== undefined && options.situationSeconds === undefined;
-  const remaining = sharesSeconds ? minutes - situationSeconds : minutes;
   const request: VerifyRequest = {
     target: targetFromOptions(options, (line) => progress.line(line)),
-    chaosSeconds: options.seconds ?? remaining ?? SECONDS_DEFAULT,
-    simulation:
-      options.seeds === undefined || !isSelected('simulation')
-        ? { seconds: isSelected('simulation') ? options.simulationSeconds : 0 }
-        : { seeds: options.seeds },
-    requestSeconds: isSelected('requests') ? options.requestSeconds : 0,
-    situationSeconds,
-    sharesSeconds: sharesSeconds && options.seconds === undefined,
-    ...(options.situation === undefined ? {} : { situations: options.situation }),
+    ...timesOf(options, command),
+    situations: options.situation,
     profile: options.profile,
-    workloads: isSelected('workloads') ? (options.workload ?? defaultWorkloads(options)) : [],
+    workloads: isSelected(options, 'workloads')
+      ? (options.workload ?? defaultWorkloads(options))
+      : [],
     apiServer: options.apiserver,
     clients: options.clients,
     memberCount: options.members,
@@ -207,7 +200,6 @@ async function verify(options: VerifyOptions, command: Command): Promise<void> {
     signal: interrupt.signal,
   };
   checkMemberCount(request.target, options.members);
-  progress.setPlan(plannedParts(request));
   const { report, directory } = await runVerify(request);
   progress.clear();
   finishRun(report, directory, options, interrupt.signal.aborted);
@@ -220,28 +212,43 @@ function defaultWorkloads({ profile, apiserver }: VerifyOptions): readonly strin
   ];
 }
 
-/** Returns the phases of `verify` for this target with their durations, to show progress. */
-function plannedParts(request: VerifyRequest): readonly PlannedPart[] {
-  const { target, simulation, workloads, profile = 'etcd', situationSeconds = 0 } = request;
-  const runsSimulator = target.kind === 'reference' && 'seconds' in simulation;
-  // Scripted tests cannot run on existing endpoints, so --minutes gives their time to workloads.
-  const unusedSeconds = target.kind === 'endpoints' ? situationSeconds : 0;
-  const chaosSeconds = request.chaosSeconds + (request.sharesSeconds === true ? unusedSeconds : 0);
-  return [
-    { name: 'simulator', seconds: runsSimulator ? simulation.seconds : 0 },
-    { name: 'requests', seconds: profiles[profile].usesFullApi ? request.requestSeconds : 0 },
-    { name: 'situations', seconds: situationSeconds - unusedSeconds },
-    ...workloads.map((name) => ({ name, seconds: chaosSeconds / workloads.length })),
-  ].filter(({ seconds }) => seconds > 0);
+function isSelected({ only }: VerifyOptions, part: string): boolean {
+  return only?.includes(part) ?? true;
 }
 
-/** Time multiplier for `--update-known`, so that later runs find no failure that it missed. */
-const UPDATE_KNOWN_FACTOR = 4;
+type Times = Pick<
+  VerifyRequest,
+  'simulation' | 'requestSeconds' | 'situationSeconds' | 'chaosSeconds' | 'endMs' | 'fitting'
+>;
 
-/** Returns the default time for scripted tests: enough to run each requested test twice. */
-function defaultSeconds({ situation: names = [], known }: VerifyOptions): number {
-  const base = SITUATION_SECONDS_DEFAULT * (known?.isUpdated === true ? UPDATE_KNOWN_FACTOR : 1);
-  const namedTests = situations.filter(({ name }) => names.includes(name));
-  const seconds = sum(namedTests.map((situation) => situation.seconds));
-  return Math.max(base, NAMED_TIME_FACTOR * seconds);
+/** Divides the time among the parts. The flag for a single part overrides `--minutes`. */
+function timesOf(options: VerifyOptions, command: Command): Times {
+  const { minutes, seeds, seconds, situationSeconds } = options;
+  const shortPart = (part: string, flag: 'simulationSeconds' | 'requestSeconds'): number => {
+    if (!isSelected(options, part)) return 0;
+    if (minutes === undefined || command.getOptionValueSource(flag) !== 'default')
+      return options[flag];
+    return Math.min(options[flag], minutes * 60 * SHORT_PART_SHARE);
+  };
+  const fitting = options.workload === undefined ? 'timesAndCount' : 'times';
+  return {
+    simulation:
+      seeds !== undefined && isSelected(options, 'simulation')
+        ? { seeds }
+        : { seconds: shortPart('simulation', 'simulationSeconds') },
+    requestSeconds: shortPart('requests', 'requestSeconds'),
+    situationSeconds: isSelected(options, 'situations')
+      ? (situationSeconds ?? namedSeconds(options) ?? 'all')
+      : 0,
+    chaosSeconds: seconds ?? SECONDS_DEFAULT,
+    endMs: minutes === undefined ? undefined : performance.now() + minutes * 60_000,
+    fitting: minutes === undefined || seconds !== undefined ? undefined : fitting,
+  };
+}
+
+/** Returns the time for the situations that the user named: enough to run each of them twice. */
+function namedSeconds({ situation: names, minutes }: VerifyOptions): number | undefined {
+  if (names === undefined || minutes !== undefined) return undefined;
+  const named = situations.filter(({ name }) => names.includes(name));
+  return Math.max(NAMED_SECONDS_MIN, NAMED_TIME_FACTOR * sum(named.map(({ seconds }) => seconds)));
 }

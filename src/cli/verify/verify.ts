@@ -5,18 +5,11 @@
 import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  hasTag,
-  isInProfile,
-  makeTarget,
   NOT_SENT_BY_KUBERNETES,
-  runSituations,
   profiles,
   reportOf,
   emptyReport,
-  situations,
   withoutUsers,
-  type ProfileName,
-  type ClusterTest,
 } from '../../../chaos';
 import {
   requireEvidence,
@@ -25,9 +18,7 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../../reports';
-import { issuesFoundBy, mayHaveAnyOf } from '../../../reports/diagnosis/upstream';
 import { describeInternalError, isInternalError } from '../../basics/internalError';
-import { counted } from '../../basics/words';
 import {
   runWithReport,
   type FinishedRun,
@@ -42,25 +33,17 @@ import {
 } from '../../../chaos/suite/requests/results';
 import { kubernetesSimulation } from './kubernetesSimulation';
 import { simulationCheck, type SimulationBudget } from './simulation';
-import { workloadDirectory, workloadsPart, type WorkloadsRequest } from './workloadsPart';
+import { Schedule } from './schedule';
+import { selectSituations, situationsPart } from './situationsPart';
+import type { SituationsPart, SituationsRequest } from './situationsPart';
+import { workloadDirectory, workloadsPart, type WorkloadsPart } from './workloadsPart';
 
 export interface VerifyRequest
-  extends WorkloadsRequest, Omit<ReportedRunPlan, 'title' | 'target' | 'signal'> {
+  extends SituationsRequest, Omit<ReportedRunPlan, 'title' | 'target' | 'signal'> {
   readonly simulation: SimulationBudget;
   /** Seconds for random requests without faults, each compared with a model; 0 for none. */
   readonly requestSeconds: number;
-  /** Seconds for the situations (scripted tests, each on a new cluster); default 0. */
-  readonly situationSeconds?: number;
-  /** Whether time left over from `situationSeconds` goes to the workloads. Default false. */
-  readonly sharesSeconds?: boolean;
-  /** Names of the situations (scripted tests) to run. Default: all that fit the time. */
-  readonly situations?: readonly string[];
-  /** The kind of client that the store is tested for. Default `etcd`. */
-  readonly profile?: ProfileName;
 }
-
-/** The largest share of `--minutes` spent on scripted tests; the workloads get the rest. */
-export const SITUATION_SHARE = 0.6;
 
 export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
   const { kind } = request.target;
@@ -68,7 +51,6 @@ export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
   return runWithReport(plan, (directory, context) => verify(request, directory, context));
 }
 
-/** Options for the phases before the workloads: random requests and scripted tests. */
 interface PhaseOptions extends VerifyRequest {
   readonly onTarget: (target: TargetReport) => void;
 }
@@ -79,28 +61,13 @@ async function verify(
   { command, onTarget }: RunContext,
 ): Promise<RunReport> {
   const { progress } = request;
-  const runSimulation = request.profile === 'kubernetes' ? kubernetesSimulation : simulationCheck;
-  const simulationResult = await runSimulation({ ...request, directory });
-  const phaseOptions: PhaseOptions = { ...request, onTarget };
-  const requestResults = await requestPhase(phaseOptions, directory);
-  const situationsStarted = performance.now();
-  const more: string[] = [];
-  const situationResults = await situationPhase(phaseOptions, directory, (line) => more.push(line));
-  const spentSeconds = (performance.now() - situationsStarted) / 1_000;
-  const { situationSeconds = 0, sharesSeconds = false } = request;
-  const leftSeconds = sharesSeconds ? Math.max(0, situationSeconds - spentSeconds) : 0;
-  const chaosOptions = { ...phaseOptions, chaosSeconds: request.chaosSeconds + leftSeconds };
-  progress.replan(request.workloads, chaosOptions.chaosSeconds / request.workloads.length);
-  const earlyResults = requireEvidence([simulationResult, ...requestResults, ...situationResults]);
-  // If a request made the replicas diverge, workloads must avoid it, or it would hide other bugs.
-  const readsPastApart = requestResults.some(
-    ({ id, verdict }) => verdict === 'fail' && id.startsWith(agreementCheck.id),
-  );
-  const { results, notRun } = await workloadsPart(chaosOptions, {
+  const schedule = scheduleOf(request);
+  progress.setSummary(() => schedule.describe());
+  const { earlyResults, readsPastApart, results, notRun, notes } = await runParts(
+    { ...request, onTarget },
     directory,
-    pastReadsDiverge: readsPastApart,
-    hasVerdicts: earlyResults.some(isConclusive),
-  });
+    schedule,
+  ).finally(() => progress.setSummary(undefined));
   progress.update('writing the report');
   const title = `verify ${results[0]?.target.name ?? request.target.kind}`;
   const report =
@@ -113,7 +80,7 @@ async function verify(
       : [];
   const whole: RunReport = {
     ...report,
-    notes: [...report.notes, ...divergenceNotes, ...more],
+    notes: [...report.notes, ...divergenceNotes, ...notes],
     properties: rejectionsFirst([...earlyResults, ...report.properties, ...notRun]),
     histories: results.flatMap(({ name, history }) =>
       history.file === undefined
@@ -128,6 +95,89 @@ async function verify(
     return { ...whole, notes: [...whole.notes, `no history.jsonl: ${(error as Error).message}`] };
   }
   return whole;
+}
+
+function scheduleOf(request: VerifyRequest): Schedule {
+  const { target, simulation, situationSeconds, workloads, profile = 'etcd' } = request;
+  const isSimulated = target.kind === 'reference' && 'seconds' in simulation;
+  return new Schedule({
+    simulationSeconds: isSimulated ? simulation.seconds : 0,
+    requestSeconds: profiles[profile].usesFullApi ? request.requestSeconds : 0,
+    situations: selectSituations(request),
+    situationSeconds: situationSeconds === 'all' ? undefined : situationSeconds,
+    workloadCount: workloads.length,
+    chaosSeconds: request.chaosSeconds,
+    endMs: request.endMs,
+    fillsTime: request.fitting !== undefined && workloads.length > 0,
+  });
+}
+
+interface Parts extends WorkloadsPart {
+  /** The results of the simulator, the random requests and the situations. */
+  readonly earlyResults: readonly CheckResult[];
+  /** Whether a request that reads an old revision made the replicas diverge. */
+  readonly readsPastApart: boolean;
+}
+
+/** Runs the parts in the order that `schedule.ts` describes. */
+async function runParts(
+  request: PhaseOptions,
+  directory: string,
+  schedule: Schedule,
+): Promise<Parts> {
+  const runSimulation = request.profile === 'kubernetes' ? kubernetesSimulation : simulationCheck;
+  const simulated = await schedule.simulation.time(() => runSimulation({ ...request, directory }));
+  const failure = new AbortController();
+  const signal = AbortSignal.any([request.signal, failure.signal]);
+  let isAlone = true;
+  const { situations } = await startSituations({ ...request, signal }, directory, schedule, () => {
+    // While the requests or workloads run, their updates carry the count of the situations.
+    if (isAlone) request.progress.update('');
+  });
+  isAlone = false;
+  try {
+    const requested = await schedule.requests.time(() => requestPhase(request, directory));
+    // If a request made the replicas diverge, workloads must avoid it, or it would hide other bugs.
+    const readsPastApart = requested.some(
+      ({ id, verdict }) => verdict === 'fail' && id.startsWith(agreementCheck.id),
+    );
+    const earlyResults = async (): Promise<readonly CheckResult[]> =>
+      requireEvidence([simulated, ...requested, ...(await situations).results]);
+    const hasVerdicts = async (): Promise<boolean> => (await earlyResults()).some(isConclusive);
+    const workloads = await schedule.workloads.time(() =>
+      workloadsPart(request, { directory, pastReadsDiverge: readsPastApart, hasVerdicts }),
+    );
+    isAlone = true;
+    const notes = [...workloads.notes, ...(await situations).notes];
+    return { ...workloads, notes, earlyResults: await earlyResults(), readsPastApart };
+  } finally {
+    // After an error, the clusters of the situations must be gone before the report is written.
+    failure.abort();
+    await situations;
+  }
+}
+
+/** Starts the situations, and returns once the measured ones are over. */
+async function startSituations(
+  request: PhaseOptions,
+  directory: string,
+  schedule: Schedule,
+  onProgress: () => void,
+): Promise<{ readonly situations: Promise<SituationsPart> }> {
+  let onMeasured!: () => void;
+  const measured = new Promise<void>((resolve) => (onMeasured = resolve));
+  schedule.beginSituations();
+  const situations = situationsPart(request, {
+    directory,
+    onMeasured,
+    onProgress: (finished) => {
+      schedule.setFinished(finished);
+      onProgress();
+    },
+  }).finally(() => schedule.endSituations());
+  await Promise.race([measured, situations]);
+  schedule.endMeasured();
+  return { situations };
 }
 
 function isConclusive({ verdict }: CheckResult): boolean {
@@ -158,47 +208,6 @@ async function requestPhase(
       isInternalError(error) ? describeInternalError(error) : (error as Error).message,
     );
   }
-}
-
-async function situationPhase(
-  request: PhaseOptions,
-  directory: string,
-  note: (line: string) => void,
-): Promise<readonly CheckResult[]> {
-  const { target, situationSeconds = 0, profile = 'etcd', progress, seed, signal } = request;
-  if (situationSeconds === 0 || target.kind === 'endpoints') return [];
-  const chosenNames = request.situations;
-  // With `--auth`, default to the permission tests, since auth makes no difference to the others.
-  const hasAuth = 'auth' in target && target.auth === true;
-  const isChosen = (test: ClusterTest): boolean =>
-    chosenNames?.includes(test.name) ?? (!hasAuth || hasTag(test, 'permissions'));
-  const isSelected = (test: ClusterTest): boolean => isInProfile(test, profile) && isChosen(test);
-  let store: TargetReport | undefined;
-  const results = await runSituations({
-    isExpectedToFail: (situation) =>
-      store !== undefined &&
-      (mayHaveAnyOf(issuesFoundBy(situation.name), store) ||
-        (store.name === 'etcd' && hasTag(situation, 'unreported'))),
-    situations: situations.filter(isSelected),
-    seconds: situationSeconds,
-    memberCount: request.memberCount,
-    profile,
-    seed,
-    signal,
-    directory: join(directory, 'situations'),
-    makeCluster: (part, options) => makeTarget(withoutUsers(target), part, options, signal),
-    onProgress: (text) => progress.update(text),
-    onNotice: (text) => progress.line(text),
-    onTarget: (report) => request.onTarget((store = report)),
-    onLeftOut: (count, seconds) => {
-      const minutes = Math.ceil(seconds / SITUATION_SHARE / 60);
-      const leftOut = counted(count, 'more situation');
-      note(`No time for ${leftOut}. Use --minutes ${minutes} to run them all.`);
-    },
-  });
-  const count = results.filter(({ verdict }) => verdict === 'ok' || verdict === 'fail').length;
-  progress.line(`situations: ${count} completed`);
-  return results;
 }
 
 function noRunReason({ workloads: chosen }: VerifyRequest): string {

@@ -23,12 +23,10 @@ import { counted } from '../../basics/words';
 import type { ProgressLine } from '../../runtime/command/progress';
 import { UsageError } from '../../runtime/command/usageError';
 import type { TargetOption } from './target';
+import { WorkloadShares, type WorkloadTimes } from './workloadShares';
 
-export interface WorkloadsRequest {
+export interface WorkloadsRequest extends WorkloadTimes {
   readonly target: TargetOption;
-  /** Total seconds under faults; each workload gets an equal share. */
-  readonly chaosSeconds: number;
-  readonly workloads: readonly string[];
   readonly clients: number;
   /** Number of members. Default 3. */
   readonly memberCount?: number | undefined;
@@ -44,14 +42,15 @@ export interface WorkloadsPart {
   readonly results: readonly ChaosResult[];
   /** A result for each workload that could not be run. */
   readonly notRun: readonly CheckResult[];
+  readonly notes: readonly string[];
 }
 
 export interface WorkloadsOptions {
   readonly directory: string;
   /** Set if a transaction that reads an old revision has made the replicas diverge. */
   readonly pastReadsDiverge: boolean;
-  /** Whether earlier phases of `verify` have results; if so, an error here must not lose them. */
-  readonly hasVerdicts: boolean;
+  /** Whether other parts of `verify` have results; if so, an error here must not lose them. */
+  readonly hasVerdicts: () => Promise<boolean>;
 }
 
 /** The store could not be started. */
@@ -68,7 +67,9 @@ export async function workloadsPart(
   const notRun: CheckResult[] = [];
   let hungIn: string | undefined;
   let startFailures = 0;
-  for (const name of request.workloads) {
+  const leftOut: string[] = [];
+  const shares = new WorkloadShares(request);
+  for (const [index, name] of request.workloads.entries()) {
     // After an abort, still start the first workload: it stops at once, but records the target.
     if (request.signal.aborted && results.length + notRun.length > 0) {
       notRun.push(skipped(placeholder(name), 'the run was interrupted'));
@@ -78,8 +79,14 @@ export async function workloadsPart(
       notRun.push(skipped(placeholder(name), `the store failed to start ${startFailures} times`));
       continue;
     }
+    const seconds = shares.next(index);
+    if (seconds === undefined) {
+      notRun.push(skipped(placeholder(name), 'more time is needed (--minutes, --workload)'));
+      leftOut.push(name);
+      continue;
+    }
     try {
-      const state: RunState = { directory, pastReadsDiverge, hungIn };
+      const state: RunState = { directory, pastReadsDiverge, hungIn, seconds };
       const result = await runWorkload(request, name, state);
       results.push(result);
       if (wasUnresponsive(result)) hungIn ??= name;
@@ -89,17 +96,21 @@ export async function workloadsPart(
         continue;
       }
       const isFirst = results.length === 0 && notRun.length === 0;
-      if (isFirst && !hasVerdicts) throw error;
+      if (isFirst && !(await hasVerdicts())) throw error;
       if (error instanceof StoreStartError) startFailures += 1;
       notRun.push(inconclusive(placeholder(name), {}, (error as Error).message));
     }
   }
-  return { results, notRun };
+  const note =
+    `No time for ${counted(leftOut.length, 'workload')}. ` +
+    `Use more --minutes, or --workload ${leftOut.join(',')}.`;
+  return { results, notRun, notes: leftOut.length > 0 ? [note] : [] };
 }
 
 interface RunState extends Omit<WorkloadsOptions, 'hasVerdicts'> {
   /** The workload in which the store stopped responding. */
   readonly hungIn: string | undefined;
+  readonly seconds: number;
 }
 
 /** Recovery timeout for a store that has already stopped responding once. */
@@ -124,7 +135,7 @@ function downgradeTimeouts(result: ChaosResult, hungIn: string): ChaosResult {
 async function runWorkload(
   request: WorkloadsRequest,
   name: string,
-  { directory, pastReadsDiverge, hungIn }: RunState,
+  { directory, pastReadsDiverge, hungIn, seconds }: RunState,
 ): Promise<ChaosResult> {
   const { progress, target, signal, clients, seed, memberCount = 3 } = request;
   const runDirectory = join(directory, workloadDirectory(request, name));
@@ -132,7 +143,7 @@ async function runWorkload(
     const cluster = await makeTarget(target, runDirectory, { upgraded: 0, memberCount }, signal);
     const work = {
       faults: faultsFor(cluster),
-      seconds: request.chaosSeconds / request.workloads.length,
+      seconds,
       seed: `${seed}/${name}`,
       directory: runDirectory,
       clients,

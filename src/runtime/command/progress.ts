@@ -1,7 +1,6 @@
 /** Shows progress: one updating line on a terminal, or an occasional new line in a CI log. */
 import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { columnsOf, fitLines, wrap } from '../../basics/wrap';
-import { TimeLeft, type PlannedPart } from './timeLeft';
 
 export interface ProgressStream {
   readonly isTTY?: boolean;
@@ -14,33 +13,28 @@ const REWRITE_INTERVAL_MS = 100;
 
 export class ProgressLine {
   private lastShownMs = -Infinity;
-  private lastActivity = '';
+  private lastText = '';
   private isLineVisible = false;
-  private timeLeft: TimeLeft | undefined;
+  private summary: (() => string) | undefined;
 
   constructor(
     private readonly stream: ProgressStream,
     private readonly nowMs: () => number = () => performance.now(),
   ) {}
 
-  /** Sets the planned phases of the run, so that progress lines can estimate the time left. */
-  setPlan(parts: readonly PlannedPart[]): void {
-    this.timeLeft = new TimeLeft(parts, () => this.nowMs() / 1_000);
-  }
-
-  replan(names: readonly string[], seconds: number): void {
-    this.timeLeft?.replan(names, seconds);
+  /** Starts each progress line with a summary of the whole run, such as the time left. */
+  setSummary(summary: (() => string) | undefined): void {
+    this.summary = summary;
   }
 
   /** Shows the current activity, unless the previous update was too recent. */
   update(activity: string): void {
-    const text = this.timeLeft?.annotate(activity) ?? activity;
+    const text = [this.summary?.(), activity].filter(Boolean).join('; ');
     const now = this.nowMs();
     const isTerminal = this.stream.isTTY === true;
     const interval = isTerminal ? REWRITE_INTERVAL_MS : LINE_INTERVAL_MS;
-    if (now - this.lastShownMs < interval || (!isTerminal && activity === this.lastActivity))
-      return;
-    this.lastActivity = activity;
+    if (now - this.lastShownMs < interval || (!isTerminal && text === this.lastText)) return;
+    this.lastText = text;
     this.lastShownMs = now;
     if (!isTerminal) {
       this.write(text);

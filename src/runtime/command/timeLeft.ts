@@ -1,54 +1,48 @@
-/** Estimates the remaining time of a run with several phases, from their progress lines. */
-import { sum } from '../../basics/lists';
+/** Estimates the remaining time of one phase of a run. */
 
-export interface PlannedPart {
-  /** The name that starts this phase's progress lines, as in `name: activity`. */
-  readonly name: string;
-  readonly seconds: number;
-}
+/** A phase that has outlasted its estimate is assumed to need this much longer. */
+const OVERDUE_SECONDS = 2;
 
-export class TimeLeft {
-  private index = 0;
-  private sinceSeconds: number;
-  /** Extra seconds that each finished phase took, e.g. for startup, healing and checking. */
-  private readonly overruns: number[] = [];
+export class PhaseTimer {
+  private startSeconds: number | undefined;
+  private doneShare: number | undefined;
 
   constructor(
-    private parts: readonly PlannedPart[],
+    private readonly expectedSeconds: number,
     private readonly nowSeconds: () => number = () => performance.now() / 1_000,
-  ) {
-    this.sinceSeconds = nowSeconds();
+  ) {}
+
+  begin(): void {
+    this.startSeconds = this.nowSeconds();
   }
 
-  /** Changes the planned duration of each named phase to `seconds`. */
-  replan(names: readonly string[], seconds: number): void {
-    this.parts = this.parts.map((part) =>
-      names.includes(part.name) ? { ...part, seconds } : part,
-    );
+  /** Reports how much of the work is done, from 0 to 1. Otherwise only the clock counts. */
+  setDone(share: number): void {
+    this.doneShare = share;
   }
 
-  /** Prefixes a progress line with the time left, if the line belongs to a planned phase. */
-  annotate(line: string): string {
-    const index = this.parts.findIndex(({ name }) => line.startsWith(`${name}: `));
-    if (index < 0) return line;
-    const now = this.nowSeconds();
-    if (index !== this.index) {
-      this.overruns.push(Math.max(0, now - this.sinceSeconds - this.parts[this.index]!.seconds));
-      this.index = index;
-      this.sinceSeconds = now;
+  async time<T>(work: () => Promise<T>): Promise<T> {
+    this.begin();
+    try {
+      return await work();
+    } finally {
+      this.setDone(1);
     }
-    // Use the median, so that one phase in which the store hung does not skew the estimate.
-    const sorted = this.overruns.toSorted((a, b) => a - b);
-    const overrun = sorted[Math.floor((sorted.length - 1) / 2)] ?? OVERRUN_SECONDS_DEFAULT;
-    const [current = 0, ...later] = this.parts.slice(index).map(({ seconds }) => seconds + overrun);
-    const timeLeft = Math.max(0, current - (now - this.sinceSeconds)) + sum(later);
-    return `${index + 1} of ${this.parts.length}, about ${formatDuration(timeLeft)} left: ${line}`;
+  }
+
+  get secondsLeft(): number {
+    const { expectedSeconds, startSeconds, doneShare } = this;
+    if (doneShare === 1) return 0;
+    if (startSeconds === undefined) return expectedSeconds;
+    const elapsed = this.nowSeconds() - startSeconds;
+    if (doneShare === undefined) return Math.max(OVERDUE_SECONDS, expectedSeconds - elapsed);
+    // The observed pace replaces the expected one gradually, so that a slow start causes no jump.
+    const leftShare = 1 - doneShare;
+    return leftShare * (leftShare * expectedSeconds + elapsed);
   }
 }
 
-const OVERRUN_SECONDS_DEFAULT = 5;
-
-function formatDuration(seconds: number): string {
-  if (seconds > 90) return `${Math.round(seconds / 60)} min`;
-  return `${Math.max(1, Math.ceil(seconds / 10)) * 10} s`;
+export function describeTimeLeft(seconds: number): string {
+  if (seconds > 90) return `about ${Math.round(seconds / 60)} min left`;
+  return `about ${Math.max(1, Math.ceil(seconds / 10)) * 10} s left`;
 }

@@ -1,0 +1,111 @@
+/**
+ * Runs situations in worker processes. The clients of a dozen tests need more than one core, and
+ * the checker of a workload would block their timers if they shared its process.
+ */
+import { spawn, type ChildProcess } from 'node:child_process';
+import { join } from 'node:path';
+
+import type { TargetReport } from '../../reports';
+import { noVerdict, type RunTestOptions } from '../stage';
+import type { TargetChoice } from '../targets/makeTarget';
+import { nodeArgs } from '../targets/reaper';
+import { usableCores } from './admission';
+import type { runSituation, SituationRun } from './situationRun';
+
+/** The part of a test's options that can be sent to another process. */
+type Settings = Pick<RunTestOptions, 'seed' | 'profile' | 'memberCount'> & { directory: string };
+
+export interface StartMessage {
+  readonly type: 'start';
+  readonly name: string;
+  readonly attempt: number;
+  readonly target: TargetChoice;
+  readonly settings: Settings;
+}
+
+/** A situation never runs twice at once, so its name identifies the run in each message. */
+export type ToWorker = StartMessage | { readonly type: 'abort'; readonly name: string };
+
+export type FromWorker = { readonly name: string } & (
+  | { readonly type: 'notice'; readonly text: string }
+  | { readonly type: 'target'; readonly target: TargetReport }
+  | { readonly type: 'end'; readonly run: SituationRun }
+);
+
+interface Worker {
+  readonly child: ChildProcess;
+  readonly exited: Promise<unknown>;
+  /** Receivers of the messages about each running situation. */
+  readonly receivers: Map<string, (message: FromWorker) => void>;
+}
+
+/** Each worker costs memory and warm-up time, and this many keep any disk busy. */
+const WORKERS_MAX = 8;
+
+export class SituationWorkers implements AsyncDisposable {
+  private readonly workers = new Set<Worker>();
+  private readonly countMax = Math.min(WORKERS_MAX, usableCores());
+
+  constructor(private readonly target: TargetChoice) {}
+
+  /** Runs a registered situation in the least busy worker. If that exits, there is no verdict. */
+  readonly run: typeof runSituation = ({ name }, attempt, options) => {
+    const { seed, profile = 'etcd', memberCount, directory, signal } = options;
+    const { child, receivers } = this.leastBusy();
+    const send = (message: ToWorker): void => void child.send(message, () => undefined);
+    const abort = (): void => send({ type: 'abort', name });
+    return new Promise((resolve) => {
+      receivers.set(name, (message) => {
+        if (message.type === 'notice') options.onNotice?.(message.text);
+        else if (message.type === 'target') options.onTarget?.(message.target);
+        else {
+          receivers.delete(name);
+          signal?.removeEventListener('abort', abort);
+          resolve(message.run);
+        }
+      });
+      const settings = { seed, profile, memberCount, directory };
+      send({ type: 'start', name, attempt, target: this.target, settings });
+      signal?.addEventListener('abort', abort);
+    });
+  };
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const workers = [...this.workers];
+    for (const { child } of workers) if (child.connected) child.disconnect();
+    await Promise.all(workers.map(({ exited }) => exited));
+  }
+
+  private leastBusy(): Worker {
+    const [first] = [...this.workers].sort((a, b) => a.receivers.size - b.receivers.size);
+    const isEnough = first?.receivers.size === 0 || this.workers.size >= this.countMax;
+    return isEnough ? first! : this.startWorker();
+  }
+
+  private startWorker(): Worker {
+    const child = spawn(process.execPath, nodeArgs(join(__dirname, 'situationWorkerMain')), {
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      serialization: 'advanced',
+      // Ctrl-C must reach only this process, which then stops the tests in an orderly way.
+      detached: true,
+    });
+    const receivers: Worker['receivers'] = new Map();
+    child.on('message', (message: FromWorker) => receivers.get(message.name)?.(message));
+    const exited = new Promise<string>((resolve) => {
+      child.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}`));
+      child.once('error', ({ message }) => resolve(message));
+    }).then((cause) => {
+      this.workers.delete(worker);
+      for (const [name, receive] of receivers) receive({ type: 'end', name, run: lostRun(cause) });
+    });
+    const worker = { child, exited, receivers };
+    this.workers.add(worker);
+    return worker;
+  }
+}
+
+function lostRun(cause: string): SituationRun {
+  const judgement = noVerdict(`the process that ran this test exited (${cause})`);
+  const nothing = { failures: [], crashes: [], seconds: 0 };
+  return { judgement, ...nothing, failedToStart: false, isInterrupted: false };
+}
