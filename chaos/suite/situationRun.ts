@@ -9,6 +9,7 @@ import {
   runTest,
   noVerdict,
   Unsupported,
+  violation,
   type FailVerdict,
   type ClusterTest,
   type TestVerdict,
@@ -24,6 +25,7 @@ import { pause } from '../wait';
 import { hangAfterRestart } from './hangs';
 import { checkOf, type Situation } from './situation';
 
+/** The outcome of one run. It is plain data, since it may come from another process. */
 export interface SituationRun {
   readonly judgement: TestVerdict;
   /** The failures that the test itself found, as opposed to a crash. */
@@ -73,7 +75,8 @@ export async function runSituation(
   const violations = failure ? [failure, ...(failure.others ?? [])] : [];
   const exits = failure?.findings ? [] : (stage?.unexpectedExits ?? []);
   return {
-    judgement,
+    // The mark of the offending step is a function, and the findings already describe that step.
+    judgement: failure ? violation(failure.actual, failure.expected) : judgement,
     failures: failure?.findings ?? violations.map((one) => failureOf(situation, stage!, one)),
     crashes: exits.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
     failedToStart: stage === undefined && stop?.verdict === 'unknown',
