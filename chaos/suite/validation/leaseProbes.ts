@@ -31,6 +31,14 @@ export const leaseProbes = {
     await attach(ctx, lease);
     return differs((await ctx.read({ key: ctx.key }))[0]?.lease, lease);
   },
+  'a keys-only read shows the lease': async (ctx) => {
+    const lease = await newLease(ctx);
+    await attach(ctx, lease);
+    const [kv] = await ctx.read({ key: ctx.key, keysOnly: true });
+    const difference =
+      'omits the lease, as etcd 3.7 does (etcd-io/etcd#22209); etcd 3.6 returns it';
+    return kv !== undefined && kv.lease === undefined ? difference : differs(kv?.lease, lease);
+  },
   'a put with an unknown lease is rejected': (ctx) =>
     ctx.rejects(
       /requested lease not found/,
@@ -74,9 +82,10 @@ export const leaseProbes = {
     return differs((await ctx.read({ key: ctx.key }))[0]?.lease, lease);
   },
   'an unrenewed lease expires and deletes its keys': async (ctx) => {
+    // The TTL starts after this moment, however long the grant takes.
+    const startMs = performance.now();
     const lease = await newLease(ctx, SHORT_SECONDS);
     await attach(ctx, lease);
-    const startMs = performance.now();
     const isGone = async (): Promise<true | undefined> =>
       (await ctx.read({ key: ctx.key })).length === 0 ? true : undefined;
     try {
@@ -90,7 +99,7 @@ export const leaseProbes = {
       );
     }
     const seconds = (performance.now() - startMs) / 1_000;
-    // Allow for the time that the grant request was in flight.
+    // Allow for a store that counts in coarser steps than this clock.
     if (seconds >= SHORT_SECONDS - 0.5) return undefined;
     return `the key was gone after ${seconds.toFixed(1)} s; its TTL was ${SHORT_SECONDS} s`;
   },
@@ -99,8 +108,8 @@ export const leaseProbes = {
     run: async (ctx) => {
       const lease = await newLease(ctx);
       const { leases } = (await ctx.served(ctx.client.leaseLeases(ctx.options))).value;
-      const isListed = leases.includes(lease);
-      return unless(isListed, `does not list the new lease`);
+      const { length } = leases.filter((id) => id === lease);
+      return unless(length === 1, `lists the new lease ${length} times`);
     },
   },
 } satisfies Probes;

@@ -15,7 +15,7 @@ import { differs, RequestFailed, type ProbeContext, type Probes } from './probeC
 /** Time limit for responses from a busy member; an idle member gets only 2.5 s. */
 const LIMIT_MS = 15_000;
 /** How long to wait to confirm that no event arrives. */
-const QUIET_MS = 300;
+const QUIET_MS = 200;
 
 interface WatchHandle {
   readonly stream: WatchStream;
@@ -83,13 +83,14 @@ function countOf(responses: readonly WatchResponse[]): number {
   return responses.reduce((sum, { events }) => sum + events.length, 0);
 }
 
-/** Returns the events received once there are `count` of them, or the wait has timed out. */
+/** Waits for `count` events and then for any excess ones, and returns all that arrived. */
 async function eventsAfter(watch: WatchHandle, count: number): Promise<string> {
   try {
     await watch.until(`${count} events`, (all) => countOf(all) >= count);
   } catch (error) {
     if (!(error instanceof WaitTimeout)) throw error;
   }
+  await quiet();
   const end = watch.responses.find(({ canceled }) => canceled);
   if (end !== undefined)
     return `${watch.events()}, then canceled (${end.cancelReason || 'no reason'})`;
@@ -121,12 +122,15 @@ export const watchProbes: Probes = {
   'from a future revision': async (ctx) => {
     const startRevision = (await ctx.write(['a', '1'])) + 2;
     return withWatches(ctx, [{ ...ctx.all, revision: startRevision }], async (watch) => {
-      await ctx.write(['a', '2'], ['a', '3'], ['a', '4']);
       // Writes by other clients shift the revisions, so the watch may start at an earlier put.
-      const events = await eventsAfter(watch, 2);
-      return events.includes('put a=4') && !events.includes('a=1')
-        ? undefined
-        : differs(events, 'put a=3 put a=4');
+      const expected: string[] = [];
+      for (const value of ['2', '3', '4']) {
+        if ((await ctx.write(['a', value])) >= startRevision) expected.push(`put a=${value}`);
+      }
+      return differs(
+        await eventsAfter(watch, expected.length),
+        expected.join(' ') || 'put a=3 put a=4',
+      );
     });
   },
   'previous values': async (ctx) => {
@@ -139,11 +143,15 @@ export const watchProbes: Probes = {
     });
   },
   'filters: without puts, without deletions': (ctx) =>
-    withWatches(ctx, [{ ...ctx.all, filters: ['noput'] }], async (watch) => {
-      await ctx.write(['a', '1']);
-      await ctx.remove('a');
-      return differs(await eventsAfter(watch, 1), 'delete a');
-    }),
+    withWatches(ctx, [{ ...ctx.all, filters: ['noput'] }], (deletions) =>
+      withWatches(ctx, [{ ...ctx.all, filters: ['nodelete'] }], async (puts) => {
+        await ctx.write(['a', '1']);
+        await ctx.remove('a');
+        await ctx.write(['a', '2']);
+        const actual = [await eventsAfter(deletions, 1), await eventsAfter(puts, 2)];
+        return differs(actual, ['delete a', 'put a=1 put a=2']);
+      }),
+    ),
   'one response for all changes of a revision': (ctx) =>
     withWatches(ctx, [ctx.all], async (watch) => {
       const success = ['a', 'b'].map((name) => {
@@ -199,8 +207,10 @@ export const watchProbes: Probes = {
       await ctx.served(ctx.client.compact({ revision }, ctx.options));
       return withWatches(ctx, [{ ...ctx.all, revision: startRevision }], async (watch) => {
         await watch.until('the cancellation', (all) => all.some(({ canceled }) => canceled));
-        const end = watch.responses.find(({ canceled }) => canceled);
-        return differs(end?.compactRevision, revision);
+        await quiet();
+        const ends = watch.responses.filter(({ canceled }) => canceled);
+        if (ends.length > 1) return `canceled ${ends.length} times; etcd cancels the watch once`;
+        return differs(ends[0]?.compactRevision, revision);
       });
     },
   },

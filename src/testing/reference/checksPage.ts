@@ -7,6 +7,7 @@ import ts from 'typescript';
 import { apiServerTest, faults, hasTag, profiles, scenarios, situations } from '../../../chaos';
 import { workloads, type Scenario } from '../../../chaos';
 import { pairSituations } from '../../../chaos/suite/durability/pairs';
+import { exemptions } from '../../../chaos/suite/requests/exemptions';
 import { catalogue } from '../../../models/rules/catalogue';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
@@ -106,7 +107,19 @@ function ruleBlocks(): readonly string[] {
     '### Request checks',
     '`crucible verify` also sends random and malformed requests, separately from the workloads.',
     checkTable(requestChecks()),
+    'The request checks and `crucible validate` report every difference from etcd except these.',
+    exemptionTable(),
   ];
+}
+
+function exemptionTable(): string {
+  const rows = exemptions.map((entry) => [
+    entry.difference,
+    'reportedBy' in entry
+      ? `Reported by ${code(entry.reportedBy)} instead`
+      : `[${entry.source}](${entry.url}): ${entry.basis}`,
+  ]);
+  return table(['Difference', 'Why it is accepted'], rows);
 }
 
 function modelBlocks(): readonly string[] {
