@@ -1,6 +1,7 @@
 /** Helpers that quickly create many keys, revisions or log entries. */
 import { op } from '../../src/history';
-import { inParallel, type Stage } from '../stage';
+import { inParallel, Unsupported, type Stage } from '../stage';
+import { isUnsupported } from './validation/probeContext';
 
 export interface FillOptions {
   readonly prefix: string;
@@ -35,7 +36,11 @@ export async function fillKeys(
       nthKey(prefix, firstIndex + i),
     );
     const success = keys.map((key) => op.put(key, value));
-    const { revision } = await stage.retried(() => stage.client.txn({ success }, { endpoint }));
+    const { revision } = await stage.retried(async () => {
+      const outcome = await stage.client.txn({ success }, { endpoint });
+      if (outcome.type === 'ok' || !isUnsupported(outcome)) return outcome;
+      throw new Unsupported(`the store has no transactions with several puts: ${outcome.error}`);
+    });
     newestRevision = Math.max(newestRevision, revision);
   });
   return newestRevision;

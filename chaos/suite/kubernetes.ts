@@ -1,8 +1,11 @@
 /** Tests that send only the requests Kubernetes sends, so they also run on stores such as kine. */
+import { findingKinds } from '../../models';
 import { prefixEnd, type EtcdClient, type RequestOutcome } from '../../src/client';
 import { op, type TxnOutput } from '../../src/history';
 import { violation, pass, inParallel, noVerdict, watchMark } from '../stage';
 import { nthKey } from './filling';
+import { withAftermathChecks } from './resources/aftermath';
+import { withinResponsiveTime } from './responsiveWait';
 import type { Situation } from './situation';
 import { Listener } from './watches/listener';
 
@@ -13,9 +16,18 @@ const LANES = 8;
 const VALUE = 'x'.repeat(1_000);
 
 /** Creates an object if it is missing, as an apiserver does. */
-function create(client: EtcdClient, key: string, endpoint = 0): Promise<RequestOutcome<TxnOutput>> {
+export function create(
+  client: EtcdClient,
+  key: string,
+  {
+    value = VALUE,
+    lease,
+    endpoint = 0,
+  }: { value?: string; lease?: string; endpoint?: number } = {},
+): Promise<RequestOutcome<TxnOutput>> {
   const compare = [op.compare(key, 'mod', 0)] as const;
-  return client.txn({ compare, success: [op.put(key, VALUE)] }, { endpoint });
+  const put = op.put(key, value, lease === undefined ? {} : { lease });
+  return client.txn({ compare, success: [put] }, { endpoint });
 }
 
 const LIST_ROUNDS = 25;
@@ -59,7 +71,8 @@ const listWithoutDatabase: Situation = {
 
 const RACE_COUNT = 120;
 const EVENT_LIMIT_MS = 3_000;
-const READ_MS_MAX = 500;
+/** Further time to wait for a late event, so that the report can state its delay. */
+const LATE_LIMIT_MS = 10_000;
 
 /** Tests that concurrent creates of one key leave no revision gaps that delay a watch. */
 const watchAfterRaces: Situation = {
@@ -77,30 +90,41 @@ const watchAfterRaces: Situation = {
     using listener = new Listener(stage);
     const { revision } = await stage.done(client.range(everyPod));
     listener.stream.create({ ...everyPod, revision: revision + 1 });
-    let refused = 0;
+    let [refused, isIndeterminate] = [0, false];
     for (let i = 0; i < RACE_COUNT; i += 1) {
       const key = `${PREFIX}contest-${i}`;
       const attempts = Array.from({ length: LANES }, (_, lane) =>
-        create(client, key, lane % names.length),
+        create(client, key, { endpoint: lane % names.length }),
       );
       const responses = await Promise.all(attempts);
+      isIndeterminate ||= responses.some(({ type }) => type === 'info');
+      isIndeterminate ||= responses.every(({ type }) => type !== 'ok');
       refused += responses.filter((txn) => txn.type === 'ok' && !txn.value.succeeded).length;
     }
     await stage.retried(() => create(client, `${PREFIX}last`));
     const hasArrived = (): boolean => listener.messages.some(({ text }) => text.includes('last'));
     const startMs = performance.now();
-    const isOnTime = await listener.until(hasArrived, EVENT_LIMIT_MS);
-    if (isOnTime) return pass({ refused });
-    // The event is late. If a plain read is slow too, the machine may just be overloaded.
-    const readStartMs = performance.now();
-    await stage.done(client.range({ key: PREFIX }));
-    const readMs = performance.now() - readStartMs;
-    const isLate = await listener.until(hasArrived, 30_000);
+    const isOnTime = await withinResponsiveTime(stage, EVENT_LIMIT_MS, async () => {
+      await stage.done(client.range({ key: PREFIX }));
+      return hasArrived();
+    });
+    if (isOnTime) {
+      // The last event is a barrier, so every created object must have had its one event by now.
+      const events = listener.of('event').length;
+      const count = RACE_COUNT + 1;
+      if (events === count) return pass({ refused });
+      if (isIndeterminate) return noVerdict('some creates failed');
+      const details = { step: watchMark(), kind: findingKinds.missed };
+      return violation(`${events} events`, `${count}, one for each created object`, details);
+    }
+    const isLate = await listener.until(hasArrived, LATE_LIMIT_MS);
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-    if (readMs > READ_MS_MAX) return noVerdict(`one read took ${Math.round(readMs)} ms`);
-    const actual = isLate ? `the last event after ${seconds} s` : 'no event within 30 s';
+    const actual = isLate ? `the last event after ${seconds} s` : `no event within ${seconds} s`;
     return violation(actual, `the event within ${EVENT_LIMIT_MS / 1_000} s`, { step: watchMark() });
   },
 };
 
-export const kubernetesSituations: readonly Situation[] = [listWithoutDatabase, watchAfterRaces];
+export const kubernetesSituations: readonly Situation[] = [
+  listWithoutDatabase,
+  withAftermathChecks(watchAfterRaces),
+];

@@ -2,9 +2,10 @@
 import { FROM_KEY } from '../../../src/client';
 import { violation, pass, Unsupported, watchMark, type TestVerdict, type Stage } from '../../stage';
 import { fillKeys } from '../filling';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { FailureMeaning, Situation } from '../situation';
 import { untilServes } from '../snapshots/leftBehind';
-import { eventsUntil } from '../watches/listener';
+import { eventsSince } from '../watches/listener';
 
 /**
  * etcd removes old revisions in batches of 1,000, and records the compaction as done after a batch
@@ -87,11 +88,13 @@ const deletionKept = killedCompaction(
   async (stage, revision) => {
     // An interrupted compaction resumes after the restart.
     await stage.sleep(500);
-    const watchRequest = { ...allKeys, revision };
-    const [firstEvent] = await eventsUntil(stage, watchRequest, { count: 1 });
-    if (firstEvent === 'delete "a"') return undefined;
-    return violation(firstEvent ?? 'no event', 'delete "a"', { step: watchMark() });
+    const events = await eventsSince(stage, revision);
+    if (events === 'delete "a"') return undefined;
+    return violation(events, 'delete "a"', { step: watchMark() });
   },
 );
 
-export const killedCompactionSituations: readonly Situation[] = [revisionAfterKill, deletionKept];
+export const killedCompactionSituations: readonly Situation[] = [
+  revisionAfterKill,
+  withAftermathChecks(deletionKept),
+];

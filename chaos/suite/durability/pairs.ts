@@ -10,7 +10,14 @@ import type { Capability } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { fillKeys, putRepeatedly } from '../filling';
 import type { Situation } from '../situation';
-import { cutOff, leaveBehind, shortLog, untilRevision, untilServes } from '../snapshots/leftBehind';
+import {
+  cutOff,
+  leaveBehind,
+  nonLeaders,
+  shortLog,
+  untilRevision,
+  untilServes,
+} from '../snapshots/leftBehind';
 import { checkReplicasAgree } from './replicasAgree';
 
 /** A long-running operation on a member. */
@@ -63,7 +70,7 @@ const operations = {
   },
   snapshot: {
     description: 'a snapshot arrives',
-    needs: ['partition', 'reset', 'stop'],
+    needs: ['partition', 'reset', 'stop', 'leader'],
     clusterOptions: shortLog,
     prepare: async (stage, target) => {
       await cutOff(stage, target);
@@ -160,7 +167,7 @@ function situationOf({ operation, disruption }: Pair): Situation {
     failureTitle: `Replicas diverge when ${second.description} while ${first.description}`,
     trigger: isFault ? 'fault' : isMaintenance ? 'administrator' : 'client',
     isSentByKubernetes: !isMaintenance,
-    needs: [...new Set([...first.needs, ...second.needs, 'stop', 'ownStore', 'leader'] as const)],
+    needs: [...new Set([...first.needs, ...second.needs, 'stop', 'ownStore'] as const)],
     clusterOptions: first.clusterOptions ?? second.clusterOptions ?? {},
     seconds: operation === 'snapshot' ? 20 : 14,
     run: (stage) => runPair(stage, first, second),
@@ -169,8 +176,7 @@ function situationOf({ operation, disruption }: Pair): Situation {
 
 async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Promise<TestVerdict> {
   const { names, random } = stage;
-  const { followers } = await stage.roles();
-  const target = random.pick(followers);
+  const target = random.pick(await nonLeaders(stage));
   const healthyMember = (target + 1) % names.length;
   const count = 200 + random.integer(100);
   // Write the keys twice, so that there are old revisions to compact.

@@ -85,7 +85,11 @@ async function missingKeys(
     value.more ? value.count : value.kvs.length;
   const shortReads = reads.filter((read) => !(sizeOf(read) >= count));
   const [step] = shortReads;
-  if (step === undefined) return undefined;
+  if (step === undefined) {
+    const long = reads.find((read) => sizeOf(read) > count);
+    const details = { step: long, title: 'A member returned more keys than were written' };
+    return long && violation(`${sizeOf(long)} keys`, `${count} keys`, details);
+  }
   const isLost = hashesMatch && shortReads.length === reads.length;
   const actual = `${sizeOf(step)} keys${isLost ? ', and no member has them all' : ''}`;
   const kind = isLost ? findingKinds.lost : findingKinds.missing;

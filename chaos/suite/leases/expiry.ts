@@ -1,9 +1,15 @@
 /** Tests that leases that are not renewed expire, even if members restart or leaders change. */
+import { profiles } from '../../profile';
 import { violation, pass, suspiciousVerdict, noVerdict, type StepMark } from '../../stage';
 import { waitFor } from '../../wait';
+import { create } from '../kubernetes';
+import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { untilServes } from '../snapshots/leftBehind';
 import { grant, readValue, valueAt } from './leasedKeys';
+
+/** Kubernetes attaches leases to its events. */
+const PREFIX = '/registry/events/';
 
 /** A lease that is not renewed must still expire when the members restart. */
 const leaseExpires: Situation = {
@@ -13,13 +19,20 @@ const leaseExpires: Situation = {
   category: 'locks',
   trigger: 'fault',
   isSentByKubernetes: true,
-  needs: ['kill', 'leader', 'ownStore'],
+  needs: ['kill', 'ownStore'],
   seconds: 12,
-  run: async (stage) => {
+  tags: ['kubernetes'],
+  run: async (stage, { profile }) => {
     const ttlSeconds = 3;
     const count = 5;
-    await stage.done(stage.client.put({ key: 'stays', value: '1' }));
-    for (let i = 0; i < count; i += 1) await grant(stage, ttlSeconds, `leased-${i}`);
+    const { client } = stage;
+    await stage.done(create(client, `${PREFIX}stays`, { value: '1' }));
+    const ids: string[] = [];
+    for (let i = 0; i < count; i += 1) {
+      const { lease } = (await stage.done(client.leaseGrant({ ttlSeconds }))).value;
+      await stage.done(create(client, `${PREFIX}leased-${i}`, { value: '1', lease }));
+      ids.push(lease);
+    }
     await stage.restart(stage.names, 'kill');
     await stage.untilHealed();
     await untilServes(stage, 0);
@@ -27,7 +40,7 @@ const leaseExpires: Situation = {
     const isGone = async (): Promise<true | undefined> => {
       survivor = undefined;
       const reads = await Promise.all(
-        Array.from({ length: count }, (_, i) => readValue(stage, `leased-${i}`, 0)),
+        Array.from({ length: count }, (_, i) => readValue(stage, `${PREFIX}leased-${i}`, 0)),
       );
       survivor = reads.find(({ value }) => value !== 'nothing')?.step;
       return survivor === undefined ? true : undefined;
@@ -38,10 +51,10 @@ const leaseExpires: Situation = {
       const what = 'the keys to expire';
       await waitFor(isGone, { what, limitMs, intervalMs: 250, signal: stage.signal });
       // Rule out a store that simply lost all its keys in the restart.
-      const unleasedValue = await valueAt(stage, 'stays', 0);
-      return unleasedValue === '1'
-        ? pass({ leases: count })
-        : suspiciousVerdict('the restart also removed a key that had no lease');
+      const unleasedValue = await valueAt(stage, `${PREFIX}stays`, 0);
+      if (unleasedValue !== '1') {
+        return suspiciousVerdict('the restart also removed a key that had no lease');
+      }
     } catch (error) {
       stage.signal.throwIfAborted();
       // Without a surviving key, the reads themselves failed, which proves no late expiry.
@@ -51,6 +64,8 @@ const leaseExpires: Situation = {
       const actual = `the key still exists after ${limitMs / 1_000} s`;
       return violation(actual, `the key expires after ${ttlSeconds} s`, { step: survivor });
     }
+    const leftover = profiles[profile].usesFullApi ? await listedLease(stage, ids) : undefined;
+    return leftover ?? pass({ leases: count });
   },
 };
 

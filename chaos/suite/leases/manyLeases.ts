@@ -46,7 +46,7 @@ export const leases: Scenario = scenarioOf({
   promise:
     'Renewed leases survive and all others expire, even while leaders are paused and ' +
     'clocks jump',
-  needs: ['leader'],
+  needs: [],
   clusterOptions: { fakeClock: true },
   seconds: 90,
   healLimitMs: 60_000,
@@ -91,16 +91,20 @@ async function runLeaseTest(stage: Stage): Promise<readonly CheckResult[]> {
 /** Pauses the leader for half a TTL, then shifts clocks for a full TTL, if the target can. */
 async function injectFaults(stage: Stage, check: () => Promise<void>): Promise<void> {
   const { capabilities } = stage.cluster;
+  const hasLeader = capabilities.has('leader');
   const checkAfter = (ttls: number) => stage.sleep(ttls * TTL_SECONDS * 1_000).then(check);
   for (let round = 1; round <= PAUSE_ROUNDS; round += 1) {
     stage.progress(`renewing some leases while others expire, round ${round} of ${PAUSE_ROUNDS}`);
     if (capabilities.has('pause'))
-      await stage.during(faults.pause('leader'), () => checkAfter(0.5));
+      await stage.during(faults.pause(hasLeader ? 'leader' : 'random'), () => checkAfter(0.5));
     await checkAfter(capabilities.has('pause') ? 0 : 1);
   }
   if (!capabilities.has('clock')) return;
   stage.progress('shifting clocks');
-  for (const fault of [faults.clockJump('leader'), faults.clockJump('follower', -3_600_000)]) {
+  for (const fault of [
+    faults.clockJump(hasLeader ? 'leader' : 'random'),
+    faults.clockJump(hasLeader ? 'follower' : 'random', -3_600_000),
+  ]) {
     await stage.during(fault, () => check().then(() => checkAfter(1)));
     await check();
   }

@@ -2,14 +2,18 @@
 import {
   violation,
   pass,
+  inParallel,
   suspiciousVerdict,
   noVerdict,
+  Unsupported,
   type FailVerdict,
   type TestVerdict,
   type StepMark,
   type Stage,
 } from '../../stage';
+import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
+import { isUnsupported } from '../validation/probeContext';
 import { leaseExpirySituations } from './expiry';
 import { grant, readValue, valueAt, type LeasedKey } from './leasedKeys';
 
@@ -167,7 +171,7 @@ const movedKeys: Situation = {
   category: 'data',
   trigger: 'fault',
   isSentByKubernetes: false,
-  needs: ['stop', 'ownStore', 'leader'],
+  needs: ['stop', 'ownStore'],
   seconds: 8,
   run: async (stage) => {
     const { client, names, random } = stage;
@@ -188,6 +192,7 @@ const movedKeys: Situation = {
       const title = 'A lease was not found after a restart, long before its TTL had elapsed';
       return violation(revoke.error, 'ok', { step: revoke, title });
     }
+    if (revoke.type !== 'ok' && isUnsupported(revoke)) throw new Unsupported(revoke.error);
     if (revoke.type !== 'ok') return noVerdict(revoke.error);
     const keptValues = { moved: '2', freed: '2', recreated: '2', long: '1' };
     const expected = { 'stays-with-old': 'nothing', ...keptValues };
@@ -197,7 +202,8 @@ const movedKeys: Situation = {
         if (actual !== value) return violation(actual, value, { step });
       }
     }
-    return pass({ members: names.length, 'keys read': Object.keys(expected).length });
+    const counts = { members: names.length, 'keys read': Object.keys(expected).length };
+    return (await listedLease(stage, [oldLease.id])) ?? pass(counts);
   },
 };
 
@@ -209,29 +215,34 @@ const revokedWhileRenewed: Situation = {
   category: 'locks',
   trigger: 'client',
   isSentByKubernetes: false,
-  needs: ['leader', 'ownStore'],
+  needs: ['ownStore'],
   seconds: 6,
   run: async (stage) => {
     const { client, names, random } = stage;
     const count = 60;
-    let revocations = 0;
-    for (let i = 0; i < count; i += 1) {
+    const revokedIds: string[] = [];
+    const problems: TestVerdict[] = [];
+    await inParallel(count, 6, async (i) => {
+      if (problems.length > 0) return;
       const key = `revoked-${i}`;
       const { value } = await stage.retried(() => client.leaseGrant({ ttlSeconds: 60 }));
       const id = value.lease;
       await stage.retried(() => client.put({ key, value: '1', lease: id }));
       if ((await valueAt(stage, key, 0)) === 'nothing') {
-        return suspiciousVerdict(`a read missed "${key}" right after its put`);
+        problems.push(suspiciousVerdict(`a read missed "${key}" right after its put`));
+        return;
       }
       const renewals = [...names.keys()].map((endpoint) => client.leaseKeepAlive(id, { endpoint }));
       const endpoint = random.integer(names.length);
       const revoked = await client.leaseRevoke(id, { endpoint });
-      if (revoked.type === 'ok') revocations += 1;
+      if (revoked.type === 'ok') revokedIds.push(id);
+      else if (isUnsupported(revoked)) throw new Unsupported(revoked.error);
       const problem = revoked.type === 'ok' ? await checkRevoked(stage, id, key) : undefined;
       await Promise.all(renewals);
-      if (problem !== undefined) return problem;
-    }
-    return pass({ revocations });
+      if (problem !== undefined) problems.push(problem);
+    });
+    if (problems.length > 0) return problems[0]!;
+    return (await listedLease(stage, revokedIds)) ?? pass({ revocations: revokedIds.length });
   },
 };
 

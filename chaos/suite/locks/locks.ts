@@ -2,6 +2,7 @@
 import { ElectionService, LockService } from '../../../src/api';
 import type { RequestOutcome } from '../../../src/client';
 import { violation, pass, hasResponse, noVerdict, type TestVerdict, type Stage } from '../../stage';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { checkLockUsers, LockUser } from './lockUsers';
 
@@ -16,10 +17,12 @@ const locksUnderKills: Situation = {
   category: 'locks',
   trigger: 'fault',
   isSentByKubernetes: false,
-  needs: ['kill', 'leader', 'ownStore'],
+  needs: ['kill', 'ownStore'],
   seconds: 15,
   run: async (stage) => {
     const { client, cluster, names, random } = stage;
+    // Skip the test at once on a store that has no locks.
+    await stage.retried(() => client.call(LockService.unlock, { key: Buffer.from('none') }));
     const users = Array.from({ length: USER_COUNT }, (_, i) => new LockUser(client, random, i));
     let isOver = false;
     const working = Promise.all(users.map((user) => user.work(() => isOver)));
@@ -93,17 +96,19 @@ async function runLostLease(stage: Stage, { acquire }: Service): Promise<TestVer
 }
 
 export const lockSituations: readonly Situation[] = [
-  locksUnderKills,
-  ...services.map((service): Situation => ({
-    name: service.name,
-    promise: service.promise,
-    failureTitle: service.failureTitle,
-    category: 'locks',
-    trigger: 'client',
-    isSentByKubernetes: false,
-    needs: ['ownStore'],
-    clusterOptions: { memberCount: 1 },
-    seconds: 3,
-    run: (stage) => runLostLease(stage, service),
-  })),
+  withAftermathChecks(locksUnderKills),
+  ...services.map((service) =>
+    withAftermathChecks({
+      name: service.name,
+      promise: service.promise,
+      failureTitle: service.failureTitle,
+      category: 'locks',
+      trigger: 'client',
+      isSentByKubernetes: false,
+      needs: ['ownStore'],
+      clusterOptions: { memberCount: 1 },
+      seconds: 3,
+      run: (stage) => runLostLease(stage, service),
+    }),
+  ),
 ];

@@ -3,6 +3,7 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { violation, pass, noVerdict, watchMark, type TestVerdict, type Stage } from '../../stage';
 import { nthKey } from '../filling';
 import { grant, readValue } from '../leases/leasedKeys';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { shortLog } from '../snapshots/leftBehind';
 import { disorderIn, Listener } from '../watches/listener';
@@ -179,4 +180,6 @@ const idWraparound: Situation = {
   },
 };
 
-export const longLifeSituations: readonly Situation[] = [monthsOfOperation, idWraparound];
+export const longLifeSituations: readonly Situation[] = [monthsOfOperation, idWraparound].map(
+  withAftermathChecks,
+);

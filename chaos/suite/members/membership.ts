@@ -130,9 +130,11 @@ const joinWhileOneIsDown: Situation = {
     // The new member is never started. Its URL is an alias for the member that is down.
     const peerUrls = [cluster.peerUrl(name).replace('127.0.0.1', 'localhost')];
     let last: RequestOutcome<unknown> | undefined;
+    let isIndeterminate = false;
     const add = async (): Promise<string> => {
       const added = await client.memberAdd({ peerUrls }, { endpoint: leader });
       last = added;
+      isIndeterminate ||= added.type === 'info';
       if (added.type === 'ok') return '';
       if (added.code === 'unimplemented') return added.error;
       throw new Error(added.error);
@@ -144,15 +146,20 @@ const joinWhileOneIsDown: Situation = {
       const problem = await waitFor(add, { what, limitMs: LIMIT_MS, intervalMs: 500, signal });
       if (problem !== '') return noVerdict(problem);
       const members = await listMembers(stage, leader);
-      const isListed = members.some(({ peerURLs }) => peerURLs.includes(peerUrls[0]!));
-      return isListed
+      const { length } = members.filter(({ peerURLs }) => peerURLs.includes(peerUrls[0]!));
+      if (length > 1) {
+        const details = { step: lastList, title: 'An added member was listed more than once' };
+        return violation(`${length} members with its peer URL`, '1 member', details);
+      }
+      return length === 1
         ? pass({ members: members.length })
         : suspiciousVerdict('the added member is not listed');
     } catch (error) {
       stage.signal.throwIfAborted();
       // A leader change suggests unstable connections, for which etcd may rightly reject the add.
       if ((await stage.highest('raftTerm')) !== term) return noVerdict('the leader changed');
-      if (last === undefined || last.type === 'ok') throw error;
+      // A timeout proves nothing on a busy machine, and makes later attempts fail as duplicates.
+      if (last?.type !== 'fail' || isIndeterminate) throw error;
       return violation(last.error, 'success, as four of six members are a quorum', { step: last });
     }
   },

@@ -7,7 +7,7 @@ import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../
 import { TargetError } from '../../target';
 import { grant, valueAt } from '../leases/leasedKeys';
 import type { Situation } from '../situation';
-import { cutOff, untilServes } from '../snapshots/leftBehind';
+import { cutOff, nonLeaders, untilServes } from '../snapshots/leftBehind';
 import { changeMembers, lastList, listMembers } from './membership';
 
 interface ReadResult {
@@ -122,14 +122,15 @@ const partitionedReads: Situation = {
   category: 'reads',
   trigger: 'fault',
   isSentByKubernetes: true,
-  needs: ['partition', 'pause', 'leader', 'ownStore'],
+  needs: ['partition', 'pause', 'ownStore'],
   seconds: 12,
   run: async (stage) => {
     let [kinds, answered] = [0, 0];
     for (const isLeader of [true, false]) {
       const names = await writeOldState(stage);
-      const { leader, followers } = await stage.roles();
-      const endpoint = isLeader ? leader : stage.random.pick(followers);
+      const followers = await nonLeaders(stage);
+      const leader = [...stage.names.keys()].find((member) => !followers.includes(member));
+      const endpoint = isLeader && leader !== undefined ? leader : stage.random.pick(followers);
       const result = await queryAfterPause(
         stage,
         endpoint,
@@ -255,6 +256,12 @@ const removedMemberReturns: Situation = {
       return violation(`${name} is listed`, `no ${name}`, { step: lastList, kind: stillListed });
     }
     if (alwaysDisrupts) {
+      // Measure without the removed member again, in case the machine became busy meanwhile.
+      await cutOff(stage, endpoint);
+      await untilServes(stage, leader);
+      if (await hasElection(() => stage.sleep(RETURN_COUNT * CAMPAIGN_MS))) {
+        return noVerdict(`the leader also changes without ${name}`);
+      }
       return violation(`an election whenever ${name} came back`, 'no election', {
         kind: disruption,
       });

@@ -2,6 +2,7 @@
 import { AuthService, LockService } from '../../../src/api';
 import type { RequestOutcome } from '../../../src/client';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
+import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../situation';
 import { PASSWORD, userAddRequest } from './calls';
 
@@ -103,13 +104,10 @@ async function runAbandonedWait(stage: Stage): Promise<TestVerdict> {
   const session = await Users.begin(stage);
   const { key, response } = await session.lock('u', GIVE_UP_MS);
   const step = await response;
-  const endMs = performance.now() + GONE_LIMIT_MS;
-  while (await session.keyExists(key)) {
-    if (performance.now() > endMs) {
-      const actual = `"${key}" is still queued ${GONE_LIMIT_MS / 1_000} s after the client gave up`;
-      return violation(actual, 'no such key', { step });
-    }
-    await stage.sleep(100);
+  const isGone = async (): Promise<boolean> => !(await session.keyExists(key));
+  if (!(await withinResponsiveTime(stage, GONE_LIMIT_MS, isGone))) {
+    const actual = `"${key}" is still queued ${GONE_LIMIT_MS / 1_000} s after the client gave up`;
+    return violation(actual, 'no such key', { step });
   }
   return pass({ 'locks given up': 1 });
 }

@@ -1,8 +1,17 @@
 /** Tests that a member enforces role changes made while it was down, once it has caught up. */
 import { op } from '../../../src/history';
-import { violation, pass, inParallel, noVerdict, type TestVerdict, type Stage } from '../../stage';
+import {
+  violation,
+  pass,
+  inParallel,
+  noVerdict,
+  Unsupported,
+  type TestVerdict,
+  type Stage,
+} from '../../stage';
 import { waitFor } from '../../wait';
 import type { Situation } from '../situation';
+import { nonLeaders } from '../snapshots/leftBehind';
 import { Matrix } from './matrix';
 import { GuardedStore } from './store';
 import { PERM_TYPE_LEGEND } from './describeGrants';
@@ -20,8 +29,8 @@ const WRITERS_COUNT = 100;
 
 async function runDowntime(stage: Stage, downtime: Downtime): Promise<TestVerdict> {
   // Pick the follower before auth is on, and not the first member, which gets root's requests.
-  const { followers } = await stage.roles();
-  const endpoint = followers.find((index) => index !== 0)!;
+  const endpoint = (await nonLeaders(stage)).find((index) => index !== 0);
+  if (endpoint === undefined) throw new Unsupported('the test needs a second member');
   const name = stage.names[endpoint]!;
   const accessMatrix = await Matrix.begin(stage);
   for (let round = 0; round < downtime.rounds; round++) {
@@ -89,7 +98,7 @@ export const memberSituations: readonly Situation[] = [
     category: 'access',
     trigger: 'fault',
     isSentByKubernetes: false,
-    needs: ['kill', 'ownStore', 'leader'],
+    needs: ['kill', 'ownStore'],
     seconds: 20,
     run: (stage) => runDowntime(stage, { rounds: 2, entries: 0 }),
   },

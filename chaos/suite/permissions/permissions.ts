@@ -1,4 +1,5 @@
 /** Targeted tests of users, roles and permissions, on clusters with authentication enabled. */
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { changedPermission } from './changes';
 import type { RequestCategory } from './draws';
@@ -83,7 +84,7 @@ const matrices: readonly MatrixSpec[] = [
 ];
 
 function matrixSituation({ name, promise, failureTitle, ...options }: MatrixSpec): Situation {
-  return {
+  const situation: Situation = {
     name,
     promise,
     failureTitle,
@@ -95,6 +96,7 @@ function matrixSituation({ name, promise, failureTitle, ...options }: MatrixSpec
     seconds: 5,
     run: (stage) => runMatrix(stage, options),
   };
+  return options.area === 'watches' ? withAftermathChecks(situation) : situation;
 }
 
 export const permissionSituations: readonly Situation[] = [

@@ -160,7 +160,6 @@ export function costSituation(growth: Growth): Situation {
     needs: ['ownStore'],
     clusterOptions: { memberCount: 1 },
     seconds: 20,
-    tags: ['measured'],
     run: (stage) => compareCosts(stage, growth),
   };
 }

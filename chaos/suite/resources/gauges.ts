@@ -1,21 +1,28 @@
 /** Reads the gauges that a member exposes at /metrics. */
 import type { Scrape } from '../../../src/advice';
 import { metricsUrl } from '../../../src/client';
-import { Unsupported, type Stage } from '../../stage';
+import { Undecided, Unsupported, type Stage } from '../../stage';
 import { scrapeMetrics } from '../../stage/gauges/scrapeMetrics';
-import { waitFor } from '../../wait';
 
 /** Values by metric name; series with the same name are summed. */
 export type Gauges = Scrape['numbers'];
 
+/** Attempts to read the metrics of a member that is too busy to respond. */
+const ATTEMPTS = 6;
+
+/** @throws Unsupported if the member serves no metrics. */
 export async function gaugesOf({ cluster, signal }: Stage, endpoint: number): Promise<Gauges> {
-  const { clientUrl } = cluster.members()[endpoint]!;
+  const { clientUrl, name } = cluster.members()[endpoint]!;
   const { tls } = cluster.access;
-  const read = async (): Promise<Gauges> =>
-    (await scrapeMetrics(metricsUrl(clientUrl, tls), tls)).numbers;
-  try {
-    return await waitFor(read, { what: 'the metrics of a member', limitMs: 10_000, signal });
-  } catch (error) {
-    throw new Unsupported((error as Error).message);
+  for (let attempt = 1; ; attempt += 1) {
+    signal.throwIfAborted();
+    try {
+      return (await scrapeMetrics(metricsUrl(clientUrl, tls), tls)).numbers;
+    } catch (error) {
+      const { message } = error as Error;
+      const reason = `the metrics of ${name} cannot be read: ${message}`;
+      if (!message.includes('timed out')) throw new Unsupported(reason);
+      if (attempt === ATTEMPTS) throw new Undecided(reason);
+    }
   }
 }

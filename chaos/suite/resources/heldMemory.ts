@@ -8,12 +8,14 @@ import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
 import type { Situation } from '../situation';
 import { Listener } from '../watches/listener';
+import { withAftermathChecks } from './aftermath';
 import { gaugesOf } from './gauges';
 import { MIB } from '../../../src/basics/sizes';
 
 const CONCURRENCY = 16;
 /** Memory that has not been released after this long counts as leaked. */
 const SETTLE_MS_DEFAULT = 15_000;
+const ROUND_MS = 500;
 const WAIT_LIMIT_MS = 120_000;
 /** Number of operations of each kind in each of the test's two passes. */
 const OPERATIONS_PER_KIND = 2_500;
@@ -79,13 +81,13 @@ async function settledMemory(
   settleMs: number,
 ): Promise<Memory> {
   let lowest = await memoryOf();
-  for (let endMs = performance.now() + settleMs; lowest.bytes > allowedBytes;) {
-    if (performance.now() > endMs) break;
+  // Count rounds instead of time: it is their garbage that makes the member collect.
+  for (let rounds = 0; lowest.bytes > allowedBytes && rounds * ROUND_MS < settleMs; rounds += 1) {
     // Send reads to create garbage: an idle member may not run its GC for minutes.
     await inParallel(200, CONCURRENCY, () => stage.client.range({ key: 'k', end: 'l' }));
-    await stage.sleep(500);
+    await stage.sleep(ROUND_MS);
     const current = await memoryOf();
-    if (current.bytes < 0.98 * lowest.bytes) endMs = performance.now() + settleMs;
+    if (current.bytes < 0.98 * lowest.bytes) rounds = -1;
     if (current.bytes < lowest.bytes) lowest = current;
   }
   return lowest;
@@ -108,7 +110,6 @@ export function memoryLeakSituation(
     // Keep few log entries, so that the in-memory log has stopped growing by the second pass.
     clusterOptions: { memberCount: 1, snapshotCount: 1_000, catchUpEntries: 1_000 },
     seconds: 60,
-    tags: ['measured'],
     run: async (stage) => {
       let compacted = 0;
       const work = async (): Promise<void> => {
@@ -133,4 +134,6 @@ export function memoryLeakSituation(
   };
 }
 
-export const memorySituations: readonly Situation[] = [memoryLeakSituation(OPERATIONS_PER_KIND)];
+export const memorySituations: readonly Situation[] = [
+  withAftermathChecks(memoryLeakSituation(OPERATIONS_PER_KIND)),
+];

@@ -1,9 +1,10 @@
 /** Tests that a member's gauges return to their previous values after clients have left. */
 import { FROM_KEY } from '../../../src/client';
-import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
+import { violation, pass, inParallel, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { ignoredCompaction } from '../ignoredCompaction';
 import type { Situation } from '../situation';
 import { Listener } from '../watches/listener';
+import { unrecoveredGauges } from './aftermath';
 import { gaugesOf, type Gauges } from './gauges';
 
 /** The gauges that must return to their previous values, each with its allowed excess. */
@@ -14,43 +15,20 @@ const gaugeSlack: Readonly<Record<string, number>> = {
   etcd_debugging_mvcc_slow_watcher_total: 0,
   etcd_debugging_mvcc_watch_stream_total: 0,
 };
-const SETTLE_MS = 15_000;
 
-function changedGauges(before: Gauges, now: Gauges): readonly string[] {
-  return Object.entries(gaugeSlack).flatMap(([name, slack]) => {
-    const [oldValue, newValue] = [before.get(name), now.get(name)];
-    if (oldValue === undefined || newValue === undefined) return [];
-    // A gauge with no slack must not fall either, which would mean a double decrement.
-    const isWrong = newValue - oldValue > slack || (slack === 0 && newValue < oldValue);
-    return isWrong ? [`${name} ${newValue}, was ${oldValue}`] : [];
-  });
+function isWrong(name: string, growth: number): boolean {
+  const slack = gaugeSlack[name];
+  // A gauge with no slack must not fall either, which would mean a double decrement.
+  return slack !== undefined && (growth > slack || (slack === 0 && growth < 0));
 }
 
-/** Waits for the gauges to recover, as long as they keep improving: a busy member is slow. */
 async function expectRecovery(stage: Stage, before: Gauges): Promise<TestVerdict> {
   const names = Object.keys(gaugeSlack).filter((name) => before.has(name));
   if (names.length === 0) return noVerdict('the store exports no gauge that shows a leak');
-  let lowestSum = Infinity;
-  for (let endMs = performance.now() + SETTLE_MS; ;) {
-    const now = await gaugesOf(stage, 0);
-    const changes = changedGauges(before, now);
-    if (changes.length === 0) return pass({ gauges: names.length });
-    const sum = names.reduce(
-      (total, name) => total + Math.abs(now.get(name)! - before.get(name)!),
-      0,
-    );
-    if (sum < 0.9 * lowestSum) {
-      lowestSum = sum;
-      endMs = performance.now() + SETTLE_MS;
-    }
-    if (performance.now() > endMs) {
-      return violation(
-        `${changes.join('; ')}, unchanged for ${SETTLE_MS / 1_000} s`,
-        'the earlier values',
-      );
-    }
-    await stage.sleep(500);
-  }
+  const changes = await unrecoveredGauges(stage, 0, before, isWrong);
+  return changes === undefined
+    ? pass({ gauges: names.length })
+    : violation(changes, 'the earlier values');
 }
 
 const STREAM_COUNT = 40;
@@ -118,7 +96,7 @@ const compactedWatchesLeft: Situation = {
     const streams = 60;
     const watches = 100;
     let canceledCount = 0;
-    for (let i = 0; i < streams; i += 1) {
+    await inParallel(streams, 3, async () => {
       using listener = new Listener(stage);
       const request = { key: '\0', end: FROM_KEY, revision: 1 };
       for (let id = 1; id <= watches; id += 1) {
@@ -126,7 +104,7 @@ const compactedWatchesLeft: Situation = {
       }
       await stage.sleep(random.integer(200));
       canceledCount += listener.of('canceled').length;
-    }
+    });
     if (canceledCount === 0) {
       return (await ignoredCompaction(stage, 5)) ?? noVerdict('no watch was canceled as compacted');
     }

@@ -14,6 +14,12 @@ export const shortLog: TargetOptions = { snapshotCount: 50, catchUpEntries: 60 }
 const ENTRIES_MISSED = 160;
 const LIMIT_MS = 20_000;
 
+/** Returns the endpoints of the followers, or of all members if the store has no leader. */
+export async function nonLeaders(stage: Stage): Promise<readonly number[]> {
+  const hasLeader = stage.cluster.capabilities.has('leader');
+  return hasLeader ? (await stage.roles()).followers : [...stage.names.keys()];
+}
+
 export async function cutOff(stage: Stage, endpoint: number): Promise<void> {
   const name = stage.names[endpoint]!;
   const others = stage.names.filter((other) => other !== name);

@@ -54,7 +54,10 @@ const nestedWrites: Situation = {
     }
     // A store that rejects all nested transactions proves nothing about its quota.
     if (nested.code !== plain.code) return noVerdict(`failed for another reason: ${nested.error}`);
-    return pass({ refused: 2 });
+    const read = await stage.done(client.range({ key: put.key }));
+    if (read.value.kvs.length === 0) return pass({ refused: 2 });
+    const title = 'A transaction that was rejected for lack of space wrote its key';
+    return violation('the key', 'no key', { step: read, title });
   },
 };
 

@@ -21,6 +21,7 @@ import {
 import { readValue, valueAt } from '../leases/leasedKeys';
 import { listMembers } from '../members/membership';
 import { GuardedStore } from '../permissions/store';
+import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
 
 const singleMember = {
@@ -179,7 +180,7 @@ const leases: Situation = {
         step: revoked,
       });
     }
-    return pass({ leases: granted.length });
+    return (await listedLease(stage, granted)) ?? pass({ leases: granted.length });
   },
 };
 

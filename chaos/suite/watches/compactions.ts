@@ -1,8 +1,8 @@
 /** Targeted tests in which a compaction coincides with deletes and writes. */
-import { FROM_KEY } from '../../../src/client';
 import { violation, pass, watchMark } from '../../stage';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
-import { eventsUntil } from './listener';
+import { eventsSince } from './listener';
 
 /** A watch may start at the compacted revision, and must still get that revision's events. */
 const watchFromCompaction: Situation = {
@@ -21,11 +21,12 @@ const watchFromCompaction: Situation = {
     await stage.done(client.put({ key: 'b', value: '1' }));
     const { revision } = await stage.done(client.deleteRange({ key: 'a' }));
     await stage.done(client.compact({ revision, physical: true }));
-    const events = await eventsUntil(stage, { key: '\0', end: FROM_KEY, revision }, { count: 1 });
-    const [first] = events;
-    if (first === 'delete "a"') return pass({ events: events.length });
-    return violation(first ?? 'no event', 'delete "a"', { step: watchMark() });
+    const events = await eventsSince(stage, revision);
+    if (events === 'delete "a"') return pass({ events: 1 });
+    return violation(events, 'delete "a"', { step: watchMark() });
   },
 };
 
-export const compactionSituations: readonly Situation[] = [watchFromCompaction];
+export const compactionSituations: readonly Situation[] = [watchFromCompaction].map(
+  withAftermathChecks,
+);

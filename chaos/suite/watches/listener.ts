@@ -1,10 +1,11 @@
 /** Watch streams for tests, which record each message in arrival order. */
 import type { WatchResponse } from '../../../src/api';
-import type { WatchInit, WatchStream } from '../../../src/client';
+import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/client';
 import {
   hasResponse,
   violation,
   Undecided,
+  Unsupported,
   watchMark,
   type FailVerdict,
   type TestVerdict,
@@ -24,16 +25,23 @@ export interface WatchMessage {
   readonly text: string;
   /** Set for a cancellation that is also the response to the create request. */
   readonly isRejection?: true;
+  /** For an event: the key's previous value, if the store sent one. */
+  readonly previousValue?: string | undefined;
+  /** For an event: whether its response was marked as incomplete. */
+  readonly isFragment?: boolean;
 }
 
 const WAIT_LIMIT_MS = 90_000;
 /** etcd serves watches that are behind every 100 ms, so this wait spans two such passes. */
 const SETTLE_MS = 250;
+const BARRIER_EVENT = 'put "barrier" = ""';
 
 /** One stream of watches. Disposing of it closes the stream. */
 export class Listener implements Disposable {
   readonly messages: WatchMessage[] = [];
   readonly stream: WatchStream;
+  /** Number of responses that had events. */
+  eventResponses = 0;
   private readonly audit: WatchAudit;
 
   constructor(
@@ -46,6 +54,7 @@ export class Listener implements Disposable {
       {
         onResponse: (response) => {
           this.audit.observe(response);
+          if (response.events.length > 0) this.eventResponses += 1;
           for (const message of messagesIn(response)) this.messages.push(message);
         },
         onEnd: ({ error }) =>
@@ -91,6 +100,20 @@ export class Listener implements Disposable {
     throw new Undecided(`events were still arriving after ${WAIT_LIMIT_MS} ms`);
   }
 
+  /**
+   * Puts the key `barrier`, and waits until this watch (default: any) delivers it or ends. Events come
+   * in order, so a watch is then complete up to the barrier, whose revision is returned.
+   */
+  async untilBarrier(watchId?: number): Promise<number> {
+    const put = this.stage.client.put({ key: 'barrier', value: '' });
+    const { revision } = await this.stage.done(put);
+    const isComplete = (): boolean =>
+      this.of('event', watchId).some(({ text }) => text === BARRIER_EVENT) ||
+      this.of('canceled', watchId).length > 0;
+    await this.untilOrIdle(isComplete);
+    return revision;
+  }
+
   /** Gives responses that should not come time to arrive, where no later event can prove that. */
   async settle(): Promise<void> {
     await this.stage.sleep(SETTLE_MS);
@@ -98,10 +121,19 @@ export class Listener implements Disposable {
     await this.stage.client.range({ key: 'still' }, { endpoint: this.endpoint });
   }
 
-  /** Creates a watch with this id, and returns whether it was confirmed in time. */
-  async create(watchId: number, request: WatchInit, limitMs = 5_000): Promise<boolean> {
+  /** Creates a watch with this id, and returns whether the store confirmed it. */
+  async create(watchId: number, request: WatchInit, limitMs?: number): Promise<boolean> {
     this.stream.create({ ...request, watchId: BigInt(watchId) });
-    return this.until(() => this.of('created', watchId).length > 0, limitMs);
+    const isCreated = (): boolean => this.of('created', watchId).length > 0;
+    return limitMs === undefined ? this.untilOrIdle(isCreated) : this.until(isCreated, limitMs);
+  }
+
+  /** Waits until a requested watch is confirmed. Skips the test on a store that ignores its id. */
+  async requireWatch(watchId: number): Promise<void> {
+    if (await this.untilOrIdle(() => this.of('created', watchId).length > 0)) return;
+    const [end] = this.of('ended');
+    if (end !== undefined) throw new Undecided(`the watch stream ${end.text}`);
+    throw new Unsupported('the store did not confirm a watch whose id the client chose');
   }
 
   [Symbol.dispose](): void {
@@ -113,10 +145,14 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
   const { created, canceled, cancelReason, events } = response;
   const watchId = Number(response.watchId);
   const revision = Number(response.header?.revision ?? 0n);
-  const messages: WatchMessage[] = events.map(({ type, kv }) => {
-    const text = eventText(type, kv);
-    return { kind: 'event', watchId, revision: Number(kv?.modRevision ?? 0n), text };
-  });
+  const messages: WatchMessage[] = events.map(({ type, kv, prevKv }) => ({
+    kind: 'event',
+    watchId,
+    revision: Number(kv?.modRevision ?? 0n),
+    text: eventText(type, kv),
+    previousValue: prevKv?.value.toString(),
+    isFragment: response.fragment,
+  }));
   if (created) messages.push({ kind: 'created', watchId, revision, text: 'created' });
   if (canceled) {
     const text = `canceled (${cancelReason || 'compacted'})`;
@@ -134,27 +170,15 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
   return messages;
 }
 
-export interface EventWaitOptions {
-  /** Number of events to wait for; the wait also ends when the store is idle. */
-  readonly count: number;
-  /** Index of the member to watch. Default 0. */
-  readonly endpoint?: number;
-}
-
-/** Opens a watch and returns its events as text, including a cancellation by the store. */
-export async function eventsUntil(
-  stage: Stage,
-  request: WatchInit,
-  { count, endpoint = 0 }: EventWaitOptions,
-): Promise<readonly string[]> {
-  using listener = new Listener(stage, endpoint);
-  const received = (): readonly string[] =>
-    listener.messages
-      .filter(({ kind }) => kind !== 'created' && kind !== 'progress')
-      .map(({ text }) => text);
-  listener.stream.create(request);
-  await listener.untilOrIdle(() => received().length >= count);
-  return received();
+/** Returns all events since a revision as text, including a cancellation by the store. */
+export async function eventsSince(stage: Stage, revision: number): Promise<string> {
+  using listener = new Listener(stage);
+  listener.stream.create({ key: '\0', end: FROM_KEY, revision });
+  await listener.untilBarrier();
+  const texts = listener.messages
+    .filter(({ kind, text }) => kind !== 'created' && kind !== 'progress' && text !== BARRIER_EVENT)
+    .map(({ text }) => text);
+  return texts.join(', ') || 'no event';
 }
 
 function eventText(

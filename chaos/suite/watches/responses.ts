@@ -1,20 +1,24 @@
 /** Test cases for watch responses: progress, fragments, watch ids and previous values. */
-import type { WatchResponse } from '../../../src/api';
+import { findingKinds } from '../../../models';
 import { FROM_KEY } from '../../../src/client';
 import {
   violation,
   pass,
+  inParallel,
   noVerdict,
   Unsupported,
   watchMark,
-  type TestVerdict,
   type StepMark,
 } from '../../stage';
 import { nthKey } from '../filling';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { Listener, overtakenEvent } from './listener';
 
 const allKeys = { key: '\0', end: FROM_KEY } as const;
+
+/** Notifications that may still be outdated after a write, because they were already queued. */
+const OUTDATED_MAX = 20;
 
 /** Tests periodic progress notifications. Clients resume from them, so they must be correct. */
 const periodicProgress: Situation = {
@@ -33,22 +37,26 @@ const periodicProgress: Situation = {
       (await stage.done(client.put({ key: 'busy', value: '1' }))).revision;
     await put();
     using listener = new Listener(stage);
-    await listener.create(1, { key: 'quiet', progressNotify: true });
+    listener.stream.create({ key: 'quiet', progressNotify: true, watchId: 1n });
+    await listener.requireWatch(1);
     await listener.create(2, { key: 'quiet' });
     await listener.create(3, { ...allKeys, revision: 1, progressNotify: true });
     const progressOf = (id: number): number => listener.of('progress', id).length;
-    if (!(await listener.until(() => progressOf(1) > 0, 15_000))) {
+    if (!(await listener.untilOrIdle(() => progressOf(1) > 0))) {
       // The notification interval is known only for an etcd that this run started.
       const isIntervalKnown = stage.cluster.description.target === 'etcd';
       if (isIntervalKnown)
-        return violation('no notification in 15 s', 'one each second', { step: watchMark(1) });
-      throw new Unsupported('the store sent no periodic progress notification within 15 s');
+        return violation('no notification', 'one each second', { step: watchMark(1) });
+      throw new Unsupported('the store sent no periodic progress notification while it was idle');
     }
     const newest = await put();
     const hasProgressed = (id: number): boolean =>
       listener.of('progress', id).some(({ revision }) => revision >= newest);
-    const haveArrived = await listener.untilOrIdle(() => hasProgressed(1) && hasProgressed(3));
-    if (!haveArrived) {
+    const haveArrived = (): boolean => hasProgressed(1) && hasProgressed(3);
+    // A store that repeats an outdated notification is never idle, so limit their number too.
+    const countMax = progressOf(1) + OUTDATED_MAX;
+    await listener.untilOrIdle(() => haveArrived() || progressOf(1) > countMax);
+    if (!haveArrived()) {
       const id = hasProgressed(1) ? 3 : 1;
       const last = listener.of('progress', id).at(-1);
       return violation(last?.text ?? 'no progress', `progress to ${newest}`, {
@@ -82,32 +90,31 @@ const fragments: Situation = {
       const key = nthKey('k', i);
       await stage.done(client.put({ key, value }));
     }
-    const responses: WatchResponse[] = [];
-    const stream = stage.watch({
-      onResponse: (response) => responses.push(response),
-    });
-    try {
-      stream.create({ ...allKeys, revision: 2, fragment: true, watchId: 1n });
-      const received = (): readonly string[] =>
-        responses.flatMap(({ events }) => events.map(({ kv }) => kv!.key.toString()));
-      await stage.becomesTrue(30_000, () => received().length >= count);
-      await stage.sleep(200);
-      const expected = Array.from({ length: count }, (_, i) => nthKey('k', i));
-      const step = watchMark(1);
-      if (received().join() !== expected.join()) {
-        const actual = `events of ${received().join(', ') || 'no key'}`;
-        return violation(actual, expected.join(', '), { step });
-      }
-      const eventResponses = responses.filter(({ events }) => events.length > 0);
-      if (eventResponses.at(-1)!.fragment) {
-        const title = 'The last response of a fragmented watch was marked as incomplete';
-        return violation('the fragment flag on the final response', 'none', { step, title });
-      }
-      // A store may send each revision separately, and then needs no fragments.
-      return pass({ events: count, 'answers after the first': eventResponses.length - 1 });
-    } finally {
-      stream.close();
+    using listener = new Listener(stage);
+    listener.stream.create({ ...allKeys, revision: 2, fragment: true, watchId: 1n });
+    await listener.requireWatch(1);
+    await listener.untilOrIdle(() => listener.of('event').length >= count);
+    const isLastIncomplete = listener.of('event').at(-1)?.isFragment;
+    const responses = listener.eventResponses;
+    const barrier = await listener.untilBarrier(1);
+    const received = listener
+      .of('event')
+      .filter(({ revision }) => revision !== barrier)
+      .map(({ text }) => text);
+    const expected = Array.from(
+      { length: count },
+      (_, i) => `put "${nthKey('k', i)}" = ${value.length} bytes`,
+    );
+    const step = watchMark(1);
+    if (received.join() !== expected.join()) {
+      return violation(received.join(', ') || 'no event', expected.join(', '), { step });
     }
+    if (isLastIncomplete) {
+      const title = 'The last response of a fragmented watch was marked as incomplete';
+      return violation('the fragment flag on the final response', 'none', { step, title });
+    }
+    // A store may send each revision separately, and then needs no fragments.
+    return pass({ events: count, 'answers after the first': responses - 1 });
   },
 };
 
@@ -116,6 +123,7 @@ interface RecordedWrite {
   readonly key: string;
   /** The key's previous value; undefined if it did not exist. */
   readonly before: string | undefined;
+  readonly isDeletion: boolean;
 }
 
 /** Tests that an event has its previous value, which may be absent only if it was compacted. */
@@ -142,27 +150,26 @@ const previousValues: Situation = {
         : await stage.done(client.put({ key, value: String(i) }));
       if (isDeletion) currentValues.delete(key);
       else currentValues.set(key, String(i));
-      written.push({ revision, key, before });
+      written.push({ revision, key, before, isDeletion });
     }
-    const compacted = written[5 + random.integer(20)]!.revision;
+    // Compact at a put, since `watch-from-compaction` reports a deletion that is lost there.
+    const compacted = random.pick(written.slice(5, 25).filter((one) => !one.isDeletion)).revision;
     await stage.done(client.compact({ revision: compacted, physical: true }));
     const expected = written.filter(({ revision }) => revision >= compacted);
-    const events: WatchResponse['events'][number][] = [];
-    const stream = stage.watch({
-      onResponse: (response) => events.push(...response.events),
-    });
-    try {
-      stream.create({ ...allKeys, revision: compacted, prevKv: true });
-      // Missing events are tolerated here: other tests cover them, and some versions drop one.
-      await stage.becomesTrue(5_000, () => events.length >= expected.length);
-    } finally {
-      stream.close();
+    using listener = new Listener(stage);
+    listener.stream.create({ ...allKeys, revision: compacted, prevKv: true });
+    const barrier = await listener.untilBarrier();
+    const events = listener.of('event').filter(({ revision }) => revision !== barrier);
+    if (events.length === 0) return noVerdict('the watch got no event');
+    const [revisions, expectedRevisions] = [events, expected].map((list) =>
+      list.map(({ revision }) => revision).join(', '),
+    );
+    if (revisions !== expectedRevisions) {
+      const details = { step: watchMark(), kind: findingKinds.missed };
+      return violation(`revisions ${revisions}`, expectedRevisions!, details);
     }
-    if (events.length === 0) return noVerdict('no events in 5 s');
-    for (const { kv, prevKv } of events) {
-      const revision = Number(kv!.modRevision);
-      const { key, before } = expected.find((write) => write.revision === revision)!;
-      const received = prevKv?.value.toString();
+    for (const [i, { revision, previousValue: received }] of events.entries()) {
+      const { key, before } = expected[i]!;
       if (received === before || (received === undefined && revision <= compacted)) continue;
       const format = (value: string | undefined): string => (value === undefined ? 'none' : value);
       const actual = `"${key}" at revision ${revision} has the previous value ${format(received)}`;
@@ -171,6 +178,11 @@ const previousValues: Situation = {
     return pass({ events: events.length });
   },
 };
+
+const REUSE_ROUNDS = 2;
+/** Enough events to fill the buffers of a stream that is not read. */
+const BACKLOG_COUNT = 64;
+const BACKLOG_VALUE_BYTES = 20_000;
 
 /** An event in flight when its watch is canceled must not reach the next watch with that id. */
 const reusedIds: Situation = {
@@ -185,49 +197,45 @@ const reusedIds: Situation = {
   seconds: 12,
   tags: ['unreported'],
   run: async (stage) => {
-    const { client, random } = stage;
-    const rounds = 200;
-    using listener = new Listener(stage);
-    const stop = new AbortController();
-    const writers = Array.from({ length: 8 }, async () => {
-      while (!stop.signal.aborted) await client.put({ key: 'old', value: '1' });
-    });
-    const awaitNth = (kind: 'created' | 'canceled', count: number): Promise<boolean> =>
-      listener.until(() => listener.of(kind).length >= count, 20_000);
-    try {
-      for (let round = 0; round < 2 * rounds; round += 1) {
-        listener.stream.create({ key: round % 2 === 0 ? 'old' : 'new', watchId: 1n });
-        if (!(await awaitNth('created', round + 1))) return noVerdict('watch not created');
-        await stage.sleep(random.integer(4));
-        listener.stream.cancel(1n);
-        if (!(await awaitNth('canceled', round + 1))) return noVerdict('no cancellation in 20 s');
-        const stray = round % 2 === 1 ? strayEvent(listener) : undefined;
-        if (stray !== undefined) return stray;
+    const writer = stage.connect();
+    const put = () =>
+      stage.done(writer.put({ key: 'old', value: 'x'.repeat(BACKLOG_VALUE_BYTES) }));
+    let events = 0;
+    for (let round = 0; round < REUSE_ROUNDS; round += 1) {
+      using listener = new Listener(stage);
+      const { stream } = listener;
+      stream.create({ key: 'old', watchId: 1n });
+      await listener.requireWatch(1);
+      // Stop reading, so that the cancellation finds events that are still queued in the member.
+      stream.pause();
+      await inParallel(BACKLOG_COUNT, 16, put);
+      const writing = inParallel(8, 8, put);
+      stream.cancel(1n);
+      await Promise.all([writing, stage.sleep(100)]);
+      stream.resume();
+      const isCanceled = await listener.untilOrIdle(() => listener.of('canceled').length > 0);
+      if (!isCanceled) return noVerdict('the watch was not canceled');
+      const oldCount = listener.of('event').length;
+      stream.create({ key: 'barrier', watchId: 1n });
+      const isCreated = await listener.untilOrIdle(() => listener.of('created').length > 1);
+      if (!isCreated) return noVerdict('the second watch was not created');
+      const { revision } = await stage.done(writer.put({ key: 'barrier', value: '' }));
+      await listener.untilOrIdle(() => listener.of('event').length > oldCount);
+      const first = listener.of('event')[oldCount];
+      if (first === undefined) return noVerdict('the second watch got no event');
+      if (first.revision !== revision) {
+        const step: StepMark = ({ f, key }) => f === 'watch' && key === 'barrier';
+        return violation(`${first.text} at revision ${first.revision}`, 'no such event', { step });
       }
-    } finally {
-      stop.abort();
-      await Promise.all(writers);
+      events += oldCount + 1;
     }
-    const events = listener.of('event').length;
-    return strayEvent(listener) ?? pass({ watches: 2 * rounds, events });
+    return pass({ watches: 2 * REUSE_ROUNDS, events });
   },
 };
-
-/** Fails if an even-numbered watch got an event; those watch a key that nobody writes. */
-function strayEvent(listener: Listener): TestVerdict | undefined {
-  let watches = 0;
-  for (const { kind, text, revision } of listener.messages) {
-    if (kind === 'created') watches += 1;
-    if (kind !== 'event' || watches % 2 === 1) continue;
-    const step: StepMark = ({ f, key }) => f === 'watch' && key === 'new';
-    return violation(`${text} at revision ${revision}`, 'no event', { step });
-  }
-  return undefined;
-}
 
 export const watchResponseSituations: readonly Situation[] = [
   periodicProgress,
   fragments,
   previousValues,
   reusedIds,
-];
+].map(withAftermathChecks);

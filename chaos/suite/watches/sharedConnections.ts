@@ -9,6 +9,8 @@ const EVENT_COUNT = 10;
 const EVENT_EVERY_MS = 200;
 /** An event that takes this long is late. The usual delay is milliseconds; this allows for load. */
 const LATE_MS = 3_000;
+/** A busy machine delays reads too, so a late event proves starvation only if reads overtook it. */
+const OVERTAKING_READS_MIN = 2 * READERS_COUNT;
 
 /** Tests that large reads do not starve a watch, as Go's HTTP/2 scheduler may do with TLS. */
 async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
@@ -30,17 +32,17 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
   });
   stream.create({ key: 'watched' });
   const stopReads = new AbortController();
-  const read = async (): Promise<number> => {
-    let reads = 0;
+  const readTimes: number[] = [];
+  const read = async (): Promise<void> => {
     while (!stopReads.signal.aborted && !signal.aborted) {
       const outcome = await client.range({ key: 'large/', end: 'large0', serializable: true });
-      if (outcome.type === 'ok') reads++;
+      if (outcome.type === 'ok') readTimes.push(performance.now());
     }
-    return reads;
   };
   const readers = Array.from({ length: READERS_COUNT }, read);
   const writer = stage.connect();
   const delays: number[] = [];
+  let starvedCount = 0;
   try {
     await stage.sleep(500);
     const written = new Map<string, number>();
@@ -51,20 +53,24 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
     }
     await stage.becomesTrue(LATE_MS, () => arrivals.size >= written.size);
     for (const [value, writtenMs] of written) {
-      delays.push((arrivals.get(value) ?? performance.now()) - writtenMs);
+      const arrivedMs = arrivals.get(value) ?? performance.now();
+      const overtaking = readTimes.filter((ms) => ms > writtenMs && ms < arrivedMs).length;
+      delays.push(arrivedMs - writtenMs);
+      if (delays.at(-1)! >= LATE_MS && overtaking >= OVERTAKING_READS_MIN) starvedCount += 1;
     }
   } finally {
     stopReads.abort();
     await Promise.all(readers);
     stream.close();
   }
-  const reads = (await Promise.all(readers)).reduce((sum, count) => sum + count, 0);
+  const reads = readTimes.length;
   const lateCount = delays.filter((delay) => delay >= LATE_MS).length;
   if (lateCount === 0 && delays.length === 0) return noVerdict('no put succeeded during the reads');
   if (lateCount === 0) {
     // Report at least 1 ms: an event can precede its put's response, and 0 is no evidence.
     return pass({ events: delays.length, reads, 'longest ms': Math.ceil(Math.max(1, ...delays)) });
   }
+  if (starvedCount === 0) return noVerdict('events were late, but so were the reads');
   const actual = `${lateCount} of ${delays.length} events did not arrive within ${LATE_MS} ms`;
   return violation(actual, 'timely watch events during the reads', { step: watchMark() });
 }

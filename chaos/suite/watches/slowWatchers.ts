@@ -24,7 +24,7 @@ const COLOUR = '#3c9d8f';
 const test: LongTest = {
   name: 'watchers',
   promise: 'Stalled watchers get every event once and in order, while memory stays bounded',
-  needs: ['ownStore', 'leader'],
+  needs: ['ownStore'],
   clusterOptions: { snapshotCount: 100, catchUpEntries: 500 },
   seconds: 240,
   run: runSlowWatchers,
@@ -34,7 +34,7 @@ export const watchers: Scenario = { ...scenarioOf(test), memberMiB: 824 };
 
 async function runSlowWatchers(stage: Stage): Promise<readonly CheckResult[]> {
   const { cluster } = stage;
-  const member = await stage.leader();
+  const member = cluster.capabilities.has('leader') ? await stage.leader() : stage.names[0]!;
   const { clientUrl } = cluster.members().find(({ name }) => name === member)!;
   const readers = Array.from(
     { length: STREAM_COUNT },

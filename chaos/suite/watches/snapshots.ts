@@ -1,6 +1,7 @@
 /** Situations with watches at a follower that is partitioned and then receives a snapshot. */
 import { FROM_KEY } from '../../../src/client';
 import { violation, pass, watchMark, type TestVerdict, type Stage } from '../../stage';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { cutOff, leaveBehind, shortLog, untilRevision, untilServes } from '../snapshots/leftBehind';
 import { disorderIn, Listener } from './listener';
@@ -39,6 +40,15 @@ function checkWatches(listener: Listener, watches: readonly WatchSpec[]): TestVe
     if (missed !== undefined) {
       const actual = `${events.length} events, none of revision ${missed}`;
       return violation(actual, `${revisions.length} events`, { step, traits: ['missed'] });
+    }
+    // A put that timed out may be applied after the last one, so later events are not checked.
+    const extra = events.find(
+      ({ revision }) => revision < revisions.at(-1)! && !revisions.includes(revision),
+    );
+    if (extra !== undefined) {
+      const title = 'A watch received an event that no write to its keys explains';
+      const details = { step, title, traits: ['extra'] };
+      return violation(`${extra.text} at revision ${extra.revision}`, 'no such event', details);
     }
   }
   return undefined;
@@ -104,8 +114,11 @@ const watchesOverSnapshot: Situation = {
     const isComplete = (): boolean =>
       watches.every(({ revisions }, i) => listener.of('event', i + 1).length >= revisions.length);
     await listener.untilOrIdle(isComplete);
+    await listener.settle();
     return checkWatches(listener, watches) ?? pass({ events: listener.of('event').length });
   },
 };
 
-export const watchSnapshotSituations: readonly Situation[] = [watchesOverSnapshot];
+export const watchSnapshotSituations: readonly Situation[] = [watchesOverSnapshot].map(
+  withAftermathChecks,
+);

@@ -1,4 +1,5 @@
 /** Test cases for a watch's start revision: past, negative, compacted or future. */
+import { findingKinds } from '../../../models';
 import { FROM_KEY } from '../../../src/client';
 import {
   violation,
@@ -11,6 +12,7 @@ import {
 } from '../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
+import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { disorderIn, Listener, overtakenEvent } from './listener';
 
@@ -42,8 +44,12 @@ const negativeStart: Situation = {
     using listener = new Listener(stage);
     listener.stream.create({ key: 'k000000', revision: -1, watchId: 1n });
     listener.stream.create({ ...allKeys, revision: 2, watchId: 2n });
-    const received = (): number => listener.of('event', 2).length;
-    await listener.untilOrIdle(() => received() >= count);
+    await listener.requireWatch(2);
+    // Wait for the past events first, since a write could make the store catch up differently.
+    await listener.until(() => listener.of('event', 2).length >= count, 1_000);
+    const barrier = await listener.untilBarrier(2);
+    const received = (): number =>
+      listener.of('event', 2).filter(({ revision }) => revision !== barrier).length;
     if (received() === count) return pass({ events: count });
     const title = 'A watch received extra events after another watch started from revision -1';
     const details = { step: watchMark(2), ...(received() > count && { title }) };
@@ -66,9 +72,8 @@ const progressBeforeStart: Situation = {
     const newest = await putSome(stage, 2 + stage.random.integer(5));
     const start = newest + 5 + stage.random.integer(20);
     using listener = new Listener(stage);
-    if (!(await listener.create(1, { ...allKeys, revision: start }))) {
-      return noVerdict('the watch was not created within 5 s');
-    }
+    listener.stream.create({ ...allKeys, revision: start, watchId: 1n });
+    await listener.requireWatch(1);
     for (let i = 0; i < 5; i += 1) {
       listener.stream.requestProgress();
       await stage.sleep(100);
@@ -80,10 +85,17 @@ const progressBeforeStart: Situation = {
       });
     }
     // A stream that delivers nothing at all would pass trivially, so require an event.
-    const last = await putSome(stage, start - newest + 1);
-    const hasEvent = await listener.untilOrIdle(() => listener.of('event').length > 0);
-    if (!hasEvent) return noVerdict(`the watch got no event up to revision ${last}`);
-    return pass({ events: listener.of('event').length });
+    const puts: number[] = [];
+    for (let i = newest; i <= start; i += 1) puts.push(await putSome(stage, 1));
+    const barrier = await listener.untilBarrier(1);
+    const revisions = listener.of('event').map(({ revision }) => revision);
+    if (revisions.length === 0)
+      return noVerdict(`the watch got no event up to revision ${barrier}`);
+    const expected = [...puts.filter((revision) => revision >= start), barrier];
+    if (String(revisions) === String(expected)) return pass({ events: revisions.length });
+    const title = 'A watch from a future revision did not receive exactly its events';
+    const details = { step: watchMark(1), title, kind: findingKinds.missed };
+    return violation(`revisions ${revisions.join(', ')}`, expected.join(', '), details);
   },
 };
 
@@ -113,13 +125,18 @@ const progressInTime: Situation = {
       }
     };
     await requestRepeatedly();
+    await listener.requireWatch(1);
     await listener.untilOrIdle(() => listener.of('event').length >= count);
     const failure = overtakenEvent(listener, 1);
     if (failure !== undefined) return failure;
     listener.stream.requestProgress();
     await listener.untilOrIdle(() => listener.of('progress').length > 0);
     const notifications = listener.of('progress').length;
-    return pass({ events: listener.of('event').length, notifications });
+    const barrier = await listener.untilBarrier(1);
+    const events = listener.of('event').filter(({ revision }) => revision !== barrier).length;
+    if (events === count) return overtakenEvent(listener, 1) ?? pass({ events, notifications });
+    const details = { step: watchMark(1), kind: findingKinds.missed };
+    return violation(`${events} events`, `${count} events`, details);
   },
 };
 
@@ -150,9 +167,11 @@ const manyWatches: Situation = {
       await stage.done(client.put({ key: nthKey('k', i), value: 'x'.repeat(500) }));
     }
     listener.stream.resume();
+    await listener.requireWatch(1);
     const last = newest + keys;
     const total = starts.reduce((sum, start) => sum + last + 1 - Math.max(2, start), 0);
     await listener.untilOrIdle(() => listener.of('event').length >= total);
+    await listener.settle();
     const byWatch = new Map(starts.map((_, i) => [i + 1, [] as Listener['messages']]));
     for (const event of listener.of('event')) byWatch.get(event.watchId)?.push(event);
     for (const [i, start] of starts.entries()) {
@@ -186,6 +205,7 @@ async function checkBurst(stage: Stage, compacted: number): Promise<TestVerdict 
   }
   await stage.sleep(500);
   listener.stream.resume();
+  await listener.requireWatch(1);
   await listener.untilOrIdle(() => listener.of('created').length >= BURST_SIZE);
   await listener.settle();
   // A watch that lost its cancellation stays open, and proves that by delivering this put.
@@ -201,7 +221,8 @@ async function checkBurst(stage: Stage, compacted: number): Promise<TestVerdict 
   const openId =
     event?.watchId ?? (listener.excess ? undefined : ids.find((id) => !canceled.has(id)));
   if (openId === undefined) return listener.excess;
-  const details = { step: watchMark(openId), traits: ['not-canceled'] };
+  const others = listener.excess ? [listener.excess] : [];
+  const details = { step: watchMark(openId), traits: ['not-canceled'], others };
   const actual = event === undefined ? 'not canceled' : `not canceled, and then ${event.text}`;
   return (
     (await ignoredCompaction(stage, compacted)) ??
@@ -236,4 +257,4 @@ export const watchStartSituations: readonly Situation[] = [
   progressInTime,
   manyWatches,
   manyCompactedWatches,
-];
+].map(withAftermathChecks);
