@@ -101,8 +101,8 @@ export class Listener implements Disposable {
   }
 
   /**
-   * Puts the key `barrier`, and waits until this watch (default: any) delivers it or ends. Events come
-   * in order, so a watch is then complete up to the barrier, whose revision is returned.
+   * Puts the key `barrier`, and waits until this watch (default: any) delivers it or ends. Events
+   * come in order, so the watch is then complete up to the barrier, whose revision is returned.
    */
   async untilBarrier(watchId?: number): Promise<number> {
     const put = this.stage.client.put({ key: 'barrier', value: '' });
