@@ -74,6 +74,30 @@ describe('the TCP proxies between members', () => {
     expect(() => proxies.cut('a', 'b')).toThrow('no member has connected through the proxy');
   });
 
+  it('accept SOCKS requests for the real ports behind them, and no others', async () => {
+    const [socksPort] = (await freePorts(1)) as [number];
+    await proxies.listenForSocks('c', socksPort);
+    const request = async (address: readonly number[], port: number) => {
+      const socket = connect(socksPort, '127.0.0.1').on('error', () => undefined);
+      sockets.push(socket);
+      socket.write(Buffer.of(5, 1, 0));
+      await once(socket, 'data');
+      socket.write(Buffer.of(5, 1, 0, ...address, port >> 8, port & 255));
+      const [reply] = (await once(socket, 'data')) as [Buffer];
+      return { socket, isAccepted: reply[1] === 0 };
+    };
+    expect((await request([1, 127, 0, 0, 1], socksPort)).isAccepted).toBe(false);
+    expect((await request([3, 1, ...Buffer.from('x')], peerPort)).isAccepted).toBe(false);
+    const arrival = once(server, 'connection') as Promise<[Socket]>;
+    const { socket } = await request([1, 127, 0, 0, 1], peerPort);
+    const [far] = await arrival;
+    proxies.cut('c', 'b');
+    socket.write('x');
+    await waitFor(() => proxies.wasHit('c', 'b') || undefined, { what: 'a hit', limitMs: 60_000 });
+    proxies.healAll();
+    expect(String(await once(far, 'data'))).toBe('x');
+  });
+
   it('look up which member owns a connection only when a fault needs it', async () => {
     const ownersOf = jest.spyOn(members, 'ownersOf');
     for (let i = 0; i < 3; i += 1) await dial(proxyPort);

@@ -14,6 +14,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { TargetError, TestMistake } from '../target';
 import { LinkFlow, type FlowShape } from './linkFlow';
 import type { MemberSockets } from './memberSockets';
+import { acceptSocks } from './socks';
 import { SocketReader, socketsOf, tcpSockets, type TcpSocket } from './socketTable';
 
 /** A proxied route to one process. */
@@ -74,12 +75,22 @@ export class LinkProxies {
   ): Promise<LinkProxies> {
     const proxies = new LinkProxies(routes, members, random);
     try {
-      for (const route of routes) await proxies.listen(route);
+      for (const route of routes)
+        await proxies.listen(route.proxyPort, (near) => proxies.accept(near, route));
     } catch (error) {
       proxies.close();
       throw error;
     }
     return proxies;
+  }
+
+  /** Opens a SOCKS proxy for one member. It leads to the same routes, also by their real ports. */
+  listenForSocks(from: string, socksPort: number): Promise<void> {
+    const routeTo = (wanted: number | undefined) =>
+      this.routes.find(({ port, proxyPort }) => wanted === port || wanted === proxyPort);
+    return this.listen(socksPort, (near) => {
+      acceptSocks(near, routeTo, (route) => this.accept(near, { ...route, from }));
+    });
   }
 
   /** Drops traffic from `from` to `to`. @throws TestMistake if members bypass the proxies. */
@@ -193,13 +204,11 @@ export class LinkProxies {
     return !isLookedUp && this.cuts.size + this.shapes.size > 0;
   }
 
-  private async listen(route: LinkRoute): Promise<void> {
-    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (near) => {
-      this.accept(near, route);
-    });
+  private async listen(port: number, onConnection: (near: Socket) => void): Promise<void> {
+    const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, onConnection);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen(route.proxyPort, '127.0.0.1', () => resolve());
+      server.listen(port, '127.0.0.1', () => resolve());
     });
     server.on('error', () => undefined);
     this.servers.push(server);

@@ -33,6 +33,8 @@ export interface MemberSetup {
   readonly peers: readonly Address[];
   /** Peer addresses of all helpers. */
   readonly helpers: readonly Address[];
+  /** The port of a SOCKS5 proxy on 127.0.0.1 to all peer ports; undefined without proxies. */
+  readonly socksPort: number | undefined;
   /** An existing directory that is kept across restarts. */
   readonly dataDirectory: string;
   /** The directory that holds the member's `files`. Disk faults do not affect it. */
@@ -63,6 +65,7 @@ export interface MemberLocation extends Role {
   readonly ports: NamedPorts;
   /** The address of its proxies or of its pod. */
   readonly advertised: Pick<Address, 'host' | 'port' | 'ports'>;
+  readonly socksPort?: number | undefined;
 }
 
 /** Lists the members, followed by the helpers. */
@@ -119,6 +122,7 @@ export function setupOf(
     advertised: addressOf(name, own.advertised),
     peers: all.filter(({ helper }) => helper === undefined).map(entryOf),
     helpers: all.filter(({ helper }) => helper !== undefined).map(entryOf),
+    socksPort: own.socksPort,
     ...paths,
   };
 }

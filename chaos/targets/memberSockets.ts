@@ -77,8 +77,8 @@ function adviceFor({ name, clientPort, peerPort, ports }: SocketOwner, port: num
   const announce = (listening: string, advertised: string, placeholder: string): string =>
     `That is the \`${listening}\` on which ${name} listens. Members must reach each other at the ` +
     `addresses in \`peers\`. If the store announces its own address, make it announce ` +
-    `\`${advertised}\` (in a cluster file, {${placeholder}}). If it can only announce the port ` +
-    'that it listens on, set `samePorts`.';
+    `\`${advertised}\` (in a cluster file, {${placeholder}}). If that is impossible, ` +
+    'use `samePorts` or `socksPort`, or run the members in containers.';
   if (port === peerPort) return announce('peerPort', 'advertised.port', 'advertisedPeerPort');
   const [key] = Object.entries(ports).find(([, number]) => number === port) ?? [];
   if (key !== undefined)

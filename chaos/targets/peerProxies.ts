@@ -18,6 +18,7 @@ export async function openPeerProxies(
 ): Promise<PeerProxies> {
   if (!capabilities.has('partition')) return { proxies: undefined };
   const messageProxies = capabilities.has('messages') ? new MessageProxies() : undefined;
+  let proxies: LinkProxies | undefined;
   try {
     const routes: LinkRoute[] = [];
     for (const { name, host, peerPort, ports, advertised } of locations) {
@@ -30,10 +31,13 @@ export async function openPeerProxies(
     const sockets = new MemberSockets(
       locations.map((location, i) => ({ ...location, unit: processes[i]!.unit })),
     );
-    const proxies = await LinkProxies.forRoutes(routes, sockets);
+    proxies = await LinkProxies.forRoutes(routes, sockets);
+    for (const { name, socksPort } of locations)
+      if (socksPort !== undefined) await proxies.listenForSocks(name, socksPort);
     const bypassWatch = isCustom ? new BypassWatch(sockets, proxies, processes) : undefined;
     return { proxies, messageProxies, bypassWatch };
   } catch (error) {
+    proxies?.close();
     messageProxies?.close();
     throw error;
   }

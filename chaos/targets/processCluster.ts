@@ -215,7 +215,10 @@ export class ProcessCluster implements Cluster {
     const { description, capabilities, options } = this;
     const count = description.memberCount;
     const roles = rolesOf(count, options.helpers);
-    const locations = await locateProcesses(roles, options, capabilities.has('partition'));
+    const isCustom = (options.memberCommand ?? options.programOf) !== undefined;
+    const hasProxies = capabilities.has('partition');
+    const hasSocks = hasProxies && isCustom;
+    const locations = await locateProcesses(roles, options, { hasProxies, hasSocks });
     const names = roles.map(({ name }) => name);
     const companions = await options.startCompanions?.(names, directory, signal);
     const token = `crucible-${randomUUID()}`;
@@ -229,7 +232,6 @@ export class ProcessCluster implements Cluster {
     try {
       for (const location of locations) placed.push(await this.placeMember(layout, location));
       await this.fillData(placed, token);
-      const isCustom = (options.memberCommand ?? options.programOf) !== undefined;
       peerProxies = await openPeerProxies(placed, locations, capabilities, isCustom);
     } catch (error) {
       await companions?.[Symbol.asyncDispose]();

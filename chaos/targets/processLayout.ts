@@ -11,10 +11,10 @@ export const SECOND_HOST = '127.0.0.2';
 export async function locateProcesses(
   roles: readonly Role[],
   { ports: names = [], singlePort, samePorts }: CustomStoreOptions,
-  hasProxies: boolean,
+  { hasProxies, hasSocks }: { readonly hasProxies: boolean; readonly hasSocks: boolean },
 ): Promise<readonly MemberLocation[]> {
   const hasProxyPorts = hasProxies && !samePorts;
-  const countEach = 1 + (1 + names.length) * (hasProxyPorts ? 2 : 1);
+  const countEach = 2 + (1 + names.length) * (hasProxyPorts ? 2 : 1);
   const numbers = [...(await freePorts(roles.length * countEach))];
   const next = (): number => numbers.pop()!;
   const nextNamed = (): NamedPorts => Object.fromEntries(names.map((name) => [name, next()]));
@@ -27,6 +27,7 @@ export async function locateProcesses(
       : { port: peerPort, ports };
     const host = hasProxies && samePorts ? SECOND_HOST : PROXY_HOST;
     const advertised = { host: PROXY_HOST, ...proxies };
-    return { ...role, host, clientPort, peerPort, ports, advertised };
+    const socksPort = hasSocks ? next() : undefined;
+    return { ...role, host, clientPort, peerPort, ports, advertised, socksPort };
   });
 }

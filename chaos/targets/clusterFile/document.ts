@@ -71,7 +71,7 @@ export class ClusterFileError extends Error {}
 type Fields = Readonly<Record<string, unknown>>;
 
 const MEMBERS_MAX = 9;
-const PEER_PLACEHOLDER = /\{[A-Za-z]+\d\.(?:peerPort\}|ports\.)/;
+const PEER_PLACEHOLDER = /\{[A-Za-z]+\d\.(?:peerPort\}|ports\.)|\{socksPort\}/;
 const READY_SECONDS_DEFAULT = 60;
 const clusterFields = [
   'name',

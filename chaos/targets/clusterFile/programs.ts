@@ -40,6 +40,7 @@ function variablesOf({ cluster }: ClusterDocument, here: string, place: Placemen
     advertisedPeerPort: own.advertised.port,
     ...prefixed('ports.', own.ports),
     ...prefixed('advertisedPorts.', own.advertised.ports),
+    ...(own.socksPort !== undefined && { socksPort: own.socksPort }),
     data: setup.dataDirectory,
     config: setup.configDirectory,
     here,
@@ -99,7 +100,11 @@ export function validatePrograms(document: ClusterDocument): void {
   for (const own of all) {
     const place = { own, all, setup: setupOf(own, all, paths), companions: undefined };
     const variables = variablesOf(document, '/', place);
-    expandProgram(document, own, { ...variables, ...Object.fromEntries(companionPorts) });
+    expandProgram(document, own, {
+      ...variables,
+      socksPort: 1,
+      ...Object.fromEntries(companionPorts),
+    });
     clientUrlOf(document, own);
   }
 }
