@@ -47,10 +47,21 @@ describe('code examples print the documented output', () => {
     for (const excerpt of excerpts) expect(readPage('docs/example/setup.js')).toContain(excerpt);
   });
 
+  test('the excerpts in the page on stores match the recipes, whose set-up is short', () => {
+    const stores = ['nats', 'redis', 'zookeeper'];
+    const setups = stores.map((store) => readPage(`docs/recipes/${store}.js`));
+    const tests = stores.map((store) => readPage(`docs/recipes/${store}.test.js`));
+    for (const excerpt of codeBlocks(readPage('docs/write-tests/stores.md'), 'js'))
+      expect([...setups, ...tests].join('')).toContain(excerpt);
+    for (const setup of setups) expect(setup.trimEnd().split('\n').length).toBeLessThanOrEqual(40);
+  });
+
   test('only the pages whose examples are tested contain programs', () => {
     const hasProgram = (path: string): boolean => /^```[jt]s$/m.test(readPage(path));
     expect(manualPages.filter(hasProgram).sort()).toEqual(
-      ['chaos', 'histories', 'models', 'property'].map((name) => `docs/write-tests/${name}.md`),
+      ['chaos', 'histories', 'models', 'property', 'stores'].map(
+        (name) => `docs/write-tests/${name}.md`,
+      ),
     );
   });
 });

@@ -44,6 +44,18 @@ jobs:
       - if: ${{ !cancelled() }}
         run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }
+  recipes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    # The recipes use Debian's packages. A power failure needs root and loop devices.
+    container: { image: 'node:22-bookworm', options: --init --privileged --volume /dev:/dev }
+    steps:
+      - uses: actions/checkout@v6
+      - run: >-
+          .ci/debianPackages nats-server=nats-server redis-server=redis-server
+          /usr/share/zookeeper/bin/zkServer.sh=zookeeper mkfs.ext4=e2fsprogs
+      - run: npm ci && npm run build && npx jest chaos/api/recipes.test
+        env: { RECIPES: all }
   stores-in-use:
     runs-on: ubuntu-latest
     timeout-minutes: 60

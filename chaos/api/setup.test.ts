@@ -35,7 +35,12 @@ function mesh(change: (setup: MemberSetup) => object = () => ({})) {
     return [process.execPath, PROGRAM, join(configDirectory, 'mesh.json')];
   };
   const ready = (member: Address) => ask(member);
-  return { program: { command, files, ready }, out, members: 2, ports: ['gossip'] as readonly string[] };
+  return {
+    program: { command, files, ready },
+    out,
+    members: 2,
+    ports: ['gossip'] as readonly string[],
+  };
 }
 
 function run(
@@ -256,6 +261,16 @@ describe('the start of a custom store', () => {
       expect(contents()).toEqual(['rewritten', '1']);
       await cluster.during(faults.kill(), () => cluster.control.wipe('m1'));
       expect(contents()).toEqual(['rewritten', '1']);
+    })();
+  });
+
+  it.each([true, false])('keeps a damaged file only if told to (replace: %s)', (replace) => {
+    const files = ({ dataDirectory }: MemberSetup) => ({ [join(dataDirectory, 'log')]: 'intact' });
+    const store = { command: () => ['sleep', 1_000], ready: () => true, files, out };
+    return withCluster(store, async (cluster) => {
+      await cluster.during(faults.corrupt(['m2'], { damage: 'truncate', replace }), () => {});
+      const text = readFileSync(join(cluster.members[1]!.dataDirectory!, 'log'), 'utf8');
+      expect(text === 'intact').toBe(replace);
     })();
   });
 });

@@ -137,6 +137,8 @@ export interface CorruptionOptions {
   readonly damage?: DamageKind;
   /** A part of the file's path within the data directory, or a pattern. Default: a random file. */
   readonly file?: string | RegExp;
+  /** Whether healing discards the members' data. If not, the store must repair it. Default true. */
+  readonly replace?: boolean;
 }
 
 /** Waits until the running members need nothing that only the stopped ones have. */
@@ -157,8 +159,12 @@ async function untilIndependent(cluster: RunningCluster): Promise<void> {
  * starts them with an empty data directory.
  */
 export function corrupt(aim: Aim = 'minority', options: CorruptionOptions = {}): Fault {
-  checkOptions('corrupt', options, { damage: damageKinds, file: 'a string or a RegExp' });
-  const { damage = 'flip', file } = options;
+  checkOptions('corrupt', options, {
+    damage: damageKinds,
+    file: 'a string or a RegExp',
+    replace: 'a boolean',
+  });
+  const { damage = 'flip', file, replace = true } = options;
   const name = `${damage} ${file === undefined ? 'a file' : String(file)} of ${describeAim(aim)}`;
   let hasDamaged = false;
   return defineFault({
@@ -189,7 +195,7 @@ export function corrupt(aim: Aim = 'minority', options: CorruptionOptions = {}):
     },
     hasStruck: () => hasDamaged,
     heal: async (cluster, members) => {
-      if (!hasDamaged) return startStopped(cluster, members);
+      if (!hasDamaged || !replace) return startStopped(cluster, members);
       const replacement = wipeAndRejoin();
       await replacement.inject(cluster, members);
       if (cluster.capabilities.has('rejoin')) return replacement.heal(cluster, members);

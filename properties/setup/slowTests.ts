@@ -30,6 +30,7 @@ export const slowTests: Readonly<Record<string, string>> = {
     'compares the specialized algorithms with the general search, as quick tests do',
   'chaos/api/inJest.test.ts': 'runs the example repository, and kills Jest',
   'chaos/api/reference.test.ts': 'runs chaos tests on real members',
+  'chaos/api/recipes.test.ts': 'waits for Redis sentinels to fail over',
   'chaos/api/setup.test.ts': 'starts and partitions many small clusters',
   'chaos/suite/underFaults.test.ts': 'runs chaos on stores with and without a defect',
   'chaos/targets/containerCluster.test.ts': 'starts clusters of containers',

@@ -22,11 +22,13 @@ export class Project {
   readonly folder = mkdtempSync(join(tmpdir(), 'crucible-project-'));
   readonly out = join(this.folder, 'out');
 
-  constructor() {
+  /** `packages` are linked from this repository's dependencies. */
+  constructor(...packages: readonly string[]) {
     const modulesDir = join(this.folder, 'node_modules');
     mkdirSync(modulesDir);
     symlinkSync(ROOT, join(modulesDir, 'raft-crucible'));
-    symlinkSync(join(ROOT, 'node_modules', 'fast-check'), join(modulesDir, 'fast-check'));
+    for (const name of ['fast-check', ...packages])
+      symlinkSync(join(ROOT, 'node_modules', name), join(modulesDir, name));
   }
 
   write(name: string, text: string): void {
