@@ -1,9 +1,10 @@
 // Loaded through NODE_OPTIONS. Injects the defect named by DEFECT into each reference member.
 const { existsSync } = require('node:fs');
-const { dirname, join } = require('node:path');
+const nodePath = require('node:path');
 
 function classOf(path, name) {
-  return require(join(dirname(process.argv[1]), '../reference', path))[name].prototype;
+  return require(nodePath.join(nodePath.dirname(process.argv[1]), '../reference', path))[name]
+    .prototype;
 }
 
 /** Calls `intercept` before each put is applied. It drops the put by returning true. */

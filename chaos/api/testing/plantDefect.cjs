@@ -1,10 +1,10 @@
 // Loaded into reference members with `node --require`. Applies DEFECT to every seventh put.
-const { dirname, join } = require('node:path');
+const nodePath = require('node:path');
 
 require('../../../src/packaging/testing/unbundled.cjs');
 
 const { prototype } = require(
-  join(dirname(process.argv[1]), '../reference/server/assembly/memberBackend'),
+  nodePath.join(nodePath.dirname(process.argv[1]), '../reference/server/assembly/memberBackend'),
 ).MemberBackend;
 const { propose } = prototype;
 let putCount = 0;
