@@ -109,8 +109,17 @@ async function workDuringHold(testbed: Testbed, victim: number, name: ActivityNa
     }
     return;
   }
-  const other: Activity =
-    activities[random.pick(['backup', 'defragmentation', 'compaction'] as const)];
+  const others: readonly Activity[] = [
+    activities.backup,
+    activities.defragmentation,
+    activities.compaction,
+  ];
+  const possible = others.filter(
+    ({ needs, needsFullApi }) =>
+      needs.every((need) => cluster.capabilities.has(need)) &&
+      !(needsFullApi && testbed.isForKubernetes),
+  );
+  const other = possible.length > 0 ? random.pick(possible) : activities.writes;
   stage.note(`meanwhile: ${other.description}`);
   // The request may wait for the held call, so its outcome is of no interest.
   other.run(testbed, victim).catch(() => undefined);

@@ -14,6 +14,11 @@ import type { CrashPlan } from './crashPlan';
 /** A fault at each point, or `random` for a crash at any moment, or `twice` for two in a row. */
 export type Method = CallFault | 'random' | 'twice';
 
+/** Whether a method visits the points one by one, as opposed to choosing its moment at random. */
+export function visitsPoints(method: Method): method is CallFault {
+  return method !== 'random' && method !== 'twice';
+}
+
 const weights: Readonly<Record<Method, number>> = {
   kill: 3,
   power: 2,
@@ -111,7 +116,7 @@ export class Schedule {
     const points = new Map([...trace.points].filter(([point]) => !common?.has(point)));
     this.traces.set(activity, { ...trace, points });
     for (const method of this.methods) {
-      const hasPoints = method !== 'random' && method !== 'twice';
+      const hasPoints = visitsPoints(method);
       if (hasPoints && points.size === 0) continue;
       const queue = hasPoints ? visitOrder([...points.keys()], this.random) : [];
       const state = { queue, visited: new Set<string>(), misses: new Map<string, number>() };
@@ -137,12 +142,10 @@ export class Schedule {
 
   coverage(): Coverage {
     const pointsOf = (activity: ActivityName): number => this.traces.get(activity)!.points.size;
-    const swept = this.combinations.filter(
-      ({ method }) => method !== 'random' && method !== 'twice',
-    );
+    const swept = this.combinations.filter(({ method }) => visitsPoints(method));
     const visited = sum(swept.map((one) => one.visited.size));
     const missed = sum(
-      swept.map((one) => [...one.misses.keys()].filter((point) => !one.visited.has(point)).length),
+      swept.map((one) => [...one.misses.values()].filter((count) => count >= MISSES_MAX).length),
     );
     const total = sum(swept.map(({ activity }) => pointsOf(activity)));
     const points = sum([...this.traces.keys()].map(pointsOf));

@@ -119,12 +119,12 @@ export function findDiscrepancy(
   return moved.length > 0 ? proven(renumbered, moved, reads) : undefined;
 }
 
-/** Returns the finding for a read that missed a write, given that the store still has the write. */
+/** Returns the finding for a read that missed a write, if no loss of data was seen. */
 export function staleRead({ write, member, revision }: MissedWrite): ProvenFinding {
   const read = `a later linearizable read at ${member} did not find it, at revision ${revision}`;
   const observed = `${describeWrite(write)}; ${read}`;
   return {
     finding: findingOf(findingKinds.stale, { observed }),
-    lines: [describeWrite(write), read, 'after recovery, every member has the key'],
+    lines: [describeWrite(write), read],
   };
 }

@@ -81,7 +81,10 @@ class Search {
     const loops = options.clusters.map((one, i) => this.loop(one, i === 0 ? stage : undefined));
     // Every loop must have ended before the test does, or it could start another cluster.
     const rejection = (await Promise.allSettled(loops)).find((one) => one.status === 'rejected');
-    if (rejection !== undefined && findings.size === 0) throw rejection.reason;
+    if (rejection !== undefined) {
+      if (findings.size === 0) throw rejection.reason;
+      stage.notes.push(`part of the search ended early: ${(rejection.reason as Error).message}`);
+    }
     stage.faults.countUnrecorded(options.faultName, totals.faults);
     return { ...totals, findings: [...findings.values()] };
   }

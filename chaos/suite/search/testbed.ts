@@ -39,11 +39,13 @@ export class Testbed {
   private constructor(
     readonly stage: Stage,
     readonly ledger: Ledger,
+    /** Whether only requests that Kubernetes sends are allowed. */
+    readonly isForKubernetes: boolean,
   ) {}
 
   /** @throws Undecided if the store does not accept the first writes. */
-  static async open(stage: Stage, usesTransactions: boolean): Promise<Testbed> {
-    const testbed = new Testbed(stage, new Ledger(stage, usesTransactions));
+  static async open(stage: Stage, isForKubernetes: boolean): Promise<Testbed> {
+    const testbed = new Testbed(stage, new Ledger(stage, isForKubernetes), isForKubernetes);
     const { count, valueBytes } = initialData;
     await inParallel(count, 20, async () => {
       await stage.retried(() => testbed.ledger.write(0, { valueBytes }));
