@@ -18,6 +18,7 @@ const benches = {
   server: 'throughput of the reference compared with etcd',
   simulator: 'speed of the simulator, optionally compared with another version',
   threads: 'the speedup from threads on a hard history',
+  verify: 'wall time and CPU time of a default run, and how much its findings vary',
   wal: 'the log store on a real disk',
 };
 

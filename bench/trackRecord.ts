@@ -6,7 +6,7 @@
  * A release is a binary, or a name like `etcd-3.7.4` or `kine-0.17.8`, which is built with Go. kine
  * also needs PostgreSQL and a C compiler. The default is the newest releases
  * (`trackRecord/releases.ts`). Runs are cached in the directory by version, so only a new release
- * is run: about 11 minutes for etcd, and 5 for kine.
+ * is run: about 9 minutes for etcd, and 4 for kine. `--minutes` is the time of each run on kine.
  *
  * The results are printed. With `--write` they instead replace the measured stores' entries in
  * `trackRecord/measured.json`, from which docs/reference/known-defects.md is generated.
@@ -16,6 +16,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { needsMinutes, situations } from '../chaos';
 import { describeEnvironment } from '../chaos/report';
 import type { PropertyResult } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
@@ -31,7 +32,7 @@ const machine = describeEnvironment()['processors']!;
 const { values: flags, positionals: releaseNames } = parseArgs({
   allowPositionals: true,
   options: {
-    minutes: { type: 'string', default: '8' },
+    minutes: { type: 'string', default: '2' },
     out: { type: 'string', default: join('reports', 'runs', 'track-record') },
     write: { type: 'boolean', default: false },
   },
@@ -50,8 +51,8 @@ function verify(release: Release, run: string, options: readonly string[]): Prop
       maxBuffer: OUTPUT_BYTES_MAX,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    // Exit code 1 (a check failed) is a valid result; any other nonzero code is an error.
-    if (status !== 0 && status !== 1) throw new Error(`${name} exited with ${status ?? signal}`);
+    // The exit codes up to 2 are verdicts; any other is an error.
+    if (status === null || status > 2) throw new Error(`${name} exited with ${status ?? signal}`);
     writeFileSync(cacheFile, stdout);
   }
   return [...(JSON.parse(readFileSync(cacheFile, 'utf8')) as StoredResult).properties];
@@ -61,15 +62,18 @@ function etcdRecord(release: Release): ReleaseRecord {
   const { store, version } = release;
   const target = ['--target', 'etcd'];
   const byDefault = verify(release, 'default', target);
-  const long = verify(release, `${flags.minutes}-minutes`, [...target, '--minutes', flags.minutes]);
-  const sightings = etcdSightings(version, byDefault, long);
-  return { store, version, minutes: Number(flags.minutes), machine, sightings };
+  const names = situations.filter(needsMinutes).map(({ name }) => name);
+  // Spare time would go to repeats, so the budget fits just one run of each.
+  const seconds = 1.1 * Math.max(...situations.map((situation) => situation.seconds));
+  const selection = ['--only=situations', `--situation=${names.join(',')}`];
+  const budget = `--situation-seconds=${Math.ceil(seconds)}`;
+  const long = verify(release, 'long', [...target, ...selection, budget]);
+  return { store, version, machine, sightings: etcdSightings(version, byDefault, long) };
 }
 
-/** Verifies a kine release. The Kubernetes profile is small, so it gets a quarter of the time. */
 function kineRecord(release: Release): ReleaseRecord {
   const { store, version } = release;
-  const minutes = Number(flags.minutes) / 4;
+  const minutes = Number(flags.minutes);
   const options = ['--profile', 'kubernetes', '--minutes', String(minutes)];
   const verifyOn = (database: string): PropertyResult[] =>
     verify(release, `${database}-${minutes}-minutes`, [

@@ -136,7 +136,7 @@ function methodBlocks(etcd: Releases, kine: Releases): readonly string[] {
         methodRow(
           'etcd',
           etcd,
-          (minutes) => `One default run, and one with \`--minutes ${minutes}\``,
+          () => 'One default run, and one of the situations that take minutes',
         ),
         methodRow(
           'kine',
@@ -160,9 +160,8 @@ export function knownDefectsPage(record: Releases): string {
   return page('Known defects', 'knownDefectsPage', [
     'This page lists known defects of etcd and of etcd-compatible stores. A report links a ' +
       'finding to an upstream issue when the store, version and symptom match.',
-    'A default `crucible verify` run finds only some of these defects, because it runs only the ' +
-      '[situations](checks.md#situations) (short scripted tests) that fit its time budget. ' +
-      'Raise `--minutes` to run more situations, or `--situation NAME` to run a specific one.',
+    'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
+      '(scripted test). The defects that only a scenario finds need `crucible chaos`.',
     legend,
     '## etcd',
     `The status is current as of etcd ${listed(newestReleases)}.`,

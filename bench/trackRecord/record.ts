@@ -14,7 +14,7 @@ export interface Sighting {
   readonly issue?: string;
   /** For etcd: how long the check took to fail. Workloads have no such time. */
   readonly seconds?: number;
-  /** For etcd: whether a run with the default time budget found the defect. */
+  /** For etcd: whether a default run found the defect. */
   readonly inDefaultRun?: true;
   /** For kine: the databases on which the defect was found. */
   readonly databases?: readonly string[];
@@ -23,8 +23,8 @@ export interface Sighting {
 export interface ReleaseRecord {
   readonly store: 'etcd' | 'kine';
   readonly version: string;
-  /** The value of `--minutes`. */
-  readonly minutes: number;
+  /** For kine: the value of `--minutes`. */
+  readonly minutes?: number;
   readonly machine: string;
   readonly sightings: readonly Sighting[];
 }
@@ -73,7 +73,7 @@ function byCheck(a: Sighting, b: Sighting): number {
   return a.check.localeCompare(b.check, 'en') || (a.issue ?? '').localeCompare(b.issue ?? '', 'en');
 }
 
-/** Joins the findings of a default run and a long run. The long run supplies the seconds. */
+/** Joins the findings of a default run and of a run of the situations that need minutes. */
 export function etcdSightings(version: string, byDefault: Run, long: Run): readonly Sighting[] {
   const inDefaultRun = sightingsIn(byDefault, 'etcd', version);
   return [...new Map([...inDefaultRun, ...sightingsIn(long, 'etcd', version)])]

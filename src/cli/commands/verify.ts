@@ -44,7 +44,7 @@ interface VerifyOptions extends ApiServerFlags, RunFlags {
 const SECONDS_DEFAULT = 45;
 const REQUEST_SECONDS_DEFAULT = 15;
 const SIMULATION_SECONDS_DEFAULT = 15;
-/** The largest share of `--minutes` that the simulator and the random requests each get by default. */
+/** The simulator and the random requests each get at most this share of `--minutes`. */
 const SHORT_PART_SHARE = 0.08;
 /** A test chosen with `--situation` gets this many times its duration: two runs plus slack. */
 const NAMED_TIME_FACTOR = 3;

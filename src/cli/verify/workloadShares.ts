@@ -1,4 +1,4 @@
-/** Divides the time among the workloads of `verify`, so that a run with `--minutes` ends on time. */
+/** Divides the time among the workloads of `verify`, so that `--minutes` is kept. */
 
 export interface WorkloadTimes {
   readonly workloads: readonly string[];

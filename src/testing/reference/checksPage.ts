@@ -144,9 +144,8 @@ function situationBlocks(): readonly string[] {
     .map(({ name, promise, seconds }) => [code(name), promise, String(seconds)]);
   return [
     '## Situations',
-    'A situation is a short scripted test on its own cluster. `crucible verify` runs only the ' +
-      'situations that fit its time budget, starting with those that find known defects fastest. ' +
-      'Select situations with `--situation`.',
+    'A situation is a scripted test on its own cluster. A default `crucible verify` runs all ' +
+      'that take less than two minutes. Select situations with `--situation`.',
     table(['Situation', 'Passes if', 'Approx. seconds'], rows),
     'The remaining situations disrupt a member during a long operation, and pass if no ' +
       'acknowledged write is lost. In their names, `snapshot` means that the member receives a ' +
