@@ -17,7 +17,7 @@ describe('the affected releases of an upstream issue', () => {
     [22167, ['3.4.45', '3.5.32', '3.7.0'], ['3.5.33', '3.7.1', '3.8.0']],
     [22376, ['3.4.34', '3.6.0', '3.7.6'], ['3.4.33', '3.5.15']],
     [18667, ['3.4.0', '3.6.18'], ['3.3.27', '3.7.0']],
-    [15247, ['3.5.37'], ['3.5.38', '3.6.0']],
+    [15247, ['3.5.37', '3.6.0'], ['3.5.38', '3.8.0']],
   ])('issue #%d affects versions %j but not %j', (number, affected, others) => {
     expect([...affected, ...others].filter((one) => affects(issue(number), one))).toEqual(affected);
   });
@@ -27,7 +27,7 @@ describe('the affected releases of an upstream issue', () => {
       'fixed in 3.5.33, 3.6.14, 3.7.1; not fixed in 3.4',
       'since 3.5.0; fixed in 3.5.6',
       'not fixed in any release up to 3.7.5',
-      'fix unknown; seen in 3.4.23, 3.5.37',
+      'fix unknown; seen in 3.4.23, 3.5.37, 3.6.18, 3.7.5',
     ]);
   });
 

@@ -274,7 +274,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     isSentByKubernetes: false,
     // 3.4.31 and 3.5.13 fix this issue for a leader with a stalled disk, but not for a paused
     // leader.
-    seenIn: ['3.4.23', '3.5.37'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#15220',

@@ -13,11 +13,18 @@ import {
 } from '../../stage';
 import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
+import { cutOff } from '../snapshots/leftBehind';
 import { isUnsupported } from '../validation/probeContext';
 import { leaseExpirySituations } from './expiry';
 import { grant, readValue, valueAt, type LeasedKey } from './leasedKeys';
 
-const RENEW_EVERY_MS = 300;
+const RENEW_EVERY_MS = 500;
+/** etcd revokes 16 leases at a time, and turns to the others when those requests time out. */
+const LEASE_COUNT = 20;
+const REVOKE_TIMEOUT_MS = 8_000;
+/** etcd looks for expired leases every 500 ms, and once right after it resumes. */
+const EARLY_MS = 300;
+const ISOLATED_MS = 1_200;
 const MAX_TTL_SECONDS = 9_000_000_000;
 
 interface EarlyExpiry {
@@ -90,21 +97,27 @@ const pausedLeader: Situation = {
   run: async (stage) => {
     const { cluster, random } = stage;
     const ttlSeconds = 5;
-    const rounds = 2;
+    const canCut = cluster.capabilities.has('partition');
+    const rounds = canCut ? 1 : 2;
     const leases = await Promise.all(
-      Array.from({ length: 8 }, (_, i) => grant(stage, ttlSeconds, `leased-${i}`)),
+      Array.from({ length: LEASE_COUNT }, (_, i) => grant(stage, ttlSeconds, `leased-${i}`)),
     );
     for (let round = 0; round < rounds; round += 1) {
       const { leader, followers } = await stage.roles();
       const name = stage.names[leader]!;
+      await Promise.all(leases.map((lease) => renew(stage, lease, ttlSeconds, leader)));
+      // If it can be cut off, the leader resumes just before the leases expire by its own clock. It
+      // then finds them expired while it is running normally, and has not heard of its successor.
+      const pauseMs = ttlSeconds * 1_000 + (canCut ? -EARLY_MS : random.integer(1_500));
+      const resumeMs = performance.now() + pauseMs;
+      await Promise.all([cluster.pause(name), canCut && cutOff(stage, leader)]);
       const stop = new AbortController();
       const options = { ttlSeconds, endpoints: followers, stop: stop.signal };
       const renewing = keepAlive(stage, leases, options);
-      const sleepMs = ttlSeconds * 1_000 + random.integer(1_500);
-      await cluster.pause(name);
-      await stage.sleep(sleepMs);
+      await stage.sleep(resumeMs - performance.now());
       await cluster.resume(name);
-      await stage.sleep(1_500);
+      if (canCut) await stage.sleep(ISOLATED_MS).then(() => cluster.mendAll());
+      await Promise.race([renewing, stage.sleep(canCut ? REVOKE_TIMEOUT_MS : 1_500)]);
       stop.abort();
       const early = await renewing;
       if (early !== undefined) return confirm(stage, early, followers[0]!);

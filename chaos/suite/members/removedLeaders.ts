@@ -1,6 +1,7 @@
 /** Scripted tests in which a leader removes itself from the cluster. */
 import { violation, pass, noVerdict } from '../../stage';
 import type { Situation } from '../situation';
+import { cutOff } from '../snapshots/leftBehind';
 
 const READ_COUNT = 5;
 
@@ -28,13 +29,23 @@ const removedLeaderReads: Situation = {
     const remove = () => client.memberRemove(memberId, { endpoint: leader });
     await stage.retried(remove);
     await cluster.pause(name);
-    const put = () => client.put({ key: 'x', value: 'new' }, { endpoint, timeoutMs: 500 });
-    await stage.retried(put);
+    // Puts overlap, because one that arrives before the election may never get a response.
+    let isWritten = false;
+    await stage.until('the remaining member to accept a write', () => {
+      const put = client.put({ key: 'x', value: 'new' }, { endpoint });
+      void put.then(({ type }) => (isWritten ||= type === 'ok'));
+      return isWritten;
+    });
+    // The leader must not hear from its successor, or it exits before it serves the reads.
+    const canCut = cluster.capabilities.has('partition');
+    if (canCut) await cutOff(stage, leader);
     const pending = Array.from({ length: READ_COUNT }, () =>
       client.range({ key: 'x' }, { endpoint: leader, timeoutMs: 3_000 }),
     );
     await stage.sleep(50);
     await cluster.resume(name);
+    await Promise.race([Promise.all(pending), stage.sleep(300)]);
+    if (canCut) await cluster.mendAll();
     const outcomes = await Promise.all(pending);
     const values = outcomes.flatMap((read) =>
       read.type === 'ok' ? [read.value.kvs[0]?.value ?? 'nothing'] : [],

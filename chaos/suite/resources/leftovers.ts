@@ -31,8 +31,20 @@ async function expectRecovery(stage: Stage, before: Gauges): Promise<TestVerdict
     : violation(changes, 'the earlier values');
 }
 
-const STREAM_COUNT = 40;
-const WATCH_COUNT = 30;
+/** Waits until a metric stops changing, since a busy member takes long to fill its buffers. */
+async function untilSteady(stage: Stage, name: string): Promise<void> {
+  for (let [i, previous] = [0, -1]; i < 20; i += 1) {
+    await stage.sleep(300);
+    const value = (await gaugesOf(stage, 0)).get(name) ?? 0;
+    if (value === previous) return;
+    previous = value;
+  }
+}
+
+/** More streams than the slack of goroutines, since each may leak one. */
+const STREAM_COUNT = 25;
+/** More cancellations than the 128 responses that etcd queues for a stream. */
+const WATCH_COUNT = 150;
 
 /** Tests clients that disconnect while their requests and responses are still in flight. */
 const abandonedStreams: Situation = {
@@ -60,15 +72,13 @@ const abandonedStreams: Situation = {
         if (!(await listener.until(areCreated, 20_000))) return noVerdict('watch not created');
       }
       for (const { stream } of listeners) stream.pause();
-      // Do not await the put yet: its response is queued behind the unread events.
-      const put = stage.client.put({ key: 'big', value: 'x'.repeat(500_000) });
-      await stage.sleep(300);
+      // Use another connection, where the response is not queued behind the unread events.
+      await stage.done(stage.connect().put({ key: 'big', value: 'x'.repeat(50_000) }));
+      await untilSteady(stage, 'grpc_server_msg_sent_total');
       for (const { stream } of listeners) {
         for (let id = 1; id <= WATCH_COUNT; id += 1) stream.cancel(BigInt(id));
       }
-      await stage.sleep(700);
-      for (const listener of listeners) listener[Symbol.dispose]();
-      if ((await put).type !== 'ok') return noVerdict('the put did not succeed');
+      await untilSteady(stage, 'etcd_debugging_mvcc_watcher_total');
     } finally {
       for (const listener of listeners) listener[Symbol.dispose]();
     }

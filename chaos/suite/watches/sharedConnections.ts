@@ -9,8 +9,8 @@ const EVENT_COUNT = 10;
 const EVENT_EVERY_MS = 200;
 /** An event that takes this long is late. The usual delay is milliseconds; this allows for load. */
 const LATE_MS = 3_000;
-/** A busy machine delays reads too, so a late event proves starvation only if reads overtook it. */
-const OVERTAKING_READS_MIN = 2 * READERS_COUNT;
+/** Load delays reads too, so a late event proves starvation only if later reads pass it. */
+const OVERTAKING_READS_MIN = 4;
 
 /** Tests that large reads do not starve a watch, as Go's HTTP/2 scheduler may do with TLS. */
 async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
@@ -23,20 +23,24 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
     await stage.done(client.put({ key: `large/${i}`, value }));
   }
   const arrivals = new Map<string, number>();
-  const stream = stage.watch({
+  // Starvation can end the connection, which must not cast doubt on what was measured before.
+  let endedMs: number | undefined;
+  const stream = client.watch({
+    onEnd: () => (endedMs = performance.now()),
     onResponse: (response) => {
       for (const { kv } of response.events) {
         arrivals.set(kv?.value.toString() ?? '', performance.now());
       }
     },
   });
-  stream.create({ key: 'watched' });
+  stream.create({ key: 'watched', revision: 1 });
   const stopReads = new AbortController();
-  const readTimes: number[] = [];
+  const readTimes: { readonly sentMs: number; readonly doneMs: number }[] = [];
   const read = async (): Promise<void> => {
     while (!stopReads.signal.aborted && !signal.aborted) {
+      const sentMs = performance.now();
       const outcome = await client.range({ key: 'large/', end: 'large0', serializable: true });
-      if (outcome.type === 'ok') readTimes.push(performance.now());
+      if (outcome.type === 'ok') readTimes.push({ sentMs, doneMs: performance.now() });
     }
   };
   const readers = Array.from({ length: READERS_COUNT }, read);
@@ -53,8 +57,10 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
     }
     await stage.becomesTrue(LATE_MS, () => arrivals.size >= written.size);
     for (const [value, writtenMs] of written) {
-      const arrivedMs = arrivals.get(value) ?? performance.now();
-      const overtaking = readTimes.filter((ms) => ms > writtenMs && ms < arrivedMs).length;
+      const arrivedMs = arrivals.get(value) ?? endedMs ?? performance.now();
+      const overtaking = readTimes.filter(
+        ({ sentMs, doneMs }) => sentMs > writtenMs && doneMs < arrivedMs,
+      ).length;
       delays.push(arrivedMs - writtenMs);
       if (delays.at(-1)! >= LATE_MS && overtaking >= OVERTAKING_READS_MIN) starvedCount += 1;
     }
@@ -66,6 +72,7 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
   const reads = readTimes.length;
   const lateCount = delays.filter((delay) => delay >= LATE_MS).length;
   if (lateCount === 0 && delays.length === 0) return noVerdict('no put succeeded during the reads');
+  if (lateCount === 0 && arrivals.size < delays.length) return noVerdict('the watch ended early');
   if (lateCount === 0) {
     // Report at least 1 ms: an event can precede its put's response, and 0 is no evidence.
     return pass({ events: delays.length, reads, 'longest ms': Math.ceil(Math.max(1, ...delays)) });

@@ -1,6 +1,7 @@
 /** Situations with watches at a follower that is partitioned and then receives a snapshot. */
 import { FROM_KEY } from '../../../src/client';
 import { violation, pass, watchMark, type TestVerdict, type Stage } from '../../stage';
+import { putRepeatedly } from '../filling';
 import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { cutOff, leaveBehind, shortLog, untilRevision, untilServes } from '../snapshots/leftBehind';
@@ -10,6 +11,8 @@ const allKeys = { key: '\0', end: FROM_KEY } as const;
 
 interface WatchSpec {
   readonly start: number;
+  /** The watched key. Default: all keys. */
+  readonly key?: string;
   /** Revisions of the events that the watch must receive. */
   readonly revisions: readonly number[];
 }
@@ -23,7 +26,7 @@ const disorderTitles = {
 
 /** Returns a failure for the first watch that did not receive exactly its events. */
 function checkWatches(listener: Listener, watches: readonly WatchSpec[]): TestVerdict | undefined {
-  for (const [i, { start, revisions }] of watches.entries()) {
+  for (const [i, { start, key, revisions }] of watches.entries()) {
     const events = listener.of('event', i + 1);
     const step = watchMark(i + 1);
     const disorder = disorderIn(events, start);
@@ -41,12 +44,9 @@ function checkWatches(listener: Listener, watches: readonly WatchSpec[]): TestVe
       const actual = `${events.length} events, none of revision ${missed}`;
       return violation(actual, `${revisions.length} events`, { step, traits: ['missed'] });
     }
-    // A put that timed out may be applied after the last one, so later events are not checked.
-    const extra = events.find(
-      ({ revision }) => revision < revisions.at(-1)! && !revisions.includes(revision),
-    );
+    const extra = events.find(({ text }) => key !== undefined && !text.includes(`"${key}"`));
     if (extra !== undefined) {
-      const title = 'A watch received an event that no write to its keys explains';
+      const title = 'A watch received an event of another key';
       const details = { step, title, traits: ['extra'] };
       return violation(`${extra.text} at revision ${extra.revision}`, 'no such event', details);
     }
@@ -57,8 +57,8 @@ function checkWatches(listener: Listener, watches: readonly WatchSpec[]): TestVe
 async function putIdleKey(stage: Stage, count: number): Promise<readonly number[]> {
   const revisions: number[] = [];
   for (let i = 0; i < count; i += 1) {
-    const put = stage.client.put({ key: 'quiet', value: String(i) });
-    revisions.push((await stage.done(put)).revision);
+    const put = () => stage.client.put({ key: 'quiet', value: String(i) });
+    revisions.push((await stage.retried(put)).revision);
   }
   return revisions;
 }
@@ -75,7 +75,7 @@ const watchesOverSnapshot: Situation = {
   clusterOptions: shortLog,
   seconds: 15,
   run: async (stage) => {
-    const { cluster, client, random } = stage;
+    const { cluster, random } = stage;
     const { leader, followers } = await stage.roles();
     const follower = random.pick(followers);
     const pastPuts = await putIdleKey(stage, 5 + random.integer(20));
@@ -97,22 +97,19 @@ const watchesOverSnapshot: Situation = {
     await untilRevision(stage, follower, missed);
     await untilServes(stage, leader);
     const latePuts = await putIdleKey(stage, 5);
-    const finalPuts: number[] = [];
-    const puts = futureRevision + 5 - latePuts.at(-1)!;
-    for (let i = 0; i < puts; i += 1) {
-      const put = () => client.put({ key: 'last', value: '' }, { endpoint: leader });
-      finalPuts.push((await stage.retried(put)).revision);
-    }
-    const last = finalPuts.at(-1)!;
+    const count = Math.max(1, futureRevision + 5 - latePuts.at(-1)!);
+    const last = await putRepeatedly(stage, { key: 'last', count, endpoint: leader });
     const from = (start: number): readonly number[] =>
       Array.from({ length: last + 1 - start }, (_, i) => start + i);
     const watches: readonly WatchSpec[] = [
-      { start: 2, revisions: [...pastPuts, ...livePuts, ...latePuts] },
+      { start: 2, key: 'quiet', revisions: [...pastPuts, ...livePuts, ...latePuts] },
       { start: 2, revisions: from(2) },
       { start: futureRevision, revisions: from(futureRevision) },
     ];
     const isComplete = (): boolean =>
-      watches.every(({ revisions }, i) => listener.of('event', i + 1).length >= revisions.length);
+      watches.every(({ revisions }, i) =>
+        listener.of('event', i + 1).some(({ revision }) => revision === revisions.at(-1)),
+      );
     await listener.untilOrIdle(isComplete);
     await listener.settle();
     return checkWatches(listener, watches) ?? pass({ events: listener.of('event').length });
