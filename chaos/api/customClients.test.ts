@@ -55,18 +55,19 @@ function startClients<State>(cluster: TestCluster, store: Store, model: Model<St
 /** Writes 20 keys, and runs `then`. Returns the failure message, or undefined on a pass. */
 function runTest<State>(
   model: Model<State>,
-  then: (store: Store, cluster: TestCluster, clients: TestClients) => unknown,
+  then: (store: Store, cluster: TestCluster) => unknown,
   context = {},
 ): Promise<string | undefined> {
   const store = new Store();
   const ready = ({ name }: { name: string }): boolean => !store.stuck.has(name);
   const options = { command: () => ['sleep', 1_000], ready, out, healLimitMs: 1_000 };
   const test = withCluster(options, async (cluster) => {
-    const clients = startClients(cluster, store, model);
+    startClients(cluster, store, model);
     await cluster.until('20 writes', () => store.data.size === 20, 60_000);
-    await then(store, cluster, clients);
+    await then(store, cluster);
   });
-  return test(context).then(
+  // With `skip`, the context counts as Vitest's, so its abort signal is used.
+  return test({ skip: () => undefined, ...context }).then(
     () => undefined,
     ({ message }: Error) => message,
   );
@@ -112,6 +113,23 @@ describe('a test that fails before it checks its clients', () => {
 
   it('reports only the member that did not recover if the history is correct', async () => {
     expect(await runTest(models.kv(), neverRecover)).not.toContain('The test stopped with');
+  });
+
+  it('reports a violation before the timeout that stopped the test', async () => {
+    const timeout = new AbortController();
+    const hang = async (store: Store, cluster: TestCluster): Promise<void> => {
+      const get = (key: string): string => `${key} is corrupt`;
+      const clients = cluster.clients({
+        model: models.kv(),
+        connect: () => ({ get }),
+        record: { get: (key) => ({ key }) },
+        step: (client) => client.get([...store.data.keys()][0]!),
+      });
+      await clients.acknowledged(1);
+      await cluster.during(faults.pause('all'), () => new Promise(() => timeout.abort()));
+    };
+    const failure = await runTest(models.kv(), hang, { signal: timeout.signal });
+    expect(failure).toMatch(/cannot be linearized.*The test stopped with: the test was aborted/s);
   });
 
   it('keeps its own error first, and adds the lost writes', async () => {

@@ -50,7 +50,7 @@ export interface Turn {
 }
 
 export interface OwnWorkload<Client extends object, State> {
-  /** The model that the history is checked against. */
+  /** The model to check, such as `models.kv()` or the weaker `models.sequential()`. */
   readonly model: Model<State>;
   /**
    * Returns a client for one member, with retries turned off. A retried write would look like a bug
@@ -65,7 +65,8 @@ export interface OwnWorkload<Client extends object, State> {
   /** Sends the client's next request; `turn` provides `random`, `unique()` and `index`. */
   readonly step: (client: NoInfer<Client>, turn: Turn) => unknown;
   /**
-   * Optionally reads all data from each member at the end. All members but one may throw `Refused`.
+   * Optionally reads all data from each member at the end, to find lost writes. All members but one
+   * may throw `Refused`.
    */
   readonly readBack?: (client: NoInfer<Client>) => unknown;
   /** Optionally closes a client. */
