@@ -88,6 +88,8 @@ const checkSchedule: Readonly<Record<keyof typeof checks, Frequency>> = {
   idleMemory: 'even',
   innerWatches: 'even',
   leaseSecrets: 'odd',
+  servicePermissions: 'odd',
+  fileSyncs: 'even',
   memberUrls: 'odd',
   logins: 'even',
   health: 'even',

@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
-import { simulate, swarmPlan } from '../../src/simulator';
+import { companionKinds, companionSeed, simulate, swarmPlan } from '../../src/simulator';
 import type { SimPlan, SwarmOptions, SimViolation } from '../../src/simulator';
 import { minimize } from '../../src/simulator/sweep/failure';
 import { judgeHistory } from '../../src/simulator/sweep/judge';
@@ -67,8 +67,12 @@ function trySeed(seed: number, job: MutantJob): Kill | undefined {
   // Run the checks of single components first, because they are cheaper than a simulation.
   const finding = attempt(() => checkWithoutClients(seed));
   if (finding !== undefined) return { trial: { seed }, finding, simulated: undefined };
-  const plan = swarmPlan(`mutant ${seed}`, job.swarm);
-  return tryPlan(plan, { seed }, job);
+  const name = `mutant ${seed}`;
+  let kill = tryPlan(swarmPlan(name, job.swarm), { seed }, job);
+  for (const kind of companionKinds) {
+    kill ??= tryPlan(swarmPlan(companionSeed(name, kind)), { seed }, job);
+  }
+  return kill;
 }
 
 function tryPlan(plan: SimPlan, trial: Trial, job: MutantJob): Kill | undefined {

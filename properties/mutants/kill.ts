@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { describeFault, describePlannedOperation, describeSwarm } from '../../src/simulator';
+import { describeFault, describeRequests, describeSwarm } from '../../src/simulator';
 import type { SwarmOptions } from '../../src/simulator';
 import type { Kill, MutantWorkerMessage, MutantJob, MutantResult, Trial } from './hunt';
 import { bundle } from './loader';
@@ -109,6 +109,6 @@ export function describeKill({ trial, finding, simulated }: Kill): string {
     `  when:  ${violation.timeMs} ms, event ${violation.event}`,
     `  swarm: ${describeSwarm(plan)}`,
     ...plan.faults.map((fault) => `  fault: ${describeFault(fault)}`),
-    ...plan.operations.map((operation) => `  op:    ${describePlannedOperation(operation)}`),
+    ...describeRequests(plan).map(({ text }) => `  op:    ${text}`),
   ].join('\n');
 }

@@ -19,6 +19,7 @@ describeChecks('the server', serverChecks, {
   idleMemory: 15,
   innerWatches: 15,
   leaseSecrets: 15,
+  servicePermissions: 15,
   memberUrls: 15,
   logins: 15,
   health: 15,

@@ -20,6 +20,7 @@ import { checkReconfiguration } from './reconfiguration';
 import { checkRenewals } from './renewals';
 import { checkSavedSnapshots } from './savedSnapshots';
 import { checkScrapes } from './scrapes';
+import { checkServicePermissions } from './servicePermissions';
 import { checkServices } from './services';
 import { checkWatchStreams } from './watchStreams';
 
@@ -40,6 +41,7 @@ export const serverChecks = {
   idleMemory: checkIdleMemory,
   innerWatches: checkInnerWatches,
   leaseSecrets: checkLeaseSecrets,
+  servicePermissions: checkServicePermissions,
   memberUrls: checkMemberUrls,
   logins: checkLogins,
   health: checkHealthAnswers,

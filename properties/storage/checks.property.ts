@@ -10,4 +10,5 @@ describeChecks('log and snapshot storage', storageChecks, {
   logRestarts: 30,
   snapshotDamage: 25,
   snapshotFiles: 30,
+  fileSyncs: 15,
 });

@@ -1,4 +1,5 @@
 /** The checks of the log and snapshot stores, keyed by their names in `expectedKillers`. */
+import { checkFileSyncs } from './fileSyncs';
 import { checkLargeEntries } from './largeEntries';
 import { checkLogDamage } from './logDamage';
 import { checkLogRestarts } from './logRestarts';
@@ -15,4 +16,5 @@ export const storageChecks = {
   logRestarts: checkLogRestarts,
   snapshotDamage: checkSnapshotDamage,
   snapshotFiles: checkSnapshotFiles,
+  fileSyncs: checkFileSyncs,
 } as const;

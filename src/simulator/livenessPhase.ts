@@ -390,6 +390,7 @@ export class LivenessPhase {
     const { world, watchers } = this.parts;
     const probe = this.pendingProbes()?.find(({ state }) => state !== 'served');
     if (world.leader === undefined) return `no leader (${this.describeStates()})`;
+    if (world.leader.conf.votersOutgoing.length > 0) return 'the configuration is still joint';
     if (probe !== undefined)
       return `no ${probe.kind} served by n${probe.member} (${this.describeStates()})`;
     const laggard = watchers.describeLaggard(world.leader.now.revision) ?? this.missingConnection();

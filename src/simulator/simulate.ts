@@ -6,6 +6,7 @@
  */
 import type { JudgeOptions, RuleResult } from '../../models';
 import { HistoryRecorder, type History } from '../history';
+import { Users } from './access/users';
 import { SimClients } from './clients/clients';
 import { watchedChange } from './clients/commands';
 import { MessageJournal, type JournalledMessage } from './trace/messageJournal';
@@ -86,6 +87,7 @@ class Simulation {
   private readonly clients: SimClients;
   private readonly eventsMax: number;
   private readonly watchers: Watchers;
+  private readonly users: Users | undefined;
   private readonly journal: MessageJournal | undefined;
   /** A requested switch to another random seed; cleared once it has happened. */
   private reseed: SimulateOptions['reseed'];
@@ -113,12 +115,15 @@ class Simulation {
           this.watchers.onMemberDown(member);
         },
         ask: (operation) => this.clients.probe(operation, () => undefined),
+        applied: (entry, outcome) => this.users?.applied(entry, outcome),
         sharesWork: options.sharesApplyCache,
       },
       options.recordsMax,
       this.journal,
     );
     const { scheduler, trace, marks, members, streams } = this.world;
+    const users = plan.userRequests && new Users(this.world);
+    this.users = users;
     this.clients = new SimClients({
       scheduler,
       recorder: this.recorder,
@@ -129,6 +134,7 @@ class Simulation {
       timeoutMs: plan.options.clientTimeoutMs,
       valueBytes: plan.options.valueBytes,
       freshReads: this.world.freshReads,
+      withLogin: users && ((member, request) => users.asRoot(member, request)),
     });
     this.watchers = new Watchers({
       scheduler,
@@ -141,13 +147,16 @@ class Simulation {
   }
 
   run(): SimOutcome {
-    const { world, plan, clients, watchers } = this;
+    const { world, plan, clients, watchers, users } = this;
     world.begin();
     clients.plan(plan.operations);
     watchers.plan(plan.watchers ?? []);
+    users?.plan(plan.userRequests ?? []);
     const advance = (untilMs: number): boolean => this.advance(untilMs);
     if (advance(plan.options.safetyMs) && this.options.safetyOnly !== true) {
+      users?.stopPlanned();
       this.convergedMs = new LivenessPhase({ plan, world, clients, watchers, advance }).run();
+      users?.awaitExpiry(plan.options.livenessMs, advance);
     }
     // The store's changes tell the checker which operations with unknown outcomes took effect.
     this.recorder.watch(world.changes().map(watchedChange));
@@ -174,7 +183,9 @@ class Simulation {
     const { world } = this;
     const history = this.recorder.history();
     const { judge, safetyOnly } = this.options;
-    const shouldCheck = world.violation === undefined && safetyOnly !== true;
+    // The history lacks the requests of users, so it cannot explain the state of their cluster.
+    const isComplete = safetyOnly !== true && this.users === undefined;
+    const shouldCheck = world.violation === undefined && isComplete;
     const results = shouldCheck ? (judge?.(history) ?? []) : [];
     for (const { rule, promise, violation } of results) {
       if (violation !== undefined)

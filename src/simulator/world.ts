@@ -10,8 +10,9 @@ import type { LogWork } from '../reference/storage/logStore';
 import type { PeerMessage } from '../reference/transport/transport';
 import { RemovalNotices } from './cluster/removalNotices';
 import { Hunter } from './nemesis/hunter';
-import { CorruptionError } from '../reference/storage/errors';
-import { DiskError } from '../reference/storage/disk';
+import { LeaderMarks } from './nemesis/leaderMarks';
+import { isInjectedDamage, isInjectedDiskError } from './cluster/memberFailures';
+import { noFailureInvariant } from './cluster/memberFailures';
 import {
   ConfigAgreement,
   ExactlyOnce,
@@ -20,7 +21,7 @@ import {
   StateMachineSafety,
   WatchDelivery,
 } from './invariants';
-import type { FreshReads, Report } from './invariants';
+import type { FreshReads, Report, RestartView } from './invariants';
 import { InvariantSet } from './invariants/invariantSet';
 import { Marks } from './nemesis/marks';
 import type { MessageJournal } from './trace/messageJournal';
@@ -54,16 +55,13 @@ export interface WorldParts {
   readonly memberDown: (member: NodeId) => void;
   /** Sends an unplanned client operation at once. */
   readonly ask: (operation: SimOperation) => void;
+  /** Called for each entry that any member applies. */
+  readonly applied?: (entry: Entry, outcome: Applied | undefined) => void;
   /** Whether members share the results of applying entries. By default the seed decides. */
   readonly sharesWork?: boolean | undefined;
 }
 
 const roleNames = ['follower', 'preCandidate', 'candidate', 'leader'] as const;
-
-const noFailureInvariant = {
-  name: 'noFailure',
-  sentence: 'No simulated fault makes a member fail unexpectedly or prevents its restart.',
-};
 
 export class SimWorld implements MemberObserver, NetworkObserver {
   readonly scheduler = new Scheduler();
@@ -86,8 +84,9 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   private readonly invariants: InvariantSet;
   /** Whether the current event wrote or synced the log, which may trigger a fault. */
   private touchedDisk = false;
-  private newestLeader: NodeId = 0;
-  private newestLeaderTerm: Term = 0;
+  /** The `ProcessEvent` that is being handled. */
+  private eventKind = 0;
+  private readonly leaderMarks: LeaderMarks;
 
   constructor(
     private readonly parts: WorldParts,
@@ -113,7 +112,8 @@ export class SimWorld implements MemberObserver, NetworkObserver {
       return this.members[id - 1]!.log!.firstIndex();
     });
     this.watches = new WatchDelivery(report, (revision) => this.stateMachines.changesAt(revision));
-    this.invariants = new InvariantSet(plan, this.members, this.scheduler, report);
+    this.invariants = new InvariantSet(plan, this, report);
+    this.leaderMarks = new LeaderMarks(this.marks, this.members);
     const roundTripUs = 2 * network.delayUsMax + plan.options.disk.syncUsMax;
     this.hunter = new Hunter({
       scheduler: this.scheduler,
@@ -186,6 +186,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   // Implementation of MemberObserver
 
   before(member: NodeId, kind: number): void {
+    this.eventKind = kind;
     if (kind === ProcessEvent.timer) this.trace.note(TraceKind.timer, member);
     else if (kind === ProcessEvent.turn) this.trace.note(TraceKind.turn, member);
   }
@@ -193,6 +194,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   after(id: NodeId): void {
     const member = this.members[id - 1]!;
     const fields = member.refresh();
+    this.invariants.handled(member, this.eventKind);
     if (fields === 0) {
       if (this.touchedDisk) this.hunter.observe(member);
       this.touchedDisk = false;
@@ -211,7 +213,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
       now.revision,
     );
     this.invariants.changed(member, fields);
-    if (now.role === 'leader' && before?.role !== 'leader') this.newLeader(member);
+    if (now.role === 'leader' && before?.role !== 'leader') this.leaderMarks.elected(member);
     this.hunter.observe(member);
     member.markChecked();
   }
@@ -242,6 +244,10 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     this.checkConfig(member, index, conf);
   }
 
+  relying(member: NodeId, step: string, view: RestartView): void {
+    this.invariants.durableState.relying(member, step, view);
+  }
+
   applied(member: NodeId, entry: Entry, outcome: Applied | undefined): void {
     const hash = this.members[member - 1]!.driver!.machine.hash();
     this.exactlyOnce.applied(entry);
@@ -252,6 +258,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
       this.memberRecords.applied(member, entry, this.members[member - 1]!);
     }
     this.stateMachines.applied(member, entry, outcome, hash);
+    this.parts.applied?.(entry, outcome);
   }
 
   installed(member: NodeId, index: Index): void {
@@ -309,14 +316,14 @@ export class SimWorld implements MemberObserver, NetworkObserver {
 
   failed(id: NodeId, error: unknown): void {
     const member = this.members[id - 1]!;
-    if (isCorruption(error) && member.wasDamaged) {
+    if (isInjectedDamage(member, error)) {
       // The member detected the injected damage, and stays down as an operator would leave it.
       this.marks.hit('damaged log refused');
       member.isLost = true;
       this.endProcess(member);
       return;
     }
-    if (error instanceof DiskError && member.disk.failuresSeen > member.diskFailuresHandled) {
+    if (isInjectedDiskError(member, error)) {
       // An injected disk error made the member exit, as it should.
       this.marks.hit('disk failed');
       member.diskFailuresHandled = member.disk.failuresSeen;
@@ -422,24 +429,4 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   private endProcess(member: SimMember): void {
     if (member.isUp) this.stop(member, 'kill');
   }
-
-  private newLeader(leader: SimMember): void {
-    this.marks.hit('leader elected');
-    if (this.newestLeader !== 0 && this.newestLeader !== leader.id) {
-      this.marks.hit('leader replaced');
-      const previous = this.members[this.newestLeader - 1]!;
-      if (previous.isUp && previous.now.role === 'leader') this.marks.hit('two leaders at a time');
-    }
-    if (leader.now.term > this.newestLeaderTerm) {
-      this.newestLeader = leader.id;
-      this.newestLeaderTerm = leader.now.term;
-    }
-  }
-}
-
-function isCorruption(error: unknown): boolean {
-  for (let cause = error; cause instanceof Error; cause = cause.cause) {
-    if (cause instanceof CorruptionError) return true;
-  }
-  return false;
 }

@@ -67,7 +67,7 @@ export function leaveJointIfDue(raft: RaftCoreState): void {
   const { conf } = raft.tracker;
   if (!conf.autoLeave || !isJoint(conf) || raft.role !== 'leader') return;
   if (raft.log.applied < raft.pendingChangeIndex) return;
-  // During a leader transfer the proposal is dropped, and retried after the next applied entry.
+  // During a leader transfer the proposal is dropped, and retried once the transfer times out.
   const proposed = proposeLeaveJoint(raft) === 'accepted';
   raft.trace?.({ kind: 'autoLeave', conf, proposed });
 }

@@ -45,6 +45,8 @@ function tickLeader(raft: RaftCoreState): void {
     if (raft.role !== 'leader') return;
     // Abort a leader transfer that has timed out, and accept proposals again.
     raft.transferee = NOBODY;
+    // The transfer may have blocked the change that leaves a joint configuration.
+    leaveJointIfDue(raft);
   }
   if (raft.heartbeatElapsed >= raft.settings.heartbeatTicks) {
     raft.heartbeatElapsed = 0;

@@ -160,6 +160,8 @@ export class SnapshotStore {
   private scan(): void {
     this.removeWhere((name) => name.endsWith('.creating'));
     const names = this.disk.list(this.directory).filter((name) => SNAPSHOT_NAME.test(name));
+    // A killed process may have renamed a snapshot without syncing its new name.
+    if (names.length > 0) this.disk.syncDirectoryNow(this.directory);
     // File names sort by (index, term). Only the newest intact snapshot is fully verified.
     for (const name of [...names].reverse()) {
       try {

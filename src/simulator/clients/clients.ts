@@ -8,6 +8,8 @@
  */
 import { allNamesOf } from '../../reference/bytes/allNamesOf';
 import type { EtcdOutput, HistoryRecorder, RecordedCompletion, RequestOf } from '../../history';
+import type { Write } from '../../history';
+import type { Command } from '../../reference/kv';
 import { NotServed } from '../../reference/member/notServed';
 import type { FreshReads } from '../invariants';
 import type { Marks } from '../nemesis/marks';
@@ -30,6 +32,8 @@ export interface SimClientsContext {
   readonly timeoutMs: number;
   readonly valueBytes: number;
   readonly freshReads: FreshReads;
+  /** Builds the command for a write with a login, if the cluster has users. */
+  readonly withLogin?: ((member: SimMember, request: Write) => Command) | undefined;
 }
 
 /** A client's request to a member, for one planned operation or one final liveness probe. */
@@ -210,7 +214,8 @@ export class SimClients implements EventHandler {
     if (driver === undefined) return;
     const { request } = call;
     if (request.f !== 'range') {
-      driver.propose(toCommand(request, this.parts.valueBytes), (outcome) => {
+      const { withLogin, valueBytes } = this.parts;
+      driver.propose(withLogin?.(member, request) ?? toCommand(request, valueBytes), (outcome) => {
         if (outcome instanceof NotServed) this.respond(call, this.completionOfRejection(outcome));
         else this.respond(call, completionOf(outcome.result, outcome.revision), outcome.revision);
       });

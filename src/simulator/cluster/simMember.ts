@@ -4,7 +4,7 @@
  * restart. Besides the member's public state, the simulator sees only what read-only hooks on the
  * log report: what is written and what is synced.
  */
-import { MemoryTables, OverlayStore, StateMachine, WatchHub } from '../../reference/kv';
+import { MemoryTables, OverlayStore, StateMachine, type WatchHub } from '../../reference/kv';
 import type { Applied, SharedApplyCache, ClusterState, MemberRecord } from '../../reference/kv';
 import type {
   ConfState,
@@ -23,7 +23,7 @@ import { LogStore, type LogWork } from '../../reference/storage/logStore';
 import { SnapshotStore } from '../../reference/storage/snapshotStore';
 import type { PeerMessage } from '../../reference/transport/transport';
 import { Field } from '../invariants/invariant';
-import type { SimMemberState, MemberView } from '../invariants';
+import type { SimMemberState, MemberView, RestartView } from '../invariants';
 import { damageDisk, DurabilityTracker, type DamageSpot } from '../devices/durabilityTracker';
 import type { DiskPlan, MemberPlan } from '../plan/plan';
 import type { Prng } from '../plan/prng';
@@ -31,6 +31,8 @@ import type { Scheduler } from '../devices/scheduler';
 import { SimDisk } from '../../reference/storage/simulated/simDisk';
 import { SimTransport, type SimNetwork } from '../devices/simNetwork';
 import { SimClock, SimRuntime, type ProcessObserver } from '../devices/simRuntime';
+import { newWatchHub } from './smallWatchHub';
+import { replayRangeOf, StateOnDisk } from './stateOnDisk';
 
 /** Callbacks through which a member reports its activity to the simulation. */
 export interface MemberObserver extends ProcessObserver {
@@ -38,6 +40,8 @@ export interface MemberObserver extends ProcessObserver {
   synced(member: NodeId): void;
   /** Called before the log records a snapshot or a checkpoint of the state. */
   recordingSnapshot(member: NodeId, snapshot: SnapshotMetadata): void;
+  /** The member takes a step that is safe only if its state is durable. */
+  relying(member: NodeId, step: string, view: RestartView): void;
   applied(member: NodeId, entry: Entry, outcome: Applied | undefined): void;
   installed(member: NodeId, index: Index): void;
   delivered(member: NodeId, message: PeerMessage): void;
@@ -90,6 +94,7 @@ export class SimMember implements MemberView {
   readonly id: NodeId;
   readonly disk: SimDisk;
   private readonly tables: MemoryTables;
+  private readonly stateOnDisk: StateOnDisk;
   /** The Raft driver of the running process; undefined while the member is down. */
   driver: Driver | undefined;
   log: LogStore | undefined;
@@ -129,8 +134,13 @@ export class SimMember implements MemberView {
       random: (n) => parts.diskRandom.below(n),
       syncDelayMs: parts.disk.syncUsMin / 1000,
       writesLate: parts.applyCache !== undefined,
+      onRemoved: (path) => {
+        if (path.endsWith('.snap')) this.relyOnState(`deletes ${path}`);
+      },
     });
     this.tables = new MemoryTables((run) => this.afterTransaction(run));
+    this.tables.onClaimed = () => this.relyOnState('switches to a new state store');
+    this.stateOnDisk = new StateOnDisk(this.disk, this.tables);
   }
 
   get isUp(): boolean {
@@ -333,17 +343,20 @@ export class SimMember implements MemberView {
       observer.appending(id, work, previousTerm);
       append(work);
       durability.appended();
+      if (work.snapshot !== undefined) this.relyOnState('replaces its log with a snapshot');
     };
     log.setSnapshot = (snapshot) => {
       observer.recordingSnapshot(id, snapshot);
       setSnapshot(snapshot);
+      this.relyOnState('records a snapshot in its log');
     };
     log.compact = (index) => {
       compact(index);
+      this.relyOnState('compacts its log');
       if (log.firstIndex() > log.lastIndex()) observer.logEmptied(id);
     };
     log.sync = (done) => {
-      const syncIndex = log.lastIndex();
+      const range = replayRangeOf(log);
       const { term } = log.hardState;
       const { claimed } = durability;
       const written = durability.written();
@@ -351,7 +364,8 @@ export class SimMember implements MemberView {
         // Ask the disk whether the sync succeeded, in case the member ignores a failed sync.
         if (error === undefined && !this.disk.poisoned) {
           durability.synced(written, claimed);
-          this.stableIndex = Math.min(syncIndex, log.lastIndex());
+          this.stableIndex = Math.min(range.to, log.lastIndex());
+          this.stateOnDisk.syncedLog = range;
           this.stableTerm = term;
           observer.synced(id);
         }
@@ -360,8 +374,14 @@ export class SimMember implements MemberView {
     };
     this.stableIndex = log.lastIndex();
     this.stableTerm = log.hardState.term;
+    this.stateOnDisk.syncedLog = replayRangeOf(log);
     this.log = log;
     return log;
+  }
+
+  private relyOnState(step: string): void {
+    if (this.log === undefined) return;
+    this.parts.observer.relying(this.id, step, this.stateOnDisk.view(replayRangeOf(this.log)));
   }
 
   /** Delays a state database write. The delay is fixed: a random draw would shift later draws. */
@@ -393,28 +413,6 @@ function previousTermOf(log: LogStore, work: LogWork, first: Entry): Term | unde
     return work.snapshot.term;
   }
   return log.term(first.index - 1);
-}
-
-/** Creates a watch hub with small buffers, so that slow watchers fall behind and must catch up. */
-function newWatchHub(machine: StateMachine, runtime: SimRuntime): WatchHub {
-  let isScheduled = false;
-  const hub = new WatchHub(machine, {
-    streamEventsMax: 4,
-    catchUpRevisions: 3,
-    catchUpWatchers: 2,
-    onPumpDue: () => {
-      if (isScheduled) return;
-      isScheduled = true;
-      runtime.defer(pump);
-    },
-  });
-  const pump = (): void => {
-    isScheduled = false;
-    if (!hub.pump()) return;
-    isScheduled = true;
-    runtime.defer(pump);
-  };
-  return hub;
 }
 
 function newState(): MutableState {

@@ -30,7 +30,7 @@ export function shrinkPlan(plan: SimPlan, options: ShrinkOptions): ShrinkResult 
   return new Shrinker(plan, options).run();
 }
 
-type ListName = 'faults' | 'operations' | 'watchers' | 'outsiders';
+type ListName = 'faults' | 'operations' | 'userRequests' | 'watchers' | 'outsiders';
 
 class Shrinker {
   private best: SimPlan;
@@ -53,6 +53,7 @@ class Shrinker {
       this.simplifyLivenessPhase();
       this.shrinkList('faults');
       this.shrinkList('operations');
+      this.shrinkList('userRequests');
       this.shrinkList('watchers');
       this.shrinkList('outsiders');
       this.resetOptions();
@@ -188,6 +189,9 @@ function endingAt(plan: SimPlan, safetyMs: number): SimPlan {
     options: { ...plan.options, safetyMs },
     faults: plan.faults.filter(({ atMs }) => atMs <= safetyMs),
     operations: plan.operations.filter(({ atMs }) => atMs <= safetyMs),
+    ...(plan.userRequests && {
+      userRequests: plan.userRequests.filter(({ atMs }) => atMs <= safetyMs),
+    }),
     ...(plan.watchers && { watchers: plan.watchers.filter(({ atMs }) => atMs <= safetyMs) }),
   };
 }

@@ -7,6 +7,7 @@ import {
   CommitAgreement,
   DurablePromises,
   DurableQuorum,
+  DurableState,
   ElectionSafety,
   FreshReads,
   LeaderCommits,
@@ -27,6 +28,7 @@ import {
   ServedReads,
   ShortCatchUp,
   StoredLog,
+  TransferTarget,
   VoteAudit,
 } from '.';
 import { ANY_FIELD, Field } from './invariant';
@@ -38,6 +40,9 @@ import type { SnapshotAck, SnapshotChunk } from '../../reference/transport/trans
 import type { SimPlan } from '../plan/plan';
 import type { Scheduler } from '../devices/scheduler';
 import type { SimMember } from '../cluster/simMember';
+import { ProcessEvent } from '../devices/simRuntime';
+import type { Marks } from '../nemesis/marks';
+import { nextLeaderOf } from '../../reference/member/membership/successor';
 
 /** Safety margin: the fraction of the quorum check interval left after clock drift and pauses. */
 const RESPONSE_FRACTION = 0.6;
@@ -47,6 +52,12 @@ const LEASE_FRACTION = 0.9;
 const COMMAND_BYTES_MIN = 16;
 /** Most bytes of log entries that are read at once. */
 const READ_BYTES = 1024 * 1024;
+
+interface ObservedCluster {
+  readonly members: readonly SimMember[];
+  readonly scheduler: Scheduler;
+  readonly marks: Marks;
+}
 
 export class InvariantSet {
   private readonly onChange: Invariant[] = [];
@@ -61,8 +72,12 @@ export class InvariantSet {
   private readonly onSnapshotAcked: Invariant[] = [];
   /** The invariant on linearizable reads, which the simulated clients call directly. */
   readonly freshReads: FreshReads;
+  readonly durableState: DurableState;
+  private readonly transferTarget: TransferTarget;
 
-  constructor(plan: SimPlan, members: readonly SimMember[], scheduler: Scheduler, report: Report) {
+  constructor(plan: SimPlan, { members, scheduler, marks }: ObservedCluster, report: Report) {
+    this.durableState = new DurableState(report);
+    this.transferTarget = new TransferTarget(report, () => marks.hit('transfer target removed'));
     const ledger = new EntryLedger();
     this.freshReads = new FreshReads(report, ledger);
     const all = newInvariants(plan, members, scheduler, report, ledger);
@@ -79,6 +94,17 @@ export class InvariantSet {
       if (invariant.snapshotBegun !== undefined) this.onSnapshotBegun.push(invariant);
       if (invariant.snapshotAcknowledged !== undefined) this.onSnapshotAcked.push(invariant);
     }
+  }
+
+  /** Called after every event of a member, even one that changed none of its `Field`s. */
+  handled({ id, driver }: SimMember, kind: number): void {
+    if (driver === undefined) return;
+    const { node } = driver;
+    const isTimer = kind === ProcessEvent.timer;
+    const event = isTimer ? 'timer' : kind === ProcessEvent.turn ? 'work' : 'request';
+    this.transferTarget.observe(node, event);
+    if (!isTimer || node.conf.learners.length === 0) return;
+    this.transferTarget.checkSuccessor(id, node.conf, nextLeaderOf(node));
   }
 
   /** Notifies the invariants that a member has changed these `Field` bits. */
@@ -192,7 +218,7 @@ function efficiencyInvariants(
     resolveDriverOptions({ ...plan.options.member, id: 1 });
   const nodeOf = (id: NodeId) => members[id - 1]!.driver!.node;
   const requestedChanges = plan.faults.filter(
-    (fault) => fault.kind === 'membership' && fault.change === 'replace',
+    (fault) => fault.kind === 'membership' && ['replace', 'demote'].includes(fault.change),
   );
   return [
     new BoundedAppends(report, { maxMessageBytes, maxInflightMessages, maxInflightBytes }),

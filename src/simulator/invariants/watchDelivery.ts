@@ -2,6 +2,7 @@
  * Checks etcd's six watch guarantees (ordered, unique, reliable, atomic, resumable, bookmarkable)
  * with a single comparison against the changes that the members applied.
  */
+import { covers } from '../../history';
 import type { KvEvent, KvWatchResponse } from '../../reference/kv';
 import type { NodeId } from '../../reference/raft/types';
 import type { Invariant, Report } from './invariant';
@@ -11,6 +12,8 @@ export interface WatchView {
   readonly id: number;
   /** The watched key; undefined for all keys. */
   readonly key: string | undefined;
+  /** The end of the watched range, as in etcd: '' for a single key. */
+  readonly end: string;
   /** The first revision that the watcher has not received; 0 until the watch is created. */
   next: number;
 }
@@ -26,8 +29,8 @@ export class WatchDelivery implements Invariant {
     private readonly changesAt: (revision: number) => readonly KvEvent[] | undefined,
   ) {}
 
-  watcher(id: number, key: string | undefined): WatchView {
-    return { id, key, next: 0 };
+  watcher(id: number, key: string | undefined, end = ''): WatchView {
+    return { id, key, end, next: 0 };
   }
 
   received(view: WatchView, member: NodeId, response: KvWatchResponse): void {
@@ -59,6 +62,7 @@ export class WatchDelivery implements Invariant {
 
   /** Checks that `events` are exactly the changes from `view.next` through revision `upTo`. */
   private compare(view: WatchView, member: NodeId, upTo: number, events: readonly KvEvent[]): void {
+    const range = view.key === undefined ? undefined : { key: view.key, end: view.end };
     let position = 0;
     for (let revision = view.next; revision <= upTo; revision++) {
       const changes = this.changesAt(revision);
@@ -67,7 +71,7 @@ export class WatchDelivery implements Invariant {
         return;
       }
       for (const change of changes) {
-        if (view.key !== undefined && change.kv.key !== view.key) continue;
+        if (range !== undefined && !covers(range, change.kv.key)) continue;
         const actual = events[position++];
         if (actual !== undefined && isSameEvent(actual, change)) continue;
         this.fail(view, member, `should get ${describe(change)} next but gets ${describe(actual)}`);
@@ -84,7 +88,7 @@ export class WatchDelivery implements Invariant {
   }
 
   private fail(view: WatchView, member: NodeId, problem: string): void {
-    const keys = view.key === undefined ? 'all keys' : view.key;
+    const keys = view.end === '' ? (view.key ?? 'all keys') : JSON.stringify([view.key, view.end]);
     this.report(this, `watcher ${view.id} of ${keys} at n${member} ${problem}`);
   }
 }

@@ -59,6 +59,18 @@ export const allMarks = [
   'leader with an empty log',
   'core of logs that differ',
   'rival asks for an election',
+  'transfer target removed',
+  'transfer to a learner',
+  'transfer with a change pending',
+  'transfer in a joint configuration',
+  'write denied',
+  'nested transaction denied',
+  'lease request denied',
+  'watch denied',
+  'watch outlived its permission',
+  'login outdated',
+  'lease of a user expired',
+  'state defragmented',
 ] as const;
 
 export type CoverageMark = (typeof allMarks)[number];

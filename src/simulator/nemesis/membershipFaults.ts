@@ -74,8 +74,24 @@ export class MembershipFaults implements EventHandler {
     if (leader === undefined || transferee === undefined || transferee === leader) return;
     const injected = this.registry.begin(fault, [leader.id, transferee.id]);
     this.parts.marks.hit('leadership handed over');
-    leader.runtime?.enter(() => leader.driver?.node.transferLeader(transferee.id));
+    this.countOverlap(leader, transferee.id);
+    const { driver, runtime } = this.registry.find(fault.asked ?? leader.id) ?? leader;
+    runtime?.enter(() => {
+      if (fault.retries === true) driver?.transferLeader(transferee.id, () => undefined);
+      else driver?.node.transferLeader(transferee.id);
+    });
     this.registry.undoAfter(injected, fault.forMs);
+  }
+
+  /** Counts the ways in which a transfer meets a membership change. */
+  private countOverlap({ conf, now, log }: SimMember, transferee: NodeId): void {
+    const { marks } = this.parts;
+    if (conf.learners.includes(transferee)) marks.hit('transfer to a learner');
+    if (conf.votersOutgoing.length > 0) marks.hit('transfer in a joint configuration');
+    const unapplied = log!.entries(now.appliedIndex + 1, log!.lastIndex() + 1, Infinity) ?? [];
+    if (unapplied.some(({ type }) => type !== 'normal')) {
+      marks.hit('transfer with a change pending');
+    }
   }
 }
 
@@ -107,6 +123,15 @@ function requestChange(
     case 'remove':
       request({ kind: 'remove', id: target.id });
       return target.id;
+    case 'demote': {
+      if (!driver.node.conf.voters.includes(target.id)) return undefined;
+      const changes = [{ type: 'addLearner', id: target.id }] as const;
+      // An odd id is demoted through a joint configuration, in which it is still a voter.
+      const transition = target.id % 2 === 1 ? 'implicit' : 'auto';
+      const context = new Uint8Array(0);
+      runtime.enter(() => driver.node.proposeChange({ transition, changes, context }));
+      return target.id;
+    }
     case 'replace': {
       if (spare === undefined || !isMember(driver.node.conf, target.id)) return undefined;
       const changes = [

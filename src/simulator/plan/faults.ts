@@ -237,18 +237,23 @@ export interface TransferFault {
   readonly kind: 'transfer';
   readonly atMs: number;
   readonly target: FaultTarget;
+  /** The member that receives the request, and forwards it to the leader. Default: the leader. */
+  readonly asked?: FaultTarget;
+  /** If true, the member retries until the request times out, as it does for `MoveLeader`. */
+  readonly retries?: boolean;
   /** How long the fault lasts; no other leadership transfer is requested meanwhile. */
   readonly forMs: number;
 }
 
 /**
  * Requests a membership change. `add` and `addLearner` add the next spare member, `promote`
- * promotes a learner, `remove` removes the target, and `replace` swaps it for a spare member.
+ * promotes a learner, `remove` removes the target, `replace` swaps it for a spare member, and
+ * `demote` makes it a learner.
  */
 export interface MembershipFault {
   readonly kind: 'membership';
   readonly atMs: number;
-  readonly change: 'add' | 'addLearner' | 'promote' | 'remove' | 'replace';
+  readonly change: 'add' | 'addLearner' | 'promote' | 'remove' | 'replace' | 'demote';
   readonly target: FaultTarget;
   /** The member that receives the request. */
   readonly asked: FaultTarget;
@@ -363,7 +368,7 @@ export function describeFault(fault: SimFault): string {
         `to ${name(fault.target)} ${fault.copy === true ? 'after' : 'for'} ${fault.forMs} ms`
       );
     case 'transfer':
-      return `${at}: transfer leadership to ${name(fault.target)}`;
+      return `${at}: ${describeTransfer(fault)}`;
     case 'membership':
       return `${at}: ${fault.change} (${name(fault.target)}), requested from ${name(fault.asked)}`;
     case 'interrupt':
@@ -376,6 +381,11 @@ export function describeFault(fault: SimFault): string {
         `then ${counted(fault.rounds, 'more time')}, every ${fault.everyMs} ms`
       );
   }
+}
+
+function describeTransfer({ target, asked, retries }: TransferFault): string {
+  const via = asked === undefined ? '' : `, requested from ${name(asked)}`;
+  return `transfer leadership to ${name(target)}${via}${retries === true ? ', with retries' : ''}`;
 }
 
 function describeTriggered({ action, moment, reach, downMs }: HuntFault): string {

@@ -4,6 +4,7 @@
  */
 import type { DriverOptions } from '../../reference/member/driverOptions';
 import type { SimFault } from './faults';
+import { describePlannedUserRequest, type PlannedUserRequest } from './userRequests';
 
 /**
  * A kind of client operation. `cas` writes only if the key is as the client last saw it. `pastRead`
@@ -116,6 +117,8 @@ export interface SimPlan {
   readonly spares?: number;
   /** Watch clients. Default: none. */
   readonly watchers?: readonly PlannedWatcher[];
+  /** Requests of users under access control. An oracle checks them, instead of the history. */
+  readonly userRequests?: readonly PlannedUserRequest[];
   /** Members that stay faulty while the majority is healed first. Default: none. */
   readonly outsiders?: readonly Outsider[];
   /** Which majority to heal first: all but `outsiders` (default), or the most divergent logs. */
@@ -145,6 +148,15 @@ export const calmOptions: SimulationOptions = {
   clock: { driftPercent: 0 },
   member: { tickMs: 50, heartbeatTicks: 1, electionTicks: 10 },
 };
+
+/** Describes all client operations and user requests of a plan, with their times. */
+export function describeRequests(plan: SimPlan): { atMs: number; text: string }[] {
+  const { operations, userRequests = [] } = plan;
+  return [
+    ...operations.map((item) => ({ atMs: item.atMs, text: describePlannedOperation(item) })),
+    ...userRequests.map((item) => ({ atMs: item.atMs, text: describePlannedUserRequest(item) })),
+  ];
+}
 
 export function describePlannedOperation(operation: SimOperation): string {
   const { atMs, client, kind, key, member } = operation;

@@ -2,6 +2,7 @@
  * Swarm testing (Groce et al., ISSTA 2012): a seed first draws *which fault kinds are off*, then
  * sizes and rates, then the schedule. Runs with fewer fault kinds explore those more deeply.
  */
+import { companionPlan } from './companions';
 import { divergencePlan } from './divergencePlan';
 import { triggeredFaultsPlan, splitMembershipPlan, leaderChangePlan } from './directedPlans';
 import {
@@ -100,6 +101,8 @@ const FORMER_LEADER_SHARE = 0.2;
 export function swarmPlan(seed: string, options: SwarmOptions = {}): SimPlan {
   const parentSeed = parentSeedOf(seed);
   if (parentSeed !== undefined) return varyPlan(swarmPlan(parentSeed, options), seed);
+  const companion = companionPlan(seed, options);
+  if (companion !== undefined) return companion;
   return withExtraLivenessChecks(withShortLog(drawPlan(seed, options), options));
 }
 
@@ -200,6 +203,7 @@ export function describeSwarm(plan: SimPlan): string {
     `message=${member.maxMessageBytes ?? 'default'}`,
     `faults=${plan.faults.length}(${kinds.join('+') || 'none'})`,
     `operations=${plan.operations.length}`,
+    ...(plan.userRequests === undefined ? [] : [`userRequests=${plan.userRequests.length}`]),
     `watchers=${plan.watchers?.length ?? 0}`,
     `outsiders=${outsiders.map(describeOutsider).join('+') || 'none'}`,
     `core=${plan.core ?? 'planned'}`,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { counted } from '../../basics/words';
 import {
   describeFault,
-  describePlannedOperation,
+  describeRequests,
   describeSwarm,
   renderColumns,
   shrinkPlan,
@@ -59,7 +59,7 @@ export function minimize(
     hash: outcome.hash,
     events: outcome.events,
     triage: triage(shrunk, shrunkViolation, outcome),
-    original: { faults: plan.faults.length, operations: plan.operations.length },
+    original: { faults: plan.faults.length, operations: describeRequests(plan).length },
     shrinkRuns: runs,
     shrinkMs: Math.round(performance.now() - startMs),
   };
@@ -109,10 +109,7 @@ export function describeFailure(failure: StoredFailure): string {
   const seconds = (violation.timeMs / 1000).toFixed(3);
   const steps = [
     ...plan.faults.map((fault) => ({ atMs: fault.atMs, text: `fault  ${describeFault(fault)}` })),
-    ...plan.operations.map((operation) => ({
-      atMs: operation.atMs,
-      text: `client ${describePlannedOperation(operation)}`,
-    })),
+    ...describeRequests(plan).map(({ atMs, text }) => ({ atMs, text: `client ${text}` })),
   ].sort((a, b) => a.atMs - b.atMs);
   return [
     `FAIL  ${violation.invariant}  seed=${plan.seed}  t=${seconds} s  event ${violation.event}`,
@@ -124,7 +121,7 @@ export function describeFailure(failure: StoredFailure): string {
       .map((line) => `  ${line}`),
     `swarm: ${describeSwarm(plan)}`,
     `shrunk: ${counted(plan.faults.length, 'fault')}, ` +
-      `${counted(plan.operations.length, 'operation')}, ` +
+      `${counted(describeRequests(plan).length, 'operation')}, ` +
       `${failure.events} events (from ${original.faults} faults, ` +
       `${original.operations} operations; ${failure.shrinkRuns} runs, ` +
       `${(failure.shrinkMs / 1000).toFixed(1)} s)`,

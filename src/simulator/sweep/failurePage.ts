@@ -1,5 +1,5 @@
 /** Renders a failed simulation as one HTML page: the invariant, the steps and a diagram. */
-import { describeFault, describePlannedOperation, describeSwarm, renderColumns } from '..';
+import { describeFault, describeRequests, describeSwarm, renderColumns } from '..';
 import type { SimOutcome } from '..';
 import { html, htmlDocument } from '../../../reports/writers/markup';
 import type { StoredFailure } from './storedFailure';
@@ -26,10 +26,7 @@ export function failurePage(
   const records = outcome.records();
   const steps = [
     ...plan.faults.map((fault) => ({ atMs: fault.atMs, text: describeFault(fault) })),
-    ...plan.operations.map((planned) => ({
-      atMs: planned.atMs,
-      text: describePlannedOperation(planned),
-    })),
+    ...describeRequests(plan),
   ].sort((a, b) => a.atMs - b.atMs);
   const body = html`<h1>${invariant} is violated</h1>
     <dl>

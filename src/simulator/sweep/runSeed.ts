@@ -1,5 +1,5 @@
 /** Simulates and checks one seed. On failure or request, reruns it to verify determinism. */
-import { simulate, swarmPlan } from '..';
+import { addMarks, drawCompanionSeed, simulate, swarmPlan } from '..';
 import type { MarkCounts, SimOutcome, SwarmOptions, SimViolation } from '..';
 import { divergenceOf } from './divergence';
 import { judgeHistory } from './judge';
@@ -39,7 +39,17 @@ const determinismInvariant = {
   sentence: 'The same plan gives the same run, event by event.',
 };
 
-export function runSeed({ seed, swarm, repeat }: SeedJob): SeedResult {
+/** Runs a seed, and then its companion plan, if any. A failed companion takes the seed's place. */
+export function runSeed(job: SeedJob): SeedResult {
+  const result = runPlan(job);
+  const seed = drawCompanionSeed(job.seed, job.swarm);
+  if (seed === undefined || result.record.verdict !== 'ok') return result;
+  const companion = runPlan({ ...job, seed });
+  const { record } = companion.record.verdict === 'ok' ? result : companion;
+  return { record, marks: addMarks(result.marks, companion.marks) };
+}
+
+function runPlan({ seed, swarm, repeat }: SeedJob): SeedResult {
   const plan = swarmPlan(seed, swarm);
   const startMs = performance.now();
   const outcome = simulate(plan, { judge: judgeHistory });

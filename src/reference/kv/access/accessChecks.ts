@@ -55,6 +55,11 @@ const internalKinds: ReadonlySet<Command['kind']> = new Set([
   'compact',
 ] as const);
 
+/** Whether members propose commands of this kind by themselves, without a login. */
+export function isInternalKind(kind: Command['kind']): boolean {
+  return internalKinds.has(kind);
+}
+
 /** Returns an error unless the user has the root role or authentication is disabled. */
 export function rootRejection(state: AccessState, login: Login | undefined): KvError | undefined {
   if (!state.isEnabled) return undefined;

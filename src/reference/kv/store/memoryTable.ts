@@ -10,6 +10,8 @@ type Tree = KeyTree<Uint8Array>;
 
 /** Creates the in-memory tables of one member, and tracks which of them a restart opens. */
 export class MemoryTables {
+  /** Called after `claim` has made another table the current one. */
+  onClaimed: () => void = () => undefined;
   private current: MemoryTable | undefined;
 
   /** `schedule` calls its argument when a simulated write becomes durable. */
@@ -18,6 +20,11 @@ export class MemoryTables {
     private readonly keyBytesMax = 64,
   ) {}
 
+  /** The table that a restart opens; undefined before the first `open`. */
+  get claimed(): MemoryTable | undefined {
+    return this.current;
+  }
+
   /** Opens the current table as a restarted process would. The first call creates an empty one. */
   open(): MemoryTable {
     this.current = (this.current ?? this.create()).reopened();
@@ -25,7 +32,10 @@ export class MemoryTables {
   }
 
   create(): MemoryTable {
-    const claim = (table: MemoryTable): void => void (this.current = table);
+    const claim = (table: MemoryTable): void => {
+      this.current = table;
+      this.onClaimed();
+    };
     return new MemoryTable(this.schedule, this.keyBytesMax, claim);
   }
 }

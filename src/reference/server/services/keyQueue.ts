@@ -172,8 +172,8 @@ export class KeyQueue {
     login: Login | undefined,
     ranges: readonly RangeRequest[],
   ): readonly (KeyValue | undefined)[] {
-    const permission = { to: 'read', ...rangeOfQueue(name) } as const;
-    checkKeys(this.context, renewedLogin(this.context, login), () => [permission]);
+    const queue = { kind: 'range', ...rangeOfQueue(name) } as const;
+    checkKeys(this.context, renewedLogin(this.context, login), queue);
     const request = { compare: [], success: ranges.map(rangeOp), failure: [] };
     return this.context.backend.view.readTxn(request).responses.map(firstOf);
   }

@@ -18,7 +18,6 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../../api';
-import { requiredPermissionsOf } from '../../kv/access/accessChecks';
 import type { Login } from '../../kv/types';
 import { checkDeleteRange, checkPut, checkRange, checkTxn, isReadOnlyTxn } from '../../kv/validate';
 import { serviceRejections } from '../errors';
@@ -98,7 +97,7 @@ class KvCalls {
     const request = rangeFromWire(wire);
     checkRange(request);
     if (!wire.serializable) await backend.linearizableRead();
-    checkKeys(this.context, login, () => [{ to: 'read', ...request }]);
+    checkKeys(this.context, login, { kind: 'range', key: request.key, rangeEnd: request.rangeEnd });
     const writer = new RangeWriter(request.rangeEnd === '' ? undefined : this.bufferPool);
     const { revision, result } = await backend.view.range(request, { isWanted, sink: writer });
     writer.finish(encodedHeaderAt(this.context, revision), result);
@@ -130,9 +129,7 @@ class KvCalls {
     checkTxn(request, limits.txnOpsMax);
     if (isReadOnlyTxn(request)) {
       if (!isSerializableTxn(message)) await backend.linearizableRead();
-      checkKeys(this.context, login, () =>
-        requiredPermissionsOf({ kind: 'txn', request }, () => []),
-      );
+      checkKeys(this.context, login, { kind: 'readTxn', request });
       const { view } = backend;
       const { revision } = view;
       return txnToWire(headerAt(this.context, revision), view.readTxn(request), revision);

@@ -15,8 +15,7 @@ import type {
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from '../../../api';
-import { writePermissionsFor, type RequiredPermission } from '../../kv/access/accessChecks';
-import { NO_LEASE, type Key, type Login } from '../../kv/types';
+import { NO_LEASE, type Login } from '../../kv/types';
 import type { LeaseBackend } from './backend';
 import { toNumber } from './fromWire';
 import { bidiHandler, headerAt, unaryHandler } from './handler';
@@ -77,7 +76,7 @@ class LeaseCalls {
     request: LeaseKeepAliveRequest,
     login: Login | undefined,
   ): Promise<LeaseKeepAliveResponse> {
-    checkKeys(this.context, login, () => writePermissionsFor(this.backend.keys(request.ID)));
+    checkKeys(this.context, login, { kind: 'keepAlive', id: request.ID, leases: this.backend });
     const header = this.header();
     const ttlSeconds = await this.backend.renew(request.ID);
     return { header, ID: request.ID, TTL: BigInt(ttlSeconds ?? 0) };
@@ -88,12 +87,12 @@ class LeaseCalls {
     login: Login | undefined,
   ): Promise<LeaseTimeToLiveResponse> {
     const { ID } = request;
-    checkKeys(this.context, login, () => []);
+    checkKeys(this.context, login, { kind: 'timeToLive', shownKeys: [] });
     const leaseTime = await this.backend.timeToLive(ID);
     const header = this.header();
     if (leaseTime === undefined) return { header, ID, TTL: -1n, grantedTTL: 0n, keys: [] };
     const keys = request.keys ? this.backend.keys(ID) : [];
-    checkKeys(this.context, login, () => readAccess(keys));
+    checkKeys(this.context, login, { kind: 'timeToLive', shownKeys: keys });
     return {
       header,
       ID,
@@ -105,16 +104,11 @@ class LeaseCalls {
 
   leases(login: Login | undefined): LeaseLeasesResponse {
     const ids = this.backend.all();
-    // As in etcd, listing leases requires read permission on every key attached to them.
-    checkKeys(this.context, login, () => ids.flatMap((id) => readAccess(this.backend.keys(id))));
+    checkKeys(this.context, login, { kind: 'leases', ids, leases: this.backend });
     return { header: this.header(), leases: ids.map((ID) => ({ ID })) };
   }
 
   private header() {
     return headerAt(this.context, this.context.backend.view.revision);
   }
-}
-
-function readAccess(keys: readonly Key[]): readonly RequiredPermission[] {
-  return keys.map((key) => ({ to: 'read', key, rangeEnd: '' }));
 }

@@ -5,12 +5,9 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Metadata } from '@grpc/grpc-js';
-import {
-  keyAccessRejection,
-  rootRejection,
-  type RequiredPermission,
-} from '../../kv/access/accessChecks';
+import { keyAccessRejection, rootRejection } from '../../kv/access/accessChecks';
 import { noAccessControl, type AccessState, type UserRecord } from '../../kv/access/accessState';
+import { localRejection, type LocalRequest } from '../../kv/access/localChecks';
 import { kvErrors } from '../../kv/kvErrors';
 import type { Login } from '../../kv/types';
 import type { ServiceContext } from './serviceContext';
@@ -76,14 +73,12 @@ export function checkAudience(
   if (rejection !== undefined) throw rejection;
 }
 
-/** Throws KvError unless the user has all the needed key permissions in the local state. */
+/** Throws KvError unless the local state permits the user to make this request. */
 export function checkKeys(
   context: ServiceContext,
   login: Login | undefined,
-  required: () => readonly RequiredPermission[],
+  request: LocalRequest,
 ): void {
-  const state = accessStateOf(context);
-  if (!state.isEnabled) return;
-  const rejection = keyAccessRejection(state, login, required());
+  const rejection = localRejection(accessStateOf(context), login, request);
   if (rejection !== undefined) throw rejection;
 }

@@ -1,9 +1,8 @@
 /** Proposes a command and returns its result, typed according to the kind of command. */
-import { noAccessControl } from '../../kv/access/accessState';
+import { withLogin } from '../../kv/access/localChecks';
 import {
   KvError,
   type Applied,
-  type Command,
   type CommandResult,
   type LeaseResult,
   type Login,
@@ -35,27 +34,13 @@ export async function proposeCommand<C extends UserCommand>(
 ): Promise<ProposalResult<C>> {
   const { backend, limits } = context;
   if (bytes > limits.requestBytesMax) throw serviceRejections.requestTooLarge();
-  const applied = await backend.propose(withLogin(context, command, login));
+  const applied = await backend.propose(withLogin(accessStateOf(context), command, login));
   return {
     result: resultOf(applied, command),
     revision: applied.revision,
     // A command creates at most one revision.
     before: applied.events.length > 0 ? applied.revision - 1 : applied.revision,
   };
-}
-
-/**
- * Attaches the login to a command as soon as any user exists. Auth may be enabled before the
- * command is applied, and a command without a login would then count as the member's own.
- */
-function withLogin(
-  context: ServiceContext,
-  command: UserCommand,
-  login: Login | undefined,
-): Command {
-  const { revision } = accessStateOf(context);
-  if (login === undefined && revision === noAccessControl.revision) return command;
-  return { kind: 'as', login: login ?? { user: '', revision }, command };
 }
 
 function resultOf<C extends UserCommand>({ result }: Applied, { kind }: C): ResultOf<C> {

@@ -34,7 +34,7 @@ export async function sendRange(
   checkRange(request);
   checkStreamable(request);
   if (!wire.serializable) await backend.linearizableRead();
-  checkKeys(context, login, () => [{ to: 'read', ...request }]);
+  checkKeys(context, login, { kind: 'range', key: request.key, rangeEnd: request.rangeEnd });
   let { key, revision } = request;
   let keysLeft = request.limit > 0 ? request.limit : Infinity;
   let chunkKeys = FIRST_CHUNK_KEYS;

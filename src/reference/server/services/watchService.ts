@@ -179,9 +179,8 @@ class OpenStream {
     const { context, call } = this;
     let refusal: string | undefined;
     try {
-      const key = request.key === '' ? '\0' : request.key;
-      const permission = { to: 'read', key, rangeEnd: request.rangeEnd } as const;
-      checkKeys(context, loginOf(context, call.metadata), () => [permission]);
+      const { key, rangeEnd } = request;
+      checkKeys(context, loginOf(context, call.metadata), { kind: 'watch', key, rangeEnd });
     } catch (error) {
       if (!(error instanceof KvError)) throw error;
       // etcd sends the whole gRPC status as the cancel reason.

@@ -24,6 +24,8 @@ export interface SimDiskOptions {
   readonly capacityBytes?: number | undefined;
   /** Whether `appendLazy` defers encoding until a read or a fault needs it. Default false. */
   readonly writesLate?: boolean;
+  /** Called after a file was removed. */
+  readonly onRemoved?: (path: string) => void;
 }
 
 /** The disk operations that can be made to fail. `sync` includes directory and blocking syncs. */
@@ -52,6 +54,7 @@ export class SimDisk implements Disk, SimDevice {
   private readonly writesLate: boolean;
   private readonly schedule: (delayMs: number, run: () => void) => void;
   private readonly random: (n: number) => number;
+  private readonly onRemoved: SimDiskOptions['onRemoved'];
   private readonly directories = new SimDirectories();
   private failures: PlannedFailure[] = [];
   /** Incremented whenever a file is created, renamed or removed. */
@@ -70,6 +73,7 @@ export class SimDisk implements Disk, SimDevice {
   constructor(options: SimDiskOptions) {
     this.schedule = options.schedule;
     this.random = options.random;
+    this.onRemoved = options.onRemoved;
     this.syncDelayMs = options.syncDelayMs ?? SYNC_DELAY_MS;
     this.writesLate = options.writesLate ?? false;
     this.capacityBytes = options.capacityBytes ?? Infinity;
@@ -118,6 +122,7 @@ export class SimDisk implements Disk, SimDevice {
     this.begin('remove', path);
     this.generation++;
     this.directories.remove(path);
+    this.onRemoved?.(path);
   }
 
   syncDirectory(directory: string, done: SyncDone): void {
@@ -195,6 +200,11 @@ export class SimDisk implements Disk, SimDevice {
   /** Returns the file's inode, if it exists. The result is valid until `generation` changes. */
   inodeOf(path: string): Pick<SimInode, 'size'> | undefined {
     return this.directories.find(path);
+  }
+
+  /** Whether a completely synced file is sure to be at `path` after a power failure. */
+  isDurable(path: string): boolean {
+    return this.directories.isDurable(path);
   }
 
   /** Durably replaces a file's content, to simulate arbitrary corruption. */

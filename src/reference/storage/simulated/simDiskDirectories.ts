@@ -36,6 +36,14 @@ export class SimDirectory {
     this.set(to, inode);
   }
 
+  /** Whether `name` refers to a synced file, however many unsynced changes are undone. */
+  isDurable(name: string): boolean {
+    const isSafe = (change: NameChange | undefined): boolean =>
+      change?.name !== name || change.before?.isSynced === true;
+    const isSynced = this.files.get(name)?.isSynced === true;
+    return isSynced && this.changes.every((change) => isSafe(change) && isSafe(change.other));
+  }
+
   makeDurable(upTo: number): void {
     if (upTo <= this.durableChanges) return;
     this.changes.splice(0, upTo - this.durableChanges);
@@ -101,6 +109,11 @@ export class SimDirectories {
   find(path: string): SimInode | undefined {
     const [directory, name] = split(path);
     return this.directories.get(directory)?.files.get(name);
+  }
+
+  isDurable(path: string): boolean {
+    const [directory, name] = split(path);
+    return this.directory(directory).isDurable(name);
   }
 
   create(path: string): SimInode {

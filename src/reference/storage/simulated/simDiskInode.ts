@@ -41,6 +41,10 @@ export class SimInode {
     return this.durableChanges + this.changes.length - this.durableInLog;
   }
 
+  get isSynced(): boolean {
+    return this.changes.length === this.durableInLog;
+  }
+
   append(bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     this.flushLazy();
