@@ -59,7 +59,8 @@ const kubernetesErrors: readonly WatchError[] = [
       const other = watches.stream();
       await watches.prepare(other, { key }, 'the watch of the closed stream');
       other.stream.create({ key });
-      watches.abandon(other);
+      watches.ignore(other);
+      other.stream.close();
     },
   },
 ];
@@ -220,7 +221,7 @@ export const watchesAfterDenials: Situation = {
         await stage.done(stage.client.call(AuthService.userChangePassword, change, root));
         await watches.request(stream, { key }, 'the watch with the old token');
         // The API does not say whether the stream's older watches outlive its token.
-        watches.abandon(stream);
+        watches.ignore(stream);
         return watches.stream(await login(USER));
       },
     };

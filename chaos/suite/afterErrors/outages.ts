@@ -1,7 +1,7 @@
 /** After a member has lost its leader or restarted, the same connection must work again. */
 import type { FindingKind } from '../../../models';
-import { Undecided, type FailVerdict, type Stage } from '../../stage';
-import { caseFailure, verdictOfCases, type Mismatch } from '../cases';
+import { pass, Undecided, type Stage } from '../../stage';
+import { caseFailure, type Mismatch } from '../cases';
 import { ObjectWriter } from '../objects';
 import type { Situation } from '../situation';
 import { untilServes } from '../snapshots/leftBehind';
@@ -76,7 +76,7 @@ async function tryOutage(stage: Stage, outage: Outage): Promise<Mismatch | undef
   await untilServes(stage, 0);
   await writer.write(key, 'after');
   for (const stream of streams) {
-    if (hasEnded(stream)) watches.abandon(stream);
+    if (hasEnded(stream)) watches.ignore(stream);
     else await watches.open(stream, request, 'a new watch on a stream from before the outage');
   }
   streams.push(watches.stream({ requireLeader: true, mayEnd: true }));
@@ -114,10 +114,10 @@ export const streamsAfterOutages: Situation = {
   clusterOptions: { electionMs: ELECTION_MS },
   seconds: 9,
   run: async (stage) => {
-    const results: (FailVerdict | undefined)[] = [];
     for (const outage of outages) {
-      results.push(caseFailure(kindOf(outage), await tryOutage(stage, outage)));
+      const failure = caseFailure(kindOf(outage), await tryOutage(stage, outage));
+      if (failure !== undefined) return failure;
     }
-    return verdictOfCases(results, { outages: outages.length });
+    return pass({ outages: outages.length });
   },
 };

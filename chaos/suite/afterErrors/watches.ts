@@ -89,10 +89,9 @@ export class Watches implements Disposable {
       this.refusal = { actual: `${role}: ${watch}`, expected: 'created' };
   }
 
-  /** Closes a stream, and no longer checks its watches. */
-  abandon(listener: Listener): void {
+  /** No longer checks the watches of a stream. */
+  ignore(listener: Listener): void {
     this.watches = this.watches.filter((watch) => watch.listener !== listener);
-    listener.stream.close();
   }
 
   /** Waits for the events of `changes`, and returns the first watch's difference from them. */
@@ -104,7 +103,9 @@ export class Watches implements Disposable {
         : changes
             .filter((one) => one.key === key && one.revision >= revision)
             .map(({ text }) => text);
-    const hasAll = (watch: Watch): boolean => watch.messages.length >= expectedOf(watch).length;
+    const hasAll = (watch: Watch): boolean =>
+      watch.messages.length >= expectedOf(watch).length ||
+      watch.messages.some(({ kind }) => kind !== 'event');
     await Promise.all(this.watches.map((one) => one.listener.untilOrIdle(() => hasAll(one))));
     await this.stage.sleep(SILENCE_MS);
     for (const watch of this.watches) {

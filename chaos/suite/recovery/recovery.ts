@@ -5,7 +5,16 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { isBefore } from '../../../src/advice';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, AuthService } from '../../../src/api';
-import { Unsupported, type Stage, type TestVerdict } from '../../stage';
+import {
+  hasResponse,
+  pass,
+  Unsupported,
+  violation,
+  type Stage,
+  type TestVerdict,
+} from '../../stage';
+import { panicOf } from '../../targets/exitReason';
+import { endOfLog } from '../../targets/memberProcess';
 import { verdictOfCases } from '../cases';
 import { putRepeatedly } from '../filling';
 import { replaceByLearner } from '../members/membership';
@@ -59,15 +68,24 @@ async function prepare(stage: Stage, survivor: number, record: Place): Promise<O
  * Kills all members. A forced cluster may drop the entries that its member did not know to be
  * committed, so one last write, which is not checked, carries the commit index to its disk.
  */
-async function destroy(stage: Stage, access: Access): Promise<void> {
-  await stage.retried(() => stage.client.deleteRange({ key: FILLER }, access));
+async function destroy(stage: Stage, access: Access, survivor = access.endpoint): Promise<void> {
+  const { client } = stage;
+  await stage.retried(() => client.deleteRange({ key: FILLER }, access));
+  await stage.until(`${stage.names[survivor]} to apply the last write`, async () => {
+    const options = { ...access, endpoint: survivor };
+    const read = await client.range({ key: FILLER, serializable: true }, options);
+    return read.type === 'ok' && read.value.count === 0;
+  });
   await stage.sleep(COMMIT_MS);
   await Promise.all(stage.running.map((name) => stage.cluster.kill(name)));
 }
 
 async function check(stage: Stage, recovery: Recovery): Promise<TestVerdict> {
   const recovered = new RecoveredCluster(stage, recovery);
-  await recovered.check();
+  await recovered.check().catch((error: unknown) => {
+    // A defect that was found often keeps the later steps from completing.
+    if (recovered.failures.size === 0 || stage.signal.aborted) throw error;
+  });
   const keys = recovery.before.data.text.split('=').length - 1;
   return verdictOfCases([...recovered.failures.values()], {
     keys,
@@ -102,6 +120,51 @@ function forcedCluster(record: Place): Situation {
     },
   };
 }
+
+/** A learner in another site may be all that is left. The store may reject that, but not panic. */
+const forcedLearner: Situation = {
+  ...common,
+  name: 'forced-cluster-from-a-learner',
+  promise:
+    '--force-new-cluster on a learner starts a cluster with its data, or exits with an error',
+  failureTitle: 'A learner panicked when it was started with --force-new-cluster',
+  category: 'outage',
+  seconds: 9,
+  run: async (stage) => {
+    const { client, cluster, names } = stage;
+    etcdOf(stage);
+    const old = await prepare(stage, 0, 'log');
+    const endpoint = names.length - 1;
+    const name = names[endpoint]!;
+    // A member knows only the tokens that were issued after it had joined.
+    const isUp = async () => hasResponse(await client.status({ endpoint, timeoutMs: 1_000 }));
+    await stage.until(`${name} to join`, isUp);
+    const token = await stage.login({ name: ROOT_ROLE, password: PASSWORD });
+    await destroy(stage, { endpoint: 0, token }, endpoint);
+    await cluster.forceNewCluster!(name);
+    cluster.allowExit(name);
+    const hasExited = (): boolean => !stage.running.includes(name);
+    await stage.until(`${name} to lead or exit`, async () => {
+      const login = client.authenticate(
+        { name: ROOT_ROLE, password: PASSWORD },
+        { endpoint, timeoutMs: 1_000 },
+      );
+      return (await login).type === 'ok' || hasExited();
+    });
+    if (!hasExited()) {
+      cluster.allowExit(name, false);
+      return check(stage, {
+        ...old,
+        what: '--force-new-cluster',
+        members: [name],
+        joiner: names[0],
+      });
+    }
+    const { line, reason } = panicOf(endOfLog(cluster.log(name)!));
+    if (line === undefined) return pass({ rejections: 1 });
+    return violation(reason ?? line, 'a cluster of one member, or an error message');
+  },
+};
 
 /** Saves a snapshot, deletes the data that the restore must bring back, and kills all members. */
 async function saveAndDestroy(stage: Stage, access: Access): Promise<string> {
@@ -160,6 +223,7 @@ const restoredWithBump: Situation = {
 export const recoverySituations: readonly Situation[] = [
   forcedCluster('log'),
   forcedCluster('snapshot'),
+  forcedLearner,
   restoredCluster,
   restoredWithBump,
 ];
