@@ -43,6 +43,10 @@ describe('the reference store', () => {
       'progress-before-the-start',
       'progress-while-behind',
       'watch-from-compaction',
+      'watches-after-errors',
+      'leases-after-errors',
+      'pages-while-one-key-changes',
+      'watch-resumed-after-many-changes',
       'nested-writes-without-space',
       'learner-after-an-update',
       'stored-peer-urls',
@@ -66,6 +70,8 @@ describeWithEtcd('an etcd with known defects', () => {
   it('fails the targeted tests for the known defects of etcd up to 3.5.21', async () => {
     const names = [
       'progress-before-the-start',
+      'proxy-watches-after-errors',
+      'forced-cluster-from-the-snapshot',
       'nested-writes-without-space',
       'stored-peer-urls',
       'permissions-that-change',

@@ -23,6 +23,7 @@ describe('a cluster file', () => {
     'etcd-grpc-proxy',
     'kine-sqlite',
     'kine-postgres',
+    'kine-nats',
     'etcd-compose',
     'etcd-systemd',
     'etcd-statefulset',
