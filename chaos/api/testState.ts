@@ -21,7 +21,6 @@ export interface ClientGroup extends CheckSubject {
 class StepPromise<T> extends Promise<T> {
   isAwaited = false;
 
-  // oxlint-disable-next-line unicorn/no-thenable
   override then<A = T, B = never>(
     onFulfilled?: ((value: T) => A | PromiseLike<A>) | null,
     onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null,

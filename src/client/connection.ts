@@ -88,7 +88,7 @@ export class Connection {
     const client = this.client;
     const tracker = sendTracker(settings.metadata);
     return new Promise((resolve) => {
-      using _ = withoutStackTraces();
+      using _quiet = withoutStackTraces();
       client.makeUnaryRequest(
         method.path,
         (message: Buffer) => message,

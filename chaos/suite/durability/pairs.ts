@@ -187,9 +187,11 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   let isOver = false;
   const working = work.run(stage, target).finally(() => (isOver = true));
   const writing = fillKeys(stage, { ...concurrentKeys, endpoint: healthyMember });
-  await stage.sleep(random.integer(60));
-  const faultOutcome = await fault.run(stage, target, () => isOver);
-  const [workOutcome] = await Promise.all([working, writing]);
+  const disrupting = stage
+    .sleep(random.integer(60))
+    .then(() => fault.run(stage, target, () => isOver));
+  // All three are awaited together, so that an early failure of one is not an unhandled rejection.
+  const [workOutcome, faultOutcome] = await Promise.all([working, disrupting, writing]);
   for (const outcome of [workOutcome, faultOutcome]) {
     if (outcome?.type !== 'fail' || outcome.code === 'unavailable') continue;
     return noVerdict(`the store rejected an operation of the test: ${outcome.error}`);

@@ -158,8 +158,10 @@ export function costSituation(growth: Growth): Situation {
     trigger: 'client',
     isSentByKubernetes: true,
     needs: ['ownStore'],
-    clusterOptions: { memberCount: 1 },
-    seconds: 20,
+    // Nothing else runs meanwhile, so a short election keeps the machine from idling.
+    clusterOptions: { memberCount: 1, electionMs: 100 },
+    seconds: 6,
+    tags: ['measured'],
     run: (stage) => compareCosts(stage, growth),
   };
 }
