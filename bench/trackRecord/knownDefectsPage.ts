@@ -4,6 +4,7 @@
  * Only an upstream issue can say that a defect is fixed. Most defects depend on timing, so the page
  * infers nothing from a release in which a run did not see one.
  */
+import { kineIssues } from '../../reports/diagnosis/kineIssues';
 import { describeIssue, issueWithId } from '../../reports/diagnosis/upstream';
 import { affects, compareVersions, newestReleases } from '../../reports/diagnosis/upstreamIssue';
 import type { UpstreamIssue } from '../../reports/diagnosis/upstreamIssue';
@@ -153,7 +154,6 @@ function methodBlocks(etcd: Releases, kine: Releases): readonly string[] {
 export function knownDefectsPage(record: Releases): string {
   const releasesOf = (store: Store): Releases => record.filter((one) => one.store === store);
   const [etcd, kine] = [releasesOf('etcd'), releasesOf('kine')];
-  const kineIssues = upstreamIssues.filter(({ id }) => id.startsWith('k3s-io/kine'));
   const etcdIssues = upstreamIssues.filter((issue) => !kineIssues.includes(issue));
   const isFixed = (issue: UpstreamIssue): boolean =>
     issue.fixedIn !== undefined && !affects(issue, newestReleases.at(-1)!);

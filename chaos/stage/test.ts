@@ -13,6 +13,8 @@ export type Tag =
   | 'measured'
   /** The test can limit itself to Kubernetes' requests, so the Kubernetes profile includes it. */
   | 'kubernetes'
+  /** One run makes many attempts, so the test is repeated only if there is spare time. */
+  | 'search'
   /** The test works with any number of members, so `--members` applies to it. */
   | 'anySize'
   /** The test finds a defect in a released etcd for which no upstream issue exists. */

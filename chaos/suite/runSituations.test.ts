@@ -332,6 +332,7 @@ describe('a run without a time budget', () => {
     expect(await countsOf(stubTest(timeout, timeout))).toMatchObject({ played: 3, things: 1 });
     const late = stubTest(ok, ok, violation('a', 'b'));
     expect(await countsOf(late, true)).toEqual({ played: 4, failed: 1 });
+    expect(await countsOf({ ...stubTest(), tags: ['search'] }, true)).toEqual({ things: 1 });
   });
 
   it('runs measured tests alone, and the others side by side', async () => {

@@ -55,7 +55,9 @@ export function prioritiesOf(options: RepeatOptions): readonly ShouldRun[] {
     hasTriesLeft(runs);
   if (seconds === undefined) {
     // Repeats go first: at the end of the run, nothing would be left to run beside them.
-    return [hasMissedDefect, isUnconfirmed, lacksVerdict, isNew];
+    const needsRetry: ShouldRun = (test, runs) =>
+      hasMissedDefect(test, runs) && !hasTag(test, 'search');
+    return [needsRetry, isUnconfirmed, lacksVerdict, isNew];
   }
   return [
     (test, runs) => isNew(test, runs) && (needsMinutes(test) || knownDefectCount(test) > 0),

@@ -88,25 +88,26 @@ export class Connection {
     const client = this.client;
     const tracker = sendTracker(settings.metadata);
     return new Promise((resolve) => {
-      using _quiet = withoutStackTraces();
-      client.makeUnaryRequest(
-        method.path,
-        (message: Buffer) => message,
-        method.responseDeserialize,
-        bytes,
-        new Metadata(),
-        tracker.options(settings.timeoutMs),
-        (error, response) => {
-          if (error === null && response !== undefined) {
-            this.timeoutStreak = 0;
-            resolve(ok(response));
-            return;
-          }
-          const code = error?.code ?? Status.UNKNOWN;
-          this.countTimeouts(code, client);
-          const text = error?.details ?? 'the call ended without a response or an error';
-          resolve(failure(code, text, tracker.sent(), this.responseBytesMax));
-        },
+      withoutStackTraces(() =>
+        client.makeUnaryRequest(
+          method.path,
+          (message: Buffer) => message,
+          method.responseDeserialize,
+          bytes,
+          new Metadata(),
+          tracker.options(settings.timeoutMs),
+          (error, response) => {
+            if (error === null && response !== undefined) {
+              this.timeoutStreak = 0;
+              resolve(ok(response));
+              return;
+            }
+            const code = error?.code ?? Status.UNKNOWN;
+            this.countTimeouts(code, client);
+            const text = error?.details ?? 'the call ended without a response or an error';
+            resolve(failure(code, text, tracker.sent(), this.responseBytesMax));
+          },
+        ),
       );
     });
   }
@@ -189,10 +190,14 @@ export class Connection {
 }
 
 /** grpc-js records the caller's stack for every call, which is slow and never shown. */
-function withoutStackTraces(): Disposable {
+function withoutStackTraces(call: () => unknown): void {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
-  return { [Symbol.dispose]: () => void (Error.stackTraceLimit = stackTraceLimit) };
+  try {
+    call();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
 }
 
 /** Detects when a call is put on a connection, which is when grpc-js fetches its metadata. */

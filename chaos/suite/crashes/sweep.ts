@@ -222,7 +222,7 @@ export const shortCrashSweep: Situation = {
   skipReason: searchSkipReason,
   clusterOptions: (settings) => clustersOf(shortScope, settings)[0]!,
   seconds: SHORT_SECONDS + 2,
-  tags: ['kubernetes', 'anySize'],
+  tags: ['kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
     const shortContext = { ...context, seconds: SHORT_SECONDS };
     const { findings, faults, operations, errors } = await sweep(stage, shortContext, shortScope);

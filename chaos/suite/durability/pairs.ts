@@ -25,6 +25,8 @@ interface LongOperation {
   readonly description: string;
   readonly needs: readonly Capability[];
   readonly clusterOptions?: TargetOptions;
+  /** The least number of large keys in the store. Default 80. */
+  readonly keysMin?: number;
   /** Puts the member into the state that the operation needs. */
   prepare?(stage: Stage, target: number): Promise<unknown>;
   /** Runs the operation to completion. If it is a single request, resolves with its outcome. */
@@ -40,6 +42,8 @@ interface Disruption {
 }
 
 const TIMEOUT_MS = 60_000;
+const KEYS_MIN_DEFAULT = 80;
+const DELAY_MS_PER_KEY = 0.25;
 const concurrentKeys = { prefix: 'meanwhile', count: 500 };
 
 async function newestRevision(stage: Stage, endpoint: number): Promise<number> {
@@ -72,6 +76,7 @@ const operations = {
     description: 'a snapshot arrives',
     needs: ['partition', 'reset', 'stop', 'leader'],
     clusterOptions: shortLog,
+    keysMin: 200,
     prepare: async (stage, target) => {
       await cutOff(stage, target);
       await leaveBehind(stage, target);
@@ -178,7 +183,9 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   const { names, random } = stage;
   const target = random.pick(await nonLeaders(stage));
   const healthyMember = (target + 1) % names.length;
-  const count = 200 + random.integer(100);
+  // These keys make the operation outlast the delay before the disruption.
+  const keysMin = work.keysMin ?? KEYS_MIN_DEFAULT;
+  const count = keysMin + random.integer(keysMin / 2);
   // Write the keys twice, so that there are old revisions to compact.
   for (let i = 0; i < 2; i += 1) {
     await fillKeys(stage, { prefix: 'big', count, valueBytes: 50_000, endpoint: healthyMember });
@@ -188,7 +195,7 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   const working = work.run(stage, target).finally(() => (isOver = true));
   const writing = fillKeys(stage, { ...concurrentKeys, endpoint: healthyMember });
   const disrupting = stage
-    .sleep(random.integer(60))
+    .sleep(random.integer(keysMin * DELAY_MS_PER_KEY))
     .then(() => fault.run(stage, target, () => isOver));
   // All three are awaited together, so that an early failure of one is not an unhandled rejection.
   const [workOutcome, faultOutcome] = await Promise.all([working, disrupting, writing]);

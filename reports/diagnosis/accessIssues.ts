@@ -1,0 +1,80 @@
+/** The known defects of etcd's access control, as part of the list in `upstreamIssues.ts`. */
+import type { UpstreamIssue } from './upstreamIssue';
+
+export const accessIssues: readonly UpstreamIssue[] = [
+  {
+    id: 'GHSA-rfx7-8w68-q57q',
+    title: 'Nested transactions bypass permissions',
+    checks: ['permissions-nested-transactions'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.42', '3.5.28', '3.6.9'],
+  },
+  {
+    id: 'GHSA-x35m-3gp4-4fh5',
+    title: 'A put in a transaction skips the permission checks for prev_kv and its lease',
+    checks: ['permissions-puts-in-transactions'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.44', '3.5.30', '3.6.11'],
+  },
+  {
+    id: 'GHSA-xg4h-6gfc-h4m8',
+    title: 'Users can watch keys that they may not read',
+    checks: ['permissions-watches'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: ['3.5.33', '3.6.14', '3.7.1'],
+  },
+  {
+    id: 'GHSA-3p4g-rcw5-8298',
+    title: 'LeaseTimeToLive lists keys that the user may not read',
+    checks: ['permissions-keys-of-leases'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.26', '3.5.9'],
+  },
+  {
+    id: 'GHSA-q8m4-xhhv-38mg',
+    title: 'Lease and maintenance requests bypass permissions',
+    checks: ['permissions-leases', 'permissions-administration'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.42', '3.5.28', '3.6.9'],
+  },
+  {
+    id: 'etcd-io/etcd#22386',
+    title: 'Permissions are not enforced while the NOSPACE alarm is raised',
+    checks: ['permissions-without-space'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: ['3.5.36'],
+  },
+  {
+    id: 'etcd-io/etcd#21845',
+    title: 'A role keeps a permission after it was replaced by a weaker one',
+    checks: ['permissions-that-change'],
+    trigger: 'administrator',
+    isSentByKubernetes: false,
+    fixedIn: [],
+  },
+  {
+    id: 'etcd-io/etcd#14571',
+    title: 'A member ignores the auth roles in a snapshot that it receives',
+    checks: [
+      'permissions-after-snapshot',
+      { check: 'forced-cluster-from-the-log', kinds: ['recovered-users'], isAmbiguous: true },
+    ],
+    trigger: 'fault',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.22', '3.5.6'],
+  },
+  {
+    id: 'etcd-io/etcd#14850',
+    title: 'A waiting lock request is authorized as a different user',
+    checks: ['permissions-locks'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: [],
+  },
+];
