@@ -36,6 +36,7 @@ export const slowTests: Readonly<Record<string, string>> = {
   'chaos/targets/containerCluster.test.ts': 'starts clusters of containers',
   'chaos/targets/containers/otherSetups.test.ts': 'starts containers of unusual images',
   'src/cli/commands/memoryAfterLoad.test.ts': 'alternates load and idle time on a real member',
+  'chaos/suite/situationWorkers.test.ts': 'runs situations in worker processes',
   'chaos/suite/situations.test.ts': 'runs scripted test cases on real members',
   'chaos/suite/members/outsiders.test.ts': 'isolates members of a faulty cluster',
   'reports/checkPage.test.ts': 'drives a browser',
