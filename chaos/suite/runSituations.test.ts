@@ -335,6 +335,14 @@ describe('a run without a time budget', () => {
     expect(await countsOf({ ...stubTest(), tags: ['search'] }, true)).toEqual({ things: 1 });
   });
 
+  it('goes on if only the cluster of the first test cannot start', async () => {
+    const first = { ...stubTest(), name: 'tls', tags: ['measured'], clusterOptions: { tls: true } };
+    const results = await runWhole([first as Situation, stubTest()], {
+      makeCluster: (_, { tls }) => Promise.resolve(stubTarget(tls ? { startError: 'no TLS' } : {})),
+    });
+    expect(results.map(({ verdict }) => verdict)).toEqual(['unknown', 'ok']);
+  });
+
   it('runs measured tests alone, and the others side by side', async () => {
     const events: string[] = [];
     const logged = (name: string, tags: Situation['tags'] = []): Situation => {

@@ -73,7 +73,8 @@ export async function runSituations(
 class Runner {
   readonly history = new Map<Situation, readonly SituationRun[]>();
   private readonly deadline = new AbortController();
-  private startFailures = 0;
+  /** The tests whose clusters did not start. They are retried once another cluster has. */
+  private readonly unstarted = new Set<Situation>();
   private hasStartedCluster = false;
 
   constructor(
@@ -83,9 +84,9 @@ class Runner {
 
   get stopReason(): string | undefined {
     if (this.options.signal.aborted) return 'the run was interrupted';
-    return this.hasStartedCluster || this.startFailures < START_FAILURES_MAX
+    return this.hasStartedCluster || this.unstarted.size < START_FAILURES_MAX
       ? undefined
-      : `the store could not be started ${this.startFailures} times in a row`;
+      : `the store could not be started ${this.unstarted.size} times in a row`;
   }
 
   /** Runs the tests until none needs another run, or none would end by `endMs`. */
@@ -99,7 +100,10 @@ class Runner {
     const next = (): Situation | undefined => {
       if (this.stopReason !== undefined) return undefined;
       const fitting = tests.filter(
-        (test) => !running.has(test) && performance.now() + test.seconds * 1_000 <= endMs,
+        (test) =>
+          !running.has(test) &&
+          (this.hasStartedCluster || !this.unstarted.has(test)) &&
+          performance.now() + test.seconds * 1_000 <= endMs,
       );
       return priorities.flatMap((shouldRun) =>
         fitting.filter((test) => shouldRun(test, this.history.get(test) ?? [])),
@@ -134,7 +138,7 @@ class Runner {
     if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement) {
       options.onNotice?.(`${test.name}: a run was inconclusive: ${run.judgement.reason}`);
     }
-    if (run.failedToStart) this.startFailures += 1;
+    if (run.failedToStart) this.unstarted.add(test);
     else if (run.judgement.verdict !== 'skipped') this.hasStartedCluster = true;
   }
 }
