@@ -22,5 +22,7 @@ export function versionedFlags(
       ? []
       : [`${prefix}watch-progress-notify-interval`, `${progressSeconds}s`]),
     ...(leaseCheckpoints ? [checkpointFlag] : []),
+    // etcd 3.4 warns about this flag through zap, and panics if that is not its logger.
+    ...(leaseCheckpoints && major === 3 && minor === 4 ? ['--logger=zap'] : []),
   ];
 }

@@ -17,6 +17,9 @@ export interface WorkloadTimes {
 export const WORKLOAD_OVERHEAD_SECONDS = 4;
 /** A shorter workload would inject too few faults to be evidence. */
 const SECONDS_MIN = 3;
+/** Some time is kept back, because reading back from a faulty store waits for timeouts. */
+const RESERVE_SHARE = 0.11;
+const RESERVE_SECONDS_MAX = 20;
 
 export class WorkloadShares {
   private readonly overheads: number[] = [];
@@ -38,7 +41,8 @@ export class WorkloadShares {
     // The median ignores a single workload in which the store hung.
     const sorted = this.overheads.toSorted((a, b) => a - b);
     const overhead = sorted[Math.floor((sorted.length - 1) / 2)] ?? WORKLOAD_OVERHEAD_SECONDS;
-    const leftSeconds = (endMs - nowMs) / 1_000;
+    const untilEnd = (endMs - nowMs) / 1_000;
+    const leftSeconds = untilEnd - Math.min(RESERVE_SECONDS_MAX, untilEnd * RESERVE_SHARE);
     const fittingCount = Math.floor(leftSeconds / (SECONDS_MIN + overhead));
     const mayLeaveOut = fitting === 'timesAndCount';
     if (mayLeaveOut && fittingCount < 1 && index > 0) return undefined;
