@@ -24,6 +24,8 @@ export interface SweepResult {
 
 /** How long a call is held, or a member runs on after an error. */
 const AFTER_HIT_MS = 200;
+/** Missed points cause another trace: a new store writes to its files' headers only at first. */
+const TRACES_MAX = 3;
 
 export function checkSweepArguments(work: unknown, options: SweepOptions): void {
   if (typeof work !== 'function')
@@ -74,15 +76,23 @@ export async function sweepCrashPoints(
   const pickMember = async (): Promise<string> =>
     (await resolveAim(aim, stage.cluster, stage.random, stage.signal))[0]!;
   const traced = await pickMember();
-  const points = [...(await tracePoints(stage.cluster, traced, work)).keys()].sort();
-  const targets = points.flatMap((point) => faults.map((fault) => ({ point, fault })));
-  const missed = [];
-  for (const target of targets) {
-    // A role can move to another member after each fault.
-    const member = aim === 'leader' || aim === 'follower' ? await pickMember() : traced;
-    if (!(await visit(stage, member, target, work))) missed.push(target);
+  // A role can move to another member after each fault.
+  const nextMember = (): Promise<string> =>
+    aim === 'leader' || aim === 'follower' ? pickMember() : Promise.resolve(traced);
+  const points: string[] = [];
+  const missed: SweepResult['missed'][number][] = [];
+  for (let traces = 0; traces < TRACES_MAX; traces += 1) {
+    const member = traces === 0 ? traced : await nextMember();
+    const seen = [...(await tracePoints(stage.cluster, member, work)).keys()];
+    const fresh = seen.filter((point) => !points.includes(point)).sort();
+    const missedBefore = missed.length;
+    points.push(...fresh);
+    for (const target of fresh.flatMap((point) => faults.map((fault) => ({ point, fault })))) {
+      if (!(await visit(stage, await nextMember(), target, work))) missed.push(target);
+    }
+    if (missed.length === missedBefore) break;
   }
-  const visited = targets.length - missed.length;
-  if (visited > 0) return { points, visited, missed };
+  const visited = points.length * faults.length - missed.length;
+  if (visited > 0) return { points: points.sort(), visited, missed };
   throw new Error(`the sweep injected no fault: ${traced} did not change its files repeatably`);
 }

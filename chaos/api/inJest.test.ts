@@ -34,8 +34,9 @@ describe('the example project in docs/example', () => {
     project.write('server.js', read('server.js').replace('saved: onDisk', 'saved: undefined'));
     const title = 'writes survive a crash of all members';
     const results = await project.jest('chaos.test', '-t', title).results;
+    // The final reads show no loss if the clients have overwritten every key since the crash.
     expect(results[title]!.failureMessages[0]).toMatch(
-      /cannot be linearized.*Log of m1.*Report: /s,
+      /(?:acknowledged writes? w\w+ lost|cannot be linearized).*Log of m1.*Report: /s,
     );
   });
 });

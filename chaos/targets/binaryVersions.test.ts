@@ -70,9 +70,9 @@ describe('version-dependent etcd flags', () => {
   it('use the flag names that each version accepts', () => {
     const oldFlags = '--experimental-watch-progress-notify-interval 1s';
     const checkpoints = '--experimental-enable-lease-checkpoint=true';
-    for (const version of ['3.4.23', '3.5.36']) {
-      expect(versionedFlags(version, clusterOptions).join(' ')).toBe(`${oldFlags} ${checkpoints}`);
-    }
+    const flagsOf = (version: string) => versionedFlags(version, clusterOptions).join(' ');
+    expect(flagsOf('3.5.36')).toBe(`${oldFlags} ${checkpoints}`);
+    expect(flagsOf('3.4.23')).toBe(`${oldFlags} ${checkpoints} --logger=zap`);
     const newFlags = '--watch-progress-notify-interval 1s --feature-gates=LeaseCheckpoint=true';
     for (const version of ['3.6.17', '3.7.4', '4.0.0']) {
       expect(versionedFlags(version, clusterOptions).join(' ')).toBe(newFlags);
