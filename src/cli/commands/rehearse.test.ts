@@ -69,7 +69,11 @@ describeWithEtcd('an upgrade rehearsal on a data directory', () => {
       waitFor(() => send().then((result) => (result.type === 'ok' ? result : undefined)), until);
     await retry(() => client.put({ key: 'a', value: '1' }, { endpoint: 0 }));
     await cluster.stop('m1');
-    const data = join(directory, 'm1', readdirSync(join(directory, 'm1'))[0]!);
+    const data = join(
+      directory,
+      'm1',
+      readdirSync(join(directory, 'm1')).find((name) => name.startsWith('data'))!,
+    );
     const changeTimes = () =>
       readdirSync(data, { recursive: true, encoding: 'utf8' }).map((file) => [
         file,
