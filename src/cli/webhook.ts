@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { connect as tlsConnect } from 'node:tls';
 
 const LIMIT_MS = 10_000;
@@ -54,7 +55,9 @@ async function tunnel(proxy: URL, url: URL, signal: AbortSignal): Promise<Reques
   }
   const host = hostOf(url);
   const identity = isIP(host) === 0 ? { host, servername: host } : { host };
-  return { createConnection: () => tlsConnect({ socket, ...identity }), defaultPort: 443 };
+  // On Node 26, TLS directly on this socket often ends with a reset; on a plain stream it does not.
+  const stream = Duplex.from({ readable: socket, writable: socket });
+  return { createConnection: () => tlsConnect({ socket: stream, ...identity }), defaultPort: 443 };
 }
 
 /** Returns the start of a plain response, such as Slack's `channel_not_found`. */
