@@ -23,7 +23,7 @@ export interface Sighting {
 export interface ReleaseRecord {
   readonly store: 'etcd' | 'kine';
   readonly version: string;
-  /** For kine: the value of `--minutes`. */
+  /** The value of `--minutes`, if a run used that flag. */
   readonly minutes?: number;
   readonly machine: string;
   readonly sightings: readonly Sighting[];
