@@ -281,7 +281,7 @@ export class TestCluster {
 
   private describe(processes: readonly Member[]): TestCluster['members'] {
     const members = processes.map(memberAddressOf);
-    // Of a store that was already running, only the client addresses are known.
+    // A store that was already running reveals only its client addresses.
     const known = { members, peers: [], helpers: [], dataDirectory: undefined };
     return processes.map(({ name, state }, index) => {
       return { ...(this.control.info?.(name) ?? { ...members[index]!, index, ...known }), state };

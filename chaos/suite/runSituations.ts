@@ -5,16 +5,15 @@
 import { join } from 'node:path';
 
 import { skipped, type CheckResult } from '../../reports';
-import { sum } from '../../src/basics/lists';
 import { counted } from '../../src/basics/words';
-import { hasTag, clusterOptionsOf, type RunTestOptions } from '../stage';
+import { clusterOptionsOf, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../target';
 import { pause } from '../wait';
 import { Admission, SAMPLE_MS } from './admission';
 import type { Situation } from './situation';
 import { isInconclusive, situationResults } from './situationResults';
 import { runSituation, type SituationRun } from './situationRun';
-import { prioritiesOf, startOrder, type RepeatOptions } from './timetable';
+import { isMeasured, prioritiesOf, secondsOf, startOrder, type RepeatOptions } from './timetable';
 
 export interface RunSituationsOptions
   extends Omit<RunTestOptions, 'seconds' | 'onProgress'>, RepeatOptions {
@@ -39,10 +38,6 @@ const START_FAILURES_MAX = 3;
 /** The least share of a time budget for the measured tests, which cannot share their time. */
 const MEASURED_SHARE_MIN = 0.2;
 
-export function isMeasured(test: Situation): boolean {
-  return hasTag(test, 'measured');
-}
-
 export async function runSituations(
   options: RunSituationsOptions,
 ): Promise<readonly CheckResult[]> {
@@ -51,7 +46,6 @@ export async function runSituations(
   const runner = new Runner(options, startMs + seconds * 1_000);
   const ordered = startOrder(situations, options);
   const measured = ordered.filter(isMeasured);
-  const secondsOf = (tests: readonly Situation[]): number => sum(tests.map((test) => test.seconds));
   const share = Math.max(MEASURED_SHARE_MIN, secondsOf(measured) / secondsOf(ordered) || 0);
   await runner.run(measured, (running) => running === 0, startMs + share * seconds * 1_000);
   options.onMeasured?.();

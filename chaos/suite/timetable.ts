@@ -1,5 +1,6 @@
 /** Decides which situation runs next, and how often each one runs. */
 import { issuesFoundBy } from '../../reports/diagnosis/upstream';
+import { sum } from '../../src/basics/lists';
 import { hasTag, type ClusterTest } from '../stage';
 import type { Situation } from './situation';
 import { hasFailed, hasPassed, isInconclusive, isSuspicious } from './situationResults';
@@ -12,8 +13,16 @@ const RUNS_MAX_DEFAULT = 5;
 /** A test that is inconclusive, as on a busy machine, runs up to this many times. */
 const INCONCLUSIVE_TRIES = 3;
 
+export function isMeasured(test: Situation): boolean {
+  return hasTag(test, 'measured');
+}
+
 export function needsMinutes({ seconds }: Pick<ClusterTest, 'seconds'>): boolean {
   return seconds >= LONG_SECONDS;
+}
+
+export function secondsOf(tests: readonly Situation[]): number {
+  return sum(tests.map((test) => test.seconds));
 }
 
 /** Returns how many defects of released stores this test is known to find. */
@@ -67,7 +76,7 @@ export function prioritiesOf(options: RepeatOptions): readonly ShouldRun[] {
     (test, runs) =>
       runs.some((run) => hasPassed(run) || isSuspicious(run)) &&
       hasTriesLeft(runs) &&
-      !hasTag(test, 'measured'),
+      !isMeasured(test),
   ];
 }
 

@@ -23,7 +23,7 @@ import { shortLog } from '../snapshots/leftBehind';
 import { activities, type Activity, type ActivityName } from './activities';
 import { traceActivity, visit, type Trace } from './crashAttempt';
 import { describePlan, nameOfPlan, planNamed, type CrashPlan } from './crashPlan';
-import { Schedule, type Coverage, type Method } from './schedule';
+import { Schedule, visitsPoints, type Coverage, type Method } from './schedule';
 
 const SCENARIO = 'crashes';
 const SHORT_SECONDS = 7;
@@ -77,9 +77,7 @@ function scheduleFor({ stage }: Testbed, scope: Scope, { profile }: RunSettings)
     !(isForFollowers && names.length < 3) &&
     !(needsFullApi && !profiles[profile].usesFullApi);
   const isAvailable = (method: Method): boolean =>
-    method === 'random' ||
-    method === 'twice' ||
-    unsupportedReason(callFaults[method], target) === undefined;
+    !visitsPoints(method) || unsupportedReason(callFaults[method], target) === undefined;
   return new Schedule(
     scope.activities.filter((name) => isPossible(activities[name])),
     scope.methods.filter(isAvailable),

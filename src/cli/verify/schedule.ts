@@ -2,8 +2,7 @@
  * The timeline of `verify`. The simulator and the measured situations each have the machine to
  * themselves. Then the other situations run beside the random requests and the workloads.
  */
-import { isMeasured, needsMinutes, usableCores, type Situation } from '../../../chaos';
-import { sum } from '../../basics/lists';
+import { isMeasured, needsMinutes, secondsOf, usableCores, type Situation } from '../../../chaos';
 import { describeTimeLeft, PhaseTimer } from '../../runtime/command/timeLeft';
 import { WORKLOAD_OVERHEAD_SECONDS } from './workloadShares';
 
@@ -24,8 +23,6 @@ export interface PlannedWork {
 const REQUEST_TIME_FACTOR = 2;
 /** How many situations a core runs at a time, on average. */
 const SITUATIONS_PER_CORE = 3.5;
-
-const secondsOf = (tests: readonly Situation[]): number => sum(tests.map((test) => test.seconds));
 
 export class Schedule {
   readonly simulation: PhaseTimer;

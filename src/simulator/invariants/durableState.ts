@@ -2,7 +2,7 @@
  * A log that starts after a snapshot is useless without the state at that snapshot. So whenever a
  * member records a snapshot, compacts its log, deletes a snapshot file or switches to another state
  * store, a copy of that state must already be durable. Checking at those moments finds a missing
- * sync at once, where a power failure would have to strike within a millisecond.
+ * sync at once, whereas a power failure would have to come within a millisecond.
  */
 import type { Index, NodeId } from '../../reference/raft/types';
 import type { Invariant, Report } from './invariant';
