@@ -31,7 +31,10 @@ export function isProcessAlive(pid: number): boolean {
  * Returns the live processes in the group of `leader` and their descendants. If processes cannot be
  * listed, the leader's pid stands for the whole group as long as the group exists.
  */
-export function familyOf(leader: number, processes = allProcesses()): readonly number[] {
+export function familyOf(leader: number, listed?: readonly ProcessEntry[]): readonly number[] {
+  // Listing all processes is slow, and is needless once the leader and its group are gone.
+  if (listed === undefined && !exists(-leader) && !exists(leader)) return [];
+  const processes = listed ?? allProcesses();
   if (processes.length === 0) return exists(-leader) ? [leader] : [];
   const family = new Set([leader, ...processes.filter(({ group }) => group === leader).map(pidOf)]);
   for (let previousSize = 0; previousSize < family.size;) {

@@ -5,9 +5,14 @@ import { Worker } from 'node:worker_threads';
 
 import { tryListDirectory, tryReadFile } from './systemFiles';
 
+let hasSocketTable: boolean | undefined;
+
 /** Whether the system exposes the owners of sockets, which partitions depend on. */
 export function canIdentifySockets(): boolean {
-  return Boolean(tryReadFile('/proc/net/tcp')) && tryListDirectory('/proc/self/fd').length > 0;
+  // The result is cached, because the kernel takes about 50 ms to list a busy machine's sockets.
+  hasSocketTable ||=
+    Boolean(tryReadFile('/proc/net/tcp')) && tryListDirectory('/proc/self/fd').length > 0;
+  return hasSocketTable;
 }
 
 export interface TcpSocket {
