@@ -69,6 +69,8 @@ export interface TargetOptions extends VersionedOptions {
   readonly fakeClock?: boolean;
   /** Whether the members' file system calls can be intercepted. Default false. */
   readonly fileCalls?: boolean;
+  /** Whether peer traffic passes through proxies for network faults. Default true on Linux. */
+  readonly partitions?: boolean;
   /** Whether Raft messages can be intercepted. Default false. */
   readonly messages?: boolean;
   readonly tls?: boolean;

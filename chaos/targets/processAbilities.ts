@@ -51,11 +51,7 @@ const NO_MESSAGE_PROXIES = 'faults at Raft messages need the option `messages: t
 
 export function processAbilities(options: AbilityOptions): Abilities {
   const { partitions = canIdentifySockets(), disks = 'shared' } = options;
-  const noProxies = partitions
-    ? undefined
-    : onThisMachine(
-        'network faults between processes need Linux; containers have them on any system',
-      );
+  const noProxies = partitions ? undefined : noProxiesReason();
   const noDisk =
     disks === 'shared'
       ? 'members share the disk of this machine'
@@ -90,6 +86,13 @@ export function processAbilities(options: AbilityOptions): Abilities {
     ...options.known,
   };
   return abilitiesOf(reasons);
+}
+
+function noProxiesReason(): MissingReason {
+  if (canIdentifySockets()) return 'the option `partitions: false` turns network faults off';
+  return onThisMachine(
+    'network faults between processes need Linux; containers have them on any system',
+  );
 }
 
 function noFakeClock(program: string): MissingReason {

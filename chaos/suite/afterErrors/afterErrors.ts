@@ -6,6 +6,8 @@ import { watchesAfterDenials, watchesAfterErrors } from './failedWatches';
 import { streamsAfterOutages } from './outages';
 
 const SUFFIX = ', through the gRPC proxy';
+/** The extra time to start the proxy, and to wait in vain for events that it withholds. */
+const PROXY_SECONDS = 6;
 
 /** Gives a failure a kind of its own, since the defect is usually in the proxy. */
 function ofProxy(failure: FailVerdict): FailVerdict {
@@ -25,6 +27,7 @@ function throughProxy(situation: Situation): Situation {
     isSentByKubernetes: false,
     needs: [...needs, 'grpcProxy'],
     clusterOptions: { ...clusterOptions, grpcProxy: true },
+    seconds: situation.seconds + PROXY_SECONDS,
     tags: tags.filter((tag) => tag !== 'kubernetes'),
     run: async (stage, context) => {
       const verdict = await situation.run(stage, context);

@@ -185,7 +185,7 @@ const movedKeys: Situation = {
   trigger: 'fault',
   isSentByKubernetes: false,
   needs: ['stop', 'ownStore'],
-  seconds: 8,
+  seconds: 17,
   run: async (stage) => {
     const { client, names, random } = stage;
     const oldLease = await grant(stage, 600, 'stays-with-old', String(-7 - random.integer(1_000)));

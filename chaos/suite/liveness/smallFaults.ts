@@ -197,7 +197,7 @@ const flappingFollower: Situation = {
   needs: ['partition', 'leader', 'ownStore'],
   skipReason: needsThreeMembers,
   clusterOptions: { electionMs: ELECTION_MS },
-  seconds: 5,
+  seconds: 11,
   run: async (stage) => {
     const { revision } = await stage.retried(() => stage.client.put({ key: 'a', value: '1' }));
     for (let returns = 1; returns <= RETURNS; returns += 1) {

@@ -72,7 +72,7 @@ const monthsOfOperation: Situation = {
   trigger: 'fault',
   isSentByKubernetes: false,
   needs: ['moveLeader', 'compaction', 'defragment', 'kill', 'leader', 'ownStore'],
-  clusterOptions: shortLog,
+  clusterOptions: { ...shortLog, partitions: false },
   seconds: 40,
   run: async (stage) => {
     const { client, names } = stage;

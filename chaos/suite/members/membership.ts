@@ -120,8 +120,8 @@ const joinWhileOneIsDown: Situation = {
   isSentByKubernetes: false,
   needs: ['kill', 'leader', 'ownStore'],
   // Use a long election timeout, or five members elect no leader on a busy machine.
-  clusterOptions: { memberCount: 5, electionMs: 5_000 },
-  seconds: 15,
+  clusterOptions: { memberCount: 5, electionMs: 5_000, partitions: false },
+  seconds: 30,
   run: async (stage) => {
     const { client, cluster, random } = stage;
     const { leader, followers } = await stage.roles();

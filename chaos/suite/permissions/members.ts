@@ -99,6 +99,7 @@ export const memberSituations: readonly Situation[] = [
     trigger: 'fault',
     isSentByKubernetes: false,
     needs: ['kill', 'ownStore'],
+    clusterOptions: { partitions: false },
     seconds: 20,
     run: (stage) => runDowntime(stage, { rounds: 2, entries: 0 }),
   },
@@ -111,7 +112,7 @@ export const memberSituations: readonly Situation[] = [
     isSentByKubernetes: false,
     needs: ['kill', 'ownStore', 'leader'],
     // etcd keeps 5,000 entries whatever these options say, so write more to force a snapshot.
-    clusterOptions: { snapshotCount: 100, catchUpEntries: 100 },
+    clusterOptions: { snapshotCount: 100, catchUpEntries: 100, partitions: false },
     seconds: 40,
     run: (stage) => runDowntime(stage, { rounds: 1, entries: 5_600 }),
   },

@@ -98,7 +98,7 @@ const common = {
   trigger: 'administrator',
   isSentByKubernetes: false,
   needs: ['recovery', 'kill', 'leader', 'ownStore'],
-  clusterOptions: { snapshotCount: SNAPSHOT_COUNT, cheapHashes: true },
+  clusterOptions: { snapshotCount: SNAPSHOT_COUNT, cheapHashes: true, partitions: false },
   seconds: 14,
 } as const;
 

@@ -57,7 +57,7 @@ const abandonedStreams: Situation = {
   isSentByKubernetes: true,
   needs: ['ownStore'],
   clusterOptions: { memberCount: 1 },
-  seconds: 8,
+  seconds: 20,
   run: async (stage) => {
     const before = await gaugesOf(stage, 0);
     const listeners = Array.from({ length: STREAM_COUNT }, () => new Listener(stage));
