@@ -12,6 +12,7 @@ import { fillKeys, putRepeatedly } from '../filling';
 import type { Situation } from '../situation';
 import {
   cutOff,
+  hasRevision,
   leaveBehind,
   nonLeaders,
   shortLog,
@@ -27,8 +28,11 @@ interface LongOperation {
   readonly clusterOptions?: TargetOptions;
   /** The least number of large keys in the store. Default 80. */
   readonly keysMin?: number;
-  /** Puts the member into the state that the operation needs. */
-  prepare?(stage: Stage, target: number): Promise<unknown>;
+  /**
+   * Puts the member into the state that the operation needs. Returns a revision that the member
+   * reaches only through the operation.
+   */
+  prepare?(stage: Stage, target: number): Promise<number>;
   /** Runs the operation to completion. If it is a single request, resolves with its outcome. */
   run(stage: Stage, target: number): Promise<RequestOutcome<unknown> | void>;
 }
@@ -38,10 +42,15 @@ interface Disruption {
   readonly needs: readonly Capability[];
   readonly clusterOptions?: TargetOptions;
   /** Injects the disruption and heals it. `isOver` returns whether the operation has ended. */
-  run(stage: Stage, target: number, isOver: () => boolean): Promise<RequestOutcome<unknown> | void>;
+  run(
+    stage: Stage,
+    target: number,
+    isOver: () => Promise<boolean>,
+  ): Promise<RequestOutcome<unknown> | void>;
 }
 
 const TIMEOUT_MS = 60_000;
+const RETRY_MS = 300;
 const KEYS_MIN_DEFAULT = 80;
 const DELAY_MS_PER_KEY = 0.25;
 const concurrentKeys = { prefix: 'meanwhile', count: 500 };
@@ -79,7 +88,7 @@ const operations = {
     keysMin: 200,
     prepare: async (stage, target) => {
       await cutOff(stage, target);
-      await leaveBehind(stage, target);
+      return leaveBehind(stage, target);
     },
     run: async (stage, target) => {
       const others = [...stage.names.keys()].filter((endpoint) => endpoint !== target);
@@ -113,8 +122,8 @@ const disruptions = {
       // Do not defragment again after the operation ends: that would hide a corrupted file.
       for (;;) {
         const outcome = await defragment(stage, target);
-        await stage.sleep(300);
-        if (isOver()) return outcome;
+        if (outcome.type !== 'ok') await stage.sleep(RETRY_MS);
+        if (await isOver()) return outcome;
       }
     },
   },
@@ -131,7 +140,7 @@ const disruptions = {
       const endpoint = (target + 1) % stage.names.length;
       // This many entries make the members snapshot and truncate their logs several times.
       do await putRepeatedly(stage, { key: 'busy', count: 200, endpoint });
-      while (!isOver());
+      while (!(await isOver()));
     },
   },
 } as const satisfies Record<string, Disruption>;
@@ -173,7 +182,10 @@ function situationOf({ operation, disruption }: Pair): Situation {
     trigger: isFault ? 'fault' : isMaintenance ? 'administrator' : 'client',
     isSentByKubernetes: !isMaintenance,
     needs: [...new Set([...first.needs, ...second.needs, 'stop', 'ownStore'] as const)],
-    clusterOptions: first.clusterOptions ?? second.clusterOptions ?? {},
+    clusterOptions: {
+      ...(first.clusterOptions ?? second.clusterOptions),
+      ...(!first.needs.includes('partition') && { partitions: false }),
+    },
     seconds: operation === 'snapshot' ? 20 : 14,
     run: (stage) => runPair(stage, first, second),
   };
@@ -190,13 +202,16 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   for (let i = 0; i < 2; i += 1) {
     await fillKeys(stage, { prefix: 'big', count, valueBytes: 50_000, endpoint: healthyMember });
   }
-  await work.prepare?.(stage, target);
-  let isOver = false;
-  const working = work.run(stage, target).finally(() => (isOver = true));
+  const goal = await work.prepare?.(stage, target);
+  let hasEnded = false;
+  const working = work.run(stage, target).finally(() => (hasEnded = true));
+  // The member is asked directly, because the operation notices its own end a little late.
+  const isOver = async (): Promise<boolean> =>
+    hasEnded || (goal !== undefined && (await hasRevision(stage, target, goal).catch(() => false)));
   const writing = fillKeys(stage, { ...concurrentKeys, endpoint: healthyMember });
   const disrupting = stage
     .sleep(random.integer(keysMin * DELAY_MS_PER_KEY))
-    .then(() => fault.run(stage, target, () => isOver));
+    .then(() => fault.run(stage, target, isOver));
   // All three are awaited together, so that an early failure of one is not an unhandled rejection.
   const [workOutcome, faultOutcome] = await Promise.all([working, disrupting, writing]);
   for (const outcome of [workOutcome, faultOutcome]) {

@@ -4,7 +4,7 @@
  * the entries since its newest snapshot, so the other members are restarted, and a few hundred
  * entries are enough.
  */
-import type { Stage } from '../../stage';
+import { Undecided, type Stage } from '../../stage';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { putRepeatedly } from '../filling';
 
@@ -49,15 +49,26 @@ export async function leaveBehind(stage: Stage, endpoint: number): Promise<numbe
 
 /** Waits until a member serves a linearizable read, which proves that a quorum is up. */
 export async function untilServes(stage: Stage, endpoint: number): Promise<void> {
-  await stage.retried(
-    () => stage.client.range({ key: 'served' }, { endpoint, timeoutMs: 1_000 }),
-    LIMIT_MS,
-  );
+  const name = stage.names[endpoint]!;
+  const hasCrashed = (): boolean =>
+    !stage.running.includes(name) && stage.unexpectedExits.some(({ member }) => member === name);
+  await stage.retried(() => {
+    if (hasCrashed()) throw new Undecided(`${name} has crashed`);
+    return stage.client.range({ key: 'served' }, { endpoint, timeoutMs: 1_000 });
+  }, LIMIT_MS);
+}
+
+/** Whether a member reports at least this revision. Rejects if the member does not respond. */
+export async function hasRevision(
+  stage: Stage,
+  endpoint: number,
+  revision: number,
+): Promise<boolean> {
+  return (await stage.cluster.status(stage.names[endpoint]!, 1_000)).revision >= BigInt(revision);
 }
 
 /** Waits until a member reports at least this revision. */
 export function untilRevision(stage: Stage, endpoint: number, revision: number): Promise<void> {
-  const name = stage.names[endpoint]!;
-  const has = async () => (await stage.cluster.status(name, 1_000)).revision >= BigInt(revision);
-  return stage.until(`${name} to reach revision ${revision}`, has, LIMIT_MS);
+  const what = `${stage.names[endpoint]} to reach revision ${revision}`;
+  return stage.until(what, () => hasRevision(stage, endpoint, revision), LIMIT_MS);
 }
