@@ -22,6 +22,11 @@ import { allKeys, rangeCalls, smallCalls, type Calls, type CallInputs } from './
 /** Allowed factor of cost increase; a full scan costs tens or hundreds of times more. */
 const FACTOR_MAX = 5;
 const BATCHES = 7;
+/** A costly call is measured this many more times, since one GC cycle can outlast its batches. */
+const REMEASUREMENTS = 4;
+/** The pauses of `settle`, each longer than the interval between etcd's backend commits. */
+const SETTLE_PAUSES = 3;
+const SETTLE_PAUSE_MS = 200;
 const CONCURRENCY = 4;
 /** Number of keys in the store while revisions, leases or watches are added. */
 const SOME_KEYS = 100;
@@ -100,6 +105,17 @@ async function keyCount(stage: Stage): Promise<number> {
   return (await stage.done(stage.client.range({ ...allKeys, countOnly: true }))).value.count;
 }
 
+/**
+ * Lets the effects of a burst of writes fade. etcd 3.4 copies its write buffer for every read, and
+ * keeps that buffer at its peak size until it commits writes that touch no key.
+ */
+async function settle(stage: Stage): Promise<void> {
+  for (let i = 0; i < SETTLE_PAUSES; i += 1) {
+    await stage.done(stage.client.leaseGrant({ ttlSeconds: TTL_SECONDS }));
+    await stage.sleep(SETTLE_PAUSE_MS);
+  }
+}
+
 async function compareCosts(stage: Stage, growth: Growth): Promise<TestVerdict> {
   const { itemName, few, many, calls = smallCalls, batchSize = 24 } = growth;
   if (cpuTimeMs(stage.cluster.members()[0]!.pid) === undefined) {
@@ -124,13 +140,16 @@ async function compareCosts(stage: Stage, growth: Growth): Promise<TestVerdict> 
   const factorsOf = (costs: ReadonlyMap<string, number>) =>
     [...costs].map(([name, cost]) => ({ name, factor: cost / small.get(name)! }));
   const isCostly = ({ factor }: { readonly factor: number }) => factor > FACTOR_MAX * allowedRatio;
-  const large = await measure(many, calls);
-  const suspects = factorsOf(large)
-    .filter(isCostly)
-    .map(({ name }) => [name, calls[name]!] as const);
-  // Measure the costly calls again, to rule out temporary background work as the cause.
-  const remeasured = suspects.length === 0 ? [] : await measure(many, Object.fromEntries(suspects));
-  const factors = factorsOf(new Map([...large, ...remeasured]));
+  await settle(stage);
+  let large = await measure(many, calls);
+  for (let round = 0; round < REMEASUREMENTS; round += 1) {
+    const suspects = factorsOf(large).filter(isCostly);
+    if (suspects.length === 0) break;
+    await settle(stage);
+    const suspectCalls = Object.fromEntries(suspects.map(({ name }) => [name, calls[name]!]));
+    large = new Map([...large, ...(await measure(many, suspectCalls))]);
+  }
+  const factors = factorsOf(large);
   const costly = factors.filter(isCostly).map(({ name, factor }) => {
     return `${name}: ${factor.toFixed(1)} times the CPU time`;
   });
