@@ -37,6 +37,8 @@ export interface Discovery extends SequenceFailure {
 
 /** Number of random sequences per fast-check run. */
 const BATCH_SIZE = 5;
+/** The least fraction of the search time that is left for random sequences. */
+const RANDOM_SHARE_MIN = 0.75;
 const FINDINGS_MAX_DEFAULT = 12;
 /** The search stops once known crashes have recurred this many times `findingsMax`. */
 const REPEATS_PER_FINDING = 3;
@@ -61,7 +63,8 @@ export class RequestSearch {
   /**
    * Searches for `seconds` and adds failures to `discoveries`. The fixed sequences in `first` run
    * before the random ones, and to completion even after a failure or the deadline. Time spent on
-   * shrinking extends the deadline, by at most `seconds`.
+   * shrinking extends the deadline, by at most `seconds`. However long the fixed sequences take, as
+   * on a busy machine, the random ones get a share of the time.
    */
   async find(
     generator: fc.Arbitrary<readonly SequenceStep[]>,
@@ -79,8 +82,13 @@ export class RequestSearch {
     const limitMs = this.options.shrinkMs ?? defaultShrinkMs;
     const queue = [...first];
     let shrinkingMs = 0;
+    let randomBeginMs: number | undefined;
     const isOver = (): boolean => {
-      const endMs = beginMs + seconds * 1_000 + Math.min(shrinkingMs, seconds * 1_000);
+      if (queue.length === 0) randomBeginMs ??= performance.now();
+      const endMs = Math.max(
+        beginMs + seconds * 1_000 + Math.min(shrinkingMs, seconds * 1_000),
+        (randomBeginMs ?? 0) + RANDOM_SHARE_MIN * seconds * 1_000,
+      );
       const isEnough =
         this.discoveries.length >= findingsMax || this.repeats >= findingsMax * REPEATS_PER_FINDING;
       const isLate = queue.length === 0 && performance.now() >= endMs;
