@@ -15,6 +15,7 @@ import {
 } from '../stage';
 import { stubCluster } from '../stage/testing';
 import type { Cluster, UnexpectedExit } from '../target';
+import { pause } from '../wait';
 import { runSituations, type RunSituationsOptions } from './runSituations';
 import type { Situation } from './situation';
 
@@ -31,14 +32,14 @@ const exit: UnexpectedExit = {
 interface StubOptions {
   readonly exits?: readonly UnexpectedExit[];
   readonly startError?: string;
-  readonly onDispose?: () => void;
+  readonly onDispose?: () => unknown;
 }
 
 /** Returns a stub cluster. No server listens at its URL, since these tests need no responses. */
 function stubTarget({ exits = [], startError, onDispose }: StubOptions): Cluster {
   const cluster = stubCluster('http://127.0.0.1:1', {
     unexpectedExits: () => exits,
-    [Symbol.asyncDispose]: () => Promise.resolve(onDispose?.()),
+    [Symbol.asyncDispose]: async () => void (await onDispose?.()),
   });
   return startError === undefined
     ? cluster
@@ -308,6 +309,21 @@ describe('tests that do not fit the time budget', () => {
     const results = await runAll([hanging], {}, { seconds: 1, isStrict: true });
     expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
   });
+
+  it('include a test that returned a failure only because it was stopped', async () => {
+    const run: Situation['run'] = ({ signal }) =>
+      pause(60_000, signal).then(() => violation('no event', 'an event'));
+    const test = situation(run, { seconds: 0.01 });
+    const results = await runAll([test], {}, { seconds: 1, isStrict: true });
+    expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
+  });
+
+  it('exclude a test that had failed in time, but was still closing its cluster', async () => {
+    const stub = { onDispose: () => pause(2_000) };
+    const test = { ...failing, seconds: 0.01 };
+    const results = await runAll([test], stub, { seconds: 1.5, isStrict: true });
+    expect(results.map(({ verdict }) => verdict)).toEqual(['fail']);
+  });
 });
 
 describe('a run without a time budget', () => {
@@ -333,6 +349,11 @@ describe('a run without a time budget', () => {
     const late = stubTest(ok, ok, violation('a', 'b'));
     expect(await countsOf(late, true)).toEqual({ played: 4, failed: 1 });
     expect(await countsOf({ ...stubTest(), tags: ['search'] }, true)).toEqual({ things: 1 });
+  });
+
+  it('does not repeat a failure that matches an upstream issue', async () => {
+    const [result] = await runWhole([failing], { isReportedUpstream: () => true });
+    expect(result).toMatchObject({ verdict: 'fail', evidence: { counts: { played: 1 } } });
   });
 
   it('goes on if only the cluster of the first test cannot start', async () => {

@@ -11,7 +11,7 @@ import { unsupportedReason, type Cluster } from '../target';
 import { pause } from '../wait';
 import { Admission, SAMPLE_MS } from './admission';
 import type { Situation } from './situation';
-import { isInconclusive, situationResults } from './situationResults';
+import { hasFailed, isInconclusive, situationResults } from './situationResults';
 import { runSituation, type SituationRun } from './situationRun';
 import { isMeasured, prioritiesOf, secondsOf, startOrder, type RepeatOptions } from './timetable';
 
@@ -127,7 +127,7 @@ class Runner {
       signal: AbortSignal.any([options.signal, deadline.signal]),
     });
     // A test that the deadline cut short proves nothing, so it counts as not run.
-    if (deadline.signal.aborted && run.crashes.length === 0) return;
+    if (deadline.signal.aborted && run.isInterrupted && !hasFailed(run)) return;
     this.history.set(test, [...runs, run]);
     if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement) {
       options.onNotice?.(`${test.name}: a run was inconclusive: ${run.judgement.reason}`);

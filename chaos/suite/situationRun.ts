@@ -55,7 +55,7 @@ export async function runSituation(
     return options.makeCluster(dir, { upgraded, ...cluster });
   };
   const logs = new Map<UnexpectedExit, string>();
-  const run = await runTest(withPostChecks(situation, logs), {
+  const run = await runTest(withPostChecks(situation, logs, options.signal), {
     ...options,
     seed,
     makeCluster,
@@ -91,10 +91,16 @@ function pickUpgradedCount(random: Random, memberCount = 3): number {
 }
 
 /** Wraps a test with follow-up checks (e.g. for a hang) that run before the cluster stops. */
-function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>): ClusterTest {
+function withPostChecks(
+  situation: Situation,
+  logs: Map<UnexpectedExit, string>,
+  signal: AbortSignal | undefined,
+): ClusterTest {
   const run: ClusterTest['run'] = async (stage, context) => {
     try {
       const judgement = await situation.run(stage, context);
+      // An abort ends waits early, so a verdict that comes after it proves nothing.
+      signal?.throwIfAborted();
       return judgement.verdict === 'fail' ? await confirmFailure(stage, judgement) : judgement;
     } catch (error) {
       if (error instanceof Unsupported || stage.signal.aborted) throw error;

@@ -1,4 +1,5 @@
 /** Decides which situation runs next, and how often each one runs. */
+import type { Finding } from '../../models';
 import { issuesFoundBy } from '../../reports/diagnosis/upstream';
 import { sum } from '../../src/basics/lists';
 import { hasTag, type ClusterTest } from '../stage';
@@ -40,10 +41,16 @@ export interface RepeatOptions {
   readonly runsMax?: number;
   /** Whether this store is known to have a defect that the test finds. Default: never. */
   readonly isExpectedToFail?: (situation: Situation) => boolean;
+  /** Whether a finding matches an upstream issue of this store. Default: never. */
+  readonly isReportedUpstream?: (situation: Situation, finding: Finding) => boolean;
 }
 
 /** Whether a test should run now, given its previous runs. */
 export type ShouldRun = (situation: Situation, runs: readonly SituationRun[]) => boolean;
+
+function findingsOf({ failures, crashes }: SituationRun): readonly Finding[] {
+  return [...failures, ...crashes].map(({ finding }) => finding);
+}
 
 /** Returns the reasons to run a test, the most urgent first. */
 export function prioritiesOf(options: RepeatOptions): readonly ShouldRun[] {
@@ -66,7 +73,11 @@ export function prioritiesOf(options: RepeatOptions): readonly ShouldRun[] {
     // Repeats go first: at the end of the run, nothing would be left to run beside them.
     const needsRetry: ShouldRun = (test, runs) =>
       hasMissedDefect(test, runs) && !hasTag(test, 'search');
-    return [needsRetry, isUnconfirmed, lacksVerdict, isNew];
+    // Others have already reproduced an upstream issue, so a second run would add nothing.
+    const needsSecondRun: ShouldRun = (test, runs) =>
+      isUnconfirmed(test, runs) &&
+      !findingsOf(runs.at(-1)!).every((finding) => options.isReportedUpstream?.(test, finding));
+    return [needsRetry, needsSecondRun, lacksVerdict, isNew];
   }
   return [
     (test, runs) => isNew(test, runs) && (needsMinutes(test) || knownDefectCount(test) > 0),

@@ -13,7 +13,12 @@ import {
   type Situation,
 } from '../../../chaos';
 import type { CheckResult, TargetReport } from '../../../reports';
-import { issuesFoundBy, mayHaveAnyOf } from '../../../reports/diagnosis/upstream';
+import {
+  candidateIssues,
+  issuesFoundBy,
+  mayHaveAnyOf,
+  upstreamOf,
+} from '../../../reports/diagnosis/upstream';
 import { counted, listed } from '../../basics/words';
 import type { WorkloadsRequest } from './workloadsPart';
 
@@ -71,6 +76,8 @@ export async function situationsPart(
       store !== undefined &&
       (mayHaveAnyOf(issuesFoundBy(situation.name), store) ||
         (store.name === 'etcd' && hasTag(situation, 'unreported'))),
+    isReportedUpstream: ({ name }, finding) =>
+      store !== undefined && upstreamOf(candidateIssues(name, finding), store) !== undefined,
     memberCount: request.memberCount,
     profile,
     seed,
