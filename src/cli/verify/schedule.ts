@@ -3,6 +3,7 @@
  * themselves. Then the other situations run beside the random requests and the workloads.
  */
 import { isMeasured, needsMinutes, secondsOf, usableCores, type Situation } from '../../../chaos';
+import { pause } from '../../../chaos/wait';
 import { describeTimeLeft, PhaseTimer } from '../../runtime/command/timeLeft';
 import { WORKLOAD_OVERHEAD_SECONDS } from './workloadShares';
 
@@ -55,6 +56,16 @@ export class Schedule {
   endMeasured(): void {
     this.measured.setDone(1);
     this.shared.begin();
+  }
+
+  /**
+   * Waits until the workloads may start. They follow the requests, but do not wait for overdue
+   * ones if the run is busy with situations anyway. Shrinking many crashes can take a minute.
+   */
+  async untilWorkloads(requests: Promise<unknown>, signal: AbortSignal): Promise<void> {
+    const overdue =
+      this.situations.length > 0 ? [pause(this.requests.secondsLeft * 1_000, signal)] : [];
+    await Promise.race([requests, ...overdue]);
   }
 
   /** Records which situations have run at least once. */

@@ -25,7 +25,7 @@ import {
   type RunContext,
   type ReportedRunPlan,
 } from '../runWithReport';
-import { checkRequests } from '../../../chaos/suite/requests/requests';
+import { checkRequests, type RequestsOptions } from '../../../chaos/suite/requests/requests';
 import {
   agreementCheck,
   skippedResults,
@@ -135,25 +135,36 @@ async function runParts(
     if (isAlone) request.progress.update('');
   });
   isAlone = false;
+  let areWorkloadsRunning = false;
+  const progress: RequestsOptions['progress'] = {
+    line: (text) => request.progress.line(text),
+    update: (text) => (areWorkloadsRunning ? undefined : request.progress.update(text)),
+  };
+  const requested = schedule.requests.time(() =>
+    requestPhase(request, { directory, signal, progress }),
+  );
   try {
-    const requested = await schedule.requests.time(() => requestPhase(request, directory));
+    await schedule.untilWorkloads(requested, signal);
+    areWorkloadsRunning = true;
     // If a request made the replicas diverge, workloads must avoid it, or it would hide other bugs.
-    const readsPastApart = requested.some(
-      ({ id, verdict }) => verdict === 'fail' && id.startsWith(agreementCheck.id),
-    );
+    const pastReadsDiverge = async (): Promise<boolean> =>
+      (await requested).some(
+        ({ id, verdict }) => verdict === 'fail' && id.startsWith(agreementCheck.id),
+      );
     const earlyResults = async (): Promise<readonly CheckResult[]> =>
-      requireEvidence([simulated, ...requested, ...(await situations).results]);
+      requireEvidence([simulated, ...(await requested), ...(await situations).results]);
     const hasVerdicts = async (): Promise<boolean> => (await earlyResults()).some(isConclusive);
     const workloads = await schedule.workloads.time(() =>
-      workloadsPart(request, { directory, pastReadsDiverge: readsPastApart, hasVerdicts }),
+      workloadsPart(request, { directory, pastReadsDiverge, hasVerdicts }),
     );
     isAlone = true;
     const notes = [...workloads.notes, ...(await situations).notes];
+    const readsPastApart = await pastReadsDiverge();
     return { ...workloads, notes, earlyResults: await earlyResults(), readsPastApart };
   } finally {
-    // After an error, the clusters of the situations must be gone before the report is written.
+    // After an error, all other clusters must be gone before the report is written.
     failure.abort();
-    await situations;
+    await Promise.all([situations, requested]);
   }
 }
 
@@ -192,15 +203,15 @@ function rejectionsFirst(properties: readonly PropertyResult[]): readonly Proper
 
 async function requestPhase(
   request: PhaseOptions,
-  directory: string,
+  options: Pick<RequestsOptions, 'directory' | 'signal' | 'progress'>,
 ): Promise<readonly CheckResult[]> {
   if (!profiles[request.profile ?? 'etcd'].usesFullApi)
     return skippedResults(NOT_SENT_BY_KUBERNETES);
   try {
     return await checkRequests({
       ...request,
+      ...options,
       target: withoutUsers(request.target),
-      directory,
     });
   } catch (error) {
     // Just report it: if the target cannot start at all, the first workload aborts the run.

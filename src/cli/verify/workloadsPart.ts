@@ -47,8 +47,8 @@ export interface WorkloadsPart {
 
 export interface WorkloadsOptions {
   readonly directory: string;
-  /** Set if a transaction that reads an old revision has made the replicas diverge. */
-  readonly pastReadsDiverge: boolean;
+  /** Waits for the random requests, and returns whether the replicas diverged under them. */
+  readonly pastReadsDiverge: () => Promise<boolean>;
   /** Whether other parts of `verify` have results; if so, an error here must not lose them. */
   readonly hasVerdicts: () => Promise<boolean>;
 }
@@ -79,6 +79,8 @@ export async function workloadsPart(
       notRun.push(skipped(placeholder(name), `the store failed to start ${startFailures} times`));
       continue;
     }
+    // Only this workload reads old revisions, so the others need not wait for the requests.
+    const isolatesPastReads = name === 'compaction' && (await pastReadsDiverge());
     const seconds = shares.next(index);
     if (seconds === undefined) {
       notRun.push(skipped(placeholder(name), 'more time is needed (--minutes, --workload)'));
@@ -86,7 +88,7 @@ export async function workloadsPart(
       continue;
     }
     try {
-      const state: RunState = { directory, pastReadsDiverge, hungIn, seconds };
+      const state: RunState = { directory, isolatesPastReads, hungIn, seconds };
       const result = await runWorkload(request, name, state);
       results.push(result);
       if (wasUnresponsive(result)) hungIn ??= name;
@@ -107,7 +109,9 @@ export async function workloadsPart(
   return { results, notRun, notes: leftOut.length > 0 ? [note] : [] };
 }
 
-interface RunState extends Omit<WorkloadsOptions, 'hasVerdicts'> {
+interface RunState {
+  readonly directory: string;
+  readonly isolatesPastReads: boolean;
   /** The workload in which the store stopped responding. */
   readonly hungIn: string | undefined;
   readonly seconds: number;
@@ -135,7 +139,7 @@ function downgradeTimeouts(result: ChaosResult, hungIn: string): ChaosResult {
 async function runWorkload(
   request: WorkloadsRequest,
   name: string,
-  { directory, pastReadsDiverge, hungIn, seconds }: RunState,
+  { directory, isolatesPastReads, hungIn, seconds }: RunState,
 ): Promise<ChaosResult> {
   const { progress, target, signal, clients, seed, memberCount = 3 } = request;
   const runDirectory = join(directory, workloadDirectory(request, name));
@@ -161,7 +165,7 @@ async function runWorkload(
         : await runChaos({
             ...work,
             target: cluster,
-            workload: workloads[name]!({ isolatesPastReads: pastReadsDiverge }),
+            workload: workloads[name]!({ isolatesPastReads }),
             onProgress: (state) => progress.update(`${name}: ${describeChaosProgress(state)}`),
           });
     const count = result.history.history.operations.length;
