@@ -2,7 +2,7 @@
 import type { RequestOutcome } from '../../../src/client';
 import { MIB } from '../../../src/basics/sizes';
 import { inParallel } from '../../stage';
-import type { Capability } from '../../target';
+import { unsupportedReason, type Capability } from '../../target';
 import type { Testbed } from '../search/testbed';
 
 export interface Activity {
@@ -23,6 +23,15 @@ export interface Activity {
   prepare?(testbed: Testbed, victim: number): Promise<void>;
   /** Ends when the work is done or the member is dead. Returns a request's outcome, if any. */
   run(testbed: Testbed, victim: number): Promise<RequestOutcome<unknown> | void>;
+}
+
+/** Whether the cluster and the profile allow this activity. */
+export function isPossible({ stage, isForKubernetes }: Testbed, activity: Activity): boolean {
+  return (
+    unsupportedReason(activity.needs, stage.target) === undefined &&
+    !(activity.isForFollowers && stage.names.length < 3) &&
+    !(activity.needsFullApi && isForKubernetes)
+  );
 }
 
 const TIMEOUT_MS = 20_000;

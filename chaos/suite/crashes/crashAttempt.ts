@@ -3,7 +3,7 @@ import { crashMember, FileCallTrap, tracePoints } from '../../faults/fileCallTra
 import type { FileCall } from '../../intercepted';
 import { Undecided, type ProvenFinding } from '../../stage';
 import type { Testbed } from '../search/testbed';
-import { activities, bringBack, leaveFollowerBehind } from './activities';
+import { activities, bringBack, isPossible, leaveFollowerBehind } from './activities';
 import type { Activity, ActivityName } from './activities';
 import { faultDescriptions, type CrashPlan, type PlannedFault } from './crashPlan';
 
@@ -114,11 +114,7 @@ async function workDuringHold(testbed: Testbed, victim: number, name: ActivityNa
     activities.defragmentation,
     activities.compaction,
   ];
-  const possible = others.filter(
-    ({ needs, needsFullApi }) =>
-      needs.every((need) => cluster.capabilities.has(need)) &&
-      !(needsFullApi && testbed.isForKubernetes),
-  );
+  const possible = others.filter((activity) => isPossible(testbed, activity));
   const other = possible.length > 0 ? random.pick(possible) : activities.writes;
   stage.note(`meanwhile: ${other.description}`);
   // The request may wait for the held call, so its outcome is of no interest.

@@ -9,7 +9,6 @@ import { sum } from '../../../src/basics/lists';
 import { MIB } from '../../../src/basics/sizes';
 import { counted, listed } from '../../../src/basics/words';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
-import { profiles } from '../../profile';
 import { noVerdict, pass, Unsupported } from '../../stage';
 import type { RunSettings, Stage, TestContext } from '../../stage';
 import { unsupportedReason } from '../../target';
@@ -20,7 +19,7 @@ import type { AttemptResult, SearchResult } from '../search/search';
 import type { Testbed } from '../search/testbed';
 import type { Situation } from '../situation';
 import { shortLog } from '../snapshots/leftBehind';
-import { activities, type Activity, type ActivityName } from './activities';
+import { activities, isPossible, type Activity, type ActivityName } from './activities';
 import { traceActivity, visit, type Trace } from './crashAttempt';
 import { describePlan, nameOfPlan, planNamed, type CrashPlan } from './crashPlan';
 import { Schedule, visitsPoints, type Coverage, type Method } from './schedule';
@@ -70,16 +69,12 @@ function clustersOf({ disks }: Scope, { memberCount }: RunSettings): readonly Ta
   });
 }
 
-function scheduleFor({ stage }: Testbed, scope: Scope, { profile }: RunSettings): Schedule {
-  const { target, names, random } = stage;
-  const isPossible = ({ needs, isForFollowers, needsFullApi }: Activity): boolean =>
-    unsupportedReason(needs, target) === undefined &&
-    !(isForFollowers && names.length < 3) &&
-    !(needsFullApi && !profiles[profile].usesFullApi);
+function scheduleFor(testbed: Testbed, scope: Scope): Schedule {
+  const { target, random } = testbed.stage;
   const isAvailable = (method: Method): boolean =>
     !visitsPoints(method) || unsupportedReason(callFaults[method], target) === undefined;
   return new Schedule(
-    scope.activities.filter((name) => isPossible(activities[name])),
+    scope.activities.filter((name) => isPossible(testbed, activities[name])),
     scope.methods.filter(isAvailable),
     random.stream('schedule'),
   );
@@ -143,7 +138,7 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
   const schedules = new Map<number, Schedule>();
   const scheduled = (testbed: Testbed): Promise<AttemptResult> => {
     const size = testbed.endpoints.length;
-    if (!schedules.has(size)) schedules.set(size, scheduleFor(testbed, scope, context));
+    if (!schedules.has(size)) schedules.set(size, scheduleFor(testbed, scope));
     return nextAttempt(testbed, schedules.get(size)!);
   };
   const plan = planNamed(context.point ?? '');
