@@ -1,5 +1,6 @@
 /** Tests what random requests report for a faulty store, and that one defect hides no other. */
 import type { PropertyResult } from '../../../reports';
+import { pause } from '../../wait';
 import { calls, runCalls } from './calls/runCalls';
 import { responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { KnownFailures } from './known';
@@ -147,4 +148,17 @@ it('RequestSearch continues if the store responds again after a stall', async ()
   await search.find(sequences, runSequence, 0, Array(8).fill(basicSequences[0]));
   expect(search.trials.unanswered).toBeGreaterThan(1);
   expect(search.trials.isUnanswered).toBe(false);
+});
+
+it('RequestSearch sends random sequences even if the fixed ones used up its time', async () => {
+  await using store = await soloStore({}, signal);
+  const fixed = basicSequences.slice(0, 1);
+  let randomCount = -fixed.length;
+  const slowAtFirst: typeof runSequence = async (...given) => {
+    randomCount += 1;
+    if (randomCount === 0) await pause(SECONDS * 1_000);
+    return runSequence(...given);
+  };
+  await searchOf(store, { signal }).find(sequences, slowAtFirst, SECONDS, fixed);
+  expect(randomCount).toBeGreaterThan(0);
 });
