@@ -1,4 +1,4 @@
-/** The situations about errors and busy keys fail on members that have a defect of their kind. */
+/** Situations fail on members that have a planted defect of their kind. */
 import { situations } from '.';
 import { runWithDefect, type PlantedDefect } from './testing/plants';
 
@@ -54,6 +54,35 @@ it(
     };
     const name = 'pages-while-one-key-changes';
     expect(await failedKinds(defect, name)).toEqual([name]);
+  },
+  LIMIT_MS,
+);
+
+it(
+  'a member that computes without end after a long history fails the start-up test',
+  async () => {
+    const defect: PlantedDefect = {
+      module: 'kv/stateMachine',
+      className: 'StateMachine',
+      method: 'startRange',
+      first: 'if (this.keyCount > 5_000) for (;;);',
+    };
+    const name = 'start-up-after-a-long-history';
+    expect(await failedKinds(defect, name)).toEqual([name]);
+  },
+  LIMIT_MS,
+);
+
+it(
+  'a member that keeps closed watch streams fails a situation whose own checks pass',
+  async () => {
+    const defect: PlantedDefect = {
+      module: 'kv/watch/watchHub',
+      className: 'WatchHub',
+      method: 'closed',
+      first: 'return;',
+    };
+    expect(await failedKinds(defect, 'watch-from-compaction')).toEqual(['left-behind']);
   },
   LIMIT_MS,
 );

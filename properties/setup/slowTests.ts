@@ -48,7 +48,7 @@ export const slowTests: Readonly<Record<string, string>> = {
   'chaos/checks/readBack/changeFollower.test.ts': 'watches real clusters for changes',
   'chaos/suite/comparison/compare.test.ts': 'starts real members one after the other',
   'chaos/faults/faults.test.ts': 'injects each fault into a real cluster',
-  'chaos/suite/plantedDefects.test.ts': 'runs three situations on members with one defect each',
+  'chaos/suite/plantedDefects.test.ts': 'runs situations on members with one defect each',
   'chaos/suite/evidence.test.ts': 'runs each test case on several unresponsive stores',
   'chaos/suite/requests/search.test.ts':
     'sends random requests to faulty stores for several seconds each',

@@ -1,6 +1,7 @@
 /** Compares the cost of a restart after a short and a long history, in CPU time to ignore load. */
 import { op } from '../../../src/history';
-import { inParallel, pass, Undecided, Unsupported, violation, type Stage } from '../../stage';
+import { hasResponse, inParallel, pass, Undecided, Unsupported, violation } from '../../stage';
+import type { Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { nthKey } from '../filling';
 import type { Situation } from '../situation';
@@ -13,6 +14,7 @@ const RATIO_MAX = 1.5 * GROWTH;
 const KEYS_PER_ROUND = 50;
 const CHANGES_PER_ROUND = 3 * KEYS_PER_ROUND;
 const LANES = 4;
+const READ_TIMEOUT_MS = 3_000;
 
 /** Each round adds a lease and new keys, and creates and deletes the same other keys once more. */
 async function extendHistory(stage: Stage, from: number, to: number): Promise<void> {
@@ -28,17 +30,27 @@ async function extendHistory(stage: Stage, from: number, to: number): Promise<vo
   });
 }
 
-/** Kills the first member, and returns the CPU time that it needs until it serves its keys. */
-async function startUpMs(stage: Stage, rounds: number): Promise<number> {
+/**
+ * Kills the first member, and returns the CPU time that it needs until it serves its keys. The wait
+ * ends early once that time exceeds `limitMs`, since such a start-up can outlast any timeout.
+ */
+async function startUpMs(stage: Stage, rounds: number, limitMs = Infinity): Promise<number> {
   const { client, cluster, names } = stage;
   await stage.restart(names.slice(0, 1), 'kill');
-  const count = () => client.range({ key: 'kept/', end: 'kept0', countOnly: true });
-  const { value } = await stage.retried(count, WORK_LIMIT_MS);
-  const cpuMs = cpuTimeMs(cluster.members()[0]!.pid);
-  if (cpuMs === undefined) throw new Undecided('the member has exited');
-  if (value.count !== rounds * KEYS_PER_ROUND) throw new Undecided('the member has lost keys');
-  stage.note(`start-up took ${Math.round(cpuMs)} ms of CPU time`);
-  return cpuMs;
+  const cpuMs = (): number | undefined => cpuTimeMs(cluster.members()[0]!.pid);
+  const isOverLimit = (): boolean => (cpuMs() ?? Infinity) > limitMs;
+  const request = { key: 'kept/', end: 'kept0', countOnly: true };
+  const isOver = async (): Promise<boolean> =>
+    hasResponse(await client.range(request, { timeoutMs: READ_TIMEOUT_MS })) || isOverLimit();
+  await stage.until(`${names[0]} to respond`, isOver, WORK_LIMIT_MS);
+  if (!isOverLimit()) {
+    const { value } = await stage.retried(() => client.range(request), WORK_LIMIT_MS);
+    if (value.count !== rounds * KEYS_PER_ROUND) throw new Undecided('the member has lost keys');
+  }
+  const usedMs = cpuMs();
+  if (usedMs === undefined) throw new Undecided('the member has exited');
+  stage.note(`the member has used ${Math.round(usedMs)} ms of CPU time since its start`);
+  return usedMs;
 }
 
 export const startUpSituation: Situation = {
@@ -62,10 +74,10 @@ export const startUpSituation: Situation = {
     await extendHistory(stage, SHORT_ROUNDS, longRounds);
     stage.restartTrace();
     const limitMs = RATIO_MAX * shortMs;
-    let longMs = await startUpMs(stage, longRounds);
-    if (longMs > limitMs) longMs = Math.min(longMs, await startUpMs(stage, longRounds));
+    let longMs = await startUpMs(stage, longRounds, limitMs);
+    if (longMs > limitMs) longMs = Math.min(longMs, await startUpMs(stage, longRounds, limitMs));
     if (longMs <= limitMs) return pass({ changes: longRounds * CHANGES_PER_ROUND, restarts: 2 });
-    const times = `${Math.round(shortMs)} ms, then ${Math.round(longMs)} ms`;
+    const times = `${Math.round(shortMs)} ms, then at least ${Math.round(longMs)} ms`;
     const actual = `${times} with a history that is ${GROWTH} times as long`;
     return violation(actual, `at most ${RATIO_MAX} times the CPU time`);
   },
