@@ -382,3 +382,10 @@ describe('a run without a time budget', () => {
     expect(events.slice(5, 7).sort()).toEqual(['a starts', 'b starts']);
   });
 });
+
+it('a member whose port was taken makes its test inconclusive, and is not a crash', async () => {
+  const logTail = 'listen tcp 127.0.0.1:12001: bind: address already in use\n';
+  const results = await runAll([failing], { exits: [{ ...exit, logTail }] });
+  const reason = expect.stringContaining('another program took a port of m1') as string;
+  expect(results).toMatchObject([{ verdict: 'unknown', reason }]);
+});

@@ -12,6 +12,7 @@ import {
   violation,
   type FailVerdict,
   type ClusterTest,
+  type TestRun,
   type TestVerdict,
   type MakeCluster,
   type ProvenFinding,
@@ -19,7 +20,7 @@ import {
   type Stage,
 } from '../stage';
 import type { UnexpectedExit } from '../target';
-import { crashExcerpt, panicOf, REASON_BYTES } from '../targets/exitReason';
+import { crashExcerpt, hasLostPort, panicOf, REASON_BYTES } from '../targets/exitReason';
 import { fileTail } from '../targets/memberProcess';
 import { pause } from '../wait';
 import { hangAfterRestart } from './hangs';
@@ -64,25 +65,32 @@ export async function runSituation(
     onNotice: (text) => options.onNotice?.(`${name}: ${text}`),
   });
   const { stop, stage } = run;
-  // Keep only the first line; the rest is the logs of members that did not start.
-  const judgement: TestVerdict =
-    stop === undefined
-      ? run.result
-      : stop.verdict === 'skipped'
-        ? { verdict: 'skipped', reason: stop.error.message.split('\n', 1)[0]! }
-        : noVerdict(stop.reason.split('\n', 1)[0]!);
+  const judgement = verdictOf(run);
   const failure = judgement.verdict === 'fail' ? judgement : undefined;
   const violations = failure ? [failure, ...(failure.others ?? [])] : [];
   const exits = failure?.findings ? [] : (stage?.unexpectedExits ?? []);
+  const crashes = exits.filter((exit) => !hasLostPort(exit));
   return {
     // The mark of the offending step is a function, and the findings already describe that step.
     judgement: failure ? violation(failure.actual, failure.expected) : judgement,
     failures: failure?.findings ?? violations.map((one) => failureOf(situation, stage!, one)),
-    crashes: exits.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
+    crashes: crashes.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
     failedToStart: stage === undefined && stop?.verdict === 'unknown',
     isInterrupted: stop !== undefined && options.signal?.aborted === true,
     seconds: (performance.now() - startMs) / 1_000,
   };
+}
+
+function verdictOf(run: TestRun<TestVerdict>): TestVerdict {
+  // A member that cannot bind its port is down through no fault of the store.
+  const portless = run.stage?.unexpectedExits.find(hasLostPort);
+  if (portless) return noVerdict(`another program took a port of ${portless.member}`);
+  const { stop } = run;
+  if (stop === undefined) return run.result;
+  // Keep only the first line; the rest is the logs of members that did not start.
+  return stop.verdict === 'skipped'
+    ? { verdict: 'skipped', reason: stop.error.message.split('\n', 1)[0]! }
+    : noVerdict(stop.reason.split('\n', 1)[0]!);
 }
 
 /** With two versions, picks how many members run the newer one, so that both are present. */

@@ -29,6 +29,11 @@ function reasonLineIndex(lines: readonly string[]): number {
   return lines.findLastIndex((line) => FATAL_PATTERNS.test(line));
 }
 
+/** Whether a member exited because another process had taken its port. */
+export function hasLostPort({ logTail }: UnexpectedExit): boolean {
+  return /address already in use|EADDRINUSE/i.test(logTail);
+}
+
 /** Returns why and where a process panicked, as far as its log shows. */
 export function panicOf(log: string): Pick<Crash, 'reason' | 'function' | 'line'> {
   const lines = log.split('\n');

@@ -9,7 +9,7 @@ import { describeWithEtcd, quickTimings } from '../testing';
 import { waitFor } from '../wait';
 import { endpoints } from './endpoints';
 import { etcdProcess, findOnPath } from './etcdProcess';
-import { freePorts } from './freePorts';
+import { freePorts, PortReservation } from './freePorts';
 import { leaderAmong } from './leader';
 import { ProcessCluster } from './processCluster';
 import { registryDirectory, sweepLeftovers } from './processRegistry';
@@ -28,6 +28,18 @@ describe('freePorts', () => {
       expect(port).toBeGreaterThanOrEqual(12_000);
       expect(port).toBeLessThan(32_768);
     }
+  });
+});
+
+describe('PortReservation', () => {
+  it('keeps its ports from a process that has no record of them', async () => {
+    using reservation = new PortReservation();
+    const reserved = new Set(await reservation.take(1_000));
+    // A second copy of the module shares no memory with the first, as in another process.
+    await jest.isolateModulesAsync(async () => {
+      const other = jest.requireActual<{ freePorts: typeof freePorts }>('./freePorts');
+      expect((await other.freePorts(1_000)).filter((port) => reserved.has(port))).toEqual([]);
+    });
   });
 });
 

@@ -36,6 +36,7 @@ import { MemberProcess } from './memberProcess';
 import { openPeerProxies, type PeerProxies } from './peerProxies';
 import { buildMemberCommand, buildMemberFiles, rolesOf, setupOf } from './memberSetup';
 import type { MemberFiles, MemberLocation, MemberSetup } from './memberSetup';
+import { PortReservation } from './freePorts';
 import { locateProcesses, SECOND_HOST } from './processLayout';
 import { processAbilities, type DiskKind } from './processAbilities';
 import { forgetDirectory, rememberDirectory, sweepLeftovers } from './processRegistry';
@@ -166,9 +167,11 @@ export class ProcessCluster implements Cluster {
     await mkdir(directory, { recursive: true });
     for (let attempt = 1; ; attempt += 1) {
       let running: RunningProcessCluster;
+      const ports = new PortReservation();
       try {
-        running = await this.place(directory, isTemporary, signal);
+        running = await this.place(directory, isTemporary, ports, signal);
       } catch (error) {
+        ports[Symbol.dispose]();
         if (isAddressInUse(error) && attempt < START_ATTEMPTS_MAX) continue;
         throw error;
       }
@@ -210,6 +213,7 @@ export class ProcessCluster implements Cluster {
   private async place(
     directory: string,
     isTemporary: boolean,
+    ports: PortReservation,
     signal: AbortSignal | undefined,
   ): Promise<RunningProcessCluster> {
     const { description, capabilities, options } = this;
@@ -218,7 +222,7 @@ export class ProcessCluster implements Cluster {
     const isCustom = (options.memberCommand ?? options.programOf) !== undefined;
     const hasProxies = capabilities.has('partition');
     const hasSocks = hasProxies && isCustom;
-    const locations = await locateProcesses(roles, options, { hasProxies, hasSocks });
+    const locations = await locateProcesses(roles, options, { hasProxies, hasSocks }, ports);
     const names = roles.map(({ name }) => name);
     const companions = await options.startCompanions?.(names, directory, signal);
     const token = `crucible-${randomUUID()}`;
@@ -239,6 +243,7 @@ export class ProcessCluster implements Cluster {
       throw error;
     }
     const cleanUp = async (): Promise<void> => {
+      ports[Symbol.dispose]();
       const memberPath = isTemporary ? [directory] : names.map((name) => join(directory, name));
       for (const path of memberPath) {
         await rm(path, { recursive: true, force: true });

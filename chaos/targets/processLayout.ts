@@ -1,7 +1,7 @@
 /** Assigns addresses on this machine to the members and helpers of a cluster of processes. */
 import type { NamedPorts } from '../addresses';
 import type { CustomStoreOptions } from './customStore';
-import { freePorts } from './freePorts';
+import type { PortReservation } from './freePorts';
 import type { MemberLocation, Role } from './memberSetup';
 
 const PROXY_HOST = '127.0.0.1';
@@ -12,10 +12,11 @@ export async function locateProcesses(
   roles: readonly Role[],
   { ports: names = [], singlePort, samePorts }: CustomStoreOptions,
   { hasProxies, hasSocks }: { readonly hasProxies: boolean; readonly hasSocks: boolean },
+  reservation: PortReservation,
 ): Promise<readonly MemberLocation[]> {
   const hasProxyPorts = hasProxies && !samePorts;
   const countEach = 2 + (1 + names.length) * (hasProxyPorts ? 2 : 1);
-  const numbers = [...(await freePorts(roles.length * countEach))];
+  const numbers = [...(await reservation.take(roles.length * countEach))];
   const next = (): number => numbers.pop()!;
   const nextNamed = (): NamedPorts => Object.fromEntries(names.map((name) => [name, next()]));
   return roles.map((role) => {

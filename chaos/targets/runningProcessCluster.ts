@@ -8,6 +8,7 @@ import type { FileCallHandler, MessageHandler } from '../intercepted';
 import { MachineLimit, type Companions, type LinkShape, type MemberLimits } from '../target';
 import { waitFor } from '../wait';
 import type { BypassWatch } from './bypassWatch';
+import { hasLostPort } from './exitReason';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';
 import { ProcessLimits } from './limits';
@@ -37,7 +38,6 @@ export interface ProcessClusterParts extends ClusterParts<PlacedProcess> {
   readonly versions?: RunningVersions | undefined;
 }
 
-const ADDRESS_IN_USE = /address already in use|EADDRINUSE/i;
 const STATUS_LIMIT_MS = 30_000;
 const NEEDS_NETEM = 'packet-level faults (its links are TCP proxies)';
 
@@ -157,7 +157,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
 
   /** Whether a member exited because another process had taken its port. */
   lostRaceForPort(): boolean {
-    return this.unexpectedExits().some(({ logTail }) => ADDRESS_IN_USE.test(logTail));
+    return this.unexpectedExits().some(hasLostPort);
   }
 
   protected async stopAll(): Promise<void> {
