@@ -273,6 +273,15 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     fixedIn: [],
   },
   {
+    id: 'etcd-io/etcd#20589',
+    title: 'A busy leader renews a revoked lease, which etcd accepts in return for faster renewals',
+    checks: [{ check: 'leases-revoked-while-renewed', kinds: ['renewed-after-revocation'] }],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    introducedIn: ['3.7.0'],
+    fixedIn: [],
+  },
+  {
     id: 'etcd-io/etcd#18089',
     title: 'A watch from the compacted revision misses a deletion at that revision',
     checks: ['watch-from-compaction'],

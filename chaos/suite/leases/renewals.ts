@@ -2,7 +2,6 @@
 import {
   violation,
   pass,
-  inParallel,
   suspiciousVerdict,
   noVerdict,
   Unsupported,
@@ -17,6 +16,7 @@ import { cutOff } from '../snapshots/leftBehind';
 import { isUnsupported } from '../validation/probeContext';
 import { leaseExpirySituations } from './expiry';
 import { grant, readValue, valueAt, type LeasedKey } from './leasedKeys';
+import { revokedWhileRenewed } from './revocations';
 
 const RENEW_EVERY_MS = 500;
 /** etcd revokes 16 leases at a time, and turns to the others when those requests time out. */
@@ -219,63 +219,6 @@ const movedKeys: Situation = {
     return (await listedLease(stage, [oldLease.id])) ?? pass(counts);
   },
 };
-
-/** Tests renewals that race with a revocation; any later renewal must find the lease gone. */
-const revokedWhileRenewed: Situation = {
-  name: 'leases-revoked-while-renewed',
-  promise: 'Once a revocation is acknowledged, no member renews the lease, and its keys are gone',
-  failureTitle: 'A lease or its key still existed after its revocation was acknowledged',
-  category: 'locks',
-  trigger: 'client',
-  isSentByKubernetes: false,
-  needs: ['ownStore'],
-  seconds: 6,
-  run: async (stage) => {
-    const { client, names, random } = stage;
-    const count = 60;
-    const revokedIds: string[] = [];
-    const problems: TestVerdict[] = [];
-    await inParallel(count, 6, async (i) => {
-      if (problems.length > 0) return;
-      const key = `revoked-${i}`;
-      const { value } = await stage.retried(() => client.leaseGrant({ ttlSeconds: 60 }));
-      const id = value.lease;
-      await stage.retried(() => client.put({ key, value: '1', lease: id }));
-      if ((await valueAt(stage, key, 0)) === 'nothing') {
-        problems.push(suspiciousVerdict(`a read missed "${key}" right after its put`));
-        return;
-      }
-      const renewals = [...names.keys()].map((endpoint) => client.leaseKeepAlive(id, { endpoint }));
-      const endpoint = random.integer(names.length);
-      const revoked = await client.leaseRevoke(id, { endpoint });
-      if (revoked.type === 'ok') revokedIds.push(id);
-      else if (isUnsupported(revoked)) throw new Unsupported(revoked.error);
-      const problem = revoked.type === 'ok' ? await checkRevoked(stage, id, key) : undefined;
-      await Promise.all(renewals);
-      if (problem !== undefined) problems.push(problem);
-    });
-    if (problems.length > 0) return problems[0]!;
-    return (await listedLease(stage, revokedIds)) ?? pass({ revocations: revokedIds.length });
-  },
-};
-
-async function checkRevoked(
-  stage: Stage,
-  id: string,
-  key: string,
-): Promise<TestVerdict | undefined> {
-  for (const endpoint of stage.names.keys()) {
-    const renewed = await stage.client.leaseKeepAlive(id, { endpoint });
-    if (renewed.type === 'ok' && renewed.value.ttlSeconds > 0) {
-      return violation(`renewed for ${renewed.value.ttlSeconds} s`, 'no such lease', {
-        step: renewed,
-      });
-    }
-    const { value, step } = await readValue(stage, key, endpoint);
-    if (value !== 'nothing') return violation('the key still exists', 'no key', { step });
-  }
-  return undefined;
-}
 
 export const leaseSituations: readonly Situation[] = [
   pausedLeader,
