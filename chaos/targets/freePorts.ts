@@ -43,7 +43,7 @@ async function canBind(port: number): Promise<boolean> {
   return server !== undefined;
 }
 
-/** Ports on 127.0.0.1 that no other reservation gets, in any process, until this one is disposed. */
+/** Ports on 127.0.0.1 that no other process or reservation gets until this one is disposed. */
 export class PortReservation implements Disposable {
   private readonly guards: Server[] = [];
 
