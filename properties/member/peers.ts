@@ -38,7 +38,7 @@ function run({ others: list, isLearner }: ValueOf<typeof inputs>): void {
   checkDialedPeers({ isLearner, members: idsOf('voter', 'learner'), removed: idsOf('removed') });
 
   const voters = others.filter(({ is }) => is === 'voter');
-  const conf = { voters: [SELF, ...idsOf('voter')] };
+  const conf = { voters: [SELF, ...idsOf('voter')], learners: idsOf('learner') };
   const node = { id: SELF, role: 'leader', leader: SELF, conf, progress: others };
   const successor = others.find(({ id }) => id === nextLeaderOf(node as unknown as RaftNode));
   assertSame('whether a next leader was chosen', successor !== undefined, voters.length > 0);
