@@ -366,7 +366,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     checks: ['forced-cluster-from-a-learner'],
     trigger: 'administrator',
     isSentByKubernetes: false,
-    seenIn: ['3.4.23', '3.5.37', '3.7.5'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#10650',
@@ -374,7 +374,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     checks: [{ check: 'proxy-watches-after-errors', kinds: ['proxy-watch-after-compacted'] }],
     trigger: 'client',
     isSentByKubernetes: false,
-    seenIn: ['3.4.23', '3.7.5'],
+    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#19296',
