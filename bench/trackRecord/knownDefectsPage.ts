@@ -134,10 +134,10 @@ function methodBlocks(etcd: Releases, kine: Releases): readonly string[] {
     table(
       ['Releases', 'Runs per release', 'Machine'],
       [
-        methodRow('etcd', etcd, (minutes) =>
-          etcd.some((release) => release.minutes !== undefined)
-            ? `One default run, and one with \`--minutes ${minutes}\``
-            : 'One default run, and one of the situations that take minutes',
+        methodRow(
+          'etcd',
+          etcd,
+          () => 'One default run, and one of the situations that take minutes',
         ),
         methodRow(
           'kine',
