@@ -44,7 +44,7 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     store: 'etcd',
     title: 'A partitioned leader reports a newly granted lease as missing',
     checks: ['lease-alive'],
-    alsoSeenIn: ['3.7.4'],
+    alsoSeenIn: ['3.7.4', '3.7.5'],
   },
   {
     store: 'etcd',
@@ -79,7 +79,8 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     store: 'kine',
     title: 'A page of a list has the wrong revision or object count',
     checks: ['kubernetes-pages'],
-    alsoSeenIn: ['0.16.4'],
+    alsoSeenIn: ['0.16.4', '0.17.6', '0.17.8'],
+    alsoSeenOn: ['PostgreSQL'],
   },
   {
     store: 'kine',
@@ -90,14 +91,14 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     store: 'kine',
     title: 'A list is silently truncated when the database connection drops',
     checks: ['lists-while-the-database-disconnects'],
-    alsoSeenIn: ['0.17.6'],
+    alsoSeenIn: ['0.17.5'],
   },
   {
     store: 'kine',
     title:
       'Kubernetes-style compaction fails; for example, two clients both win the right to compact',
     checks: ['kubernetes-compaction'],
-    alsoSeenIn: ['0.17.8'],
+    alsoSeenIn: ['0.17.6'],
   },
   {
     store: 'kine',
@@ -114,11 +115,15 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     store: 'kine',
     title: 'A watch event has a missing or wrong previous value',
     checks: ['kubernetes-events'],
+    alsoSeenIn: ['0.17.5'],
+    alsoSeenOn: ['PostgreSQL'],
   },
   {
     store: 'kine',
     title: 'A response omits an acknowledged change',
     checks: ['kubernetes-durable'],
+    alsoSeenIn: ['0.17.5'],
+    alsoSeenOn: ['PostgreSQL'],
   },
   {
     store: 'kine',
