@@ -42,6 +42,13 @@ async function results(scenario: Scenario, options: Omit<RunTestOptions, 'seed'>
   return requireEvidence(run.result);
 }
 
+/** Searches the reference store, and once more for longer if the machine was too slow for that. */
+async function referenceResults(scenario: Scenario, point: string, seconds: number) {
+  const first = await results(scenario, { makeCluster: reference, point, seconds });
+  if (first[0]?.verdict !== 'unknown') return first;
+  return results(scenario, { makeCluster: reference, point, seconds: 10 * seconds });
+}
+
 describe('the crash sweep', () => {
   const skipReason = fileGateSkipReason();
   if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
@@ -112,7 +119,7 @@ describe('message faults', () => {
   });
 
   it('find nothing in the reference store with the same plan', async () => {
-    const [result] = await results(messages, { makeCluster: reference, point, seconds: 6 });
+    const [result] = await referenceResults(messages, point, 6);
     expect(result).toMatchObject({ verdict: 'ok' });
   });
 });
@@ -134,7 +141,7 @@ describe('file corruption', () => {
   });
 
   it('finds nothing in the reference store, and replaces the damaged members', async () => {
-    const [result] = await results(corruption, { makeCluster: reference, point, seconds: 5 });
+    const [result] = await referenceResults(corruption, point, 5);
     expect(result).toMatchObject({ verdict: 'ok' });
     expect(result!.evidence.counts!['replacements']).toBe(result!.evidence.faults);
   });

@@ -45,16 +45,21 @@ it.each(Object.entries(workloads))(
   async (name, make) => {
     // Allow compaction only: the workload must still keep to its own keys.
     const allowance = new Allowance({ intrusions: ['compaction'] });
-    const { history } = await runChaos({
-      target: endpoints({ urls: store.urls, allowance }),
-      workload: make(),
-      faults: [],
-      seconds: 1.5,
-      seed: 'own keys',
-      directory: join(directory, name),
-      clients: 4,
-    });
-    expect(history.history.operations.length).toBeGreaterThan(20);
+    let operationCount = 0;
+    // A slow machine needs a longer run to send enough operations.
+    for (let seconds = 1.5; operationCount <= 20 && seconds < 30; seconds *= 4) {
+      const { history } = await runChaos({
+        target: endpoints({ urls: store.urls, allowance }),
+        workload: make(),
+        faults: [],
+        seconds,
+        seed: 'own keys',
+        directory: join(directory, `${name}-${seconds}`),
+        clients: 4,
+      });
+      operationCount = history.history.operations.length;
+    }
+    expect(operationCount).toBeGreaterThan(20);
     expect(allowance.notSent).toEqual([]);
     expect([...(await allKeys())].sort()).toEqual([...applicationKeys].sort());
   },
