@@ -275,7 +275,7 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
   {
     id: 'etcd-io/etcd#20589',
     title: 'A busy leader renews a revoked lease, which etcd accepts in return for faster renewals',
-    checks: [{ check: 'leases-revoked-while-renewed', kinds: ['renewed-after-revocation'] }],
+    checks: [{ check: 'leases-revoked-while-renewed', traits: ['renewal after revocation'] }],
     trigger: 'client',
     isSentByKubernetes: false,
     introducedIn: ['3.7.0'],

@@ -1,5 +1,4 @@
 /** Tests that a lease is gone on every member once its revocation has been acknowledged. */
-import type { FindingKind } from '../../../models';
 import { op } from '../../../src/history';
 import { inParallel, pass, suspiciousVerdict, Unsupported, violation } from '../../stage';
 import type { FailVerdict, Stage, TestVerdict } from '../../stage';
@@ -58,13 +57,6 @@ export const revokedWhileRenewed: Situation = {
   },
 };
 
-const renewedAfterRevocation: FindingKind = {
-  kind: 'renewed-after-revocation',
-  failureTitle: 'A member renewed a lease after its revocation was acknowledged',
-  category: 'locks',
-  effect: 'Until its next renewal, a client believes that it holds a lock that it has lost.',
-};
-
 async function checkNotRenewed(
   stage: Stage,
   id: string,
@@ -72,7 +64,9 @@ async function checkNotRenewed(
 ): Promise<FailVerdict | undefined> {
   const step = await stage.client.leaseKeepAlive(id, { endpoint });
   if (step.type !== 'ok' || step.value.ttlSeconds <= 0) return undefined;
-  const details = { step, kind: renewedAfterRevocation };
+  // A kind of its own would change the signature by which known.yaml files accept this failure.
+  const title = 'A member renewed a lease after its revocation was acknowledged';
+  const details = { step, title, traits: ['renewal after revocation'] };
   return violation(`renewed for ${step.value.ttlSeconds} s`, 'no such lease', details);
 }
 
