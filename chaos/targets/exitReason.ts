@@ -30,7 +30,7 @@ function reasonLineIndex(lines: readonly string[]): number {
 }
 
 /** Whether a member exited because another process had taken its port. */
-export function hasLostPort({ logTail }: UnexpectedExit): boolean {
+export function hasLostPort({ logTail }: Pick<UnexpectedExit, 'logTail'>): boolean {
   return /address already in use|EADDRINUSE/i.test(logTail);
 }
 

@@ -3,6 +3,7 @@ import type { FindingKind } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { AlarmRequest_AlarmAction as AlarmAction, ClusterService } from '../../../src/api';
 import { Undecided, type FailVerdict, type Stage } from '../../stage';
+import { hasLostPort } from '../../targets/exitReason';
 import { endOfLog } from '../../targets/memberProcess';
 import { caseFailure, type Mismatch } from '../cases';
 import { PASSWORD } from '../permissions/calls';
@@ -204,8 +205,8 @@ export class RecoveredCluster {
       cluster.allowExit(name, false);
       return true;
     }
-    const reason = endOfLog(cluster.log(name)!);
-    if (/address already in use/.test(reason)) throw new Undecided(`a port of ${name} was taken`);
+    const logTail = endOfLog(cluster.log(name)!);
+    if (hasLostPort({ logTail })) throw new Undecided(`a port of ${name} was taken`);
     const actual = `${name} exited on each of ${JOIN_ATTEMPTS_MAX} starts; see ${name}.log`;
     this.report('join', { actual, expected: 'a running member' });
     return false;
