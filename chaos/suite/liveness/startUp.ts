@@ -38,12 +38,16 @@ async function startUpMs(stage: Stage, rounds: number, limitMs = Infinity): Prom
   const { client, cluster, names } = stage;
   await stage.restart(names.slice(0, 1), 'kill');
   const cpuMs = (): number | undefined => cpuTimeMs(cluster.members()[0]!.pid);
-  const isOverLimit = (): boolean => (cpuMs() ?? Infinity) > limitMs;
+  const hasExitedOrOverrun = (): boolean => {
+    const usedMs = cpuMs();
+    return usedMs === undefined || usedMs > limitMs;
+  };
   const request = { key: 'kept/', end: 'kept0', countOnly: true };
   const isOver = async (): Promise<boolean> =>
-    hasResponse(await client.range(request, { timeoutMs: READ_TIMEOUT_MS })) || isOverLimit();
+    hasResponse(await client.range(request, { timeoutMs: READ_TIMEOUT_MS })) ||
+    hasExitedOrOverrun();
   await stage.until(`${names[0]} to respond`, isOver, WORK_LIMIT_MS);
-  if (!isOverLimit()) {
+  if (!hasExitedOrOverrun()) {
     const { value } = await stage.retried(() => client.range(request), WORK_LIMIT_MS);
     if (value.count !== rounds * KEYS_PER_ROUND) throw new Undecided('the member has lost keys');
   }
