@@ -54,7 +54,7 @@ jobs:
       - run: >-
           .ci/debianPackages nats-server=nats-server redis-server=redis-server
           /usr/share/zookeeper/bin/zkServer.sh=zookeeper mkfs.ext4=e2fsprogs
-      - run: npm ci && npm run build && npx jest chaos/api/recipes.test
+      - run: npm ci && npm run build && npx jest chaos/api/recipes.system.test
         env: { RECIPES: all }
   stores-in-use:
     runs-on: ubuntu-latest

@@ -17,7 +17,7 @@ jobs:
       - name: Check that the tag matches package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci && npm test
-      - run: npx jest src/packed.test.ts
+      - run: npx jest src/packed.system.test.ts
       - run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }
   # Publish the image first, because an image tag can be pushed again and an npm version cannot.

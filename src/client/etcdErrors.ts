@@ -6,7 +6,7 @@
  * changed between versions. `outcome.ts` therefore checks this table first.
  *
  * An error counts as a rejection only if etcd always raises it before the request has changed
- * anything. `etcdErrors.test.ts` compares the messages with etcd's sources.
+ * anything. `etcdErrors.process.test.ts` compares the messages with etcd's sources.
  */
 
 /** Names of the gRPC codes, as in src/reference/kv and in reports. */
