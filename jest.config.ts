@@ -1,12 +1,7 @@
 /** @jest-config-loader esbuild-register */
-import { availableParallelism } from 'node:os';
-
 import type { Config } from 'jest';
 
-import { slowTests } from './properties/setup/slowTests';
-
 const ignored = ['/node_modules/', '/dist/', '/reports/runs/', '<rootDir>/docs/'];
-const slowFiles = Object.keys(slowTests).map((path) => `<rootDir>/${path}`);
 
 const shared = {
   testEnvironment: 'node',
@@ -36,16 +31,26 @@ const shared = {
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/reports/runs/'],
 } satisfies Config;
 
-/** The fast tests, run by `npm test`. */
-const quick = {
+const PURE_ENVIRONMENT = '<rootDir>/properties/setup/pureEnvironment.mjs';
+
+/** `npm test`: every test file whose name has no other tier. CONTRIBUTING.md defines the tiers. */
+const pure = {
   ...shared,
-  displayName: 'quick',
-  testMatch: ['**/*.test.ts', '**/*.property.ts'],
-  testPathIgnorePatterns: [...ignored, ...slowFiles.map((file) => `${file}$`)],
+  displayName: 'pure',
+  testEnvironment: PURE_ENVIRONMENT,
+  testMatch: ['**/*.{test,property}.ts', '!**/*.{long,process,system}.{test,property}.ts'],
 };
 
-/** The slow tests, run by `npm run test:slow`. */
-const slow = { ...shared, displayName: 'slow', testMatch: slowFiles };
+function tier(name: string) {
+  return { ...shared, displayName: name, testMatch: [`**/*.${name}.{test,property}.ts`] };
+}
+
+/** `npm run test:slow`: the other tiers. */
+const slow = [
+  { ...tier('long'), testEnvironment: PURE_ENVIRONMENT },
+  tier('process'),
+  tier('system'),
+];
 
 /** `npm run chaos`: long runs on real clusters, each of which needs the machine for itself. */
 const chaos = { ...shared, displayName: 'chaos', testMatch: ['<rootDir>/chaos/*/**/*.chaos.ts'] };
@@ -60,12 +65,18 @@ const coreChaos = {
 
 const config: Config = {
   // `npx jest PATH` must not start half an hour of chaos tests, so they run only when selected.
-  projects: [quick, slow, coreChaos, ...(process.argv.includes('--selectProjects') ? [chaos] : [])],
+  projects: [
+    pure,
+    ...slow,
+    coreChaos,
+    ...(process.argv.includes('--selectProjects') ? [chaos] : []),
+  ],
+  testSequencer: '<rootDir>/properties/setup/longestTiersFirst.mjs',
   reporters: ['default', '<rootDir>/properties/setup/notTested.mjs'],
   // Far longer than the slowest test needs, even on a busy machine, so only a hang reaches it.
   testTimeout: 180_000,
-  // There is one worker more than cores, because tests of real processes mostly wait.
-  maxWorkers: availableParallelism() + 1,
+  // Jest's default leaves one core idle, which is half of a small machine.
+  maxWorkers: '100%',
 };
 
 export default config;

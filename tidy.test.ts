@@ -2,10 +2,8 @@
  * Enforces the rules of ARCHITECTURE.md and CONTRIBUTING.md that a machine can check: which folders
  * may import which, what pure code may not call, file sizes, and leftovers.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-
-import { slowTests } from './properties/setup/slowTests';
 
 const ROOT = __dirname;
 const trees = ['src', 'models', 'properties', 'chaos', 'reports', 'bench'];
@@ -278,9 +276,20 @@ describe('calls', () => {
 });
 
 describe('test files', () => {
-  it('listed as slow all exist', () => {
-    const missing = Object.keys(slowTests).filter((path) => !existsSync(join(ROOT, path)));
-    expect(missing).toEqual([]);
+  const tests = sources.filter(({ path }) => /\.(?:test|property)\.ts$/.test(path));
+  const tierOf = ({ path }: Source): string => /\.(\w+)\.\w+\.ts$/.exec(path)?.[1] ?? 'pure';
+
+  it('name a tier that exists, since a misspelled one would run as pure', () => {
+    expect(new Set(tests.map(tierOf))).toEqual(new Set(['pure', 'long', 'process', 'system']));
+  });
+
+  // `pureEnvironment.mjs` catches the processes and servers that a helper starts.
+  it('of the pure tiers import nothing that starts a process, a container or a browser', () => {
+    const starter = /^(?:node:(?:child_process|worker_threads)|testcontainers|playwright-core)$/;
+    const impure = tests
+      .filter((source) => ['pure', 'long'].includes(tierOf(source)))
+      .filter((source) => importsOf(source).some((name) => starter.test(name)));
+    expect(impure.map(({ path }) => path)).toEqual([]);
   });
 });
 

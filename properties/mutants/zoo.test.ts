@@ -1,4 +1,4 @@
-/** Tests the mutant catalogue and the score. The mutants themselves run in sabotage.system.test.ts. */
+/** Tests the mutant catalogue and the score. The mutants run in sabotage.system.test.ts. */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

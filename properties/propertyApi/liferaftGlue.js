@@ -1,4 +1,4 @@
-// A property test of the unmodified npm package @markwylde/liferaft, run by libraries.system.test.ts.
+// A property test of the npm package @markwylde/liferaft, run by libraries.system.test.ts.
 const Raft = require('@markwylde/liferaft');
 const Log = require('@markwylde/liferaft/log');
 const { models } = require('raft-crucible');

@@ -1,4 +1,4 @@
-/** Replays saved simulator runs that once exposed a bug; all must pass. See sabotage.system.test.ts. */
+/** Replays saved simulator runs that once exposed a bug; all must pass. */
 import { simulate } from '../../src/simulator';
 import { judgeHistory } from '../../src/simulator/sweep/judge';
 import { storedPlan, storedPlanNames } from '../mutants/storedPlans';

@@ -1,0 +1,41 @@
+/**
+ * Jest's environment for pure tests. It fails a test file that starts a process or a server, so
+ * that the tier in a file's name stays true however deep in a helper the call is made.
+ */
+import childProcess from 'node:child_process';
+import { Server } from 'node:net';
+
+import { TestEnvironment } from 'jest-environment-node';
+
+/** Every asynchronous way to start a process ends in `ChildProcess.spawn`. */
+const forbidden = [
+  [childProcess.ChildProcess.prototype, 'spawn'],
+  [childProcess, 'spawnSync'],
+  [childProcess, 'execSync'],
+  [childProcess, 'execFileSync'],
+  [Server.prototype, 'listen'],
+].map(([owner, name]) => ({ owner, name, original: owner[name] }));
+
+export default class PureEnvironment extends TestEnvironment {
+  #violation;
+
+  async setup() {
+    await super.setup();
+    for (const { owner, name } of forbidden) {
+      owner[name] = () => {
+        this.#violation ??= new Error(
+          `A pure test called ${name}(). Name the file *.process.test.ts (see CONTRIBUTING.md).`,
+        );
+        throw this.#violation;
+      };
+    }
+  }
+
+  async teardown() {
+    // Node's modules are shared with the next test file of this worker, which may be of any tier.
+    for (const { owner, name, original } of forbidden) owner[name] = original;
+    await super.teardown();
+    // The code under test may have caught the error.
+    if (this.#violation !== undefined) throw this.#violation;
+  }
+}
