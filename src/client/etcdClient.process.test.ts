@@ -1,6 +1,8 @@
 /** Tests each client call against a real etcd, and how failed requests are classified. */
 import { createServer, type Server, type Socket } from 'node:net';
-import { RangeRequest, KVService, type WatchResponse } from '../api';
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as grpc from '@grpc/grpc-js';
+import { RangeRequest, RangeResponse, KVService, type WatchResponse } from '../api';
 import { op } from '../history';
 import { EtcdClient } from './etcdClient';
 import { failure, type Ok, type RequestOutcome } from './outcome';
@@ -124,6 +126,74 @@ describe('a client without a server', () => {
   });
 });
 
+describe('a client of a scripted server', () => {
+  // Versions of etcd differ in whether they serve this request, reject it, or crash on it.
+  const invalidEnum = RangeRequest.create({ key: Buffer.from('a'), sortOrder: 77 as never });
+  const respond: typeof onRange = (_, done) => done(null, RangeResponse.create({ count: 7n }));
+  let onRange: grpc.handleUnaryCall<RangeRequest, RangeResponse>;
+  let server: grpc.Server;
+  let address: string;
+  let client: EtcdClient;
+
+  async function startServer(): Promise<void> {
+    server = new grpc.Server();
+    const range: typeof onRange = (call, done) => onRange(call, done);
+    server.addService({ range: KVService.range }, { range });
+    await new Promise((resolve, reject) =>
+      server.bindAsync(address, grpc.ServerCredentials.createInsecure(), (error, port) =>
+        error === null ? resolve(port) : reject(error),
+      ),
+    );
+  }
+
+  beforeEach(async () => {
+    address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    await startServer();
+    client = new EtcdClient({ endpoints: [address], timeoutMs: 60_000 });
+  });
+
+  afterEach(() => {
+    client.close();
+    server.forceShutdown();
+  });
+
+  test('sends an invalid enum value unchanged, and reports a response as ok', async () => {
+    const sortOrders: number[] = [];
+    onRange = (call, done) => {
+      sortOrders.push(call.request.sortOrder);
+      respond(call, done);
+    };
+    expect(expectOk(await client.call(KVService.range, invalidEnum)).value.count).toBe(7n);
+    expect(sortOrders).toEqual([77]);
+  });
+
+  test('reports a rejected request as a definite failure', async () => {
+    const error = 'etcdserver: invalid sort option';
+    onRange = (_, done) => done({ code: grpc.status.INVALID_ARGUMENT, details: error });
+    const outcome = await client.call(KVService.range, invalidEnum);
+    expect(outcome).toEqual({ type: 'fail', code: 'invalidArgument', error });
+  });
+
+  test('reports a request as indeterminate if the server goes down with it', async () => {
+    onRange = () => server.forceShutdown();
+    expect(await client.call(KVService.range, invalidEnum)).toMatchObject({ type: 'info' });
+  });
+
+  test('reconnects promptly to a restarted server', async () => {
+    onRange = respond;
+    expectOk(await client.range({ key: 'a' }));
+    server.forceShutdown();
+    // A request fails definitely once a reconnect has been refused, and the client backs off.
+    while ((await client.range({ key: 'a' })).type !== 'fail') await sleep(1);
+    await startServer();
+    // The backoff is a timer in this process too, so a slow machine needs fewer polls, not more.
+    // gRPC's default backoff of at least 800 ms would need 40 polls.
+    let pollCount = 0;
+    for (; !(await client.healthy()); pollCount++) await sleep(20);
+    expect(pollCount).toBeLessThan(25);
+  });
+});
+
 describe('prefixEnd', () => {
   test.each([
     ['a', 'b'],
@@ -196,13 +266,6 @@ withEtcd(`a client of etcd ${version ?? ''}`.trim(), () => {
     expect(largePut).toMatchObject({ type: 'fail', error: 'etcdserver: request is too large' });
     const largerPut = await client.put({ key: 'a', value: 'x'.repeat(2_200_000) });
     expect(largerPut).toMatchObject({ type: 'fail', code: 'resourceExhausted' });
-  });
-
-  test('returns an outcome instead of throwing for an invalid enum value', async () => {
-    const request = RangeRequest.create({ key: Buffer.from('a'), sortOrder: 77 as never });
-    const outcome = await client.call(KVService.range, request);
-    expect(['ok', 'fail', 'info']).toContain(outcome.type);
-    expect(await client.healthy()).toBe(true);
   });
 
   test('reports each request once to observe() callbacks, with passwords removed', async () => {
@@ -311,19 +374,5 @@ withEtcd(`a client of etcd ${version ?? ''}`.trim(), () => {
     expect(await put).toMatchObject({ type: 'info', code: 'deadlineExceeded' });
     etcd.resume();
     expect(await client.healthy()).toBe(true);
-  });
-
-  test('reconnects promptly to a restarted member', async () => {
-    const inFlightPut = client.put({ key: 'k', value: '1' });
-    await etcd.kill();
-    await inFlightPut;
-    const putWhileDown = await client.put({ key: 'k', value: '2' });
-    expect(['fail', 'info']).toContain(putWhileDown.type);
-    await etcd.run();
-    const startMs = performance.now();
-    while (!(await client.healthy({ timeoutMs: 1000 }))) {
-      await new Promise((resolve) => setImmediate(resolve));
-    }
-    expect(performance.now() - startMs).toBeLessThan(2000);
   });
 });

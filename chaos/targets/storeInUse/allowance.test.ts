@@ -3,34 +3,29 @@ import { formatMib } from '../../../models/memory';
 import { Allowance, QUOTA_SHARE } from './allowance';
 
 describe('the request rate limit', () => {
+  beforeEach(() => jest.useFakeTimers({ now: 0 }));
+  afterEach(() => jest.useRealTimers());
+
+  /** Asks for `count` turns at once, and returns the virtual time at which each one came. */
+  async function turnTimesMs(allowance: Allowance, count: number): Promise<readonly number[]> {
+    const turns = Array.from({ length: count }, () => allowance.turn().then(() => Date.now()));
+    await jest.runAllTimersAsync();
+    return Promise.all(turns);
+  }
+
   it('spreads the requests of all clients evenly over time', async () => {
-    const allowance = new Allowance({ rate: 200 });
-    const start = performance.now();
-    await Promise.all(Array.from({ length: 41 }, () => allowance.turn()));
-    // The first request is sent at once. A timer may fire late, but at most 1 ms early.
-    expect(performance.now() - start).toBeGreaterThan(195);
+    expect(await turnTimesMs(new Allowance({ rate: 200 }), 5)).toEqual([0, 5, 10, 15, 20]);
   });
 
   it('allows no burst of requests after an idle period', async () => {
-    let now = 0;
-    const allowance = new Allowance({ rate: 100, now: () => now });
+    const allowance = new Allowance({ rate: 100 });
     await allowance.turn();
-    now = 60_000;
-    await allowance.turn();
-    const start = performance.now();
-    await allowance.turn();
-    expect(performance.now() - start).toBeGreaterThan(8);
+    jest.advanceTimersByTime(60_000);
+    expect(await turnTimesMs(allowance, 3)).toEqual([60_000, 60_010, 60_020]);
   });
 
   it('is disabled by default', async () => {
-    const clock = jest.useFakeTimers();
-    try {
-      const allowance = new Allowance();
-      for (let i = 0; i < 10_000; i += 1) await allowance.turn();
-      expect(clock.getTimerCount()).toBe(0);
-    } finally {
-      jest.useRealTimers();
-    }
+    expect(new Set(await turnTimesMs(new Allowance(), 1_000))).toEqual(new Set([0]));
   });
 });
 

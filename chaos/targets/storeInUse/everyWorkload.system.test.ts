@@ -4,12 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FaultyStore } from '../../testing/faultyStores/faultyStore';
 import { EtcdClient } from '../../../src/client';
-import { runChaos } from '../../suite/underFaults';
+import type { CheckResult } from '../../../reports';
+import type { ClusterTest } from '../../stage';
+import { runChaos, runUnderFaults } from '../../suite/underFaults';
 import { scenarios } from '../../suite';
 import { runScenarioList } from '../../suite/runScenarios';
 import { endpoints } from '../endpoints';
 import { workloads } from '../../workloads';
 import { Allowance } from './allowance';
+
+const OPERATION_COUNT = 300;
 
 let directory: string;
 let store: FaultyStore;
@@ -45,21 +49,23 @@ it.each(Object.entries(workloads))(
   async (name, make) => {
     // Allow compaction only: the workload must still keep to its own keys.
     const allowance = new Allowance({ intrusions: ['compaction'] });
-    let operationCount = 0;
-    // A slow machine needs a longer run to send enough operations.
-    for (let seconds = 1.5; operationCount <= 20 && seconds < 30; seconds *= 4) {
-      const { history } = await runChaos({
-        target: endpoints({ urls: store.urls, allowance }),
-        workload: make(),
-        faults: [],
-        seconds,
-        seed: 'own keys',
-        directory: join(directory, `${name}-${seconds}`),
-        clients: 4,
-      });
-      operationCount = history.history.operations.length;
-    }
-    expect(operationCount).toBeGreaterThan(20);
+    const workload = make();
+    const test: ClusterTest<readonly CheckResult[]> = {
+      name,
+      promise: workload.property,
+      needs: workload.needs,
+      seconds: 10,
+      run: async (stage) => {
+        const clients = stage.clients(workload, { clients: 4, isAlone: true });
+        await clients.acknowledged(OPERATION_COUNT);
+        await clients.finish();
+        return [];
+      },
+    };
+    const target = endpoints({ urls: store.urls, allowance });
+    const options = { seed: 'own keys', directory: join(directory, name) };
+    const { history } = await runUnderFaults(test, target, options);
+    expect(history.history.operations.length).toBeGreaterThanOrEqual(OPERATION_COUNT);
     expect(allowance.notSent).toEqual([]);
     expect([...(await allKeys())].sort()).toEqual([...applicationKeys].sort());
   },
