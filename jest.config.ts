@@ -5,8 +5,13 @@ const ignored = ['/node_modules/', '/dist/', '/reports/runs/', '<rootDir>/docs/'
 
 const shared = {
   testEnvironment: 'node',
-  // Files are transpiled one at a time; `npm run typecheck` checks the types.
-  transform: { '^.+\\.ts$': ['ts-jest', { transpilation: true, diagnostics: false }] },
+  // ts-jest transpiles files one at a time; `npm run typecheck` checks the types.
+  transform: {
+    '^.+\\.ts$': [
+      '<rootDir>/properties/setup/transformer.mjs',
+      { transpilation: true, diagnostics: false },
+    ],
+  },
   // In Jest's VM context every access to a global is a call into the engine, which makes CPU-heavy
   // code ten times slower. Passed as module parameters, these globals cost nothing. The list must
   // not include what fake timers replace (`Date`, `setTimeout`), or what a package declares itself,
@@ -71,6 +76,7 @@ const config: Config = {
     coreChaos,
     ...(process.argv.includes('--selectProjects') ? [chaos] : []),
   ],
+  globalSetup: '<rootDir>/properties/setup/precompile.mjs',
   testSequencer: '<rootDir>/properties/setup/longestTiersFirst.mjs',
   reporters: ['default', '<rootDir>/properties/setup/notTested.mjs'],
   // Far longer than the slowest test needs, even on a busy machine, so only a hang reaches it.

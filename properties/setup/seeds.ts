@@ -3,7 +3,7 @@
  * same way for everybody; `PROPERTY_SEED=random` explores (the nightly job), `PROPERTY_SEED=N`
  * runs another fixed one. A failure prints its seed and path in any case.
  */
-import fc from 'fast-check';
+import type * as FastCheck from 'fast-check';
 
 const DEFAULT_SEED = 20_130_520;
 
@@ -16,4 +16,10 @@ function propertySeed(text: string | undefined): number | undefined {
 }
 
 const seed = propertySeed(process.env['PROPERTY_SEED']);
-if (seed !== undefined) fc.configureGlobal({ ...fc.readConfigureGlobal(), seed });
+
+// This hook replaces nothing. It spares the test files without properties from loading fast-check.
+jest.doMock('fast-check', () => {
+  const fc = jest.requireActual<typeof FastCheck>('fast-check');
+  if (seed !== undefined) fc.configureGlobal({ ...fc.readConfigureGlobal(), seed });
+  return fc;
+});
