@@ -26,6 +26,8 @@ const SHUTDOWN_GRACE_MS = 20;
 const SILENCE_LIMIT_MS = 500;
 /** Time limit for closing the server: half the timeout that would close connections anyway. */
 const CLOSE_LIMIT_MS = 5_000;
+/** Each piece of a value takes a turn of the event loop, and thousands would outlast a timeout. */
+const PIECES_MAX = 50;
 const REQUEST_BYTES_MAX = 10_000;
 /** Bytes by which a gRPC message may exceed the request size limit. */
 const OVERHEAD_BYTES = 512 * 1024;
@@ -103,7 +105,8 @@ class TestClients {
       }
       case 'grpc': {
         const client = this.client(await this.openProxy(port, connection.pieceBytes));
-        const value = String(i % 10).repeat(connection.valueBytes);
+        const valueBytes = Math.min(connection.valueBytes, PIECES_MAX * connection.pieceBytes);
+        const value = String(i % 10).repeat(valueBytes);
         assertSame('the put outcome', (await client.put({ key: `${i}`, value })).type, 'ok');
         const read = await client.range({ key: `${i}` });
         assertTrue(read.type === 'ok', 'a read was rejected');

@@ -155,15 +155,19 @@ for (const program of programs) {
       return responses;
     }
 
-    test('writes succeed for six seconds while tokens expire and users are added', async () => {
+    test('writes succeed while tokens expire and users are added', async () => {
       const sessions = new Set<unknown>();
-      const deadline = performance.now() + 6_000;
-      for (let i = 0; performance.now() < deadline; i++) {
-        expectOk(await client.put({ key: 'a', value: String(i) }));
-        if (i % 100 === 50) expectOk(await addUser(client, { name: `user ${i}`, password: 'x' }));
+      const write = async (): Promise<void> => {
+        expectOk(await client.put({ key: 'a', value: String(sessions.size) }));
         sessions.add(login.current);
+      };
+      // Only the expiry of a token, after two seconds, can start the second and third session.
+      while (sessions.size < 3) await write();
+      for (let i = 0; i < 3; i++) {
+        expectOk(await addUser(client, { name: `user ${i}`, password: 'x' }));
+        await write();
       }
-      expect(sessions.size).toBeGreaterThan(2);
+      expect(sessions.size).toBeGreaterThan(3);
     });
 
     test('watch and keep-alive streams start with a valid token', async () => {

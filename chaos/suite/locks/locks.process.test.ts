@@ -3,13 +3,10 @@ import { EtcdClient } from '../../../src/client';
 import { startGrpcServer, type ReadView } from '../../../src/reference/server/services';
 import { SoloBackend } from '../../../src/reference/server/services/testing/soloBackend';
 import { Random } from '../../random';
-import { pause } from '../../wait';
 import { checkLockUsers, LockUser } from './lockUsers';
 
 const USER_COUNT = 4;
 const OPERATIONS_MIN = 8;
-const HOLD_MS = 20;
-const ROUNDS_MAX = 20;
 
 /** A faulty store in which the search for older lock keys finds none, so no client waits. */
 class NoWaitBackend extends SoloBackend {
@@ -35,18 +32,29 @@ class FlakyClient extends EtcdClient {
   }
 }
 
-/** A client that holds each lock for a while, so that others can acquire it at the same time. */
-class SlowClient extends EtcdClient {
-  override txn(...args: Parameters<EtcdClient['txn']>): ReturnType<EtcdClient['txn']> {
-    return pause(HOLD_MS).then(() => super.txn(...args));
+/**
+ * A client that delays guarded writes until every user has sent one. There are more users than
+ * locks, so two of them then hold the same lock.
+ */
+class OverlappingClient extends EtcdClient {
+  private readonly waiters: (() => void)[] = [];
+
+  override async txn(...args: Parameters<EtcdClient['txn']>): ReturnType<EtcdClient['txn']> {
+    await new Promise<void>((resume) => {
+      if (this.waiters.push(resume) >= USER_COUNT) for (const waiter of this.waiters) waiter();
+    });
+    return super.txn(...args);
   }
 }
 
-async function verdictOn(backend: SoloBackend, Client = EtcdClient, round = 0): Promise<string> {
+async function verdictOn(backend: SoloBackend, Client = EtcdClient): Promise<string> {
   const server = await startGrpcServer(backend, { host: '127.0.0.1', port: 0 });
   const client = new Client({ endpoints: [`127.0.0.1:${server.port}`], timeoutMs: 10_000 });
-  const random = new Random(`locks ${round}`);
-  const users = Array.from({ length: USER_COUNT }, (_, i) => new LockUser(client, random, i));
+  // With a generator for each user, what a user does is independent of the order of responses.
+  const users = Array.from(
+    { length: USER_COUNT },
+    (_, i) => new LockUser(client, new Random(`user ${i}`), i),
+  );
   await Promise.all(users.map((user) => user.work(() => user.operations.length >= OPERATIONS_MIN)));
   client.close();
   await server.close();
@@ -63,10 +71,6 @@ test('the lock checks pass when a holder releases its lock after a failed write'
 });
 
 test('the lock checks fail if a store grants a lock that another client holds', async () => {
-  // Retry, since it depends on timing whether two clients hold the lock at the same time.
-  let verdict = 'ok';
-  for (let round = 0; verdict === 'ok' && round < ROUNDS_MAX; round++) {
-    verdict = await verdictOn(new NoWaitBackend(), SlowClient, round);
-  }
+  const verdict = await verdictOn(new NoWaitBackend(), OverlappingClient);
   expect(verdict).toBe('Two clients never hold a lock at once');
 });

@@ -11,6 +11,7 @@ type ChangeOutcome = RequestOutcome<{ readonly members: readonly WireMember[] }>
 /** Sends changes to one member and records the responses, without cluster-specific ids. */
 class MembershipClient {
   readonly responses: string[] = [];
+  hasQuorum = true;
   private readonly client: EtcdClient;
   private members: readonly WireMember[] = [];
 
@@ -43,23 +44,26 @@ class MembershipClient {
   }
 
   async add(title: string, isLearner: boolean, ...peerUrls: string[]): Promise<void> {
-    await this.record(title, this.client.memberAdd({ peerUrls, isLearner }));
+    await this.record(title, () => this.client.memberAdd({ peerUrls, isLearner }));
   }
 
   async promote(title: string, ID: bigint): Promise<void> {
-    await this.record(title, this.client.call(ClusterService.memberPromote, { ID }));
+    await this.record(title, () => this.client.call(ClusterService.memberPromote, { ID }));
   }
 
   async remove(title: string, id: bigint): Promise<void> {
-    await this.record(title, this.client.memberRemove(id));
+    await this.record(title, () => this.client.memberRemove(id));
   }
 
   async update(title: string, ID: bigint, ...peerURLs: string[]): Promise<void> {
-    await this.record(title, this.client.call(ClusterService.memberUpdate, { ID, peerURLs }));
+    await this.record(title, () => this.client.call(ClusterService.memberUpdate, { ID, peerURLs }));
   }
 
-  private async record(title: string, change: Promise<ChangeOutcome>): Promise<void> {
-    const outcome = await change;
+  private async record(title: string, change: () => Promise<ChangeOutcome>): Promise<void> {
+    // etcd responds to a change before its Raft library knows that the change is applied, and
+    // until then the library drops the next one. It does know once a later write has committed.
+    if (this.hasQuorum) await this.client.put({ key: 'barrier', value: title });
+    const outcome = await change();
     if (outcome.type !== 'ok') {
       this.responses.push(`${title}: ${outcome.code}: ${outcome.error}`);
       return;
@@ -104,6 +108,7 @@ async function singleMember(session: MembershipClient): Promise<void> {
   await session.promote('promote the removed learner', learner);
   await session.update('update the removed learner', learner, B);
   await session.add('add a voter to a single member', false, B);
+  session.hasQuorum = false;
   await session.add('add another while it has not started', false, A);
   await session.add('add a learner while it has not started', true, A);
   await session.remove('remove the started voter', self);
@@ -141,11 +146,7 @@ describeWithEtcd('membership changes are rejected with the same errors as in etc
       }
     };
     const reference = await responsesOf(referenceProcess(options));
-    let etcd = await responsesOf(etcdProcess(options));
-    // Retry once: on a busy machine, even a lone etcd member holds elections and loses changes.
-    if (etcd.some((line) => line.includes(': deadlineExceeded: '))) {
-      etcd = await responsesOf(etcdProcess(options));
-    }
+    const etcd = await responsesOf(etcdProcess(options));
     expect(etcd.filter((line) => !line.includes(': ok, ')).length).toBeGreaterThan(3);
     expect(reference).toEqual(etcd);
   });

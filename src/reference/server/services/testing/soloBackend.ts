@@ -69,7 +69,11 @@ export class SoloBackend implements Backend {
   /** Leases never count down; they expire only when added to `expired`. */
   readonly leases: LeaseBackend = {
     ttlSecondsMin: 2,
-    newId: () => 1000n + BigInt(this.machine.leaseCount),
+    newId: () => {
+      let id = 1000n + BigInt(this.machine.leaseCount);
+      while (this.machine.lease(id) !== undefined) id++;
+      return id;
+    },
     all: () => this.machine.leases().map((lease) => lease.id),
     keys: (id) => this.machine.leaseKeys(id),
     renew: async (id) => {
