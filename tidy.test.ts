@@ -298,8 +298,9 @@ describe('pull requests', () => {
     const read = (name: string): string => readFileSync(join(ROOT, name), 'utf8');
     const workflow = read('.github/workflows/pullRequest.yml');
     const commands = [...workflow.matchAll(/- run: (.*)/g)].map(([, command]) => command!);
-    expect(commands).toEqual(['npm ci && npm run verify', 'npm test', 'npm run test:chaos']);
-    for (const command of commands) expect(read('README.md')).toContain(`\n${command} `);
+    const ofReadme = ['npm ci && npm run verify', 'npm test', 'npm run test:chaos'];
+    expect(commands).toEqual([...ofReadme, 'npm run test:process']);
+    for (const command of ofReadme) expect(read('README.md')).toContain(`\n${command} `);
     const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
     expect(workflow).toContain(`'${engines.node.replace('>=', '')}.0'`);
   });

@@ -29,7 +29,7 @@ jobs:
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.
-        env: { PROPERTY_SEED: random }
+        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1' }
   core:
     runs-on: ubuntu-latest
     timeout-minutes: 120

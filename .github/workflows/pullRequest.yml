@@ -1,5 +1,5 @@
-# Runs the README's commands before a change is merged: on the oldest supported Node, on the newest,
-# and on macOS. All other tests run at night.
+# Runs the README's commands and the process tests before a change is merged: on the oldest supported
+# Node, on a recent one, and on macOS. All other tests run at night.
 name: pull request
 on: pull_request
 permissions:
@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: ['20.19.0', 'latest']
+        node: ['20.19.0', '26.15.1']
         # This runner has no Docker, so its chaos tests run on processes.
         include: [{ os: macos-latest, node: '22' }]
     steps:
@@ -25,3 +25,4 @@ jobs:
       - run: npm ci && npm run verify
       - run: npm test
       - run: npm run test:chaos
+      - run: npm run test:process

@@ -16,7 +16,7 @@ jobs:
         with: { node-version: 22 }
       - name: Check that the tag matches package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
-      - run: npm ci && npm test
+      - run: npm ci && npm test && npm run test:process
       - run: npx jest src/packed.system.test.ts
       - run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 
 import { codeBlocks } from '../../src/testing/codeBlocks';
 import { readPage } from '../../src/testing/manual';
+import { pinFlags } from '../../src/testing/pinnedPackages';
 
 const ROOT = join(__dirname, '..', '..');
 const PROJECT = mkdtempSync(join(tmpdir(), 'crucible-libraries-'));
@@ -21,7 +22,8 @@ function install(): string | undefined {
   writeFileSync(join(PROJECT, 'package.json'), '{ "name": "example", "private": true }');
   const flags = ['--ignore-scripts', '--no-audit', '--loglevel=error', '--fetch-retries=0'];
   const options = { cwd: PROJECT, encoding: 'utf8', timeout: 120_000 } as const;
-  const { status, stderr } = spawnSync('npm', ['install', ...flags, ...packages], options);
+  const argv = ['install', ...flags, ...pinFlags, ...packages];
+  const { status, stderr } = spawnSync('npm', argv, options);
   if (status !== 0) return `npm install failed (${stderr.trim().split('\n')[0]})`;
   const modules = join(PROJECT, 'node_modules');
   mkdirSync(join(modules, 'raft-crucible'));

@@ -1,4 +1,4 @@
-/** Tests the manual's first example in another project, with the newest fast-check 4. */
+/** Tests the manual's first example in another project, with its own copy of fast-check 4. */
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
@@ -8,17 +8,18 @@ import { join, resolve } from 'node:path';
 import { transformSync } from 'esbuild';
 
 import { codeBlocks } from '../testing/codeBlocks';
+import { pinFlags } from '../testing/pinnedPackages';
 
 const ROOT = join(__dirname, '..', '..');
 const PROJECT = mkdtempSync(join(tmpdir(), 'crucible-example-'));
 const MODULES = join(PROJECT, 'node_modules');
 afterAll(() => rmSync(PROJECT, { recursive: true, force: true }));
 
-/** Installs the newest fast-check. Returns the reason if that fails, usually no network. */
+/** Installs fast-check. Returns the reason if that fails, usually no network. */
 function installFastCheck(): string | undefined {
   writeFileSync(join(PROJECT, 'package.json'), '{ "name": "example", "private": true }');
   const flags = ['--no-audit', '--no-fund', '--loglevel=error', '--fetch-retries=0'];
-  const { status, stderr } = spawnSync('npm', ['install', ...flags, 'fast-check@4'], {
+  const { status, stderr } = spawnSync('npm', ['install', ...flags, ...pinFlags, 'fast-check@4'], {
     cwd: PROJECT,
     encoding: 'utf8',
     timeout: 60_000,
@@ -108,7 +109,7 @@ describe('the first example in docs/write-tests/property.md', () => {
     const readme = readFileSync(join(folders[1]!, 'README.md'), 'utf8');
     Object.assign(examples, { whole: fullExample, lean });
     codeBlocks(readme, 'ts').forEach((program, i) => (examples[`readme${i}`] = program));
-    // Test two fast-check versions: ours for raft-crucible, the newest for raft-crucible-judge.
+    // Test two copies of fast-check: ours for raft-crucible, the project's for raft-crucible-judge.
     for (const name of ['fast-check', 'pure-rand']) {
       const target = join(MODULES, 'raft-crucible', 'node_modules', name);
       cpSync(join(ROOT, 'node_modules', name), target, { recursive: true });
