@@ -4,6 +4,7 @@ import { store } from './testing/store';
 
 test(
   'no acknowledged write is lost when the leader, a follower or every member is killed',
+  // With Docker, `store` is an image, and Testcontainers starts a container for each member.
   withCluster(store, async (cluster) => {
     // Ten clients read, write and compare-and-set until `toHold` stops them.
     const clients = cluster.clients();

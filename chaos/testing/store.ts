@@ -1,6 +1,9 @@
 /**
  * The store of the kill, lag and memory tests: the reference, unless CHAOS_TARGET names another.
  * `chooseRuntime.ts` has set CHAOS_RUNTIME and built the image before the tests load this file.
+ *
+ * `{ image }` makes `withCluster` start each member as a Testcontainers `GenericContainer`, in
+ * `chaos/targets/containers/memberContainer.ts`. `{ binary }` and `{}` start local processes.
  */
 import type { ClusterOptions } from '../api';
 import { REFERENCE_BYTES_MAX } from '../stage/memory';
