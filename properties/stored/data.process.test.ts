@@ -130,12 +130,17 @@ describe('test runs stored by earlier versions', () => {
     const directory = join(scratch, name);
     const checked = JSON.parse(runCli('check', '--json', directory)) as {
       readonly verdict: string;
-      readonly histories: readonly { readonly name: string; readonly verdict: string }[];
+      readonly histories?: readonly { readonly name: string; readonly verdict: string }[];
     };
-    const workloads = ['register', 'kv', 'txn', 'compaction', 'coordination'];
-    expect(checked.histories.map((history) => `${history.name} ${history.verdict}`)).toEqual(
-      workloads.map((workload) => `${workload} ok`),
-    );
+    expect(checked.verdict).toBe('ok');
+    // This version's run has one workload, which is reported without a list of histories.
+    if (version === 'f76bb513') expect(checked).toMatchObject({ operations: 1170 });
+    else {
+      const workloads = ['register', 'kv', 'txn', 'compaction', 'coordination'];
+      expect(checked.histories?.map((history) => `${history.name} ${history.verdict}`)).toEqual(
+        workloads.map((workload) => `${workload} ok`),
+      );
+    }
 
     const documents = ['result.json', 'junit.xml', 'summary.md', 'index.html'];
     const stored = JSON.parse(readFileSync(join(directory, 'result.json'), 'utf8')) as object;
