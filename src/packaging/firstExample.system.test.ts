@@ -119,10 +119,14 @@ describe('the first example in docs/write-tests/property.md', () => {
   it.each(resolutions)('type-checks with module resolution %s', (_, compiler, options) => {
     expect(Object.keys(examples)).toEqual(['whole', 'lean', 'readme0', 'readme1']);
     const files = Object.entries(examples).flatMap(([name, program]) => write(program, name));
-    expect(check(compiler, options, files)).toEqual({ code: 0, out: '' });
     const misspelled = examples['whole']!.replace('store.failover()', 'store.failsOver()');
-    const { out } = check(compiler, options, write(misspelled, 'wrong'));
-    expect(out).toContain("'failsOver' does not exist on type 'Store'");
+    const wrongFiles = write(misspelled, 'wrong');
+    // One compilation checks both, since most of its time goes to the declarations of the packages.
+    const { out } = check(compiler, options, [...files, ...wrongFiles]);
+    const error = "'failsOver' does not exist on type 'Store'";
+    expect(out.trim().split('\n')).toEqual(
+      wrongFiles.map((file): unknown => expect.stringMatching(`^${file}\\(.*${error}`)),
+    );
   });
 
   it.each(['cjs', 'esm'] as const)('finds the documented bug when built as %s', (format) => {
