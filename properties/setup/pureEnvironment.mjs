@@ -9,12 +9,12 @@ import { TestEnvironment } from 'jest-environment-node';
 
 /** Every asynchronous way to start a process ends in `ChildProcess.spawn`. */
 const forbidden = [
-  [childProcess.ChildProcess.prototype, 'spawn'],
-  [childProcess, 'spawnSync'],
-  [childProcess, 'execSync'],
-  [childProcess, 'execFileSync'],
-  [Server.prototype, 'listen'],
-].map(([owner, name]) => ({ owner, name, original: owner[name] }));
+  { owner: childProcess.ChildProcess.prototype, name: 'spawn' },
+  { owner: childProcess, name: 'spawnSync' },
+  { owner: childProcess, name: 'execSync' },
+  { owner: childProcess, name: 'execFileSync' },
+  { owner: Server.prototype, name: 'listen' },
+].map(({ owner, name }) => ({ owner, name, original: owner[name] }));
 
 export default class PureEnvironment extends TestEnvironment {
   #violation;

@@ -10,7 +10,7 @@ export default {
   createTransformer(options) {
     const tsJest = new TsJestTransformer(options);
     return {
-      getCacheKey: tsJest.getCacheKey,
+      getCacheKey: (text, path, jestOptions) => tsJest.getCacheKey(text, path, jestOptions),
       process: (text, path, jestOptions) =>
         precompiled(text, path) ?? tsJest.process(text, path, jestOptions),
     };
