@@ -3,7 +3,7 @@
  * Nothing on disk changes.
  */
 import { readFileSync } from 'node:fs';
-import { join, relative, sep } from 'node:path';
+import { basename, join, relative, sep } from 'node:path';
 import type * as esbuild from 'esbuild';
 import { packageDirectory } from '../../src/runtime/packageDirectory';
 import { applyPatch, type Patch } from './mutant';
@@ -65,7 +65,9 @@ export async function bundle(entry: string, patch: Patch | undefined): Promise<s
             external: true,
           }));
           if (patch === undefined) return;
-          build.onLoad({ filter: /\.ts$/ }, (args) => {
+          // Each match is a call from esbuild into this process, so only likely files match.
+          const filter = new RegExp([...files].map((file) => basename(file)).join('|'));
+          build.onLoad({ filter }, (args) => {
             const file = relative(ROOT, args.path).split(sep).join('/');
             if (!files.has(file)) return undefined;
             patchedFiles.add(file);
