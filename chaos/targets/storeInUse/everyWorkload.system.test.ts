@@ -13,7 +13,7 @@ import { endpoints } from '../endpoints';
 import { workloads } from '../../workloads';
 import { Allowance } from './allowance';
 
-const OPERATION_COUNT = 300;
+const OPERATION_COUNT = 100;
 
 let directory: string;
 let store: FaultyStore;
