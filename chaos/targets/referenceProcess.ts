@@ -26,7 +26,8 @@ export function referenceProcess(options: ReferenceProcessOptions = {}): Process
   const argvPrefix = [...nodeArgv, script, 'serve'];
   return new ProcessCluster({
     ...rest,
-    environment: { ...memoryEnvironment, ...environment },
+    // Members trust only the CA in their flags, and parsing others would be a third of each start.
+    environment: { ...memoryEnvironment, NODE_EXTRA_CA_CERTS: '', ...environment },
     target: 'reference',
     command: process.execPath,
     argvPrefix,

@@ -11,7 +11,7 @@ import { build } from 'esbuild';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const entry = join('src', 'cli', 'commands', 'serveBundle');
-const SHARED = /\/(usageError|brokenPipe)$/;
+const SHARED = /\/(usageError|brokenPipe|compileCache)$/;
 
 const external = ({ path }) => ({
   path: `../../runtime/command/${SHARED.exec(path)[1]}`,

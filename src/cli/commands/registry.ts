@@ -1,5 +1,6 @@
 /** All commands, in the order of the help. Each command is loaded only when it is used. */
 import type { Command } from 'commander';
+import { preloadCached } from '../../runtime/command/compileCache';
 import { requireMemberProcesses } from '../platform';
 
 export interface CommandEntry {
@@ -87,7 +88,10 @@ export const commands: readonly CommandEntry[] = [
     name: 'serve',
     audience: 'Run the reference store',
     summary: 'run a member of the reference store',
-    load: () => notOnWindows((require('./serveBundle') as Loader<'serveCommand'>).serveCommand()),
+    load: () => {
+      for (const name of ['@grpc/grpc-js', './serveBundle']) preloadCached(require.resolve(name));
+      return notOnWindows((require('./serveBundle') as Loader<'serveCommand'>).serveCommand());
+    },
   },
   {
     name: 'restore',

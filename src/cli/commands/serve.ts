@@ -22,6 +22,7 @@ import type { StateBackend } from '../../reference/server/assembly/memberState';
 import type { MemberExitReason } from '../../reference/server/assembly/memberParts';
 import { boolean, duration, goPositiveInteger, milliseconds } from '../etcdFlags';
 import { positiveIntegerOr, positiveSize, size } from '../etcdFlags';
+import { saveCompileCache } from '../../runtime/command/compileCache';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { outputClosed } from '../../runtime/command/brokenPipe';
 import { addSecurityOptions, clientTls, peerTls, type SecurityOptions } from '../serveSecurity';
@@ -302,6 +303,7 @@ async function serve(options: ServeOptions): Promise<void> {
     // Bad flags, a port in use or an unwritable directory are usage errors.
     throw error instanceof ConfigError ? new UsageError(error.message) : error;
   }
+  saveCompileCache();
   // Set V8 flags only now: once one is set, Node stops using its cached compiled modules.
   inlineLess();
   const stopPacing = paceCollector(() => member.garbageAllowanceBytes);
