@@ -111,14 +111,13 @@ export class Writer {
 
   /** Returns a new random ASCII value of this size, which compresses by an eighth at most. */
   value(bytes: number): string {
-    const value = Buffer.allocUnsafe(bytes);
+    const words = new Int32Array((bytes + 3) >> 2);
     let state = (this.valueCount += 1) | 0;
-    for (let offset = 0; offset + 4 <= bytes; offset += 4) {
+    for (let i = 0; i < words.length; i += 1) {
       state = (imul(state, 1_664_525) + 1_013_904_223) | 0;
-      value.writeInt32LE(state, offset);
+      words[i] = state & 0x7f_7f_7f_7f;
     }
-    for (let offset = bytes & ~3; offset < bytes; offset += 1) value[offset] = offset & 0xff;
-    return value.toString('ascii');
+    return Buffer.from(words.buffer).toString('latin1', 0, bytes);
   }
 
   /** Takes one sample of every member whose memory can be measured. */
