@@ -8,7 +8,7 @@ export interface ChaosProgress {
   readonly phase: 'starting' | 'working' | 'healing' | 'reading back' | 'judging';
   /** Seconds since the clients started, or 0 before that. */
   readonly seconds: number;
-  /** Operations invoked so far. */
+  /** Operations that got a response so far. */
   readonly operations: number;
   /** What the nemesis is doing now, e.g. `kill leader (m2)`. */
   readonly fault?: string;
@@ -19,8 +19,17 @@ export interface ChaosOptions {
   readonly workload: Workload;
   /** Faults to inject. Unsupported faults are reported as skipped. */
   readonly faults: readonly Fault[];
-  /** How long clients work under faults. */
-  readonly seconds: number;
+  /** How long clients work under faults, at least. Default: until the work below is done. */
+  readonly seconds?: number | undefined;
+  /**
+   * How many operations must get a response. If this is set, the run also goes on until it has
+   * injected each kind of fault. Without `seconds`, the operations are spread over the faults.
+   */
+  readonly operations?: number | undefined;
+  /** With fewer responses than this, no check passes. Default: `operations`, or no minimum. */
+  readonly operationsMin?: number | undefined;
+  /** Returns for how many more seconds a run with `operations` may go on. Default 0. */
+  readonly spareSeconds?: (() => number) | undefined;
   readonly seed: string;
   /** Directory for `history.jsonl`. It is created if missing. */
   readonly directory: string;
@@ -62,6 +71,9 @@ export interface ChaosResult {
   readonly history: NamedHistory;
   readonly notes: readonly string[];
 }
+
+/** A workload's checks pass only if at least this many operations got a response. */
+export const OPERATIONS_MIN = 2_000;
 
 /** Defaults shared by the workload and the checks. */
 export const chaosDefaults = {

@@ -176,10 +176,10 @@ export interface Cluster {
   start(signal?: AbortSignal): Promise<RunningCluster>;
 }
 
-/** A client's credentials and, on a live cluster, the filter that confines it to the run's keys. */
+/** What every client needs: credentials, the latency and, on a live cluster, a request filter. */
 export type StoreAccess = Pick<
   EtcdClientOptions,
-  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey'
+  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency'
 >;
 
 /** The keys and lease ids that are reserved for a run in a shared store. */

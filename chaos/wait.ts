@@ -1,4 +1,5 @@
 /** All waits for real processes use these helpers, so each is bounded, abortable and named. */
+import { isLate } from './machine';
 
 /** Resolves after `delayMs`, or early (without an error) when the signal aborts. */
 export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
@@ -52,12 +53,17 @@ export class WaitTimeout extends Error {
   }
 }
 
-/** Polls until `attempt` returns a value. Errors are retried, and the last is kept as `cause`. */
+/**
+ * Polls until `attempt` returns a value. Errors are retried, and the last is kept as `cause`. Time
+ * in which the machine was busy does not count toward the limit, up to the limit itself.
+ */
 export async function waitFor<T>(
   attempt: () => Promise<T | undefined> | T | undefined,
   options: WaitOptions,
 ): Promise<T> {
-  const deadline = performance.now() + options.limitMs;
+  const { limitMs, intervalMs = 25 } = options;
+  const deadline = performance.now() + limitMs;
+  let busyMs = 0;
   let lastError: unknown;
   for (;;) {
     options.signal?.throwIfAborted();
@@ -68,9 +74,12 @@ export async function waitFor<T>(
       if (options.isFinal?.(error)) throw error;
       lastError = error;
     }
-    if (performance.now() >= deadline) {
-      throw new WaitTimeout(options.what, options.limitMs, { cause: lastError });
+    const nowMs = performance.now();
+    if (nowMs >= deadline + Math.min(busyMs, limitMs)) {
+      throw new WaitTimeout(options.what, limitMs, { cause: lastError });
     }
-    await pause(options.intervalMs ?? 25, options.signal);
+    await pause(intervalMs, options.signal);
+    const pausedMs = performance.now() - nowMs;
+    if (isLate(pausedMs, intervalMs)) busyMs += pausedMs;
   }
 }

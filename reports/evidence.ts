@@ -60,3 +60,11 @@ function tooFewResponses(history: ClientHistory, isScripted: boolean): string | 
   );
   return `${summary}, with none for ${silentText} of ${totalText} without faults`;
 }
+
+/** Returns a check that passes only with these counts, in addition to the evidence it declares. */
+export function needing<Declared extends RequiredEvidence>(
+  check: Declared,
+  counts: Readonly<Record<string, number>>,
+): Declared {
+  return { ...check, evidence: { ...(check.evidence !== 'every' && check.evidence), ...counts } };
+}

@@ -27,7 +27,7 @@ export {
 } from './checkResults';
 export { verdictLabels } from './runReport';
 export type { CheckResult } from './checkResults';
-export { requireEvidence } from './evidence';
+export { needing, requireEvidence } from './evidence';
 export { responseEvidence, hasResponse } from './unresponsiveTime';
 export { countDuringFaults, faultBefore, faultWindows } from './faultWindows';
 export { contradictionLines, contradictionOf } from './contradictions';

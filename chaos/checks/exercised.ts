@@ -3,7 +3,8 @@
  * faults. Otherwise the result is inconclusive, not failed, as the store did nothing wrong.
  */
 import type { Operation } from '../../src/history';
-import { responseEvidence, inconclusive, passed, skipped, type CheckResult } from '../../reports';
+import { hasResponse, responseEvidence, inconclusive, passed, skipped } from '../../reports';
+import type { CheckResult } from '../../reports';
 
 /** This check cannot fail, so it needs no failure title or category. */
 const exercisedCheck = {
@@ -29,7 +30,8 @@ export function checkExercised(input: ExercisedInput): CheckResult {
     successCounts.set(f, (successCounts.get(f) ?? 0) + (outcome === 'ok' ? 1 : 0));
   }
   const sortedCounts = [...successCounts].sort(([a], [b]) => (a < b ? -1 : 1));
-  const counts = { ...responseEvidence(operations), 'raced with a fault': racing };
+  const responses = operations.filter(hasResponse).length;
+  const counts = { ...responseEvidence(operations), responses, 'raced with a fault': racing };
   const titleSuffix = faultsPossible ? ', some of them during faults' : '';
   const check = { ...exercisedCheck, title: `${exercisedCheck.title}${titleSuffix}` };
   const evidence = { operations: operations.length, faults, counts };

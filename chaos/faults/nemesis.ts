@@ -30,6 +30,8 @@ export interface NemesisPlanOptions {
   readonly quietMs?: number;
   /** Mean duration of a fault. Default 2000 ms: two elections. */
   readonly holdMs?: number;
+  /** Whether the plan has whole rounds, at least one, however long that takes. Default false. */
+  readonly hasWholeRounds?: boolean;
 }
 
 /**
@@ -42,8 +44,9 @@ export function planNemesis(options: NemesisPlanOptions): readonly NemesisStep[]
   const roundMs = faults.length * (quietMs + holdMs);
   const scale = Math.min(1, Math.max(0.25, totalMs / roundMs));
   const steps: NemesisStep[] = [];
-  let leftMs = totalMs;
-  for (;;) {
+  const roundCount = options.hasWholeRounds ? Math.max(1, Math.floor(totalMs / roundMs)) : Infinity;
+  let leftMs = options.hasWholeRounds ? Infinity : totalMs;
+  for (let round = 0; round < roundCount; round += 1) {
     for (const fault of random.shuffled(faults)) {
       const step = {
         quietMs: Math.round(random.around(quietMs * scale)),
@@ -55,6 +58,7 @@ export function planNemesis(options: NemesisPlanOptions): readonly NemesisStep[]
       steps.push(step);
     }
   }
+  return steps;
 }
 
 export interface NemesisOptions extends InjectorOptions {
@@ -62,6 +66,12 @@ export interface NemesisOptions extends InjectorOptions {
   /** Random generator that picks the target members at injection time. */
   readonly random: Random;
   readonly signal?: AbortSignal | undefined;
+  /** Resolves when the next fault may be injected. Default: at once. */
+  readonly beforeFault?: () => Promise<void>;
+  /** Resolves when a fault whose time is up may be healed. Default: at once. */
+  readonly beforeHeal?: (members: readonly string[]) => Promise<void>;
+  /** Aborts when the store is known to hang, so that waiting for it again would add nothing. */
+  readonly hung?: AbortSignal;
   readonly onFault?: (fault: Fault, members: readonly string[], phase: 'inject' | 'healed') => void;
 }
 
@@ -84,17 +94,24 @@ export async function runNemesis(
     if (signal?.aborted) break;
     if (injector.unsupportedFaults.has(fault.name)) continue;
     let targets: readonly string[] | undefined;
+    let isStarted = false;
     try {
       targets = await resolveAim(fault.aim, cluster, random, signal);
-      // Time may have run out while waiting for a leader.
+      await options.beforeFault?.();
+      // Time may have run out during these waits.
       if (signal?.aborted) break;
+      isStarted = true;
       onFault?.(fault, targets, 'inject');
-      await injector.inject(fault, targets, () => pause(holdMs, signal));
+      const members = targets;
+      await injector.inject(fault, members, async () => {
+        await pause(holdMs, signal);
+        await options.beforeHeal?.(members);
+      });
       await injector.heal(fault, targets);
       onFault?.(fault, targets, 'healed');
     } catch (error) {
       if (error instanceof TestMistake) throw error;
-      if (signal?.aborted && targets === undefined) break;
+      if (signal?.aborted && !isStarted) break;
       injector.failed(fault.name, targets ?? [], error, isNotCapable(error));
       if (notHealed.length > 0) break;
     }
@@ -103,6 +120,7 @@ export async function runNemesis(
   if (plan.length === 0) return injector;
   try {
     await healEverything(cluster);
+    if (options.hung?.aborted) return injector;
     // A cluster that has already failed to recover does not get the full limit again.
     const limitMs = Math.min(
       healOptions.limitMs,

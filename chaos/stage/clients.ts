@@ -2,6 +2,7 @@
  * A group of clients and watchers that starts a workload at once and records its own history. At
  * the end, the data is read back from every member and the history is checked.
  */
+import { setMaxListeners } from 'node:events';
 import { dirname, join } from 'node:path';
 
 import { requireEvidence, type CheckResult } from '../../reports';
@@ -20,6 +21,7 @@ import { clientOf } from '../storeClient';
 import { createScope, wholeStoreScope, type StoreScope } from '../storeScope';
 import type { Workload } from '../workloads';
 import { runClients } from '../workloads/clients/clients';
+import type { Quota } from '../workloads/clients/quota';
 import { WatchClients } from '../workloads/clients/watchClients';
 import type { WatchingClients, WatchingOptions } from '../workloads/clients/watchingClients';
 import { Undecided } from './errors';
@@ -36,6 +38,8 @@ export interface ClientsOptions extends Pick<
    * into the main history; otherwise they stay under a key prefix. Default false.
    */
   readonly isAlone?: boolean;
+  /** Counts and paces the operations, until the clients stop. */
+  readonly quota?: Quota;
 }
 
 interface RunningClients {
@@ -86,8 +90,17 @@ export class Clients {
         !this.stopping.signal.aborted && faults.faultedMembers.length === 0;
       if (isResponseExpected) session.options.onNotice?.(text);
     });
+    // Every pausing client adds a listener to this signal.
+    setMaxListeners(0, this.stopping.signal);
+    this.stopping.signal.addEventListener('abort', () => options.quota?.[Symbol.dispose]());
     this.started = this.start();
-    this.started.then(({ working }) => working).catch((error: Error) => (this.error = error));
+    this.started
+      .then(({ working }) => working)
+      .catch((error: Error) => {
+        this.error = error;
+        // The operations that a failed client owes would never come.
+        options.quota?.[Symbol.dispose]();
+      });
   }
 
   /** Seconds since the clients started. */
@@ -198,6 +211,7 @@ export class Clients {
       clientCount: options.clients ?? chaosDefaults.clients,
       pauseMs: options.pauseMs ?? chaosDefaults.pauseMs,
       timeoutMs: options.timeoutMs ?? chaosDefaults.timeoutMs,
+      quota: options.quota,
       onInvoke: () => (this.operations += 1),
       onResponse: (isOk) => {
         this.liveness.onResponse();

@@ -22,3 +22,10 @@ export class Undecided extends Error {
 export class MemberCrash extends Error {
   override readonly name = 'MemberCrash';
 }
+
+/** The reason of a test's signal when the deadline of the run is near. */
+export class OutOfTime extends Error {
+  constructor() {
+    super('more time is needed (--minutes)');
+  }
+}

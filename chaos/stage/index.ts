@@ -1,7 +1,7 @@
 /** Exports `Stage` (a running cluster with clients and faults) and the runner for its tests. */
 export { Clients } from './clients';
 export type { ClientsOptions } from './clients';
-export { MemberCrash, Undecided, Unsupported } from './errors';
+export { MemberCrash, OutOfTime, Undecided, Unsupported } from './errors';
 export type { MemoryOptions } from './memory';
 export { watchMark } from './offence';
 export type { StepMark } from './offence';
@@ -12,6 +12,7 @@ export type { StreamOptions } from './stage';
 export { inParallel } from './writer';
 export type { WriteOptions } from './writer';
 export { isInProfile, notRunResult, runTest, stoppedResult, clusterOptionsOf } from './runTest';
+export { stopReasonOf } from './runTest';
 export type { MakeCluster, TestRun, RunTestOptions } from './runTest';
 export { violation, hasTag, pass, suspiciousVerdict, noVerdict } from './test';
 export type { ProvenFinding } from './test';

@@ -2,6 +2,7 @@
  * Monitors a store while clients run. A crash is reported at once. An unresponsive store is
  * reported within seconds, and gets no requests for the rest of the run.
  */
+import { ResponsiveTime } from '../machine';
 import type { RunningCluster, UnexpectedExit } from '../target';
 import { describeExit } from '../targets/exitReason';
 
@@ -40,7 +41,8 @@ const NOTICE_MS = 5_000;
 export class Liveness implements Disposable {
   private readonly silence = new AbortController();
   private readonly timer: NodeJS.Timeout;
-  private silentSinceMs = performance.now();
+  private readonly silentTime = new ResponsiveTime();
+  private hungMs = 0;
   private isFaultActive = false;
   private isReported = false;
 
@@ -59,20 +61,26 @@ export class Liveness implements Disposable {
     return this.silence.signal;
   }
 
-  /** How long the store has been unresponsive while no fault was active. */
+  /** How long the store, or a hung member, has been unresponsive while no fault was active. */
   get silentMs(): number {
-    return this.isFaultActive ? 0 : performance.now() - this.silentSinceMs;
+    return Math.max(this.hungMs, this.isFaultActive ? 0 : this.silentTime.elapsedMs);
   }
 
   onResponse(): void {
     if (this.isReported) this.report('the store responds again');
     this.isReported = false;
-    this.silentSinceMs = performance.now();
+    this.silentTime.restart();
+  }
+
+  /** Ends the run because one member hangs, even if the others respond. */
+  onHang(member: string, silentMs: number): void {
+    this.hungMs = silentMs;
+    this.silence.abort(new Error(`${member} did not respond for ${silentMs / 1_000} s`));
   }
 
   /** Suspends the timer while a fault is active, and restarts it when the fault is healed. */
   fault(isFaultActive: boolean): void {
-    if (!isFaultActive) this.silentSinceMs = performance.now();
+    if (!isFaultActive) this.silentTime.restart();
     this.isFaultActive = isFaultActive;
   }
 
@@ -86,9 +94,10 @@ export class Liveness implements Disposable {
   }
 
   private poll(): void {
+    this.silentTime.lap(POLL_MS);
     const { silentMs } = this;
     const limitMs = disablingCrash(this.cluster) === undefined ? this.limitMs : CRASHED_LIMIT_MS;
-    if (silentMs >= NOTICE_MS && !this.isReported) {
+    if (silentMs >= NOTICE_MS && !this.isReported && this.hungMs === 0) {
       this.isReported = true;
       this.report(`the store has not responded for ${NOTICE_MS / 1_000} s`);
     }

@@ -10,7 +10,7 @@ import type { ChaosResult } from '../options';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../profile';
 import { isNotCapable, unsupportedReason, type Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
-import { Unsupported } from './errors';
+import { OutOfTime, Unsupported } from './errors';
 import type { StageOptions } from './session';
 import { Stage } from './stage';
 import { hasTag, type ClusterTest, type RunSettings } from './test';
@@ -113,7 +113,12 @@ function earlyStopOf(error: Error, signal: AbortSignal | undefined, history?: st
     return { verdict: 'skipped', reason: `skipped, because ${error.message}`, error };
   }
   const reason = isInternalError(error) ? describeInternalError(error, history) : error.message;
-  return { verdict: 'unknown', reason: signal?.aborted ? 'interrupted' : reason, error };
+  return { verdict: 'unknown', reason: signal?.aborted ? stopReasonOf(signal) : reason, error };
+}
+
+/** Says why a test was stopped from outside. */
+export function stopReasonOf({ reason }: AbortSignal): string {
+  return reason instanceof OutOfTime ? reason.message : 'interrupted';
 }
 
 /** Returns the check result for a test that stopped early. */

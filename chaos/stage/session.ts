@@ -282,6 +282,14 @@ export class Session {
     return this.names.filter((name) => isStarted(name) && !this.membersAllowedToExit.has(name));
   }
 
+  /** The running members that the script has done nothing to. */
+  get untouched(): readonly string[] {
+    const isTouched = (name: string): boolean =>
+      this.membersAllowedToExit.has(name) ||
+      this.actions.some(({ action }) => action?.subject === name);
+    return this.running.filter((name) => !isTouched(name));
+  }
+
   /** Returns the trace: the script's requests, responses and actions, in at most 40 lines. */
   story(mark?: StepMark): readonly string[] {
     const history = this.recorder.history();

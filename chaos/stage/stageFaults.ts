@@ -18,7 +18,10 @@ import { Unsupported } from './errors';
 import type { Session } from './session';
 
 export type RandomFaults = Omit<NemesisPlanOptions, 'random'> &
-  Pick<NemesisOptions, 'signal' | 'onFault'>;
+  Pick<NemesisOptions, 'signal' | 'beforeFault' | 'beforeHeal' | 'hung' | 'onFault'> & {
+    /** Further rounds of faults follow the plan until this aborts. Default: none follow. */
+    readonly spareTime?: AbortSignal;
+  };
 
 export class StageFaults extends Injector {
   private readonly faultsByName = new Map<string, Pick<Fault, 'name' | 'shading'>>();
@@ -88,12 +91,13 @@ export class StageFaults extends Injector {
   async atRandom(options: RandomFaults): Promise<void> {
     const { session, cluster } = this;
     const { random, names } = session;
-    const { faults, totalMs } = options;
+    const { faults, totalMs, hasWholeRounds = false, spareTime } = options;
     const upgrade = cluster.versions && planUpgrade(names, random.stream('upgrade'), totalMs);
-    const restMs = totalMs - (upgrade?.steps.length ?? 0) * UPGRADE_STEP_MS;
+    const upgradeMs = hasWholeRounds ? 0 : (upgrade?.steps.length ?? 0) * UPGRADE_STEP_MS;
+    const restMs = totalMs - upgradeMs;
     const faultPlan = planNemesis({
       ...options,
-      faults: upgrade !== undefined && restMs < UPGRADE_STEP_MS ? [] : faults,
+      faults: upgradeMs > 0 && restMs < UPGRADE_STEP_MS ? [] : faults,
       random: random.stream('plan'),
       totalMs: restMs,
     });
@@ -110,6 +114,12 @@ export class StageFaults extends Injector {
     // An upgrade is completed even after the run's time is up; the clients keep running.
     const { signal } = session;
     if (!signal.aborted) await runNemesis({ ...nemesis, plan: stepsLeft, signal }, this);
+    if (spareTime !== undefined && faults.length > 0) {
+      const end = AbortSignal.any([spareTime, options.signal ?? signal]);
+      const more = { ...options, random: random.stream('spare time') };
+      while (!end.aborted && this.notHealed.length === 0)
+        await runNemesis({ ...nemesis, plan: planNemesis(more), signal: end }, this);
+    }
     const steps = [...plan, ...stepsLeft].map(({ fault }) => fault);
     const injectedFaults = steps.filter(({ name }) => this.counts.has(name));
     for (const fault of [...faults, ...injectedFaults]) this.faultsByName.set(fault.name, fault);

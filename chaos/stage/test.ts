@@ -13,19 +13,17 @@ export type Tag =
   | 'measured'
   /** The test can limit itself to Kubernetes' requests, so the Kubernetes profile includes it. */
   | 'kubernetes'
-  /** One run makes many attempts, so the test is repeated only if there is spare time. */
+  /** The test generates many attempts, so it starts before the scripts, and runs once. */
   | 'search'
   /** The test works with any number of members, so `--members` applies to it. */
   | 'anySize'
-  /** The test finds a defect in a released etcd for which no upstream issue exists. */
-  | 'unreported'
   /** The test checks permissions, with users and roles that it creates itself. */
   | 'permissions';
 
 /** Settings that apply to all tests of a run. */
 export interface RunSettings {
   readonly seed: string;
-  /** Duration of a test with the tag `timed`. */
+  /** Duration of a test with the tag `timed`. It runs longer if its least work needs that. */
   readonly seconds: number;
   /** Whether to run a smaller version of the test, with the same checks. */
   readonly isShort: boolean;
@@ -72,6 +70,8 @@ export interface FailDetails {
   readonly kind?: FindingKind;
   /** Headline for this failure, if it should be more exact than the default. */
   readonly title?: string;
+  /** Whether the failure has nothing to do with this test, so that all tests share a finding. */
+  readonly isShared?: boolean;
   /** Stable tags that tell apart the upstream issues that one test can reproduce. */
   readonly traits?: readonly string[];
 }

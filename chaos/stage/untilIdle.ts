@@ -4,6 +4,7 @@
  * be starved of CPU. So a store counts as idle only if it repeatedly responds quickly while nothing
  * arrives.
  */
+import { isLate, ResponsiveTime } from '../machine';
 import { pause } from '../wait';
 
 export interface IdleOptions {
@@ -23,32 +24,28 @@ export type WaitOutcome = 'done' | 'still' | 'busy';
 
 const POLL_MS = 20;
 const ROUND_MS = 2_500;
-/** Minimum polls in 2.5 s; a client that polls less often was itself starved of CPU. */
-const POLLS_MIN = 40;
 const ROUNDS_DEFAULT = 3;
-const QUICK_RESPONSE_MS = 250;
 
 export async function untilIdle(options: IdleOptions): Promise<WaitOutcome> {
   const { isDone, count, ping, limitMs, rounds = ROUNDS_DEFAULT, signal } = options;
   const endMs = performance.now() + limitMs;
   for (let quietRounds = 0; quietRounds < rounds;) {
     const countBefore = count();
-    const roundEndMs = performance.now() + ROUND_MS;
-    let polls = 0;
-    while (!isDone() && count() === countBefore && performance.now() < roundEndMs) {
+    const time = new ResponsiveTime();
+    while (!isDone() && count() === countBefore && time.elapsedMs < ROUND_MS) {
+      if (performance.now() > endMs) return 'busy';
       await pause(POLL_MS, signal);
       signal?.throwIfAborted();
-      polls += 1;
+      time.lap(POLL_MS);
     }
     if (isDone()) return 'done';
-    if (performance.now() > endMs) return 'busy';
     if (count() !== countBefore) quietRounds = 0;
-    else if (polls >= POLLS_MIN && (await respondsQuickly(ping))) quietRounds += 1;
+    else if (await respondsQuickly(ping)) quietRounds += 1;
   }
   return 'still';
 }
 
 async function respondsQuickly(ping: () => Promise<boolean>): Promise<boolean> {
   const startMs = performance.now();
-  return (await ping()) && performance.now() - startMs < QUICK_RESPONSE_MS;
+  return (await ping()) && !isLate(performance.now() - startMs);
 }

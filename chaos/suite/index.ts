@@ -43,7 +43,6 @@ import { alarmSituations } from './space/alarms';
 import { fullDiskSituations } from './space/fullDisks';
 import { maintenance } from './space/maintenance';
 import { acceptedValueSituations } from './stored/acceptedValues';
-import { knownDefectCount } from './timetable';
 import { watchResponseSituations } from './watches/responses';
 import { compactionSituations } from './watches/compactions';
 import { sharedConnectionSituations } from './watches/sharedConnections';
@@ -87,15 +86,9 @@ const situationGroups: readonly (readonly Situation[])[] = [
   memorySituations,
 ];
 
-const defectsPerSecond = (situation: Situation): number =>
-  knownDefectCount(situation) / situation.seconds;
+export const situations: readonly Situation[] = situationGroups.flat();
 
-/** The short tests. Those that find the most known defects per second of run time come first. */
-export const situations: readonly Situation[] = situationGroups
-  .flat()
-  .sort((a, b) => defectsPerSecond(b) - defectsPerSecond(a));
-
-/** All scenarios, in the order in which they run. */
+/** All scenarios. The timed ones run first, each group in this order. */
 export const scenarios: readonly Scenario[] = [
   killScenario,
   partitionScenario,

@@ -5,9 +5,11 @@ import { HistoryRecorder } from '../../src/history';
 import { defineFault } from '../faults/fault';
 import { runNemesis } from '../faults/nemesis';
 import { Random } from '../random';
+import { stubCluster } from '../stage/testing';
 import { TargetError, type Cluster, type RunningCluster } from '../target';
 import { scenarios } from '.';
-import { minutesLeft, runScenarioList, lowMemoryWarning } from './runScenarios';
+import { runScenarioList, lowMemoryWarning } from './runScenarios';
+import { scenarioOf } from './scenario';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-play-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
@@ -59,11 +61,38 @@ it('runScenarioList connects to unresponsive endpoints only once for all scenari
   expect(lines.filter((line) => line.includes('unknown'))).toHaveLength(1);
 });
 
-it('minutesLeft estimates how long the remaining tests will take', () => {
-  const [timed, fixed] = [{ seconds: 15, tags: ['timed'] }, { seconds: 240 }] as const;
-  expect(minutesLeft([timed, timed], 105, false)).toBe(4);
-  expect(minutesLeft([timed, fixed], 105, false)).toBe(6);
-  expect(minutesLeft([timed, fixed], 30, true)).toBeLessThan(4);
+it('a deadline shortens fixed scenarios, and gives the timed ones the rest', async () => {
+  const settings: object[] = [];
+  const scenario = (name: string, seconds: number, tags: 'timed'[] = []) =>
+    scenarioOf({
+      name,
+      promise: name,
+      needs: [],
+      seconds,
+      tags,
+      run: (_, { seconds: given, isShort }) => {
+        settings.push({ name, minutes: tags.length > 0 ? Math.round(given / 60) : 0, isShort });
+        return Promise.resolve([]);
+      },
+    });
+  const runWithin = async (deadlineSeconds: number) => {
+    await runScenarioList({
+      scenarios: [scenario('fixed', 480), scenario('timed', 1, ['timed'])],
+      seed: 'x',
+      directory: DIRECTORY,
+      deadlineSeconds,
+      makeCluster: () => Promise.resolve(stubCluster('http://127.0.0.1:1')),
+    });
+    return settings.splice(0);
+  };
+  expect(await runWithin(1_200)).toEqual([
+    { name: 'timed', minutes: 11, isShort: false },
+    { name: 'fixed', minutes: 0, isShort: false },
+  ]);
+  expect(await runWithin(600)).toEqual([
+    { name: 'timed', minutes: 6, isShort: true },
+    { name: 'fixed', minutes: 0, isShort: true },
+  ]);
 });
 
 it('lowMemoryWarning warns when a local etcd may need more memory than is free', () => {

@@ -1,71 +1,103 @@
 /** Runs scenarios in turn. An error in one never prevents the next; skipped ones are listed. */
 import { join } from 'node:path';
 
-import { skipped, requireEvidence, type CheckResult } from '../../reports';
+import { inconclusive, skipped, requireEvidence, type CheckResult } from '../../reports';
+import { sum } from '../../src/basics/lists';
 import type { ChaosResult } from '../options';
+import { Scheduler, type Job, type Slot } from '../schedule/scheduler';
 import {
   hasTag,
   notRunResult,
   runTest,
   stoppedResult,
+  stopReasonOf,
   type RunTestOptions,
   type Stage,
 } from '../stage';
 import { memoryCap, REFERENCE_BYTES_MAX } from '../stage/memory';
 import { TargetError, type Cluster } from '../target';
-import type { LongTest, Scenario } from './scenario';
+import type { Scenario } from './scenario';
 import { MIB } from '../../src/basics/sizes';
 
 export interface RunScenariosOptions extends RunTestOptions {
   readonly scenarios: readonly Scenario[];
   readonly directory: string;
-  /** Total duration of all tests with the tag `timedTests`; each gets an equal share. */
-  readonly seconds: number;
+  /** Total duration of all tests with the tag `timed`; each gets an equal share. Default 0. */
+  readonly seconds?: number;
+  /** The time from now until the run must have ended. Timed tests get what the others leave. */
+  readonly deadlineSeconds?: number | undefined;
   readonly onScenario?: (scenario: Scenario, results: readonly ChaosResult[]) => void;
 }
 
 /** Fraction of its usual duration that a fixed-length test takes in a short run. */
 const SHORT_RUN_SHARE = 0.375;
+/** Fixed-length tests run in their short form if they would take more of a deadline than this. */
+const FIXED_SHARE_MAX = 0.6;
+/** The share of a timed test's slot that is kept for reading back and checking a long history. */
+const CHECK_SHARE = 0.05;
 
-/** Runs the scenarios and returns the results of all their tests, in order. */
+function isTimed({ tests }: Scenario): boolean {
+  return hasTag(tests[0]!, 'timed');
+}
+
+/** Runs the scenarios, one at a time, and returns the results of all their tests. */
 export async function runScenarioList(
   options: RunScenariosOptions,
 ): Promise<readonly ChaosResult[]> {
-  const { scenarios, seed, signal, isShort = false } = options;
-  const testsFrom = (i: number) => scenarios.slice(i).flatMap(({ tests }) => tests);
-  const timedTests = testsFrom(0).filter((test) => hasTag(test, 'timed'));
-  const seconds = options.seconds / Math.max(1, timedTests.length);
-  const results: ChaosResult[] = [];
-  let deadReason: string | undefined;
-  for (const [i, scenario] of scenarios.entries()) {
-    const { name, promise } = scenario;
-    const skipReason = signal?.aborted ? 'the run was interrupted' : deadReason;
-    const left = minutesLeft(testsFrom(i), seconds, isShort);
-    const onProgress = (text: string) =>
-      options.onProgress?.(`${i + 1} of ${scenarios.length}, about ${left} min left: ${text}`);
-    const onDead = (reason: string) => (deadReason = reason);
-    const check = { id: 'played', title: promise };
-    const batch =
-      skipReason === undefined
-        ? await runScenario(scenario, { ...options, seconds, onProgress }, onDead)
-        : [notRunResult({ name, seed }, undefined, skipped(check, skipReason))];
-    results.push(...batch);
-    options.onScenario?.(scenario, batch);
-  }
-  return results;
+  const { scenarios, deadlineSeconds = Infinity } = options;
+  const scheduler = new Scheduler({ ...options, isSerial: true });
+  const fixed = scenarios.filter((scenario) => !isTimed(scenario));
+  const fixedSeconds = sum(fixed.flatMap(({ tests }) => tests.map(({ seconds }) => seconds)));
+  const share = fixed.length === scenarios.length ? 1 : FIXED_SHARE_MAX;
+  const mustShorten = options.isShort !== true && fixedSeconds > share * deadlineSeconds;
+  const note = 'To meet --minutes, the scenarios with a fixed amount of data ran as with --short.';
+  const results = queueScenarios(scheduler, { ...options, ...(mustShorten && { isShort: true }) });
+  await scheduler.run();
+  return results().map((result, i) =>
+    mustShorten && i === 0 ? { ...result, notes: [...result.notes, note] } : result,
+  );
 }
 
-/** Estimates how long these tests will take, counting the first one in full. */
-export function minutesLeft(
-  tests: readonly Pick<LongTest, 'seconds' | 'tags'>[],
-  timedSeconds: number,
-  isShort: boolean,
-): number {
-  const share = isShort ? SHORT_RUN_SHARE : 1;
-  const seconds = tests.map((test) =>
-    hasTag(test, 'timed') ? timedSeconds + test.seconds : share * test.seconds,
-  );
-  return Math.max(1, Math.round(seconds.reduce((sum, duration) => sum + duration, 0) / 60));
+/** Queues a job for each scenario, and returns a function that gives all results, in order. */
+export function queueScenarios(
+  scheduler: Scheduler,
+  options: RunScenariosOptions,
+): () => readonly ChaosResult[] {
+  const { scenarios, seed, signal, isShort = false } = options;
+  const hasDeadline = options.deadlineSeconds !== undefined;
+  const timedSeconds = (options.seconds ?? 0) / Math.max(1, scenarios.filter(isTimed).length);
+  const results = new Map<Scenario, readonly ChaosResult[]>();
+  let deadReason: string | undefined;
+  const jobOf = (scenario: Scenario): Job => {
+    const usualSeconds = sum(scenario.tests.map(({ seconds }) => seconds));
+    const fixedSeconds = usualSeconds * (isShort ? SHORT_RUN_SHARE : 1);
+    const run = async ({ signal: stop, secondsLeft, report }: Slot): Promise<void> => {
+      if (deadReason !== undefined) return;
+      const spare = Math.max(0, (1 - CHECK_SHARE) * secondsLeft() - usualSeconds);
+      const seconds = hasDeadline ? spare : timedSeconds;
+      const settings = { ...options, seconds, signal: stop, onProgress: report };
+      results.set(scenario, await runScenario(scenario, settings, (text) => (deadReason = text)));
+      options.onScenario?.(scenario, results.get(scenario)!);
+    };
+    return isTimed(scenario)
+      ? {
+          name: scenario.name,
+          kind: 'generated',
+          seconds: timedSeconds + usualSeconds,
+          isElastic: true,
+          run,
+        }
+      : { name: scenario.name, kind: 'script', seconds: fixedSeconds, run };
+  };
+  scheduler.add(...scenarios.map(jobOf));
+  const notRun = ({ name, promise }: Scenario): ChaosResult => {
+    const check = { id: 'played', title: promise };
+    const reason = deadReason ?? scheduler.leftOutReason;
+    const isSkipped = deadReason !== undefined || signal?.aborted === true;
+    const result = isSkipped ? skipped(check, reason) : inconclusive(check, {}, reason);
+    return notRunResult({ name, seed }, undefined, result);
+  };
+  return () => scenarios.flatMap((scenario) => results.get(scenario) ?? notRun(scenario));
 }
 
 async function runScenario(
@@ -76,6 +108,12 @@ async function runScenario(
   const { seed, signal, isShort } = options;
   const results: ChaosResult[] = [];
   for (const [i, test] of scenario.tests.entries()) {
+    if (i > 0 && signal?.aborted) {
+      const check = { id: 'played', title: test.promise };
+      const result = inconclusive(check, {}, stopReasonOf(signal));
+      results.push(notRunResult({ name: test.name, seed }, undefined, result));
+      continue;
+    }
     const freeBytes = process.availableMemory();
     const onNotice = (text: string) => options.onNotice?.(`${test.name}: ${text}`);
     options.onProgress?.(`${test.name}: starting`);
@@ -102,7 +140,7 @@ async function runScenario(
     const isNotReady = stop?.error instanceof TargetError && stop.error.code === 'notReady';
     if (isNotReady && target?.description.target === 'endpoints')
       onDead('the endpoints did not respond');
-    if (stage === undefined || signal?.aborted) break;
+    if (stage === undefined) break;
   }
   return results;
 }

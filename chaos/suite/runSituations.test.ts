@@ -13,11 +13,16 @@ import {
   Unsupported,
   type TestVerdict,
 } from '../stage';
-import { stubCluster } from '../stage/testing';
+import { hangInScript } from '../stage/hangs';
+import { stubCluster, stubStatus } from '../stage/testing';
 import type { Cluster, UnexpectedExit } from '../target';
 import { pause } from '../wait';
-import { runSituations, type RunSituationsOptions } from './runSituations';
+import { Scheduler } from '../schedule/scheduler';
+import { runSituations, SituationJobs, type SituationsOptions } from './runSituations';
 import type { Situation } from './situation';
+
+// No server listens behind the stubs, which must not count as a hang.
+jest.mock('../stage/hangs', () => ({ hangInScript: jest.fn() }));
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-situations-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
@@ -55,9 +60,26 @@ function situation(script: Situation['run'], overrides: Partial<Situation> = {})
 async function runAll(
   situations: readonly Situation[],
   stub: StubOptions = {},
-  overrides: Partial<RunSituationsOptions> = {},
+  overrides: Partial<SituationsOptions> = {},
 ): Promise<readonly PropertyResult[]> {
-  return runSituations({
+  return runSituations(optionsOf(situations, stub, overrides));
+}
+
+/** Runs the tests with a scheduler whose deadline is reached when `reachDeadline` is called. */
+async function runToDeadline(tests: (reach: () => void) => Situation[], stub: StubOptions = {}) {
+  const scheduler = new Scheduler();
+  const reach = () => void jest.spyOn(scheduler, 'secondsLeft', 'get').mockReturnValue(0);
+  const jobs = new SituationJobs(scheduler, optionsOf(tests(reach), stub, {}));
+  await scheduler.run();
+  return jobs.outcome();
+}
+
+function optionsOf(
+  situations: readonly Situation[],
+  stub: StubOptions,
+  overrides: Partial<SituationsOptions>,
+): SituationsOptions {
+  return {
     situations,
     seconds: 100,
     seed: 'test',
@@ -65,7 +87,7 @@ async function runAll(
     makeCluster: () => Promise.resolve(stubTarget(stub)),
     signal: new AbortController().signal,
     ...overrides,
-  });
+  };
 }
 
 const failing = situation((stage) => {
@@ -232,37 +254,21 @@ describe('inconclusive runs of a repeated test', () => {
   });
 });
 
-it('tests for known defects run first, then their repeats, then all other tests', async () => {
-  const order: string[] = [];
-  const failsAt = (name: string, failingRun: number): Situation => {
-    const run = (): Promise<TestVerdict> => {
-      order.push(name);
-      const shouldFail = order.filter((item) => item === name).length >= failingRun;
-      return Promise.resolve(shouldFail ? violation('a', 'b') : pass({ things: 1 }));
-    };
-    // Tests tagged `measured` run one at a time, which makes the order deterministic.
-    return situation(run, { name, tags: ['measured'] });
-  };
-  // Borrow the names of two real tests for known etcd bugs, since those are scheduled first.
-  const [reliable, flaky] = ['watch-from-minus-one', 'watch-from-compaction'];
-  await runSituations({
-    situations: [failsAt(reliable, 1), failsAt(flaky, 3), failsAt('new', 9)],
-    isExpectedToFail: ({ name }) => name !== 'new',
-    seconds: 10_000,
-    seed: 'test',
-    directory: DIRECTORY,
-    makeCluster: () => Promise.resolve(stubTarget({})),
-    signal: new AbortController().signal,
-    onProgress: () => undefined,
-  });
-  expect(order).toEqual([reliable, flaky, flaky, flaky, reliable, flaky, 'new']);
-});
-
 it('runSituations stops when the store fails to start several times in a row', async () => {
   const many = Array.from({ length: 50 }, (_, i) => ({ ...failing, name: `s${i}` }));
   const results = await runAll(many, { startError: 'no leader' });
   expect(results.length).toBeLessThan(40);
   expect(results.at(-1)!.reason).toMatch(/could not be started \d+ times in a row: .*s49$/);
+});
+
+it('a hang without a fault is one finding, and soon ends the situations', async () => {
+  const hang = violation('silence', 'a response', { kind: findingKinds.hang, isShared: true });
+  jest.mocked(hangInScript).mockResolvedValue(hang);
+  const timesOut = situation(() => Promise.reject(new Error('timeout')));
+  const many = Array.from({ length: 50 }, (_, i) => ({ ...timesOut, name: `s${i}` }));
+  const properties = await runAll(many).finally(() => jest.mocked(hangInScript).mockReset());
+  expect(diagnose({ properties }).map(({ signature }) => signature)).toEqual(['hang']);
+  expect(properties.at(-1)!.reason).toMatch(/the store hangs even without a fault: .*s49$/);
 });
 
 it('a failure is inconclusive if a watch was disconnected from a healthy member', async () => {
@@ -295,39 +301,39 @@ describe('tests that do not fit the time budget', () => {
     expect(results[1]!.reason).toContain('long');
   });
 
-  it('are named to the caller, unless the store does not support them', async () => {
-    const onLeftOut = jest.fn();
-    await runAll([situation(script), longTest, unsupported], {}, { onLeftOut });
-    await runAll([situation(script)], {}, { onLeftOut });
-    expect(onLeftOut.mock.calls).toEqual([[[longTest]]]);
+  it('are named in a note, unless the store does not support them', async () => {
+    const { notes } = await runToDeadline(() => [situation(script), longTest, unsupported]);
+    expect(notes).toEqual([expect.stringMatching(/^Did not run long, /)]);
   });
 
-  it('include a test that a strict budget had to stop', async () => {
-    const hanging = situation((stage) => stage.until('ever', () => false, 60_000).then(script), {
-      seconds: 0.01,
-    });
-    const results = await runAll([hanging], {}, { seconds: 1, isStrict: true });
-    expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
-  });
-
-  it('include a test that returned a failure only because it was stopped', async () => {
-    const run: Situation['run'] = ({ signal }) =>
-      pause(60_000, signal).then(() => violation('no event', 'an event'));
-    const test = situation(run, { seconds: 0.01 });
-    const results = await runAll([test], {}, { seconds: 1, isStrict: true });
+  it('include a test that returned a failure only because the deadline stopped it', async () => {
+    const { results } = await runToDeadline((reach) => [
+      situation(({ signal }) => {
+        reach();
+        return pause(60_000, signal).then(() => violation('no event', 'an event'));
+      }),
+    ]);
     expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
   });
 
   it('exclude a test that had failed in time, but was still closing its cluster', async () => {
-    const stub = { onDispose: () => pause(2_000) };
-    const test = { ...failing, seconds: 0.01 };
-    const results = await runAll([test], stub, { seconds: 1.5, isStrict: true });
+    let reachDeadline!: () => void;
+    const stub = { onDispose: () => (reachDeadline(), pause(500)) };
+    const { results } = await runToDeadline((reach) => ((reachDeadline = reach), [failing]), stub);
     expect(results.map(({ verdict }) => verdict)).toEqual(['fail']);
+  });
+
+  it('make a generated test inconclusive, since a script cannot replace it', async () => {
+    const { results } = await runToDeadline((reach) => {
+      reach();
+      return [situation(script, { tags: ['search'] })];
+    });
+    expect(results).toMatchObject([{ id: 'situations/one', verdict: 'unknown' }]);
   });
 });
 
 describe('a run without a time budget', () => {
-  const runWhole = (tests: readonly Situation[], overrides: Partial<RunSituationsOptions> = {}) =>
+  const runWhole = (tests: readonly Situation[], overrides: Partial<SituationsOptions> = {}) =>
     runAll(tests, {}, { seconds: undefined, ...overrides });
   const [ok, timeout] = [pass({ things: 1 }), noVerdict('timed out')];
 
@@ -341,19 +347,28 @@ describe('a run without a time budget', () => {
     ]);
   });
 
-  it('repeats a test that failed, was inconclusive, or missed a known defect', async () => {
-    const countsOf = async (test: Situation, isExpected = false) =>
-      (await runWhole([test], { isExpectedToFail: () => isExpected }))[0]!.evidence.counts;
+  it('repeats a test that failed, was inconclusive, or declares that it races', async () => {
+    const countsOf = async (test: Situation) => (await runWhole([test]))[0]!.evidence.counts;
     expect(await countsOf(failing)).toEqual({ played: 2, failed: 2 });
     expect(await countsOf(stubTest(timeout, timeout))).toMatchObject({ played: 3, things: 1 });
-    const late = stubTest(ok, ok, violation('a', 'b'));
-    expect(await countsOf(late, true)).toEqual({ played: 4, failed: 1 });
-    expect(await countsOf({ ...stubTest(), tags: ['search'] }, true)).toEqual({ things: 1 });
+    expect(await countsOf({ ...stubTest(), runs: 3 })).toEqual({ played: 3, things: 1 });
+    const late = { ...stubTest(ok, ok, violation('a', 'b')), runs: 3 };
+    expect(await countsOf(late)).toEqual({ played: 4, failed: 1 });
   });
 
-  it('does not repeat a failure that matches an upstream issue', async () => {
-    const [result] = await runWhole([failing], { isReportedUpstream: () => true });
-    expect(result).toMatchObject({ verdict: 'fail', evidence: { counts: { played: 1 } } });
+  it('runs a test equally often, whether or not it finds a known bug of this store', async () => {
+    const description = { target: 'etcd', how: 'in this test', memberCount: 1 };
+    const status = () => Promise.resolve({ ...stubStatus, version: '3.4.23' });
+    const makeCluster = () =>
+      Promise.resolve(stubCluster('http://127.0.0.1:1', { description, status }));
+    const tests = [stubTest(), failing].flatMap((test, i) =>
+      [['progress-while-behind', 'watch-from-minus-one'][i]!, `new-${i}`].map((name) => ({
+        ...test,
+        name,
+      })),
+    );
+    const results = await runWhole(tests, { makeCluster });
+    expect(results.map(({ evidence }) => evidence.counts!['played'] ?? 1)).toEqual([1, 1, 2, 2]);
   });
 
   it('goes on if only the cluster of the first test cannot start', async () => {
@@ -362,24 +377,6 @@ describe('a run without a time budget', () => {
       makeCluster: (_, { tls }) => Promise.resolve(stubTarget(tls ? { startError: 'no TLS' } : {})),
     });
     expect(results.map(({ verdict }) => verdict)).toEqual(['unknown', 'ok']);
-  });
-
-  it('runs measured tests alone, and the others side by side', async () => {
-    const events: string[] = [];
-    const logged = (name: string, tags: Situation['tags'] = []): Situation => {
-      const run: Situation['run'] = async (stage) => {
-        events.push(`${name} starts`);
-        if (tags.length > 0) await stage.sleep(20);
-        else await stage.until('both', () => events.length >= 7, 60_000);
-        events.push(`${name} ends`);
-        return ok;
-      };
-      return situation(run, { name, tags });
-    };
-    const tests = [logged('a'), logged('m', ['measured']), logged('b'), logged('n', ['measured'])];
-    await runWhole(tests, { onMeasured: () => events.push('measured') });
-    expect(events.slice(0, 5)).toEqual(['m starts', 'm ends', 'n starts', 'n ends', 'measured']);
-    expect(events.slice(5, 7).sort()).toEqual(['a starts', 'b starts']);
   });
 });
 

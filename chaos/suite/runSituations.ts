@@ -1,157 +1,183 @@
 /**
- * Runs situations (short, targeted tests), each on its own cluster. Those tagged `measured` run
- * first and alone. The others run side by side, as many as the CPUs allow (`admission.ts`).
+ * Turns situations (short, targeted tests) into jobs for the scheduler, and collects their results.
+ *
+ * Invariant: how often a situation runs depends on the situation and on its own outcomes, and never
+ * on which store it is or on what is known about that store.
  */
 import { join } from 'node:path';
 
-import { skipped, type CheckResult } from '../../reports';
-import { counted } from '../../src/basics/words';
-import { clusterOptionsOf, type RunTestOptions } from '../stage';
+import { inconclusive, skipped, type CheckResult } from '../../reports';
+import { counted, listed } from '../../src/basics/words';
+import { Scheduler, type Budget, type Job, type Slot } from '../schedule/scheduler';
+import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../target';
-import { pause } from '../wait';
-import { Admission, SAMPLE_MS } from './admission';
-import type { Situation } from './situation';
-import { hasFailed, isInconclusive, situationResults } from './situationResults';
-import { runSituation, type SituationRun } from './situationRun';
-import { isMeasured, prioritiesOf, secondsOf, startOrder, type RepeatOptions } from './timetable';
+import { checkOf, needsMinutes, type Situation } from './situation';
+import { hasFailed, hasPassed, isInconclusive, isSuspicious } from './situationResults';
+import { situationResults } from './situationResults';
+import { HANG_SIGNATURE, runSituation, type SituationRun } from './situationRun';
 
-export interface RunSituationsOptions
-  extends Omit<RunTestOptions, 'seconds' | 'onProgress'>, RepeatOptions {
-  /** The tests, in the order in which they get a share of a time budget. */
+export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onProgress'> {
   readonly situations: readonly Situation[];
-  /** Whether tests that are still running at the end of the budget are stopped. Default false. */
-  readonly isStrict?: boolean;
   readonly directory: string;
-  readonly signal: AbortSignal;
+  /**
+   * Time budget for the scripts. Those that do not fit are left out, and spare time goes to
+   * repeating those that passed. Default: only the scheduler's deadline applies.
+   */
+  readonly seconds?: number | undefined;
+  /** Whether the situations that need minutes run even without a time limit. Default false. */
+  readonly includesLong?: boolean;
   /** Runs one test once. Default: in this process. */
   readonly runOnce?: typeof runSituation;
-  /** Called several times a second, with the tests that have run at least once. */
-  readonly onProgress?: (finished: readonly Situation[]) => void;
-  /** Called when the measured tests are over, so that other work no longer disturbs them. */
-  readonly onMeasured?: () => void;
-  /** Called with the tests that this store supports, but that there was no time for. */
-  readonly onLeftOut?: (situations: readonly Situation[]) => void;
+  /** Called with the results of a situation after each run that failed. */
+  readonly onFailure?: (name: string, results: readonly CheckResult[]) => void;
 }
 
-/** The store is given up after this many failed starts, unless one of its clusters has started. */
-const START_FAILURES_MAX = 3;
-/** The least share of a time budget for the measured tests, which cannot share their time. */
-const MEASURED_SHARE_MIN = 0.2;
-
-export async function runSituations(
-  options: RunSituationsOptions,
-): Promise<readonly CheckResult[]> {
-  const { situations, seconds = Infinity } = options;
-  const startMs = performance.now();
-  const runner = new Runner(options, startMs + seconds * 1_000);
-  const ordered = startOrder(situations, options);
-  const measured = ordered.filter(isMeasured);
-  const share = Math.max(MEASURED_SHARE_MIN, secondsOf(measured) / secondsOf(ordered) || 0);
-  await runner.run(measured, (running) => running === 0, startMs + share * seconds * 1_000);
-  options.onMeasured?.();
-  const admission = new Admission();
-  const others = ordered.filter((test) => !isMeasured(test));
-  await runner.run(others, (running) => admission.admits(running));
-
-  const { history, stopReason } = runner;
-  const results = situations.flatMap((test) =>
-    history.has(test) ? situationResults(test, history.get(test)!) : [],
-  );
-  const notRun = situations.filter((test) => !history.has(test));
-  if (notRun.length === 0) return results;
-  const supported = stopReason === undefined ? await filterSupported(notRun, options) : [];
-  if (supported.length > 0) options.onLeftOut?.(supported);
-  return [...results, leftOutResult(notRun, stopReason)];
+export interface SituationsOutcome {
+  readonly results: readonly CheckResult[];
+  /** Says which situations did not run, and how to run them. */
+  readonly notes: readonly string[];
 }
 
-class Runner {
-  readonly history = new Map<Situation, readonly SituationRun[]>();
-  private readonly deadline = new AbortController();
+/** The most runs of a test in spare time; further runs are unlikely to find a defect. */
+const SPARE_RUNS_MAX = 5;
+/** A test that is inconclusive, as on a busy machine, runs up to this many times. */
+const INCONCLUSIVE_TRIES = 3;
+/** No more scripts start after this many could not start their cluster, or met a hung member. */
+const BROKEN_TESTS_MAX = 3;
+/** More names than this would bury the findings. The report lists them all. */
+const NAMES_MAX = 6;
+
+/** Runs only situations, with a scheduler of their own. */
+export async function runSituations(options: SituationsOptions): Promise<readonly CheckResult[]> {
+  const scheduler = new Scheduler({ signal: options.signal });
+  const jobs = new SituationJobs(scheduler, options);
+  await scheduler.run();
+  return (await jobs.outcome()).results;
+}
+
+export class SituationJobs {
+  private readonly history = new Map<Situation, readonly SituationRun[]>();
+  private readonly jobs = new Set<Job>();
+  private readonly budget: Budget | undefined;
+  private readonly hasTimeLimit: boolean;
   /** The tests whose clusters did not start. They are retried once another cluster has. */
   private readonly unstarted = new Set<Situation>();
+  private readonly hung = new Set<Situation>();
   private hasStartedCluster = false;
 
   constructor(
-    private readonly options: RunSituationsOptions,
-    private readonly endMs: number,
-  ) {}
-
-  get stopReason(): string | undefined {
-    if (this.options.signal.aborted) return 'the run was interrupted';
-    return this.hasStartedCluster || this.unstarted.size < START_FAILURES_MAX
-      ? undefined
-      : `the store could not be started ${this.unstarted.size} times in a row`;
+    private readonly scheduler: Scheduler,
+    private readonly options: SituationsOptions,
+  ) {
+    const { situations, seconds, includesLong = false } = options;
+    this.budget = seconds === undefined ? undefined : { seconds };
+    const limitSeconds = Math.min(seconds ?? Infinity, scheduler.secondsLeft);
+    this.hasTimeLimit = limitSeconds < Infinity;
+    const longestFirst = situations
+      .filter((test) => !needsMinutes(test) || includesLong || this.hasTimeLimit)
+      .toSorted((a, b) => b.seconds - a.seconds);
+    // Without a limit, no long test may run on alone at the end. With one, most tests should fit.
+    const long = longestFirst.filter((test) => needsMinutes(test) || !this.hasTimeLimit);
+    const short = longestFirst.filter((test) => !long.includes(test));
+    short.sort((a, b) => a.seconds - b.seconds);
+    for (const test of [...long, ...short])
+      this.queue(test, hasTag(test, 'search') ? 'generated' : 'script');
   }
 
-  /** Runs the tests until none needs another run, or none would end by `endMs`. */
-  async run(
-    tests: readonly Situation[],
-    admits: (runningCount: number) => boolean,
-    endMs = this.endMs,
-  ): Promise<void> {
-    const priorities = prioritiesOf(this.options);
-    const running = new Map<Situation, Promise<unknown>>();
-    const next = (): Situation | undefined => {
-      if (this.stopReason !== undefined) return undefined;
-      const fitting = tests.filter(
-        (test) =>
-          !running.has(test) &&
-          (this.hasStartedCluster || !this.unstarted.has(test)) &&
-          performance.now() + test.seconds * 1_000 <= endMs,
-      );
-      return priorities.flatMap((shouldRun) =>
-        fitting.filter((test) => shouldRun(test, this.history.get(test) ?? [])),
-      )[0];
-    };
-    for (let test = next(); test !== undefined || running.size > 0; test = next()) {
-      if (test !== undefined && admits(running.size)) {
-        const started = test;
-        running.set(
-          started,
-          this.runOnce(started).finally(() => running.delete(started)),
-        );
-      } else {
-        await Promise.race([...running.values(), pause(SAMPLE_MS)]);
-      }
-      if (this.options.isStrict === true && performance.now() > this.endMs) this.deadline.abort();
-      this.options.onProgress?.([...this.history.keys()]);
-    }
-  }
-
-  private async runOnce(test: Situation): Promise<void> {
-    const { options, deadline } = this;
-    const { runOnce = runSituation } = options;
-    const runs = this.history.get(test) ?? [];
-    const run = await runOnce(test, runs.length + 1, {
-      ...testOptionsOf(options),
-      signal: AbortSignal.any([options.signal, deadline.signal]),
+  /** Returns the results. Call this when the scheduler has ended. */
+  async outcome(): Promise<SituationsOutcome> {
+    const { history, options } = this;
+    const reason = this.brokenReason ?? this.scheduler.leftOutReason;
+    const results = options.situations.flatMap((test) => {
+      if (history.has(test)) return situationResults(test, history.get(test)!);
+      return hasTag(test, 'search') ? [inconclusive(checkOf(test), {}, reason)] : [];
     });
+    const notRun = options.situations.filter((one) => !history.has(one) && !hasTag(one, 'search'));
+    if (notRun.length === 0) return { results, notes: [] };
+    const isForTime = this.brokenReason === undefined && options.signal?.aborted !== true;
+    return {
+      results: [...results, leftOutResult(notRun, isForTime ? undefined : reason)],
+      notes: isForTime ? leftOutNotes(await filterSupported(notRun, options)) : [],
+    };
+  }
+
+  private get brokenReason(): string | undefined {
+    const { unstarted, hung } = this;
+    if (hung.size >= BROKEN_TESTS_MAX) return 'the store hangs even without a fault';
+    return this.hasStartedCluster || unstarted.size < BROKEN_TESTS_MAX
+      ? undefined
+      : `the store could not be started ${unstarted.size} times in a row`;
+  }
+
+  private queue(test: Situation, kind: Job['kind']): void {
+    const job: Job = {
+      name: test.name,
+      kind,
+      seconds: test.seconds,
+      isAlone: hasTag(test, 'measured'),
+      isOptional: kind !== 'generated',
+      budget: kind === 'generated' ? undefined : this.budget,
+      run: (slot) => this.runOnce(test, slot),
+    };
+    this.jobs.add(job);
+    this.scheduler.add(job);
+  }
+
+  private async runOnce(test: Situation, { signal, report }: Slot): Promise<void> {
+    const { options, unstarted } = this;
+    const { runOnce = runSituation } = options;
+    const earlier = this.history.get(test) ?? [];
+    const settings = { ...options, seconds: 0, signal, onProgress: report };
+    const run = await runOnce(test, earlier.length + 1, settings);
     // A test that the deadline cut short proves nothing, so it counts as not run.
-    if (deadline.signal.aborted && run.isInterrupted && !hasFailed(run)) return;
-    this.history.set(test, [...runs, run]);
-    if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement) {
+    if (run.isInterrupted && !hasFailed(run) && options.signal?.aborted !== true) return;
+    const runs = [...earlier, run];
+    this.history.set(test, runs);
+    if (hasFailed(run)) options.onFailure?.(test.name, situationResults(test, runs));
+    if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement)
       options.onNotice?.(`${test.name}: a run was inconclusive: ${run.judgement.reason}`);
-    }
-    if (run.failedToStart) this.unstarted.add(test);
-    else if (run.judgement.verdict !== 'skipped') this.hasStartedCluster = true;
+    if (run.failures.some(({ finding }) => finding.signature === HANG_SIGNATURE))
+      this.hung.add(test);
+    if (!run.failedToStart && run.judgement.verdict !== 'skipped') this.hasStartedCluster = true;
+    unstarted.add(test);
+    if (this.hasStartedCluster) {
+      for (const waiting of unstarted) this.queueNextRun(waiting);
+      unstarted.clear();
+    } else if (!run.failedToStart) unstarted.delete(test);
+    if (this.brokenReason !== undefined) this.scheduler.drop((job) => this.jobs.has(job));
+  }
+
+  private queueNextRun(test: Situation): void {
+    const runs = this.history.get(test)!;
+    if (needsAnotherRun(test, runs)) return this.queue(test, 'script');
+    const isWorthRepeating =
+      runs.length < SPARE_RUNS_MAX &&
+      !runs.some(hasFailed) &&
+      !hasTag(test, 'measured') &&
+      runs.some((run) => hasPassed(run) || isSuspicious(run));
+    if (this.hasTimeLimit && isWorthRepeating) this.queue(test, 'repeat');
   }
 }
 
-function testOptionsOf(options: RunSituationsOptions): RunTestOptions & { directory: string } {
-  return { ...options, seconds: 0, onProgress: undefined };
+function needsAnotherRun(test: Situation, runs: readonly SituationRun[]): boolean {
+  // A script's first failure is reproduced once. A search has repeated its attempts by itself.
+  if (runs.some(hasFailed))
+    return runs.findIndex(hasFailed) === runs.length - 1 && !hasTag(test, 'search');
+  if (runs.every(isInconclusive)) return runs.length < INCONCLUSIVE_TRIES;
+  return runs.some(hasPassed) && runs.length < (test.runs ?? 1);
 }
 
 /** Returns the tests whose required capabilities the target has. */
 async function filterSupported(
   situations: readonly Situation[],
-  options: RunSituationsOptions,
+  options: SituationsOptions,
 ): Promise<readonly Situation[]> {
   const { makeCluster, directory } = options;
   const targets = new Map<string, Promise<Cluster | undefined>>();
   const supported: Situation[] = [];
   for (const test of situations) {
     const { name, needs } = test;
-    const cluster = clusterOptionsOf(test, testOptionsOf(options));
+    const cluster = clusterOptionsOf(test, { ...options, seconds: 0 });
     const key = JSON.stringify(cluster);
     const pending =
       targets.get(key) ?? makeCluster(join(directory, name), cluster).catch(() => undefined);
@@ -170,4 +196,16 @@ function leftOutResult(notRun: readonly Situation[], stopReason: string | undefi
   const names = notRun.map(({ name }) => name).join(', ');
   const summary = stopReason === undefined ? `no time for ${title}` : `${title}: ${stopReason}`;
   return skipped({ id: 'situations/left-out', title }, `${cause}: ${names}`, summary);
+}
+
+export function leftOutNotes(leftOut: readonly Situation[]): readonly string[] {
+  const short = leftOut.filter((test) => !needsMinutes(test)).map(({ name }) => name);
+  const shortNote =
+    `No time for ${counted(short.length, 'situation')}: ${listed(short, NAMES_MAX)}. ` +
+    'A run without --minutes or --situation-seconds includes every short situation.';
+  const longNotes = leftOut.filter(needsMinutes).map(({ name, seconds }) => {
+    const minutes = Math.ceil(seconds / 60);
+    return `Did not run ${name}, which takes ${minutes} minutes. Use --situation ${name}.`;
+  });
+  return [...(short.length > 0 ? [shortNote] : []), ...longNotes];
 }

@@ -12,7 +12,17 @@ export interface FailureMeaning extends Pick<
   readonly isSentByKubernetes: boolean;
 }
 
-export interface Situation extends ClusterTest, FailureMeaning {}
+export interface Situation extends ClusterTest, FailureMeaning {
+  /** How often a test that passes is run, because its steps race with the store. Default 1. */
+  readonly runs?: number;
+}
+
+/** A situation that takes this long runs only if it is named, or if a time limit covers it. */
+const LONG_SECONDS = 120;
+
+export function needsMinutes({ seconds }: Pick<ClusterTest, 'seconds'>): boolean {
+  return seconds >= LONG_SECONDS;
+}
 
 export function checkOf(situation: Situation): Check {
   const { name, promise: title, kind = name, failureTitle, category, effect } = situation;

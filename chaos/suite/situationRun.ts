@@ -6,6 +6,7 @@ import { comparisonLines } from '../../reports';
 import { crashFinding, crashOf } from '../checks/crash';
 import { Random } from '../random';
 import {
+  hasTag,
   runTest,
   noVerdict,
   Unsupported,
@@ -19,11 +20,11 @@ import {
   type RunTestOptions,
   type Stage,
 } from '../stage';
+import { hangInScript } from '../stage/hangs';
 import type { UnexpectedExit } from '../target';
 import { crashExcerpt, hasLostPort, panicOf, REASON_BYTES } from '../targets/exitReason';
 import { fileTail } from '../targets/memberProcess';
 import { pause } from '../wait';
-import { hangAfterRestart } from './hangs';
 import { checkOf, type Situation } from './situation';
 
 /** The outcome of one run. It is plain data, since it may come from another process. */
@@ -37,6 +38,9 @@ export interface SituationRun {
   readonly isInterrupted: boolean;
   readonly seconds: number;
 }
+
+/** The signature of a member that hangs although the test did nothing to it. */
+export const HANG_SIGNATURE = findingKinds.hang.kind;
 
 /** Request timeout; generous, so that a busy machine alone does not make a request fail. */
 const TIMEOUT_MS = 5_000;
@@ -107,13 +111,16 @@ function withPostChecks(
   const run: ClusterTest['run'] = async (stage, context) => {
     try {
       const judgement = await situation.run(stage, context);
+      // A search has checked each of its attempts by itself, and knows how many it has made.
+      if (hasTag(situation, 'search')) return judgement;
       // An abort ends waits early, so a verdict that comes after it proves nothing.
       signal?.throwIfAborted();
+      if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;
       return judgement.verdict === 'fail' ? await confirmFailure(stage, judgement) : judgement;
     } catch (error) {
       if (error instanceof Unsupported || stage.signal.aborted) throw error;
       await pause(EXIT_NOTICE_MS, stage.signal);
-      const hang = await hangAfterRestart(stage);
+      const hang = await hangInScript(stage);
       if (hang === undefined) throw error;
       return hang;
     } finally {
@@ -140,9 +147,9 @@ function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedE
 }
 
 /** Returns the id that groups equal failures. All tests share one id for an ignored compaction. */
-function signatureOf({ name }: Situation, { kind }: FailVerdict): string {
+function signatureOf({ name }: Situation, { kind, isShared }: FailVerdict): string {
   if (kind === undefined) return name;
-  return kind === findingKinds.compactionIgnored ? kind.kind : `${name}:${kind.kind}`;
+  return isShared || kind === findingKinds.compactionIgnored ? kind.kind : `${name}:${kind.kind}`;
 }
 
 function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): ProvenFinding {

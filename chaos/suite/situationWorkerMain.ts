@@ -1,5 +1,6 @@
 /** The entry point of a process that runs situations for `situationWorkers.ts`. */
 import { situations } from '.';
+import { OutOfTime } from '../stage';
 import { makeTarget } from '../targets/makeTarget';
 import { runSituation } from './situationRun';
 import type { FromWorker, StartMessage, ToWorker } from './situationWorkers';
@@ -21,6 +22,7 @@ async function start({ name, attempt, target, settings }: StartMessage): Promise
     signal,
     makeCluster: (directory, options) => makeTarget(target, directory, options, signal),
     onNotice: (text) => send({ type: 'notice', name, text }),
+    onProgress: (text) => send({ type: 'progress', name, text }),
     onTarget: (report) => send({ type: 'target', name, target: report }),
   });
   controllers.delete(name);
@@ -29,7 +31,10 @@ async function start({ name, attempt, target, settings }: StartMessage): Promise
 
 process.on('message', (message: ToWorker) => {
   if (message.type === 'start') void start(message);
-  else controllers.get(message.name)?.abort(new Error('the test was stopped'));
+  else {
+    const reason = message.isOutOfTime ? new OutOfTime() : new Error('the test was stopped');
+    controllers.get(message.name)?.abort(reason);
+  }
 });
 // The exit handlers of the process registry remove any members and mounts that are left.
 process.on('disconnect', () => process.exit());

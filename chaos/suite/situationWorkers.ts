@@ -6,10 +6,10 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 
 import type { TargetReport } from '../../reports';
-import { noVerdict, type RunTestOptions } from '../stage';
+import { usableCores } from '../machine';
+import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
 import type { TargetChoice } from '../targets/makeTarget';
 import { nodeArgs } from '../targets/reaper';
-import { usableCores } from './admission';
 import type { runSituation, SituationRun } from './situationRun';
 
 /** The part of a test's options that can be sent to another process. */
@@ -24,10 +24,12 @@ export interface StartMessage {
 }
 
 /** A situation never runs twice at once, so its name identifies the run in each message. */
-export type ToWorker = StartMessage | { readonly type: 'abort'; readonly name: string };
+export type ToWorker =
+  | StartMessage
+  | { readonly type: 'abort'; readonly name: string; readonly isOutOfTime: boolean };
 
 export type FromWorker = { readonly name: string } & (
-  | { readonly type: 'notice'; readonly text: string }
+  | { readonly type: 'notice' | 'progress'; readonly text: string }
   | { readonly type: 'target'; readonly target: TargetReport }
   | { readonly type: 'end'; readonly run: SituationRun }
 );
@@ -53,11 +55,13 @@ export class SituationWorkers implements AsyncDisposable {
     const { seed, profile = 'etcd', memberCount, directory, signal } = options;
     const { child, receivers } = this.leastBusy();
     const send = (message: ToWorker): void => void child.send(message, () => undefined);
-    const abort = (): void => send({ type: 'abort', name });
+    const abort = (): void =>
+      send({ type: 'abort', name, isOutOfTime: signal?.reason instanceof OutOfTime });
     return new Promise((resolve) => {
       receivers.set(name, (message) => {
-        if (message.type === 'notice') options.onNotice?.(message.text);
-        else if (message.type === 'target') options.onTarget?.(message.target);
+        if (message.type === 'target') options.onTarget?.(message.target);
+        else if (message.type !== 'end')
+          options[message.type === 'notice' ? 'onNotice' : 'onProgress']?.(message.text);
         else {
           receivers.delete(name);
           signal?.removeEventListener('abort', abort);

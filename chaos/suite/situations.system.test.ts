@@ -23,13 +23,10 @@ async function verdicts(
 ): Promise<Readonly<Record<string, string>>> {
   const results = await runSituations({
     situations: situations.filter(({ name }) => names.includes(name)),
-    seconds: 10_000,
-    runsMax: 1,
     seed: 'test',
     directory,
     makeCluster: (dir, options) => makeTarget(choice, dir, options),
     signal: new AbortController().signal,
-    onProgress: () => undefined,
   });
   const summarize = ({ verdict, reason }: (typeof results)[number]): string =>
     verdict === 'ok' || verdict === 'fail' ? verdict : `${verdict}: ${reason}`;

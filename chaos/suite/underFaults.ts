@@ -2,27 +2,39 @@
  * Runs a workload while the nemesis injects random faults one at a time, then reads everything back
  * and checks the history. An interruption stops the workload, but not the checks.
  */
-import { skipped, type CheckResult } from '../../reports';
+import { asInconclusive, groupDigits, skipped, type CheckResult } from '../../reports';
+import { listed } from '../../src/basics/words';
 import { trustsProgress } from '../../src/kubernetes';
 import { skippedFaults } from '../checks/checkChaosRun';
-import { missingCapabilities } from '../faults/fault';
+import { missingCapabilities, type Fault } from '../faults/fault';
+import type { NemesisPlanOptions } from '../faults/nemesis';
 import type { ChaosOptions, ChaosProgress, ChaosResult } from '../options';
 import {
   notRunResult,
   runTest,
+  stopReasonOf,
   type Clients,
   type ClusterTest,
   type RunTestOptions,
   type Stage,
 } from '../stage';
+import { findHangs } from '../stage/hangs';
 import { clientOf } from '../storeClient';
 import { TargetError, type Cluster } from '../target';
 import { pause } from '../wait';
+import { Quota } from '../workloads/clients/quota';
 import { missingEtcdFeatures } from './validation/missingFeatures';
 
 /** Fault-free time after the last fault, since its damage may show only later. */
 const SETTLE_MS = 1_000;
 const PROGRESS_INTERVAL_MS = 250;
+/** The mean duration of a fault when the operations are counted: two elections. */
+const HOLD_MS = 2_000;
+/** Some faults of one member stop the whole store, so the wait for its responses has a limit. */
+const EXTRA_HOLD_MS_MAX = 3_000;
+/** Bounds a store that responds just often enough not to count as hung. */
+const COUNTED_WORK_MS_MAX = 900_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 type Work = Omit<ChaosOptions, 'target' | 'seed' | 'directory'>;
 
@@ -36,11 +48,11 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
     name,
     promise: workload.property,
     needs: workload.needs,
-    seconds: options.seconds,
+    seconds: options.seconds ?? 0,
     run: (stage) => underFaults(stage, options),
   };
   options.onProgress?.({ phase: 'starting', seconds: 0, operations: 0 });
-  return runUnderFaults(test, options.target, { ...options, onProgress: undefined });
+  return runUnderFaults(test, options.target, { ...options, seconds: 0, onProgress: undefined });
 }
 
 /** Like `runChaos`, but for any test in place of a workload. */
@@ -69,7 +81,7 @@ export function describeChaosProgress({
   fault,
 }: ChaosProgress): string {
   const faultText = fault === undefined ? '' : `, ${fault}`;
-  return `${phase}, ${seconds.toFixed(0)} s, ${operations} operations${faultText}`;
+  return `${phase}, ${seconds.toFixed(0)} s, ${groupDigits(operations)} operations${faultText}`;
 }
 
 /** Runs the workload under faults, then stops the cluster so that the checker has all the CPU. */
@@ -79,19 +91,23 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
     faults,
     onProgress = (now) => stage.progress(describeChaosProgress(now)),
   } = work;
-  const clients = stage.clients(workload, { ...work, isAlone: true });
+  using quota = new Quota();
+  const clients = stage.clients(workload, { ...work, isAlone: true, quota });
   const report: Report = (phase, fault) => {
-    const { seconds, operations } = clients;
-    onProgress({ phase, seconds, operations, ...(fault && { fault }) });
+    const { seconds } = clients;
+    onProgress({ phase, seconds, operations: quota.answered, ...(fault && { fault }) });
   };
   const stopSignals = [stage.signal, stage.cluster.part?.spent, clients.liveness.silenceSignal];
-  const earlyStop = AbortSignal.any(stopSignals.filter((signal) => signal !== undefined));
+  const signal = AbortSignal.any(stopSignals.filter((one) => one !== undefined));
+  signal.addEventListener('abort', () => quota[Symbol.dispose]());
+  if (signal.aborted) quota[Symbol.dispose]();
   await clients.scope();
-  await injectFaults(stage, clients, { ...work, signal: earlyStop }, report);
-  if (earlyStop.aborted) {
-    const reason = stage.signal.aborted ? '' : `: ${(earlyStop.reason as Error).message}`;
+  const possible = faults.filter((kind) => missingCapabilities(kind, stage.target).length === 0);
+  await injectFaults(stage, clients, { ...work, faults: possible, quota, signal }, report);
+  const stopReason = stage.signal.aborted ? stopReasonOf(stage.signal) : messageOf(signal);
+  if (stopReason !== undefined) {
     const after = `after ${clients.seconds.toFixed(1)} s of work`;
-    stage.notes.push(`${stage.options.name} was stopped early, ${after}${reason}`);
+    stage.notes.push(`${stage.options.name} was stopped early, ${after}: ${stopReason}`);
   }
   report('reading back');
   await clients.finish();
@@ -102,31 +118,99 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
     { target: stage.target, faults },
     stage.faults.unsupportedFaults,
   );
-  return [...(await clients.properties(faults)), ...skippedChecks];
+  const missing = missingWork(stage, { ...work, faults: possible }, quota.answered);
+  const reason = missing && [missing, stopReason].filter(Boolean).join('; ');
+  return [...withoutPasses(await clients.properties(faults), reason), ...skippedChecks];
+}
+
+function messageOf({ aborted, reason }: AbortSignal): string | undefined {
+  return aborted ? (reason as Error).message : undefined;
+}
+
+/** Says which part of its least work a run did not do; undefined if it did all of it. */
+function missingWork({ faults }: Stage, work: Work, answered: number): string | undefined {
+  const { operations, operationsMin = operations ?? 0 } = work;
+  if (answered < operationsMin) {
+    const counts = `${groupDigits(answered)} of the ${groupDigits(operationsMin)} operations`;
+    return `only ${counts} that a pass needs got a response`;
+  }
+  const wasTried = ({ name }: Fault): boolean =>
+    faults.counts.has(name) ||
+    faults.unsupportedFaults.has(name) ||
+    faults.ineffectiveFaults.includes(name);
+  const untried = work.faults.filter((fault) => !wasTried(fault)).map(({ name }) => name);
+  if (operations === undefined || untried.length === 0) return undefined;
+  return `the run ended before these faults: ${listed(untried, 3)}`;
+}
+
+/** Makes the passes inconclusive. If a failure ended the run, they count as its symptoms. */
+function withoutPasses(
+  results: readonly CheckResult[],
+  reason: string | undefined,
+): readonly CheckResult[] {
+  if (reason === undefined) return results;
+  const cause = results.find(
+    (result) =>
+      result.verdict === 'fail' &&
+      result.symptomOf === undefined &&
+      ['alive', 'available', 'recovers'].includes(result.id),
+  );
+  return results.map((result) =>
+    result.verdict === 'ok'
+      ? { ...asInconclusive(result, reason), ...(cause && { symptomOf: cause.id }) }
+      : result,
+  );
 }
 
 type Report = (phase: ChaosProgress['phase'], fault?: string) => void;
 
+/** Injects faults until the work is done and the time is up, or until `signal` aborts. */
 async function injectFaults(
   stage: Stage,
   { liveness }: Clients,
-  work: Work & { readonly signal: AbortSignal },
+  work: Work & { readonly signal: AbortSignal; readonly quota: Quota },
   report: Report,
 ): Promise<void> {
-  const totalMs = Math.round(work.seconds * 1_000);
-  const timeIsUp = AbortSignal.timeout(totalMs);
-  const signal = AbortSignal.any([timeIsUp, work.signal]);
-  const faults = work.faults.filter((kind) => missingCapabilities(kind, stage.target).length === 0);
+  const { faults, quota, seconds, operations, spareSeconds = () => 0 } = work;
+  const startMs = performance.now();
+  const timeIsUp = new AbortController();
+  const tooLong = new AbortController();
+  const signal = AbortSignal.any([work.signal, (operations ? tooLong : timeIsUp).signal]);
+  const isPaced = seconds === undefined && faults.length > 0;
+  // The last share follows the last fault.
+  const share = Math.floor((operations ?? 0) / (faults.length + 1));
   let fault: string | undefined;
+  const checkTime = (): void => {
+    const elapsedMs = performance.now() - startMs;
+    if (elapsedMs >= (seconds ?? 0) * 1_000 && spareSeconds() <= 0) timeIsUp.abort();
+    if (elapsedMs > COUNTED_WORK_MS_MAX && quota.answered < (operations ?? 0)) tooLong.abort();
+  };
   const progress = setInterval(() => {
-    report(timeIsUp.aborted && faults.length > 0 ? 'healing' : 'working', fault);
+    checkTime();
+    if (tooLong.signal.aborted) quota[Symbol.dispose]();
+    report(signal.aborted && faults.length > 0 ? 'healing' : 'working', fault);
   }, PROGRESS_INTERVAL_MS);
+  checkTime();
+  const isExact = seconds === undefined && timeIsUp.signal.aborted;
+  if (!isPaced) quota.allow(isExact ? (operations ?? 0) : Infinity);
   try {
     await stage.faults.atRandom({
       ...work,
-      faults,
-      totalMs,
+      ...faultTimes(work),
       signal,
+      spareTime: timeIsUp.signal,
+      hung: liveness.silenceSignal,
+      beforeFault: async () => {
+        await untilMembersServe(stage, liveness, signal);
+        if (isPaced) await quota.beginShare(share);
+      },
+      beforeHeal: async ({ length }) => {
+        // The other members should elect a leader and serve, also where that takes longer.
+        if (!isPaced || 2 * length >= stage.names.length) return;
+        const endMs = performance.now() + EXTRA_HOLD_MS_MAX;
+        while (!quota.hasProgressed && !signal.aborted && performance.now() < endMs)
+          await pause(PROGRESS_INTERVAL_MS, signal);
+      },
       onFault: ({ name }, members, phase) => {
         fault = phase === 'inject' ? `${name} (${members.join(', ')})` : undefined;
         liveness.fault(phase === 'inject');
@@ -134,12 +218,41 @@ async function injectFaults(
     });
     // The fault phase is over, so timeouts now count as failures even if healing failed.
     liveness.end();
+    if (isPaced) await quota.beginShare(share);
     // Wait out the remaining time: the faults may end early, or there may be none.
-    await pause(totalMs, signal);
+    if (!isPaced) await pause(TIMER_MS_MAX, AbortSignal.any([signal, timeIsUp.signal]));
     await pause(SETTLE_MS, stage.signal);
+    quota.allow(operations ?? 0);
+    await quota.untilAnswered(operations ?? 0);
   } finally {
     clearInterval(progress);
   }
+}
+
+/** Ends the run if a member hangs, because the next kill would restart it and hide the hang. */
+async function untilMembersServe(
+  stage: Stage,
+  liveness: Clients['liveness'],
+  signal: AbortSignal,
+): Promise<void> {
+  // After a crash the others may lack a quorum, which `liveness` notices much sooner.
+  if (stage.unexpectedExits.length > 0) return;
+  // The clients may be idle during this wait, which is no silence of the store.
+  liveness.fault(true);
+  const [hang] = await findHangs(stage, { limitMs: stage.healLimitMs, signal });
+  liveness.fault(false);
+  if (hang !== undefined) liveness.onHang(hang.member, hang.limitMs);
+}
+
+/** Returns the durations from which the faults are planned. */
+function faultTimes({ faults, seconds, operations }: Work): Omit<NemesisPlanOptions, 'random'> {
+  if (seconds === undefined) {
+    const times = { quietMs: 0, holdMs: HOLD_MS, totalMs: faults.length * HOLD_MS };
+    return { faults, ...times, hasWholeRounds: true };
+  }
+  if (operations === undefined) return { faults, totalMs: Math.round(seconds * 1_000) };
+  // A plan that must be completed leaves half of the time for the recoveries.
+  return { faults, totalMs: Math.round(seconds * 500), hasWholeRounds: true };
 }
 
 /** Notes the etcd features that the store lacks. These requests are not in the history. */

@@ -10,6 +10,7 @@ async function errorOf(
 ): Promise<string> {
   const running = {
     capabilities: new Set(hasLeader ? ['leader'] : []),
+    access: {},
     assertNoneExited: () => undefined,
     members: () => Object.keys(members).map((name) => ({ name })),
     leader: () => Promise.resolve(undefined),

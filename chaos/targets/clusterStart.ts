@@ -9,6 +9,7 @@ import {
   type StoreAccess,
 } from '../target';
 import { WaitTimeout, waitFor } from '../wait';
+import { FIRST_CONTACT_MS, measureLatency } from './memberProbe';
 import type { MemberUnit } from './memberUnit';
 import type { CustomStoreOptions } from './customStore';
 import type { PlacedMember, RunningMembers } from './runningMembers';
@@ -102,17 +103,23 @@ export interface ReadyOptions {
 
 const STATUS_MS = 500;
 
-/** Waits until all members respond and know a leader, if any. A timeout names those that do not. */
+/**
+ * Waits until all members respond and know a leader, if any, and measures their latency. A timeout
+ * names the members that are not ready.
+ */
 export async function untilReady<Unit extends MemberUnit>(
   running: RunningMembers<Unit, PlacedMember<Unit>>,
   { memberCount, target }: ClusterDescription,
   { limitMs, signal, leaderHint }: ReadyOptions,
 ): Promise<void> {
   let problems = '';
+  const startMs = performance.now();
   const attempt = async (): Promise<true | undefined> => {
     running.assertNoneExited();
     const names = membersAndHelpers(running).map(({ name }) => name);
-    const results = await Promise.allSettled(names.map((name) => running.status(name, STATUS_MS)));
+    // The timeout grows, since the store may be slow and its latency is not known yet.
+    const timeoutMs = Math.min(FIRST_CONTACT_MS, STATUS_MS + performance.now() - startMs);
+    const results = await Promise.allSettled(names.map((name) => running.status(name, timeoutMs)));
     const needsLeader = running.capabilities.has('leader');
     const memberNames = names.slice(0, memberCount);
     problems = [
@@ -120,9 +127,13 @@ export async function untilReady<Unit extends MemberUnit>(
       ...(needsLeader ? leaderlessAmong(memberNames, results, leaderHint) : []),
     ].join('; ');
     if (problems !== '') return undefined;
-    if (!needsLeader || (await running.leader()) !== undefined) return true;
-    problems = 'no member reports that it is the leader';
-    return undefined;
+    if (needsLeader && (await running.leader(timeoutMs)) === undefined) {
+      problems = 'no member reports that it is the leader';
+      return undefined;
+    }
+    const { latency } = running.access;
+    if (latency) latency.ms = await measureLatency(() => running.status(names[0]!, timeoutMs));
+    return true;
   };
   const what = `${counted(memberCount, 'member')} of ${target} to be ready`;
   const isFinal = (error: unknown): boolean => error instanceof TargetError;

@@ -149,23 +149,18 @@ describeWithDocker('a cluster of etcd containers', () => {
     const leader = await untilAllFollowOne();
     const muted = cluster.members().find(({ name }) => name !== leader)!.name;
     const [leaderClient, mutedClient] = [client(leader), client(muted)];
-    const cutAndWrite = async (): Promise<true | undefined> => {
-      for (const { name } of cluster.members()) if (name !== muted) await cluster.cut(muted, name);
-      const put = await leaderClient.put({ key: 'heard', value: 'v' });
+    const replicate = async (key: string): Promise<void> => {
+      const put = await leaderClient.put({ key, value: 'v' }, { timeoutMs: limitMs });
       const revision = put.type === 'ok' ? BigInt(put.revision) : Infinity;
-      try {
-        return await waitFor(
-          async () => ((await cluster.status(muted)).revision >= revision ? true : undefined),
-          { what: `revision ${revision} at ${muted}`, limitMs: 1_500 },
-        );
-      } catch (error) {
-        // The leader had no open connection, and cannot open one over a one-way link. Retry.
-        await cluster.mendAll();
-        await untilAllFollowOne();
-        throw error;
-      }
+      await waitFor(async () => (await cluster.status(muted)).revision >= revision || undefined, {
+        what: `revision ${revision} at ${muted}`,
+        limitMs,
+      });
     };
-    await waitFor(cutAndWrite, { what: 'a write to reach a muted member', limitMs });
+    // The first write opens the leader's connection, which a one-way link would not allow.
+    await replicate('before');
+    for (const { name } of cluster.members()) if (name !== muted) await cluster.cut(muted, name);
+    await replicate('heard');
     // The muted member serves a serializable read, but cannot confirm a linearizable one.
     const localRead = await mutedClient.range({ key: 'heard', serializable: true });
     expect(localRead.type === 'ok' && localRead.value.kvs.length).toBe(1);

@@ -5,9 +5,9 @@
  */
 import { randomInt } from 'node:crypto';
 import { formatMib } from '../../models/memory';
-import { EtcdClient, Login, type TlsOptions } from '../../src/client';
+import { EtcdClient, Latency, Login, type TlsOptions } from '../../src/client';
 import { COMPACTION_KEY } from '../../src/kubernetes';
-import { MemberProbe } from './memberProbe';
+import { FIRST_CONTACT_MS, measureLatency, MemberProbe } from './memberProbe';
 import { noSuchMember } from './runningMembers';
 import { Allowance, intrusionNames, QUOTA_SHARE, type Intrusion } from './storeInUse/allowance';
 import { COMMON_PREFIX, Footprint } from './storeInUse/footprint';
@@ -144,11 +144,13 @@ async function untilAccessible(
   try {
     return await waitFor(
       async () => {
-        const access = await resolveAccess(options, members[0]!.clientUrl);
+        const latency = new Latency();
+        const access = { ...(await resolveAccess(options, members[0]!.clientUrl)), latency };
         for (const { name, clientUrl } of members) {
           const probe = new MemberProbe(clientUrl, access);
           try {
-            await probe.status();
+            const status = () => probe.status(Math.min(limitMs, FIRST_CONTACT_MS));
+            latency.ms = Math.max(latency.ms, await measureLatency(status));
             const denial = await probe.authError();
             if (denial === undefined) continue;
             throw new TargetError(

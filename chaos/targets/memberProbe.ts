@@ -4,8 +4,26 @@ import { storeClient } from '../storeClient';
 import type { MemberStatus, StoreAccess } from '../target';
 
 const TIMEOUT_MS_DEFAULT = 1_000;
+/** Timeout of a request to a store whose latency is not known yet. */
+export const FIRST_CONTACT_MS = 8_000;
+/** A store that responds within this time needs no longer timeouts. */
+const PROMPT_MS = 50;
 /** Error codes of a store without the Status call, and of a user without permission for it. */
 const noStatusCodes: ReadonlySet<string> = new Set(['unimplemented', 'permissionDenied']);
+
+/**
+ * Measures a store's latency with `request`, which must reject without a response. The quicker of
+ * two requests counts, since one may open the connection or meet a busy machine.
+ */
+export async function measureLatency(request: () => Promise<unknown>): Promise<number> {
+  let bestMs = Infinity;
+  for (let i = 0; i < 2 && bestMs > PROMPT_MS; i += 1) {
+    const startMs = performance.now();
+    await request();
+    bestMs = Math.min(bestMs, performance.now() - startMs);
+  }
+  return bestMs > PROMPT_MS ? bestMs : 0;
+}
 
 export class MemberProbe {
   private readonly client: EtcdClient;

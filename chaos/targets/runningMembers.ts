@@ -1,4 +1,5 @@
 /** Base class of running process and container clusters. Disposal is idempotent. */
+import { Latency } from '../../src/client';
 import type { MemberInfo, NamedPorts } from '../addresses';
 import { MemberProbe } from './memberProbe';
 import {
@@ -82,7 +83,7 @@ export abstract class RunningMembers<
   constructor(protected readonly parts: ClusterParts<Placed>) {
     this.description = parts.description;
     this.capabilities = parts.capabilities;
-    const access = parts.access ?? {};
+    const access = { ...parts.access, latency: new Latency() };
     this.access = access;
     const { api, members, helpers = [] } = parts;
     this.placed = [...members, ...helpers];

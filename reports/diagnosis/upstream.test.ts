@@ -3,7 +3,7 @@ import { failed } from '../checkResults';
 import { issuesLike } from '../legacy/issuePatterns';
 import { diagnose } from './diagnose';
 import { legacyFailure } from './testing';
-import { upstreamOf as matching, mayHaveAnyOf, type TestedStore } from './upstream';
+import { upstreamOf as matching, type TestedStore } from './upstream';
 
 const upstreamOf = (rule: string, text: string, store: TestedStore) =>
   matching(
@@ -62,13 +62,6 @@ describe('matching a failure from an older result.json to an upstream issue', ()
     ];
     expect(diagnose({ properties, target: { name: 'etcd', version: '3.4.23' } })).toHaveLength(1);
   });
-});
-
-it('a future etcd release is assumed to have the unfixed defects but not the fixed ones', () => {
-  const store = { name: 'etcd', version: '3.4.99' };
-  expect(mayHaveAnyOf(['etcd-io/etcd#21845'], store)).toBe(true);
-  expect(mayHaveAnyOf(['etcd-io/etcd#15220'], store)).toBe(false);
-  expect(mayHaveAnyOf(['etcd-io/etcd#15220'], { ...store, version: '3.4.23' })).toBe(true);
 });
 
 describe('a finding of the crash sweep', () => {

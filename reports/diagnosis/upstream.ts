@@ -4,7 +4,7 @@
  */
 import type { Crash, Finding } from '../../models/check';
 import type { TargetReport } from '../runReport';
-import { affects, describeVersions, releaseLineOf } from './upstreamIssue';
+import { affects, describeVersions } from './upstreamIssue';
 import type { Panic, Symptom, UpstreamIssue } from './upstreamIssue';
 import { upstreamIssues } from './upstreamIssues';
 
@@ -139,22 +139,6 @@ export function upstreamOf(
   ].filter(Boolean);
   if (conditions.length === 0) return first;
   return { ...first, condition: conditions.join('; '), ...(others.length > 0 && { alternatives }) };
-}
-
-/**
- * Whether this store is likely to have one of these upstream issues. If the fix is unknown, every
- * patch release of a minor version in which the defect was seen is assumed to have it.
- */
-export function mayHaveAnyOf(ids: readonly string[], store: TestedStore): boolean {
-  return upstreamIssues.some((issue) => {
-    if (!ids.includes(issue.id)) return false;
-    const seen = issue.seenIn?.find(
-      (release) => releaseLineOf(release) === releaseLineOf(store.version ?? ''),
-    );
-    return (
-      matchForStore(issue, seen === undefined ? store : { ...store, version: seen }) !== undefined
-    );
-  });
 }
 
 /** Returns the text that follows the issue id: affected versions and any condition. */

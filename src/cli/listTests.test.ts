@@ -1,6 +1,6 @@
 import { scenarios, situations } from '../../chaos';
+import { leftOutNotes } from '../../chaos/suite/runSituations';
 import { buildProgram } from './program';
-import { leftOutNotes } from './verify/situationsPart';
 
 async function outputOf(...words: string[]): Promise<string> {
   const write = jest.spyOn(process.stdout, 'write').mockReturnValue(true);

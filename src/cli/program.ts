@@ -7,7 +7,7 @@ import { unknownName } from './usage/names';
 
 const DESCRIPTION =
   'Tests Raft key-value stores that speak the etcd v3 API.\n' +
-  'Start with "crucible verify", which takes about four minutes.';
+  'Start with "crucible verify --quick", which takes about a minute.';
 
 /** Applies the shared help layout and error handling to a command and its subcommands. */
 function configure(command: Command): Command {
@@ -47,7 +47,7 @@ export function buildProgram(words: readonly string[]): Command {
   addHelpSections(
     program,
     examples(
-      ['Test the built-in reference store; needs only Node.js', 'crucible verify'],
+      ['Test the built-in reference store; needs only Node.js', 'crucible verify --quick'],
       ['Start three members of the etcd on PATH, and test them', 'crucible verify etcd'],
       ['Check the health of a live cluster', 'crucible advise --endpoints 10.0.0.1:2379'],
     ),

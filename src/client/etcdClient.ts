@@ -40,6 +40,7 @@ import {
   type KeepAliveStream,
 } from './keepAliveStream';
 import type { Namespace } from './keys';
+import type { Latency } from './latency';
 import type { Login, LoginTarget, User } from './login';
 import { LoginWatchCall } from './loginWatchCall';
 import { Observers, type OperationRequest, type RequestObserver } from './observers';
@@ -53,6 +54,8 @@ export interface EtcdClientOptions extends Omit<ConnectionOptions, 'endpoint'> {
   readonly endpoints: readonly string[];
   /** Default timeout of each request. Default 1,000. */
   readonly timeoutMs?: number;
+  /** The store's latency, by which every timeout is extended. Default none. */
+  readonly latency?: Latency;
   /** A token from `authenticate` to send with every request. It is not renewed. */
   readonly token?: string;
   /** Logs in and renews the token automatically; overrides `token`. Clients may share one. */
@@ -91,6 +94,7 @@ export class EtcdClient {
   readonly endpoints: readonly string[];
   private readonly connections: readonly Connection[];
   private readonly timeoutMs: number;
+  private readonly latency: Latency | undefined;
   private readonly token: string | undefined;
   private readonly login: Login | undefined;
   private readonly rootLogin: Login | undefined;
@@ -104,6 +108,7 @@ export class EtcdClient {
     if (options.endpoints.length === 0) throw new Error('a client needs at least one endpoint');
     this.endpoints = options.endpoints;
     this.timeoutMs = options.timeoutMs ?? TIMEOUT_MS_DEFAULT;
+    this.latency = options.latency;
     this.token = options.token;
     this.login = options.login;
     this.rootLogin = options.rootLogin ?? options.login;
@@ -363,7 +368,8 @@ export class EtcdClient {
     const metadata = new Metadata();
     if (token !== undefined) metadata.set('token', token);
     if (options?.requireLeader === true) metadata.set('hasleader', 'true');
-    return { timeoutMs: options?.timeoutMs ?? this.timeoutMs, metadata };
+    const timeoutMs = options?.timeoutMs ?? this.timeoutMs;
+    return { timeoutMs: this.latency?.extend(timeoutMs) ?? timeoutMs, metadata };
   }
 }
 

@@ -26,3 +26,4 @@ export type { WatchEnd, WatchHandlers, WatchInit } from './watchStream';
 export type { Method } from './connection';
 export type { FailureCode } from './etcdErrors';
 export type { TlsOptions } from './tlsCredentials';
+export { Latency } from './latency';

@@ -146,7 +146,7 @@ export function jobArguments(job: Job, out: string, threads: number): readonly s
 
 /** Time limit after which a job is killed, because it hangs or the machine is far too slow. */
 export function secondsMax({ kind, minutes }: Job): number {
-  // Allow for work beyond `minutes`: the fixed-length parts of `verify`, and shrinking.
+  // Allow for work beyond `minutes`: checking, cleaning up and shrinking.
   const overheadSeconds = kind === 'verify' || kind === 'mutants' ? 300 : 180;
   return minutes * 60 * 1.5 + overheadSeconds;
 }

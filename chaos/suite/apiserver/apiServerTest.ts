@@ -27,7 +27,8 @@ import { ApiInformer, Controller } from './apiUsers';
 
 export const API_SERVER_TEST_NAME = 'apiserver';
 
-export interface ApiServerTestOptions extends Pick<ChaosOptions, 'faults' | 'seconds'> {
+export interface ApiServerTestOptions extends Pick<ChaosOptions, 'faults'> {
+  readonly seconds: number;
   /** Path of a `kube-apiserver` binary. */
   readonly binary: string;
   readonly clients: number;

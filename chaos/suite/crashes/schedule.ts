@@ -1,8 +1,8 @@
 /**
  * Decides what the crash sweep tries next on clusters of one size, and counts what it has covered.
  *
- * Each combination of an activity and a kind of fault gets a share of the time, so a short sweep
- * samples all of them. Within a combination, every point is visited before any is repeated.
+ * Each combination of an activity and a kind of fault gets a share of the attempts, so a short
+ * sweep samples all of them. Within a combination, every point is visited before any is repeated.
  */
 import { sum } from '../../../src/basics/lists';
 import type { CallFault } from '../../faults/fileCallTrap';
@@ -129,9 +129,9 @@ export class Schedule {
     const { activity, queue, visited, misses } = chosen;
     const trace = this.traces.get(activity)!;
     const unvisited = queue.shift();
-    const startMs = performance.now();
     const done = (isReached: boolean): void => {
-      chosen.spentMs += performance.now() - startMs;
+      // Charge the usual time, not the measured one, so that every machine tries the same things.
+      chosen.spentMs += slowMsOf(activity) ?? ATTEMPT_MS;
       if (unvisited === undefined) return;
       if (isReached) return void visited.add(unvisited);
       misses.set(unvisited, (misses.get(unvisited) ?? 0) + 1);

@@ -9,7 +9,7 @@ import { sum } from '../../../src/basics/lists';
 import { MIB } from '../../../src/basics/sizes';
 import { counted, listed } from '../../../src/basics/words';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
-import { noVerdict, pass, Unsupported } from '../../stage';
+import { noVerdict, pass, stopReasonOf, Unsupported } from '../../stage';
 import type { RunSettings, Stage, TestContext } from '../../stage';
 import { unsupportedReason } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
@@ -25,7 +25,8 @@ import { describePlan, nameOfPlan, planNamed, type CrashPlan } from './crashPlan
 import { Schedule, visitsPoints, type Coverage, type Method } from './schedule';
 
 const SCENARIO = 'crashes';
-const SHORT_SECONDS = 7;
+/** No sweep passes with fewer crashes than this. */
+const CRASHES_MIN = 60;
 
 const survivesCrashes = defineCheck({
   ...findingKinds.lost,
@@ -45,27 +46,31 @@ const faultTitles: Readonly<Record<CallFault, string>> = {
 interface Scope {
   readonly activities: readonly ActivityName[];
   readonly methods: readonly Method[];
-  readonly disks: Pick<TargetOptions, 'disks' | 'diskBytes'>;
+  /** The least number of crashes. A test with a time goes on until that is up. */
+  readonly crashCount: number;
+  readonly cluster: Pick<TargetOptions, 'disks' | 'diskBytes' | 'partitions'>;
 }
 
 const fullScope: Scope = {
   activities: Object.keys(activities) as ActivityName[],
   methods: ['kill', 'power', 'hold', 'error', 'random', 'twice'],
-  disks: { disks: 'own', diskBytes: 1_024 * MIB },
+  crashCount: CRASHES_MIN,
+  cluster: { disks: 'own', diskBytes: 1_024 * MIB },
 };
 
 /** The activities and faults that take well under a second for each attempt. */
 const shortScope: Scope = {
   activities: ['writes', 'backup', 'defragmentation'],
   methods: ['kill', 'random'],
-  disks: {},
+  crashCount: 2 * CRASHES_MIN,
+  cluster: { partitions: false },
 };
 
 /** Some bugs need a single member, and others need peers, so a sweep uses one cluster of each. */
-function clustersOf({ disks }: Scope, { memberCount }: RunSettings): readonly TargetOptions[] {
+function clustersOf({ cluster }: Scope, { memberCount }: RunSettings): readonly TargetOptions[] {
   return [memberCount ?? 3, memberCount ?? 1].map((count) => {
     const electionMs = count === 1 ? 100 : 500;
-    return { ...shortLog, ...disks, memberCount: count, electionMs, fileCalls: true };
+    return { ...shortLog, ...cluster, memberCount: count, electionMs, fileCalls: true };
   });
 }
 
@@ -148,6 +153,7 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
     check: survivesCrashes,
     faultName: 'crash point',
     clusters: plan === undefined ? clusters : clusters.slice(0, 1),
+    faultCount: plan === undefined ? scope.crashCount : 1,
     attempt: plan === undefined ? scheduled : repeater(stage, plan),
   });
   return { ...result, schedules };
@@ -214,14 +220,19 @@ export const shortCrashSweep: Situation = {
   needs: ['kill', 'ownStore'],
   skipReason: searchSkipReason,
   clusterOptions: (settings) => clustersOf(shortScope, settings)[0]!,
-  seconds: SHORT_SECONDS + 2,
+  seconds: 40,
   tags: ['kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
-    const shortContext = { ...context, seconds: SHORT_SECONDS };
-    const { findings, faults, operations, errors } = await sweep(stage, shortContext, shortScope);
+    const { findings, faults, operations, errors } = await sweep(stage, context, shortScope);
     const [first] = findings;
-    if (first === undefined)
-      return errors.length > 0 ? noVerdict(errors[0]!) : pass({ crashes: faults, operations });
+    if (first === undefined) {
+      if (faults >= CRASHES_MIN && errors.length < faults / 4)
+        return pass({ crashes: faults, operations });
+      const { signal } = stage.options;
+      const cause = signal?.aborted ? stopReasonOf(signal) : errors[0];
+      const count = `only ${faults} of the ${CRASHES_MIN} crashes that a pass needs were made`;
+      return noVerdict([faults < CRASHES_MIN && count, cause].filter(Boolean).join('; '));
+    }
     const expected = 'every acknowledged write, once, at every member';
     return { verdict: 'fail', actual: first.finding.observed, expected, findings };
   },

@@ -184,6 +184,7 @@ export const corruption: Scenario = {
       const result = await search(stage, context, {
         scenario: SCENARIO,
         check: survivesCorruption,
+        faultCount: context.point === undefined ? 4 : 1,
         faultName: 'damaged file',
         clusters: Array.from({ length: CLUSTER_COUNT }, () => clusterOptions(context)),
         attempt: (testbed) => attempt(testbed, tally, context.point),

@@ -3,6 +3,7 @@ import { defineCheck } from '../../../models';
 import { inconclusive, passed, type CheckResult } from '../../../reports';
 import type { Fault } from '../../faults/fault';
 import { allFaults, faults } from '../../faults/faults';
+import { OPERATIONS_MIN } from '../../options';
 import { Random } from '../../random';
 import type { RunSettings, Stage } from '../../stage';
 import { unsupportedReason } from '../../target';
@@ -40,7 +41,8 @@ function faultTest(run: FaultRun): LongTest {
     tags: ['timed', 'kubernetes', 'anySize'],
     run: (stage, context) => {
       const workload = context.profile === 'kubernetes' ? kubernetesWorkload() : defaultWorkload();
-      return underFaults(stage, { workload, faults: faultsOf(context), seconds: context.seconds });
+      const work = { seconds: context.seconds, operations: OPERATIONS_MIN };
+      return underFaults(stage, { workload, faults: faultsOf(context), ...work });
     },
   };
 }

@@ -47,6 +47,7 @@ function killedCompaction(
     needs: ['kill', 'compaction', 'ownStore'],
     clusterOptions: { memberCount: 1 },
     seconds: 12,
+    runs: 2,
     run: async (stage) => {
       const rounds = 6;
       for (let i = 0; i < rounds; i += 1) {

@@ -24,6 +24,7 @@ export const revokedWhileRenewed: Situation = {
   isSentByKubernetes: false,
   needs: ['ownStore'],
   seconds: 6,
+  runs: 2,
   run: async (stage) => {
     const { client, names, random } = stage;
     const count = 60;

@@ -20,7 +20,6 @@ it('the partition tests detect stale reads at a member that skips the quorum che
   const names = ['reads-at-a-cut-off-member', 'member-lists-under-faults'];
   const results = await runSituations({
     situations: names.map((name) => situations.find((test) => test.name === name)!),
-    seconds: 10_000,
     seed: 'test',
     directory: DIRECTORY,
     makeCluster: (dir) => {
@@ -28,7 +27,6 @@ it('the partition tests detect stale reads at a member that skips the quorum che
       return Promise.resolve(clusterWithDefect(skipsQuorum, dir, 3));
     },
     signal: new AbortController().signal,
-    onProgress: () => undefined,
   });
   expect(results.map(({ verdict, reason }) => `${verdict}: ${reason}`)).toEqual([
     expect.stringMatching(/^fail: m\d: get .* \(stale reads: get, /),

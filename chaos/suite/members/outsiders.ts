@@ -155,7 +155,6 @@ const partitionedRenewals: Situation = {
   isSentByKubernetes: false,
   needs: ['partition', 'pause', 'leader', 'ownStore'],
   seconds: 5,
-  tags: ['unreported'],
   run: async (stage) => {
     const { client, names } = stage;
     await untilServes(stage, 0);

@@ -16,6 +16,7 @@ const removedLeaderReads: Situation = {
   needs: ['leader', 'pause', 'ownStore'],
   clusterOptions: { memberCount: 2, electionMs: 200 },
   seconds: 7,
+  runs: 3,
   run: async (stage) => {
     const { client, cluster, names } = stage;
     await stage.retried(() => client.put({ key: 'x', value: 'old' }));

@@ -72,6 +72,7 @@ export const messages: Scenario = {
       const result = await search(stage, context, {
         scenario: SCENARIO,
         check: survivesMessageFaults,
+        faultCount: context.point === undefined ? 4 : 1,
         faultName: 'plan of message faults',
         clusters: Array.from({ length: CLUSTER_COUNT }, () => clusterOptions(context)),
         attempt,

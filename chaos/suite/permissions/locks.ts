@@ -133,7 +133,6 @@ export const lockingUserSituations: readonly Situation[] = [
     ...sharedFields,
     name: 'permissions-abandoned-locks',
     seconds: 9,
-    tags: ['unreported'],
     run: runAbandonedWait,
     promise: 'Users who give up waiting for a lock do not block it',
     failureTitle: 'A user who stopped waiting for a lock stayed in its queue',

@@ -27,7 +27,7 @@ export class DisposableStore implements SearchedStore, AsyncDisposable {
 
   /** `startCluster` starts a new, empty cluster. `restartMs` is the time limit for a restart. */
   constructor(
-    private stage: Stage,
+    public stage: Stage,
     private readonly startCluster: () => Promise<Stage>,
     private readonly restartMs = RESTART_MS_DEFAULT,
   ) {

@@ -16,8 +16,8 @@ export interface ShrinkContext {
   readonly store: unknown;
   readonly runner: RunSequence;
   readonly signal: AbortSignal;
-  /** Time limit for shrinking. */
-  readonly limitMs: number;
+  /** How many quick attempts shrinking may cost. */
+  readonly shrinkTries: number;
 }
 
 export interface Reproduced {
@@ -29,19 +29,19 @@ export interface Reproduced {
 /** Attempts to reproduce a failure, since some defects depend on timing. */
 const REPEATS_MAX = 4;
 
-/** Attempts made even after the time is up, since long sequences are slow to reproduce. */
-const TRIES_MIN = 3;
+/** An attempt that restarts or crashes a member costs as much as this many quick ones. */
+const RESTART_TRIES = 25;
 
 /** To find the request that causes a crash, wait after each of this many last requests. */
 const SUSPECTS_MAX = 10;
 
 /**
- * Extra shrink attempts after the time is up, only for candidates that would simplify the finding.
+ * Extra shrink attempts after the others, only for candidates that would simplify the finding.
  * There are fewer for a crash or hang, where each attempt needs a new store.
  */
 const extraTries = { response: 200, outage: 10 };
 
-/** Shrinks a failure as far as time allows, in the store where it was found. */
+/** Shrinks a failure as far as its attempts allow, in the store where it was found. */
 export async function shrinkInPlace(
   context: ShrinkContext,
   found: readonly SequenceStep[],
@@ -106,14 +106,13 @@ function complexityOf(steps: readonly SequenceStep[], { crash }: SequenceFailure
   return privilegedCount + (crash === undefined ? featuresOf(steps).flat().length : 0);
 }
 
-/** Finds fewer and simpler steps with the same failure, as far as time allows. */
+/** Finds fewer and simpler steps with the same failure, as far as the attempts allow. */
 async function minimize(
-  { trials, limitMs, store }: ShrinkContext,
+  { trials, shrinkTries, store }: ShrinkContext,
   found: readonly SequenceStep[],
   first: SequenceFailure,
   failureOf: (steps: readonly SequenceStep[]) => Promise<SequenceFailure | undefined>,
 ): Promise<{ readonly steps: readonly SequenceStep[]; readonly trouble: SequenceFailure }> {
-  const endMs = performance.now() + limitMs;
   let trouble = first;
   let tries = 0;
   let complexity = complexityOf(found, first);
@@ -121,8 +120,8 @@ async function minimize(
   trials.waitsForCrash = first.crash !== undefined;
   if (store instanceof DisposableStore) store.hasShortTimeout = first.shows === 'hang';
   const stillFails = async (candidate: readonly SequenceStep[]): Promise<boolean> => {
-    tries += 1;
-    const isLate = tries > TRIES_MIN && performance.now() >= endMs;
+    const isLate = tries >= shrinkTries;
+    tries += isOutage(first) || candidate.some(({ f }) => f === 'restart') ? RESTART_TRIES : 1;
     if (isLate && (complexityOf(candidate, first) >= complexity || extraTriesLeft-- <= 0))
       return false;
     const failure = await failureOf(candidate);

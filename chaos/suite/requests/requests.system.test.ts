@@ -27,9 +27,8 @@ import { RequestSearch } from './search';
 import { anySequences } from './steps';
 import type { RunSequence } from './trials';
 
-/** Time limit of a test, generous for a busy machine. Most tests stop at their first finding. */
-const LIMIT_SECONDS = 80;
-const SHRINK_MS = 80_000;
+/** Most tests stop at their first finding, long before this many sequences. */
+const SEQUENCES_MAX = 3_000;
 const { signal } = new AbortController();
 
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
@@ -37,16 +36,16 @@ afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 
 async function runSearch(
   urls: readonly string[],
-  requestSeconds: number,
-  { seed = 'requests', limitMs = SHRINK_MS } = {},
+  count: number,
+  { seed = 'requests', shrinkTries = Infinity } = {},
 ) {
   const properties = await checkRequests({
     target: { kind: 'endpoints', urls },
-    requestSeconds,
+    amount: { count },
     seed,
     directory: mkdtempSync(join(SCRATCH, 'run-')),
     findingsMax: 1,
-    shrinkMs: limitMs,
+    shrinkTries,
     progress: new ProgressLine({ isTTY: false, write: () => undefined }),
     signal,
   });
@@ -54,10 +53,10 @@ async function runSearch(
   return (id: string): PropertyResult => byId.get(id)!;
 }
 
-async function searchFaulty(defect: StoreDefect, requestSeconds = LIMIT_SECONDS) {
+async function searchFaulty(defect: StoreDefect, count = SEQUENCES_MAX) {
   const store = await FaultyStore.start(defect);
   try {
-    return await runSearch(store.urls, requestSeconds);
+    return await runSearch(store.urls, count);
   } finally {
     await store.close();
   }
@@ -128,7 +127,7 @@ describe('the random request test', () => {
       const store = await FaultyStore.start(defect);
       try {
         for (const seed of ['a', 'b', 'c']) {
-          const resultOf = await runSearch(store.urls, LIMIT_SECONDS, { seed, limitMs: 0 });
+          const resultOf = await runSearch(store.urls, SEQUENCES_MAX, { seed, shrinkTries: 3 });
           expect(resultOf('requests').finding!.signature).toBe(signature);
         }
       } finally {
@@ -172,7 +171,7 @@ describe('the random request test', () => {
   });
 
   it('passes on a store without leases, and counts the unsupported requests', async () => {
-    const resultOf = await searchFaulty({ without: ['LeaseService'] }, 2);
+    const resultOf = await searchFaulty({ without: ['LeaseService'] }, 30);
     expect(resultOf('requests').verdict).toBe('ok');
     expect(resultOf('requests').evidence.counts!['unsupported']).toBeGreaterThan(0);
   });
@@ -192,7 +191,7 @@ describe('the random request test', () => {
         leaseGrant: async (request, next) => noRevision(await next(request)),
         leaseRevoke: async (request, next) => noRevision(await next(request)),
       },
-      5,
+      60,
     );
     expect(resultOf('requests')).toMatchObject({ verdict: 'ok' });
   });
@@ -202,8 +201,9 @@ describe('the random request test', () => {
     const client = new EtcdClient({ endpoints: store.urls });
     try {
       await client.put({ key: 'of others', value: '1' });
-      const resultOf = await runSearch(store.urls, 3);
+      const resultOf = await runSearch(store.urls, 30);
       expect(resultOf('requests').verdict).toBe('ok');
+      expect(resultOf('requests').evidence.counts!['random sequences']).toBe(30);
       expect(resultOf('requests-agreement')).toMatchObject({
         verdict: 'skipped',
         reason: expect.stringContaining('diverge permanently') as string,
@@ -223,7 +223,7 @@ it('an interrupted random request test does not mark unfinished checks as passed
   try {
     const properties = await checkRequests({
       target: { kind: 'reference', runtime: 'process' },
-      requestSeconds: 60,
+      amount: { count: 100 },
       seed: 'ended',
       directory,
       signal: interruption.signal,
@@ -235,10 +235,10 @@ it('an interrupted random request test does not mark unfinished checks as passed
     });
     expect(properties.map(({ id, verdict }) => `${id} ${verdict}`)).toEqual([
       'requests-lasting unknown',
-      'requests-calls skipped',
-      'requests skipped',
-      'requests-agreement skipped',
-      'requests-alive ok',
+      'requests-calls unknown',
+      'requests unknown',
+      'requests-agreement unknown',
+      'requests-alive unknown',
     ]);
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -253,12 +253,12 @@ if (findOnPath('etcd') === undefined) {
     try {
       const properties = await checkRequests({
         target: { kind: 'etcd', runtime: 'process' },
-        requestSeconds: 20,
+        amount: { count: 20 },
         seed: 'ends',
         directory,
         signal,
         findingsMax: 1,
-        shrinkMs: SHRINK_MS,
+        shrinkTries: Infinity,
         progress: new ProgressLine({ isTTY: false, write: () => undefined }),
       });
       const alive = properties.find(({ id }) => id === 'requests-alive')!;
@@ -283,7 +283,7 @@ it('a wrong response that does not reproduce in an empty store is inconclusive',
       random: new Random('once'),
       onProgress: () => undefined,
       findingsMax: 1,
-      shrinkMs: SHRINK_MS,
+      shrinkTries: Infinity,
     });
     const steps = [{ f: 'watch', value: { revision: 1 } }] as const;
     const difference: ResponseDiff = {
@@ -300,7 +300,7 @@ it('a wrong response that does not reproduce in an empty store is inconclusive',
       isFirst = false;
       return Promise.resolve(result);
     };
-    await search.find(anySequences, failOnce, LIMIT_SECONDS);
+    await search.find(anySequences, failOnce, { sequences: SEQUENCES_MAX });
     const [result] = searchResults([{ check: responsesCheck, search }]);
     expect(result).toMatchObject({
       verdict: 'unknown',
@@ -330,9 +330,9 @@ it("the random request test shows each member's data if the members diverge", as
       random: new Random('agreement'),
       onProgress: () => undefined,
       findingsMax: 1,
-      shrinkMs: SHRINK_MS,
+      shrinkTries: Infinity,
     });
-    await search.find(anySequences, runAgreement, LIMIT_SECONDS);
+    await search.find(anySequences, runAgreement, { sequences: SEQUENCES_MAX });
     const [divergence] = search.discoveries;
     expect(divergence!.actual).toMatch(
       /^m1 has 1 new revision, the keys .*; m2 has 1 new revision, no keys$/,

@@ -7,9 +7,13 @@
  * compactions, restarts and requests that could crash a member.
  */
 import { join } from 'node:path';
-import type { CheckResult, TargetReport } from '../../../reports';
+import { findingKinds, findingOf, type Finding } from '../../../models';
+import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
+import { sum } from '../../../src/basics/lists';
 import { Random } from '../../random';
-import { runTest, type ClusterTest, type TestRun, type Stage } from '../../stage';
+import { hasResponse, runTest, stopReasonOf, type Stage } from '../../stage';
+import type { TestContext, TestRun } from '../../stage';
+import { describeHang, findHangs, type Probe } from '../../stage/hangs';
 import type { StorePart } from '../../target';
 import { makeTarget, type TargetOptions, type TargetChoice } from '../../targets/makeTarget';
 import { runAgreement } from './agreement';
@@ -20,16 +24,18 @@ import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
 import { leasedKeyRead, multiCallCrashes, rejectedWrites, rewrittenKeys } from './knownDefects';
 import { basicSequences, basicWrites } from './plainSteps';
-import { skippedResults, searchResults, type CheckSearch } from './results';
-import { RequestSearch, type SearchOptions } from './search';
+import { searchResults, type CheckSearch } from './results';
+import { RequestSearch, type SearchOptions, type SearchWork } from './search';
 import { runSequence } from './sequence';
 import { anySequences, durabilitySequences, sequences } from './steps';
 import type { SearchedStore } from './store';
 
-export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'shrinkMs'> {
+export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'shrinkTries'> {
   readonly target: TargetChoice;
-  /** How long to send random request sequences; 0 skips them. */
-  readonly requestSeconds: number;
+  /** How many random sequences are compared with the model, or the time for all searches. */
+  readonly amount: { readonly count: number } | { readonly seconds: number };
+  /** Whether to leave out the searches other than that comparison. Default false. */
+  readonly comparesOnly?: boolean;
   readonly seed: string;
   /** Directory for the cluster's data. */
   readonly directory: string;
@@ -41,69 +47,81 @@ export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'sh
   };
   readonly signal: AbortSignal;
   readonly onTarget?: (target: TargetReport) => void;
+  /** Called with the results so far, whenever they have a new failure. */
+  readonly onResults?: (results: readonly CheckResult[]) => void;
 }
 
-/** Options for a one-member cluster; its constant restarts need a short election timeout. */
-const oneMember: TargetOptions = { memberCount: 1, electionMs: 100 };
 const TIMEOUT_MS = 1_000;
-const AGREEMENT_SHARE = 0.15;
+/** Even a run whose time the user chose compares this many sequences with the model. */
+const TIMED_SEQUENCES = 10;
 
-/** The random tests to run on a disposable cluster, each with its share of the total time. */
-const searchPlans = [
-  {
+/**
+ * The random tests. `timeShare` divides a time among them. `countShare` gives their sequences for
+ * each one that is compared with the model; a sequence with a restart costs much more than others.
+ */
+const searchPlans = {
+  durability: {
     check: durabilityCheck,
     drawn: durabilitySequences,
     play: runSequence,
     first: () => [...basicSequences, ...rewrittenKeys],
-    share: 0.4,
-    wishes: oneMember,
+    timeShare: 0.4,
+    countShare: 0.15,
   },
-  {
+  calls: {
     check: rawCallsCheck,
     drawn: calls,
     play: runCalls,
     first: () => [...multiCallCrashes, ...edgeCaseCalls()],
-    share: 0.2,
-    wishes: { ...oneMember, cheapHashes: true },
+    timeShare: 0.2,
+    countShare: 0.1,
   },
-  {
+  responses: {
     check: responsesCheck,
     drawn: sequences,
     play: runSequence,
     first: () => [basicWrites, leasedKeyRead],
-    share: 0.25,
-    wishes: {},
+    timeShare: 0.25,
+    countShare: 1,
   },
-  {
+  agreement: {
     check: agreementCheck,
     drawn: anySequences,
     play: runAgreement,
     first: () => [basicWrites, ...rejectedWrites],
-    share: AGREEMENT_SHARE,
-    wishes: {},
+    timeShare: 0.15,
+    countShare: 0.3,
   },
-] as const;
+} as const;
+
+type SearchPlan = (typeof searchPlans)[keyof typeof searchPlans];
+
+/** The searches that share a cluster. Constant restarts need a short election timeout. */
+const clusterPlans: readonly (readonly [TargetOptions, readonly SearchPlan[]])[] = [
+  [
+    { memberCount: 1, electionMs: 100, cheapHashes: true },
+    [searchPlans.durability, searchPlans.calls],
+  ],
+  [{ partitions: false }, [searchPlans.responses, searchPlans.agreement]],
+];
 
 function agreementSkipReason({ members }: SearchedStore): string | undefined {
   return members.length > 1 ? undefined : 'there is only one member';
 }
 
 export async function checkRequests(options: RequestsOptions): Promise<readonly CheckResult[]> {
-  const { target, requestSeconds, signal, progress } = options;
-  if (requestSeconds === 0) return skippedResults('this part was not requested');
-  if (signal.aborted) return skippedResults('the run was interrupted before this check');
+  const { target, progress } = options;
   progress.update('requests: starting');
   const run = new SearchRun(options);
-  const isDisposable = target.kind !== 'endpoints';
-  const properties = await (isDisposable ? run.searchDisposable() : run.searchEndpoints());
-  const { answered, sequences: count } = run;
-  progress.line(`requests: ${answered} in ${count} sequences, compared`);
-  return properties;
+  const results = await (target.kind === 'endpoints' ? run.searchLive() : run.searchDisposable());
+  progress.line(`${run.describe()}, compared`);
+  options.onResults?.(results);
+  return results;
 }
 
 /** Runs all random request tests of one run. Each avoids the defects that earlier ones found. */
 class SearchRun {
-  private readonly searches: RequestSearch[] = [];
+  private readonly searched: CheckSearch[] = [];
   private readonly known = new KnownFailures();
   private readonly random: Random;
   private readonly startedMs = performance.now();
@@ -112,112 +130,154 @@ class SearchRun {
     this.random = new Random(`${options.seed}/requests`);
   }
 
-  get answered(): number {
-    return this.searches.reduce((sum, { trials }) => sum + trials.answered, 0);
-  }
-
-  get sequences(): number {
-    return this.searches.reduce((sum, { trials }) => sum + trials.sequences, 0);
+  describe(): string {
+    const trials = this.searched.flatMap(({ search }) => search?.trials ?? []);
+    const total = (name: 'answered' | 'sequences'): string =>
+      groupDigits(sum(trials.map((one) => one[name])));
+    return `requests: ${total('answered')} in ${total('sequences')} sequences`;
   }
 
   /** Runs the tests on disposable clusters, starting a new one whenever a request breaks one. */
   async searchDisposable(): Promise<readonly CheckResult[]> {
-    const { requestSeconds, signal } = this.options;
-    const searched: CheckSearch[] = [];
-    for (const part of searchPlans) {
-      const { check, wishes } = part;
-      const seconds = requestSeconds * part.share;
-      let search: RequestSearch | undefined;
-      let skippedBecause: string | undefined;
-      const { stop } = await this.runOnCluster({
-        name: check.id,
-        promise: check.title,
-        needs: [],
-        clusterOptions: wishes,
-        seconds,
-        run: async (stage, { startCluster }) => {
-          let renewals = 0;
-          const store = new DisposableStore(stage, () => startCluster(`renewed-${++renewals}`));
-          skippedBecause = check === agreementCheck ? agreementSkipReason(store) : undefined;
-          if (skippedBecause !== undefined) return;
-          search = this.search(store);
-          await search.find(part.drawn, part.play, seconds, part.first());
-        },
-      });
-      const error = signal.aborted ? undefined : stop?.error;
+    const { searched, options } = this;
+    for (const [clusterOptions, all] of clusterPlans) {
+      const plans = all.filter((plan) => this.isRequested(plan));
+      if (plans.length === 0) continue;
+      const countBefore = searched.length;
+      const { stop } = await this.runOnCluster(plans[0]!, clusterOptions, (stage, context) =>
+        this.searchCluster(plans, stage, context),
+      );
+      const isStopped = options.signal.aborted;
       // Fail only if no store ever started; otherwise keep the findings so far.
-      if (error !== undefined && this.searches.length === 0) throw error;
-      searched.push({ check, search, problem: error?.message, skippedBecause });
+      if (stop !== undefined && !isStopped && searched.length === 0) throw stop.error;
+      const problem = isStopped ? stopReasonOf(options.signal) : stop?.reason;
+      if (problem === undefined) continue;
+      const startedCount = searched.length - countBefore;
+      if (startedCount > 0) searched.push({ ...searched.pop()!, problem });
+      searched.push(...plans.slice(startedCount).map(({ check }) => ({ check, problem })));
     }
     return searchResults(searched, true);
   }
 
+  private async searchCluster(
+    plans: readonly SearchPlan[],
+    stage: Stage,
+    { startCluster }: TestContext,
+  ): Promise<void> {
+    const { searched } = this;
+    let renewals = 0;
+    const store = new DisposableStore(stage, () => startCluster(`renewed-${++renewals}`));
+    for (const plan of plans) {
+      this.options.signal.throwIfAborted();
+      const { check, drawn, play, first } = plan;
+      const skippedBecause = searched.some(({ hang }) => hang !== undefined)
+        ? 'the store hangs even without a fault'
+        : check === agreementCheck && agreementSkipReason(store);
+      if (skippedBecause) {
+        searched.push({ check, skippedBecause });
+        continue;
+      }
+      const search = this.search(plan, store);
+      await search.find(drawn, play, this.workOf(plan), first());
+      if (!search.trials.isUnanswered) continue;
+      const hang = await hangIn(store.stage);
+      searched.push({ ...searched.pop()!, hang });
+      if (hang === undefined) await store.renew();
+      else this.options.onResults?.(searchResults(searched));
+    }
+  }
+
   /** Runs the tests on a store that is already running and must not be harmed. */
-  async searchEndpoints(): Promise<readonly CheckResult[]> {
-    const { requestSeconds: seconds } = this.options;
-    const run = (stage: Stage) => this.searchRunning(stage, seconds);
-    const result = await this.runOnCluster({
-      name: responsesCheck.id,
-      promise: responsesCheck.title,
-      needs: [],
-      seconds,
-      run,
+  async searchLive(): Promise<readonly CheckResult[]> {
+    const { responses, agreement } = searchPlans;
+    const { stop } = await this.runOnCluster(responses, {}, async (stage) => {
+      const { part } = stage.cluster;
+      const isOwn = part === undefined;
+      const store = { client: unrecordedClient(stage), members: stage.names, isOwn };
+      const first = this.search(responses, store, part);
+      const work = this.workOf(responses, 1 - agreement.timeShare);
+      await first.find(sequences, runSequence, work, [leasedKeyRead]);
+      if (!this.isRequested(agreement)) return;
+      const divergenceRisk = 'the replicas of a live cluster could diverge permanently';
+      const skippedBecause = isOwn ? agreementSkipReason(store) : divergenceRisk;
+      if (skippedBecause !== undefined)
+        return void this.searched.push({ check: agreementCheck, skippedBecause });
+      const second = this.search(agreement, store);
+      if (!first.trials.isSilent)
+        await second.find(anySequences, runAgreement, this.workOf(agreement));
     });
-    if (result.stop !== undefined) throw result.stop.error;
-    return result.result;
+    if (stop !== undefined) throw stop.error;
+    return searchResults(this.searched);
   }
 
-  private async searchRunning(stage: Stage, seconds: number): Promise<readonly CheckResult[]> {
-    const { part } = stage.cluster;
-    const isOwn = part === undefined;
-    const store = { client: unrecordedClient(stage), members: stage.names, isOwn };
-    const first = this.search(store, part);
-    await first.find(sequences, runSequence, seconds * (1 - AGREEMENT_SHARE), [leasedKeyRead]);
-    const searched: CheckSearch[] = [{ check: responsesCheck, search: first }];
-    const divergenceRisk = 'the replicas of a live cluster could diverge permanently';
-    const reason = isOwn ? agreementSkipReason(store) : divergenceRisk;
-    if (reason !== undefined) {
-      return searchResults([...searched, { check: agreementCheck, skippedBecause: reason }]);
-    }
-    const second = this.search(store);
-    if (!first.trials.isSilent) {
-      await second.find(anySequences, runAgreement, seconds * AGREEMENT_SHARE);
-    }
-    return searchResults([...searched, { check: agreementCheck, search: second }]);
+  private isRequested(plan: SearchPlan): boolean {
+    return this.options.comparesOnly !== true || plan === searchPlans.responses;
   }
 
-  private search(store: SearchedStore | DisposableStore, part?: StorePart): RequestSearch {
-    const { signal, progress, findingsMax, shrinkMs } = this.options;
-    const { random, known, startedMs } = this;
+  private workOf(plan: SearchPlan, timeShare: number = plan.timeShare): SearchWork {
+    const { amount } = this.options;
+    const count = 'count' in amount ? amount.count : TIMED_SEQUENCES;
+    const seconds = 'seconds' in amount ? amount.seconds * timeShare : 0;
+    return { sequences: Math.ceil(count * plan.countShare), seconds };
+  }
+
+  private search(
+    { check }: SearchPlan,
+    store: SearchedStore | DisposableStore,
+    part?: StorePart,
+  ): RequestSearch {
+    const { signal, progress, findingsMax, shrinkTries, onResults } = this.options;
+    const { random, known, startedMs, searched } = this;
     // Each test gets a numbered key prefix, so that its keys sort after those of earlier tests.
     const runPrefix = part === undefined ? '' : `${part.keyPrefix}requests/`;
-    const root = `${runPrefix}${this.searches.length}/`;
-    const search: RequestSearch = new RequestSearch({
+    const search = new RequestSearch({
       store,
-      root,
-      leaseRoot: part?.leaseRoot,
       random,
       signal,
       known,
       findingsMax,
-      shrinkMs,
+      shrinkTries,
       startedMs,
-      onProgress: () =>
-        progress.update(`requests: ${this.answered} in ${this.sequences} sequences`),
+      root: `${runPrefix}${searched.length}/`,
+      leaseRoot: part?.leaseRoot,
+      onProgress: () => progress.update(this.describe()),
+      onDiscovery: () => onResults?.(searchResults(searched, true)),
     });
-    this.searches.push(search);
+    searched.push({ check, search });
     return search;
   }
 
-  private runOnCluster<Result>(test: ClusterTest<Result>): Promise<TestRun<Result>> {
-    const { target, directory, seed, signal } = this.options;
-    return runTest(test, {
-      makeCluster: (dir, wishes) => makeTarget(target, dir, wishes, signal),
-      directory: join(directory, 'requests', test.name),
-      onTarget: this.options.onTarget,
-      seed,
-      signal,
-      timeoutMs: TIMEOUT_MS,
-    });
+  private runOnCluster(
+    { check }: SearchPlan,
+    clusterOptions: TargetOptions,
+    run: (stage: Stage, context: TestContext) => Promise<void>,
+  ): Promise<TestRun<void>> {
+    const { target, directory, seed, signal, onTarget } = this.options;
+    const test = { name: check.id, promise: check.title, needs: [], seconds: 0, clusterOptions };
+    return runTest(
+      { ...test, run },
+      {
+        makeCluster: (dir, wishes) => makeTarget(target, dir, wishes, signal),
+        directory: join(directory, 'requests', check.id),
+        onTarget,
+        seed,
+        signal,
+        timeoutMs: TIMEOUT_MS,
+      },
+    );
   }
+}
+
+/** Returns a finding if a member serves no writes or no reads, although the machine is fine. */
+async function hangIn(stage: Stage): Promise<Finding | undefined> {
+  const key = '!probe';
+  const probe: Probe = async (client, options) => {
+    const write = await client.put({ key, value: '' }, options);
+    return hasResponse(write) ? client.range({ key }, options) : write;
+  };
+  const [hang] = stage.unexpectedExits.length > 0 ? [] : await findHangs(stage, { probe });
+  const observed = hang && `${describeHang(hang)} and no fault is active`;
+  return observed === undefined
+    ? undefined
+    : findingOf(findingKinds.hang, { observed, trigger: 'client' });
 }

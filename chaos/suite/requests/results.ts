@@ -4,6 +4,7 @@ import {
   comparisonLines,
   failed,
   inconclusive,
+  needing,
   passed,
   skipped,
   requireEvidence,
@@ -21,6 +22,7 @@ export { agreementCheck } from './checks';
 type Evidence = PropertyResult['evidence'];
 
 const LINES_MAX = 40;
+export const RANDOM_SEQUENCES = 'random sequences';
 
 export interface CheckSearch {
   readonly check: Check;
@@ -28,6 +30,8 @@ export interface CheckSearch {
   readonly search?: RequestSearch | undefined;
   /** The error that ended the search early. */
   readonly problem?: string | undefined;
+  /** The failure of a member that stopped responding during the search. */
+  readonly hang?: Finding | undefined;
   /** Why the search was skipped. */
   readonly skippedBecause?: string | undefined;
 }
@@ -50,7 +54,8 @@ export function searchResults(
     reported.filter((entry) => entry.check === check).map((entry) => failure(entry, evidence));
   const results = searches.flatMap((entry) => {
     const evidence = evidenceOf(entry);
-    const failures = failuresOf(entry.check, evidence);
+    const ownFailures = failuresOf(entry.check, evidence);
+    const failures = [...ownFailures, ...hangOf(entry, evidence, ownFailures.length)];
     return failures.length > 0 ? failures : [summarize(entry, evidence, reported)];
   });
   if (!checksCrashes) return results;
@@ -61,7 +66,28 @@ export function searchResults(
   const crashes = failuresOf(noCrashCheck, evidence);
   if (crashes.length > 0) return [...results, ...crashes];
   const noResponses = inconclusive(noCrashCheck, evidence, 'no request got a response');
-  return [...results, operations > 0 ? passed(noCrashCheck, evidence) : noResponses];
+  if (operations === 0) return [...results, noResponses];
+  const unfinished = searches.find(({ problem }) => problem !== undefined);
+  return [
+    ...results,
+    unfinished
+      ? inconclusive(noCrashCheck, evidence, unfinished.problem!)
+      : passed(noCrashCheck, evidence),
+  ];
+}
+
+function hangOf(
+  { check, hang, search }: CheckSearch,
+  evidence: Evidence,
+  earlierCount: number,
+): readonly CheckResult[] {
+  if (hang === undefined) return [];
+  const lines = [...lastLines(search?.trials.firstUnanswered?.lines ?? []), hang.observed];
+  return [failed(numbered(check, earlierCount + 1), evidence, hang, { title: hang.title, lines })];
+}
+
+function numbered({ id, title }: Check, number: number): Pick<Check, 'id' | 'title'> {
+  return number === 1 ? { id, title } : { id: `${id}-${number}`, title: `${title} (${number})` };
 }
 
 /** Whether a failure counts as a defect: any crash does, anything else must be reproducible. */
@@ -91,10 +117,8 @@ function distinctDefects(searches: readonly CheckSearch[]): readonly ReportedDef
       return entries.findIndex((entry) => entry.finding.signature === finding.signature) === i;
     });
   return distinct.map((entry) => {
-    const { id, title } = entry.check;
     const number = distinct.filter(({ check }) => check === entry.check).indexOf(entry) + 1;
-    const numbered = { id: `${id}-${number}`, title: `${title} (${number})` };
-    return { ...entry, named: number === 1 ? { id, title } : numbered };
+    return { ...entry, named: numbered(entry.check, number) };
   });
 }
 
@@ -122,7 +146,7 @@ function failure({ named, discovery, finding }: ReportedDefect, counted: Evidenc
 function evidenceOf({ search, check }: CheckSearch): Evidence {
   if (search === undefined) return {};
   const { answered, sequences, unsupported, seen } = search.trials;
-  const counts: Record<string, number> = { sequences };
+  const counts: Record<string, number> = { sequences, [RANDOM_SEQUENCES]: search.compared.count };
   if (unsupported.length > 0) counts['unsupported'] = unsupported.length;
   for (const name of keyCountNames) if (name in Object(check.evidence)) counts[name] = seen[name];
   return { operations: answered, counts };
@@ -137,17 +161,19 @@ function summarize(
   const { check, search, problem, skippedBecause } = searched;
   if (skippedBecause !== undefined) return skipped(check, skippedBecause);
   if (problem !== undefined) return inconclusive(check, evidence, problem);
-  if (search === undefined) return skipped(check, 'the run was interrupted before this check');
+  if (search === undefined) return skipped(check, 'this search was not requested');
   const { trials } = search;
   const noResponseReason = explainNoResponses(trials);
   if (noResponseReason !== undefined) return inconclusive(check, evidence, noResponseReason);
-  const pass = passed(check, evidence);
+  const pass = passed(needing(check, { [RANDOM_SEQUENCES]: search.compared.min }), evidence);
   const { verdict, reason } = requireEvidence([pass])[0]!;
   if (verdict === 'ok') return pass;
   const blockingFinding = trials.blockedBy && sequenceFinding(trials.blockedBy);
   const cause =
     reported.find(({ finding }) => finding.signature === blockingFinding?.signature) ??
-    reported.find(({ finding }) => finding.signature === blockingFinding?.kind);
+    reported.find(({ finding }) => finding.signature === blockingFinding?.kind) ??
+    // A search also ends early when the same crashes keep recurring.
+    reported.find(({ discovery }) => trials.crashes.has(discovery.wrong));
   if (cause === undefined) {
     const [unsupported] = trials.unsupported;
     return inconclusive(check, evidence, unsupported ? `${reason} (${unsupported})` : reason!);
@@ -165,7 +191,7 @@ function explainNoResponses(trials: SequenceRunner): string | undefined {
     const explanation = unsupported[0] ?? firstUnanswered?.message ?? 'no request was sent';
     return `no request got a response: ${explanation}`;
   }
-  if (isUnanswered) return `the store stopped responding: ${firstUnanswered?.message}`;
+  if (isUnanswered) return `a request got no response: ${firstUnanswered?.message}`;
   if (unanswered <= sequences / 2) return undefined;
   return `${unanswered} of ${sequences} sequences had a request without a response`;
 }

@@ -1,6 +1,5 @@
 /** Tests what random requests report for a faulty store, and that one defect hides no other. */
 import type { PropertyResult } from '../../../reports';
-import { pause } from '../../wait';
 import { calls, runCalls } from './calls/runCalls';
 import { responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { KnownFailures } from './known';
@@ -8,20 +7,20 @@ import { basicSequences } from './plainSteps';
 import { searchResults } from './results';
 import { runSequence } from './sequence';
 import { durabilitySequences, sequences } from './steps';
+import { NoResponse } from './store';
 import { searchOf, soloStore, type SoloDefects } from './testing/soloCluster';
 
 const { signal } = new AbortController();
-/** Duration of each search; long enough for a busy machine, where a start takes almost 1 s. */
-const SECONDS = 2;
+const work = { sequences: 12 };
 
 /** Runs the durability search and then the raw-call search on a store with these defects. */
 async function searchForLosses(faults: SoloDefects): Promise<readonly PropertyResult[]> {
   await using store = await soloStore(faults, signal);
   const known = new KnownFailures();
   const first = searchOf(store, { signal, known, root: '1/' });
-  await first.find(durabilitySequences, runSequence, SECONDS, basicSequences);
+  await first.find(durabilitySequences, runSequence, work, basicSequences);
   const second = searchOf(store, { signal, known, root: '2/' });
-  await second.find(calls, runCalls, SECONDS);
+  await second.find(calls, runCalls, work);
   const found = [
     { check: durabilityCheck, search: first },
     { check: rawCallsCheck, search: second },
@@ -123,20 +122,19 @@ it('RequestSearch reports a hang on restart separately unless a crash caused it'
 it('RequestSearch is inconclusive if the store stops responding partway through', async () => {
   await using store = await soloStore({ writesMax: 30 }, signal);
   const search = searchOf(store, { signal });
-  // On a busy machine, one search may end before the store stops responding, so repeat it.
-  while (!search.trials.isSilent) await search.find(sequences, runSequence, SECONDS);
+  await search.find(sequences, runSequence, { sequences: 100 });
   const [result] = searchResults([{ check: responsesCheck, search }]);
   expect(result!.evidence.operations).toBeGreaterThan(0);
   expect(result).toMatchObject({
     verdict: 'unknown',
-    reason: expect.stringContaining('stopped responding') as string,
+    reason: expect.stringContaining('a request got no response') as string,
   });
 });
 
 it('RequestSearch continues if the store responds again after a stall', async () => {
   await using store = await soloStore({}, signal);
   const search = searchOf(store, { signal });
-  await search.find(sequences, runSequence, 0, basicSequences.slice(0, 1));
+  await search.find(sequences, runSequence, { sequences: 0 }, basicSequences.slice(0, 1));
   const range = jest.spyOn(store.client, 'range');
   const timeout = { type: 'info', code: 'deadlineExceeded', error: 'timeout' };
   // The stall outlasts every sequence that the search tries before it assumes an outage.
@@ -145,20 +143,19 @@ it('RequestSearch continues if the store responds again after a stall', async ()
     range.mockRestore();
     return store.client.range(request, options);
   });
-  await search.find(sequences, runSequence, 0, Array(8).fill(basicSequences[0]));
+  await search.find(sequences, runSequence, { sequences: 0 }, Array(8).fill(basicSequences[0]));
   expect(search.trials.unanswered).toBeGreaterThan(1);
   expect(search.trials.isUnanswered).toBe(false);
 });
 
-it('RequestSearch sends random sequences even if the fixed ones used up its time', async () => {
+it('RequestSearch compares its number of sequences, and repeats those that time out', async () => {
   await using store = await soloStore({}, signal);
-  const fixed = basicSequences.slice(0, 1);
-  let randomCount = -fixed.length;
-  const slowAtFirst: typeof runSequence = async (...given) => {
-    randomCount += 1;
-    if (randomCount === 0) await pause(SECONDS * 1_000);
-    return runSequence(...given);
-  };
-  await searchOf(store, { signal }).find(sequences, slowAtFirst, SECONDS, fixed);
-  expect(randomCount).toBeGreaterThan(0);
+  let playCount = 0;
+  const timesOutOften: typeof runSequence = (...given) =>
+    ++playCount % 3 === 0
+      ? Promise.reject(new NoResponse('timeout', [], []))
+      : runSequence(...given);
+  const search = searchOf(store, { signal });
+  await search.find(sequences, timesOutOften, { sequences: 6 });
+  expect([search.compared.count, playCount]).toEqual([6, 8]);
 });

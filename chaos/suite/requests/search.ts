@@ -22,8 +22,10 @@ export interface SearchOptions extends Omit<SequenceRunnerOptions, 'known'> {
   readonly known?: KnownFailures;
   /** The search stops after this many findings. Default 12, since nobody reads a longer list. */
   readonly findingsMax?: number | undefined;
-  /** Time limit for shrinking a finding. Default: half the search time, from 3 to 15 s. */
-  readonly shrinkMs?: number | undefined;
+  /** How many quick attempts shrinking a finding may cost. Default 150. */
+  readonly shrinkTries?: number | undefined;
+  /** Called after each new entry of `discoveries`. */
+  readonly onDiscovery?: () => void;
   /** When the first request of the run was sent, on the clock of `performance`. Default: now. */
   readonly startedMs?: number;
 }
@@ -37,19 +39,22 @@ export interface Discovery extends SequenceFailure {
 
 /** Number of random sequences per fast-check run. */
 const BATCH_SIZE = 5;
-/** The least fraction of the search time that is left for random sequences. */
-const RANDOM_SHARE_MIN = 0.75;
 const FINDINGS_MAX_DEFAULT = 12;
 /** The search stops once known crashes have recurred this many times `findingsMax`. */
 const REPEATS_PER_FINDING = 3;
-/** Fraction of the search time that shrinking one finding may take, from 3 to 15 s. */
-const SHRINK_SHARE = 0.5;
-const SHRINK_MS_MIN = 3_000;
-const SHRINK_MS_MAX = 15_000;
+const SHRINK_TRIES_DEFAULT = 150;
+
+/** A search ends when it has compared this many random sequences, and this time is up. */
+export interface SearchWork {
+  readonly sequences: number;
+  readonly seconds?: number;
+}
 
 export class RequestSearch {
   readonly discoveries: Discovery[] = [];
   readonly trials: SequenceRunner;
+  /** The number of random sequences whose responses were compared, and how many a pass needs. */
+  readonly compared = { count: 0, min: 0 };
   private readonly known: KnownFailures;
   private readonly startedMs: number;
   private repeats = 0;
@@ -61,38 +66,27 @@ export class RequestSearch {
   }
 
   /**
-   * Searches for `seconds` and adds failures to `discoveries`. The fixed sequences in `first` run
-   * before the random ones, and to completion even after a failure or the deadline. Time spent on
-   * shrinking extends the deadline, by at most `seconds`. However long the fixed sequences take, as
-   * on a busy machine, the random ones get a share of the time.
+   * Does the work and adds failures to `discoveries`. The fixed sequences in `first` run before the
+   * random ones, and to completion even after a failure. A random sequence that is cut short by a
+   * timeout, as on a busy machine, does not count.
    */
   async find(
     generator: fc.Arbitrary<readonly SequenceStep[]>,
     runner: RunSequence,
-    seconds: number,
+    { sequences, seconds = 0 }: SearchWork,
     first: readonly (readonly SequenceStep[])[] = [],
   ): Promise<void> {
     const { signal, onProgress, findingsMax = FINDINGS_MAX_DEFAULT } = this.options;
-    const { trials } = this;
-    const beginMs = performance.now();
-    const defaultShrinkMs = Math.max(
-      SHRINK_MS_MIN,
-      Math.min(SHRINK_MS_MAX, seconds * 1_000 * SHRINK_SHARE),
-    );
-    const limitMs = this.options.shrinkMs ?? defaultShrinkMs;
+    const { trials, compared } = this;
+    const endMs = performance.now() + seconds * 1_000;
     const queue = [...first];
-    let shrinkingMs = 0;
-    let randomBeginMs: number | undefined;
+    compared.min += sequences;
     const isOver = (): boolean => {
-      if (queue.length === 0) randomBeginMs ??= performance.now();
-      const endMs = Math.max(
-        beginMs + seconds * 1_000 + Math.min(shrinkingMs, seconds * 1_000),
-        (randomBeginMs ?? 0) + RANDOM_SHARE_MIN * seconds * 1_000,
-      );
       const isEnough =
         this.discoveries.length >= findingsMax || this.repeats >= findingsMax * REPEATS_PER_FINDING;
-      const isLate = queue.length === 0 && performance.now() >= endMs;
-      return isLate || signal.aborted || trials.isSilent || isEnough;
+      const isHopeless = trials.isSilent || trials.unanswered > sequences + trials.sequences / 2;
+      const isDone = compared.count >= compared.min && performance.now() >= endMs;
+      return (queue.length === 0 && isDone) || signal.aborted || isHopeless || isEnough;
     };
     while (!isOver()) {
       onProgress();
@@ -102,15 +96,13 @@ export class RequestSearch {
         : this.failureOf(fixedSteps, runner));
       // After a failure, a fixed sequence stays in the queue so that its remaining steps run too.
       if (found !== undefined) {
-        const startedMs = performance.now();
-        queue.push(...(await this.report(found, runner, limitMs)));
+        queue.push(...(await this.report(found, runner)));
         // Report any other crash that shrinking ran into, instead of searching for it again.
         for (const [wrong, other] of trials.crashes) {
           const isNew = !this.discoveries.some((discovery) => discovery.wrong === wrong);
           if (!isNew || this.known.hasCrash(other.trouble) || signal.aborted) continue;
-          if (this.discoveries.length < findingsMax) await this.report(other, runner, limitMs);
+          if (this.discoveries.length < findingsMax) await this.report(other, runner);
         }
-        shrinkingMs += performance.now() - startedMs;
       } else if (fixedSteps === undefined || trials.stepsSent === undefined) queue.shift();
       else queue[0] = this.known.without(fixedSteps).slice(trials.stepsSent);
     }
@@ -135,7 +127,9 @@ export class RequestSearch {
     const details = await fc.check(
       fc.asyncProperty(generator, async (steps) => {
         if (isOver()) return true;
+        const { unanswered } = this.trials;
         found = await this.failureOf(steps, runner);
+        if (this.trials.unanswered === unanswered) this.compared.count += 1;
         return found === undefined;
       }),
       { numRuns: BATCH_SIZE, seed: this.options.random.integer(2 ** 31), endOnFailure: true },
@@ -148,13 +142,12 @@ export class RequestSearch {
   private async report(
     { steps, trouble: first }: FailingSequence,
     runner: RunSequence,
-    limitMs: number,
   ): Promise<readonly (readonly SequenceStep[])[]> {
     const { trials, known } = this;
-    const { store, signal } = this.options;
+    const { store, signal, shrinkTries = SHRINK_TRIES_DEFAULT } = this.options;
     // If the member was already down before the first request, blame the previous sequence.
     const culprit = first.sent.length === 0 ? trials.previous : steps;
-    const context = { trials, store, runner, signal, limitMs };
+    const context = { trials, store, runner, signal, shrinkTries };
     if (known.hasCrash(first)) {
       this.repeats += 1;
       known.learn(await shrinkInPlace(context, culprit, first));
@@ -163,6 +156,7 @@ export class RequestSearch {
     const { trouble, isUnrepeated } = await shrinkAndReproduce(context, culprit, first);
     const seconds = (performance.now() - this.startedMs) / 1_000;
     this.discoveries.push({ ...trouble, seconds, isUnrepeated });
+    this.options.onDiscovery?.();
     known.learn(trouble);
     // Retry without the crashing request: a restart that hangs even then is a separate defect.
     const isHanging = trouble.crash?.afterRestart === 'hangs';

@@ -1,14 +1,15 @@
 /** The checks at the end of a test: no watch got an excess response, and nothing is left behind. */
 import type { FindingKind } from '../../../models';
-import { violation, Unsupported, type FailVerdict, type Stage } from '../../stage';
+import { ResponsiveTime } from '../../machine';
+import { violation, Undecided, Unsupported, type FailVerdict, type Stage } from '../../stage';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../situation';
 import { firstAuditFailure } from '../watches/watchAudit';
 import { gaugesOf, type Gauges } from './gauges';
 
-/** How long a gauge may stay too high without falling, and the fewest samples in that time. */
+/** For how much responsive time a gauge may stay too high without falling. */
 const SETTLE_MS = 15_000;
-const SAMPLES_MIN = 20;
+const WAIT_MS_MAX = 300_000;
 /** Most gauges recover at once, so the pause between samples starts short and doubles. */
 const pauseMs = { first: 25, longest: 500 };
 
@@ -29,7 +30,9 @@ export async function unrecoveredGauges(
   before: Gauges,
   isWrong: (name: string, growth: number) => boolean,
 ): Promise<string | undefined> {
-  let [lowestSum, endMs, samples] = [Infinity, 0, 0];
+  const endMs = performance.now() + WAIT_MS_MAX;
+  let lowestSum = Infinity;
+  const time = new ResponsiveTime();
   for (let waitMs = pauseMs.first; ; waitMs = Math.min(pauseMs.longest, 2 * waitMs)) {
     const now = await gaugesOf(stage, endpoint);
     const growthOf = (name: string): number => now.get(name)! - before.get(name)!;
@@ -38,14 +41,17 @@ export async function unrecoveredGauges(
     );
     if (wrong.length === 0) return undefined;
     const sum = wrong.reduce((total, name) => total + Math.abs(growthOf(name)), 0);
-    if (sum < 0.9 * lowestSum)
-      [lowestSum, endMs, samples] = [sum, performance.now() + SETTLE_MS, 0];
-    samples += 1;
-    if (samples >= SAMPLES_MIN && performance.now() > endMs) {
+    if (sum < 0.9 * lowestSum) {
+      lowestSum = sum;
+      time.restart();
+    }
+    if (time.elapsedMs > SETTLE_MS) {
       const changes = wrong.map((name) => `${name} ${now.get(name)}, was ${before.get(name)}`);
       return `${changes.join('; ')}, unchanged for ${SETTLE_MS / 1_000} s`;
     }
+    if (performance.now() > endMs) throw new Undecided('the machine was too busy to find leaks');
     await stage.sleep(waitMs);
+    time.lap(waitMs + (stage.cluster.access.latency?.ms ?? 0));
   }
 }
 

@@ -106,13 +106,18 @@ const compactedWatchesLeft: Situation = {
     const streams = 60;
     const watches = 100;
     let canceledCount = 0;
-    await inParallel(streams, 3, async () => {
+    let isResponsive = true;
+    await inParallel(streams, 3, async (i) => {
       using listener = new Listener(stage);
       const request = { key: '\0', end: FROM_KEY, revision: 1 };
       for (let id = 1; id <= watches; id += 1) {
         listener.stream.create({ ...request, watchId: BigInt(id) });
       }
-      await stage.sleep(random.integer(200));
+      // Leave at any point between the first request and the last cancellation.
+      const awaited = i % 2 === 0 ? 'created' : 'canceled';
+      const count = 1 + random.integer(watches);
+      const isThere = (): boolean => listener.of(awaited).length >= count;
+      if (isResponsive) isResponsive = await listener.untilOrIdle(isThere);
       canceledCount += listener.of('canceled').length;
     });
     if (canceledCount === 0) {

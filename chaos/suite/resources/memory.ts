@@ -66,4 +66,12 @@ async function measureMemoryCurve(
   return stage.writer.curve(stage.names[0]!);
 }
 
+/** The growth test in its short form, for `verify --quick`. */
+export const quickMemory: Scenario = scenarioOf({
+  ...growthTest,
+  clusterOptions: { memberCount: 1 },
+  seconds: 20,
+  run: (stage) => stage.boundedMemory({ isShort: true }),
+});
+
 export const memoryScenario: Scenario = { ...scenarioOf(growthTest, sizeTest), memberMiB: 2545 };

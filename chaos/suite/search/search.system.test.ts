@@ -42,11 +42,8 @@ async function results(scenario: Scenario, options: Omit<RunTestOptions, 'seed'>
   return requireEvidence(run.result);
 }
 
-/** Searches the reference store, and once more for longer if the machine was too slow for that. */
-async function referenceResults(scenario: Scenario, point: string, seconds: number) {
-  const first = await results(scenario, { makeCluster: reference, point, seconds });
-  if (first[0]?.verdict !== 'unknown') return first;
-  return results(scenario, { makeCluster: reference, point, seconds: 10 * seconds });
+function referenceResults(scenario: Scenario, point: string) {
+  return results(scenario, { makeCluster: reference, point });
 }
 
 describe('the crash sweep', () => {
@@ -85,8 +82,8 @@ describe('the crash sweep', () => {
     ]);
   });
 
-  it('finds nothing in the reference store', async () => {
-    const properties = await results(crashes, { makeCluster: reference, seconds: 8 });
+  it('finds nothing in the reference store at the same point', async () => {
+    const properties = await results(crashes, { makeCluster: reference, point });
     expect(properties[0]).toMatchObject({ id: 'crash-points', verdict: 'ok' });
   });
 });
@@ -119,7 +116,7 @@ describe('message faults', () => {
   });
 
   it('find nothing in the reference store with the same plan', async () => {
-    const [result] = await referenceResults(messages, point, 6);
+    const [result] = await referenceResults(messages, point);
     expect(result).toMatchObject({ verdict: 'ok' });
   });
 });
@@ -141,7 +138,7 @@ describe('file corruption', () => {
   });
 
   it('finds nothing in the reference store, and replaces the damaged members', async () => {
-    const [result] = await referenceResults(corruption, point, 5);
+    const [result] = await referenceResults(corruption, point);
     expect(result).toMatchObject({ verdict: 'ok' });
     expect(result!.evidence.counts!['replacements']).toBe(result!.evidence.faults);
   });

@@ -4,10 +4,11 @@
  *
  * Invariant: an attempt counts as evidence only if the cluster was checked after it.
  */
-import type { Check, Finding } from '../../../models/check';
-import { failed, inconclusive, passed, type CheckResult } from '../../../reports';
+import { findingKinds, type Check, type Finding } from '../../../models';
+import { failed, inconclusive, needing, passed, type CheckResult } from '../../../reports';
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import { isInternalError } from '../../../src/basics/internalError';
+import { sum } from '../../../src/basics/lists';
 import { counted } from '../../../src/basics/words';
 import { Unsupported, type ProvenFinding, type Stage, type TestContext } from '../../stage';
 import { isNotCapable, type Cluster } from '../../target';
@@ -34,6 +35,8 @@ export interface SearchOptions {
   readonly faultName: string;
   /** The options of each cluster that runs at one time. The first is that of the given stage. */
   readonly clusters: readonly TargetOptions[];
+  /** How many faults are injected, even if the test's time is up. */
+  readonly faultCount: number;
   readonly attempt: (testbed: Testbed) => Promise<AttemptResult>;
 }
 
@@ -42,14 +45,30 @@ export interface SearchResult {
   readonly findings: readonly (ProvenFinding & { readonly count: number })[];
   readonly faults: number;
   readonly operations: number;
+  /** How many faults a pass needs. */
+  readonly faultsMin: number;
   /** Why attempts ended without a check of the cluster. */
   readonly errors: readonly string[];
 }
 
 /** The search gives up on a cluster size after this many attempts in a row without a verdict. */
 const ERRORS_IN_A_ROW_MAX = 3;
-/** A search that has not injected any fault yet, as on a busy machine, gets this much more time. */
-const FIRST_FAULT_SECONDS = 20;
+/** A cluster gets at most this many attempts for each fault, since some miss their point. */
+const ATTEMPTS_PER_FAULT = 10;
+
+/** The work done on the clusters of one size. */
+interface Share {
+  readonly faultCount: number;
+  attempts: number;
+  faults: number;
+  /** Whether a member hung. Every further hang would cost its whole time limit again. */
+  hasHung: boolean;
+}
+
+/** A single member gets twice the faults of a cluster, because each costs half as much. */
+function weightOf({ memberCount }: TargetOptions): number {
+  return memberCount === 1 ? 2 : 1;
+}
 
 /** Returns why a search cannot run on a target, whatever its capabilities. */
 export function searchSkipReason({ description }: Cluster): string | undefined {
@@ -86,7 +105,7 @@ class Search {
       stage.notes.push(`part of the search ended early: ${(rejection.reason as Error).message}`);
     }
     stage.faults.countUnrecorded(options.faultName, totals.faults);
-    return { ...totals, findings: [...findings.values()] };
+    return { ...totals, faultsMin: options.faultCount, findings: [...findings.values()] };
   }
 
   private get elapsedSeconds(): number {
@@ -98,21 +117,24 @@ class Search {
     return this.stage.options.signal?.aborted === true;
   }
 
-  private get isOver(): boolean {
+  private isOver({ faultCount: count, attempts, faults, hasHung }: Share): boolean {
     const { seconds, point } = this.context;
-    const limitSeconds = seconds + (this.totals.faults === 0 ? FIRST_FAULT_SECONDS : 0);
+    const isWorkDone = faults >= count || attempts >= ATTEMPTS_PER_FAULT * count || hasHung;
     const isReproduced = point !== undefined && this.findings.size > 0;
-    return this.isInterrupted || this.elapsedSeconds > limitSeconds || isReproduced;
+    return this.isInterrupted || (isWorkDone && this.elapsedSeconds >= seconds) || isReproduced;
   }
 
   /** Uses one cluster after another, beginning with `first` if there is one. */
   private async loop(clusterOptions: TargetOptions, first: Stage | undefined): Promise<void> {
     const { stage, context, totals } = this;
     let current = first;
-    for (let errorCount = 0; errorCount < ERRORS_IN_A_ROW_MAX && !this.isOver;) {
+    const totalWeight = sum(this.options.clusters.map(weightOf));
+    const faultCount = (this.options.faultCount * weightOf(clusterOptions)) / totalWeight;
+    const share: Share = { faultCount, attempts: 0, faults: 0, hasHung: false };
+    for (let errorCount = 0; errorCount < ERRORS_IN_A_ROW_MAX && !this.isOver(share);) {
       try {
         current ??= await context.startCluster(`cluster-${++this.clusterCount}`, clusterOptions);
-        await this.useUp(current, () => (errorCount = 0));
+        await this.useUp(current, share, () => (errorCount = 0));
       } catch (error) {
         if (this.isInterrupted) return;
         if (isNotCapable(error)) throw new Unsupported(error.message);
@@ -127,7 +149,7 @@ class Search {
     }
   }
 
-  private async useUp(current: Stage, onVerdict: () => void): Promise<void> {
+  private async useUp(current: Stage, share: Share, onVerdict: () => void): Promise<void> {
     const { context, options, totals } = this;
     const testbed = await Testbed.open(current, context.profile === 'kubernetes');
     const { ledger } = testbed;
@@ -138,15 +160,18 @@ class Search {
       // A defect may need the state that the previous attempt has left.
       if (previous !== undefined) current.note(`the cluster has passed --point ${previous}`);
       const countBefore = ledger.acknowledgedCount;
+      share.attempts += 1;
       const result = await options.attempt(testbed);
+      // An abort ends waits early, so a verdict that comes after it proves nothing.
+      if (this.isInterrupted) return;
       onVerdict();
       previous = result.fault && result.point;
       totals.operations += ledger.acknowledgedCount - countBefore;
-      if (result.fault !== undefined) totals.faults += 1;
-      const time = `${this.elapsedSeconds.toFixed(0)} of ${context.seconds.toFixed(0)} s`;
-      this.stage.progress(`${time}, ${counted(totals.faults, 'fault')}`);
+      if (result.fault !== undefined) for (const tally of [totals, share]) tally.faults += 1;
+      share.hasHung ||= result.defect?.finding.kind === findingKinds.hang.kind;
+      this.stage.progress(counted(totals.faults, 'fault'));
       if (result.defect) return this.record(withOrigin(result, result.defect, current, options));
-    } while (!this.isOver && !testbed.isWornOut);
+    } while (!this.isOver(share) && !testbed.isWornOut);
   }
 
   private record(found: ProvenFinding): void {
@@ -185,14 +210,15 @@ function withOrigin(
 /** Returns one result for each finding or, without any, a pass with `counts` as its evidence. */
 export function searchResults(
   check: Check,
-  { findings, faults, operations, errors }: SearchResult,
+  { findings, faults, faultsMin, operations, errors }: SearchResult,
   counts: Readonly<Record<string, number>> = {},
 ): readonly CheckResult[] {
   const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
   const evidence = { operations, faults, counts: { ...counts, ...unchecked } };
   if (findings.length === 0) {
     const isPattern = errors.length >= Math.max(1, faults / 4);
-    return [isPattern ? inconclusive(check, evidence, errors[0]!) : passed(check, evidence)];
+    if (isPattern) return [inconclusive(check, evidence, errors[0]!)];
+    return [passed(needing(check, { faults: faultsMin }), evidence)];
   }
   return findings.map(({ finding, lines, count }, i) => {
     const name =

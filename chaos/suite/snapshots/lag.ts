@@ -13,11 +13,13 @@ import { compactedIndex } from '../../stage/gauges/logWindow';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { memoryBytesMax } from '../../stage/memory';
 import { checkSameState } from '../../stage/sameState';
+import { unsupportedReason } from '../../target';
 import { waitFor } from '../../wait';
 import { scenarioOf } from '../scenario';
 import { EventReader, untilSeen } from '../watches/eventReader';
 import {
   checkAsPredicted,
+  checkBySnapshot,
   predict,
   checkRecovered,
   stepsOf,
@@ -36,11 +38,15 @@ const WRITES_PER_POLL = 50;
 /** Give up if the leader retains this many entries; a snapshot only delays log compaction. */
 const RETAINED_ENTRIES_MAX = 40_000;
 
+const shortWindow = { snapshotCount: 200, catchUpEntries: 400 };
+
 export const lag = scenarioOf({
   name: 'lag',
   promise: 'A follower that fell behind catches up, from the log or by a snapshot',
   needs: ['ownStore', 'leader'],
-  clusterOptions: { snapshotCount: 200, catchUpEntries: 400 },
+  skipReason: ({ description }) =>
+    description.memberCount < 3 ? 'a follower can lag only among three members' : undefined,
+  clusterOptions: shortWindow,
   seconds: 240,
   healLimitMs: RECOVER_LIMIT_MS,
   run: async (stage, { isShort }) => {
@@ -72,6 +78,24 @@ export const lag = scenarioOf({
       checkMemoryBound(stage),
       ...skippedChecks,
     ];
+  },
+});
+
+/** One follower lags past the catch-up window while writes go on, for `verify --quick`. */
+export const quickLag = scenarioOf({
+  ...lag.tests[0]!,
+  promise: 'A follower that lags past the catch-up window recovers from a snapshot',
+  skipReason: (target, settings) =>
+    unsupportedReason(['kill'], target) ?? lag.tests[0]!.skipReason!(target, settings),
+  clusterOptions: { ...shortWindow, partitions: false },
+  seconds: 15,
+  run: async (stage) => {
+    await write(stage, WRITES_PER_POLL);
+    const outcome = await fallBehind(stage, { cause: 'kill', distance: 'forgotten' });
+    const recovered = checkRecovered([outcome], RECOVER_LIMIT_MS);
+    if (recovered.verdict !== 'ok') return [recovered];
+    const stateChecks = [await checkSameState(stage), checkMemoryBound(stage)];
+    return [recovered, checkBySnapshot(outcome), ...stateChecks];
   },
 });
 

@@ -152,6 +152,20 @@ export function checkAsPredicted(outcomes: readonly LagOutcome[]): CheckResult {
   return inconclusive(logOrSnapshot, evidence, reason);
 }
 
+const bySnapshot = {
+  id: 'by-snapshot',
+  title: 'A follower that lagged past the catch-up window installed a snapshot',
+  evidence: { 'entries behind': 1 },
+} as const;
+
+/** Checks that a lag tested what it was meant to. A store may keep its whole log, so none fails. */
+export function checkBySnapshot({ seen, lag }: LagOutcome): CheckResult {
+  if (seen === 'unknown') return skipped(bySnapshot, 'the members do not log how they caught up');
+  const evidence = { faults: 1, counts: { 'entries behind': lag } };
+  if (seen === 'snapshot') return passed(bySnapshot, evidence);
+  return inconclusive(bySnapshot, evidence, 'the follower caught up without logging a snapshot');
+}
+
 const followerWatchCheck = defineCheck({
   ...findingKinds.missed,
   id: 'follower-watch',

@@ -195,7 +195,6 @@ const reusedIds: Situation = {
   needs: ['ownStore'],
   clusterOptions: { memberCount: 1 },
   seconds: 12,
-  tags: ['unreported'],
   run: async (stage) => {
     const writer = stage.connect();
     const put = () =>

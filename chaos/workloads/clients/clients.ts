@@ -15,6 +15,7 @@ import { scopeOptions, type StoreScope } from '../../storeScope';
 import type { Member, StoreAccess } from '../../target';
 import { pause } from '../../wait';
 import type { Workload } from '..';
+import type { Quota } from './quota';
 
 export interface RunClientsOptions {
   readonly members: readonly Member[];
@@ -34,6 +35,8 @@ export interface RunClientsOptions {
   readonly pauseMs: number;
   /** Time after which a request's outcome counts as indeterminate. */
   readonly timeoutMs: number;
+  /** Counts and paces the operations. Default: clients work as fast as they can. */
+  readonly quota?: Quota | undefined;
   /** Called for each operation, before it is sent. */
   readonly onInvoke: () => void;
   /** Called for each operation that got a response. */
@@ -57,7 +60,7 @@ export async function runClients(options: RunClientsOptions): Promise<number> {
 
 async function runClient(options: RunClientsOptions, client: number): Promise<number> {
   const { members, workload, recorder, clientCount, pauseMs, timeoutMs, stop } = options;
-  const { ownsStore } = options;
+  const { ownsStore, quota } = options;
   const random = options.random.stream(`client ${client}`);
   const generator = workload.generator({
     random: random.stream('work'),
@@ -84,6 +87,8 @@ async function runClient(options: RunClientsOptions, client: number): Promise<nu
   try {
     for (let turn = 0; !stop.aborted; turn += 1) {
       const memberIndex = (client + (isRotating ? turn : 0)) % members.length;
+      await quota?.take();
+      if (stop.aborted) break;
       await etcd.turn();
       const request = generator.next();
       const member = members[memberIndex]!.name;
@@ -91,9 +96,9 @@ async function runClient(options: RunClientsOptions, client: number): Promise<nu
       options.onInvoke();
       const completion = await memberClients[memberIndex]!.perform(request);
       recorder.complete(id, { member, ...completion });
-      if (hasResponse({ outcome: completion.type, error: completion.error })) {
-        options.onResponse(completion.type === 'ok');
-      }
+      const isAnswered = hasResponse({ outcome: completion.type, error: completion.error });
+      if (isAnswered) options.onResponse(completion.type === 'ok');
+      quota?.settle(isAnswered);
       generator.observe(request, completion);
       if (completion.type === 'info') process += clientCount;
       const hasFailed = completion.type === 'fail' && completion.error !== undefined;

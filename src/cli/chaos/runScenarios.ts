@@ -1,5 +1,6 @@
 /** The core of `crucible chaos`: runs scenarios and writes their report. */
 import {
+  announcer,
   makeTarget,
   runScenarioList,
   reportOf,
@@ -10,7 +11,7 @@ import {
   type Scenario,
   type TargetChoice,
 } from '../../../chaos';
-import { diagnose, overallVerdict, verdictLabels, type RunReport } from '../../../reports';
+import { overallVerdict, verdictLabels, type RunReport } from '../../../reports';
 import {
   runWithReport,
   type FinishedRun,
@@ -24,6 +25,7 @@ export interface ScenariosRequest extends Omit<ReportedRunPlan, 'title' | 'targe
   readonly scenarios: readonly Scenario[];
   readonly target: TargetChoice;
   readonly seconds: number;
+  readonly deadlineSeconds?: number | undefined;
   readonly isShort: boolean;
   readonly profile: ProfileName;
   readonly memberCount?: number | undefined;
@@ -49,10 +51,12 @@ async function runAll(
   const { scenarios, seed, seconds, isShort, profile, signal, progress } = request;
   const { choice, caveat, note } = await resolveTarget(request, directory);
   if (note !== undefined) progress.line(note);
+  const announce = announcer((line) => progress.line(line));
   const results = await runScenarioList({
     scenarios,
     seed,
     seconds,
+    deadlineSeconds: request.deadlineSeconds,
     isShort,
     profile,
     memberCount: request.memberCount,
@@ -63,7 +67,13 @@ async function runAll(
     onTarget,
     onProgress: (text) => progress.update(text),
     onNotice: (text) => progress.line(text),
-    onScenario: ({ name }, outcomes) => progress.line(summaryOf(name, outcomes)),
+    onScenario: ({ name }, outcomes) => {
+      progress.line(summaryOf(name, outcomes));
+      announce(
+        name,
+        outcomes.flatMap(({ properties }) => properties),
+      );
+    },
   });
   progress.update('writing the report');
   const report =
@@ -105,8 +115,5 @@ function summaryOf(name: string, outcomes: readonly ChaosResult[]): string {
   const [first] = properties;
   const isSkipped = properties.every(({ verdict }) => verdict === 'skipped');
   if (first !== undefined && isSkipped) return `${name}: ${first.reason ?? 'skipped'}`;
-  const [worst] = diagnose({ properties });
-  const verdict = overallVerdict(properties);
-  const detail = worst === undefined ? '' : `: ${worst.title}`;
-  return `${name}: ${verdictLabels[verdict]}, ${seconds.toFixed(0)} s${detail}`;
+  return `${name}: ${verdictLabels[overallVerdict(properties)]}, ${seconds.toFixed(0)} s`;
 }

@@ -29,7 +29,7 @@ import { unknownName } from '../usage/names';
 interface ChaosCommandOptions extends TargetOptions, RunFlags {
   readonly all?: boolean;
   readonly list?: boolean;
-  readonly minutes: number;
+  readonly minutes?: number;
   readonly short?: boolean;
   readonly strict?: boolean;
   readonly profile: ProfileName;
@@ -38,7 +38,8 @@ interface ChaosCommandOptions extends TargetOptions, RunFlags {
   readonly point?: string;
 }
 
-const MINUTES_DEFAULT = 5;
+/** The time that the timed scenarios share if there is no deadline. */
+const TIMED_MINUTES = 5;
 
 const scenarioNames = scenarios.map(({ name }) => name);
 
@@ -71,9 +72,9 @@ export function chaosCommand(): Command {
     .addOption(listOption())
     .option(
       '--minutes <time>',
-      'total time for the timed scenarios; the others write a fixed amount of data',
+      'deadline of the run; the timed scenarios get the time that the others leave ' +
+        `(default: no deadline, and ${TIMED_MINUTES} for the timed scenarios)`,
       duration('minutes'),
-      MINUTES_DEFAULT,
     )
     .addOption(profileOption())
     .addOption(membersOption('the timed scenarios (default: set by each scenario)'))
@@ -116,7 +117,8 @@ async function chaos(
     target,
     memberCount: members,
     point,
-    seconds: minutes * 60,
+    seconds: minutes === undefined ? TIMED_MINUTES * 60 : 0,
+    deadlineSeconds: minutes === undefined ? undefined : minutes * 60,
     isShort: short === true,
     profile,
     seed,

@@ -1,13 +1,16 @@
 /** `crucible verify`: runs the simulator, random requests, scripted situations and workloads. */
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import {
   API_SERVER_TEST_NAME,
+  defaultAmounts,
+  nothing,
   profiles,
   scenarios,
   situations,
   workloadNames,
+  type Amount,
+  type Amounts,
 } from '../../../chaos';
-import { sum } from '../../basics/lists';
 import { onInterrupt } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { listOption, listTests } from '../listTests';
@@ -29,8 +32,9 @@ import { Mistake, withoutOperand } from '../usage/mistake';
 interface VerifyOptions extends ApiServerFlags, RunFlags {
   readonly seconds?: number;
   readonly minutes?: number;
-  readonly simulationSeconds: number;
-  readonly requestSeconds: number;
+  readonly quick?: boolean;
+  readonly simulationSeconds?: number;
+  readonly requestSeconds?: number;
   readonly list?: boolean;
   readonly situationSeconds?: number;
   readonly situation?: readonly string[];
@@ -40,22 +44,14 @@ interface VerifyOptions extends ApiServerFlags, RunFlags {
   readonly members?: number;
 }
 
-/** Default time for the workloads, which lets them end before the situations on two cores. */
-const SECONDS_DEFAULT = 45;
-const REQUEST_SECONDS_DEFAULT = 15;
-const SIMULATION_SECONDS_DEFAULT = 15;
-/** The simulator and the random requests each get at most this share of `--minutes`. */
-const SHORT_PART_SHARE = 0.08;
-/** A test chosen with `--situation` gets this many times its duration: two runs plus slack. */
-const NAMED_TIME_FACTOR = 3;
-const NAMED_SECONDS_MIN = 15;
 const CLIENTS_DEFAULT = 10;
 const partNames = ['simulation', 'requests', 'situations', 'workloads'];
 const situationNames = situations.map(({ name }) => name);
 
 const helpSections = [
   examples(
-    ['The built-in reference store; needs only Node.js', 'crucible verify'],
+    ['A first verdict in about a minute; needs only Node.js', 'crucible verify --quick'],
+    ['All short tests on the built-in reference store', 'crucible verify'],
     ['Three members of the etcd on PATH, for longer', 'crucible verify etcd --minutes 10'],
     ['Three containers of any etcd-compatible image', 'crucible verify image:registry/etcd:v3.6'],
     [
@@ -74,18 +70,20 @@ const helpSections = [
 ];
 
 const optionGroups = {
-  'Common options': '--target --endpoints --minutes --profile --known --update-known --seed --out',
+  'Common options':
+    '--target --endpoints --quick --minutes --profile --known --update-known --seed --out',
   'What to run': '--list --only --workload --situation --clients --apiserver',
-  'Time for each part':
+  'Work of each part':
     '--simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
 };
 
 export function verifyCommand(): Command {
   const command = new Command('verify')
+    .addOption(quickOption())
     .option(
       '--minutes <time>',
-      'total time of the run; leaves out tests that do not fit, or repeats tests to fill it ' +
-        '(default: as long as the short tests take, about 3)',
+      'deadline of the run; leaves out situations that do not fit, and fills spare time ' +
+        '(default: none, and a fixed amount of work that takes about 4 on two cores)',
       duration('minutes'),
     )
     .addOption(profileOption())
@@ -122,25 +120,33 @@ export function verifyCommand(): Command {
   return recordOptions(groupOptions(addHelpSections(command, ...helpSections), optionGroups));
 }
 
+function quickOption(): Option {
+  const help =
+    'run only four steps: fast-check against the model, kills, a lagging follower and memory';
+  const selections = ['only', 'workload', 'situation', 'apiserver'];
+  const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
+  return new Option('--quick', help).conflicts([...selections, ...amounts]);
+}
+
 function addTimeOptions(command: Command): Command {
   const secondsOrZero = duration('seconds', { allowsZero: true });
+  const { simulation, requests, workloads } = defaultAmounts;
   return command
     .option(
       '--simulation-seconds <time>',
-      'time for the simulator (reference store only); 0 skips it',
+      'time for the simulator, instead of --seeds; 0 skips it',
       secondsOrZero,
-      SIMULATION_SECONDS_DEFAULT,
     )
     .option(
       '--seeds <n>',
-      'number of simulations, instead of --simulation-seconds',
+      `number of simulations, for the reference store only (default: ${simulation.count})`,
       positiveInteger,
     )
     .option(
       '--request-seconds <time>',
-      'time for random requests without faults; 0 skips them',
+      'time for random requests without faults; 0 skips them ' +
+        `(default: until ${requests.count} sequences are compared with the model)`,
       secondsOrZero,
-      REQUEST_SECONDS_DEFAULT,
     )
     .option(
       '--situation-seconds <time>',
@@ -149,7 +155,8 @@ function addTimeOptions(command: Command): Command {
     )
     .option(
       '--seconds <time>',
-      `total time for the workloads under faults (default: ${SECONDS_DEFAULT})`,
+      'total time for the workloads under faults ' +
+        `(default: until each has ${workloads.count} operations and every kind of fault)`,
       duration('seconds'),
     );
 }
@@ -182,7 +189,9 @@ async function verify(options: VerifyOptions, command: Command): Promise<void> {
   using interrupt = onInterrupt((text) => progress.line(text));
   const request: VerifyRequest = {
     target: targetFromOptions(options, (line) => progress.line(line)),
-    ...timesOf(options, command),
+    isQuick: options.quick === true,
+    amounts: amountsOf(options),
+    deadlineSeconds: options.minutes === undefined ? undefined : options.minutes * 60,
     situations: options.situation,
     profile: options.profile,
     workloads: isSelected(options, 'workloads')
@@ -216,39 +225,21 @@ function isSelected({ only }: VerifyOptions, part: string): boolean {
   return only?.includes(part) ?? true;
 }
 
-type Times = Pick<
-  VerifyRequest,
-  'simulation' | 'requestSeconds' | 'situationSeconds' | 'chaosSeconds' | 'endMs' | 'fitting'
->;
-
-/** Divides the time among the parts. The flag for a single part overrides `--minutes`. */
-function timesOf(options: VerifyOptions, command: Command): Times {
-  const { minutes, seeds, seconds, situationSeconds } = options;
-  const shortPart = (part: string, flag: 'simulationSeconds' | 'requestSeconds'): number => {
-    if (!isSelected(options, part)) return 0;
-    if (minutes === undefined || command.getOptionValueSource(flag) !== 'default')
-      return options[flag];
-    return Math.min(options[flag], minutes * 60 * SHORT_PART_SHARE);
+/** Returns the work of each part: its default, unless a flag gives a time or leaves it out. */
+function amountsOf(options: VerifyOptions): Amounts {
+  const { seeds, simulationSeconds, requestSeconds, situationSeconds, seconds } = options;
+  const amountOf = <Part extends keyof Amounts>(part: Part, time: number | undefined) => {
+    if (!isSelected(options, part)) return nothing;
+    return time === undefined ? defaultAmounts[part] : { seconds: time };
   };
-  const fitting = options.workload === undefined ? 'timesAndCount' : 'times';
+  const isCounted = seeds !== undefined && isSelected(options, 'simulation');
+  const simulation: Amount = isCounted
+    ? { count: seeds }
+    : amountOf('simulation', simulationSeconds);
   return {
-    simulation:
-      seeds !== undefined && isSelected(options, 'simulation')
-        ? { seeds }
-        : { seconds: shortPart('simulation', 'simulationSeconds') },
-    requestSeconds: shortPart('requests', 'requestSeconds'),
-    situationSeconds: isSelected(options, 'situations')
-      ? (situationSeconds ?? namedSeconds(options) ?? 'all')
-      : 0,
-    chaosSeconds: seconds ?? SECONDS_DEFAULT,
-    endMs: minutes === undefined ? undefined : performance.now() + minutes * 60_000,
-    fitting: minutes === undefined || seconds !== undefined ? undefined : fitting,
+    simulation,
+    requests: amountOf('requests', requestSeconds),
+    situations: amountOf('situations', situationSeconds),
+    workloads: amountOf('workloads', seconds),
   };
-}
-
-/** Returns the time for the situations that the user named: enough to run each of them twice. */
-function namedSeconds({ situation: names, minutes }: VerifyOptions): number | undefined {
-  if (names === undefined || minutes !== undefined) return undefined;
-  const named = situations.filter(({ name }) => names.includes(name));
-  return Math.max(NAMED_SECONDS_MIN, NAMED_TIME_FACTOR * sum(named.map(({ seconds }) => seconds)));
 }

@@ -31,22 +31,19 @@ const expectedKinds: Readonly<Record<SmallDefect, string>> = {
 };
 
 const CONCURRENCY = 3;
-/** The duration of each attempt. On a busy machine, a short run may complete too few requests. */
-const attemptSeconds = [2, 6, 15];
+const OPERATIONS = 600;
 
 let directory: string;
 const results = new Map<string, ChaosResult>();
 
-function run(defect: string, workload: string, seconds: number): Promise<ChaosResult> {
-  const runDirectory = join(directory, `${defect}-${workload}-${seconds}`);
+function run(defect: string, workload: string): Promise<ChaosResult> {
+  const runDirectory = join(directory, `${defect}-${workload}`);
   const file = join(directory, `${defect}.yaml`);
   return runChaos({
     target: clusterFromFile({ file, directory: join(runDirectory, 'cluster') }),
     workload: workloads[workload]!({}),
     faults: defect.startsWith('loses') ? [faults.kill('all')] : [],
-    seconds,
-    quietMs: seconds * 500,
-    holdMs: 100,
+    operations: OPERATIONS,
     // Use a shorter timeout for a store that is expected to hang.
     ...(defect === 'hangs' ? { healLimitMs: 3_000 } : {}),
     seed: 'causes',
@@ -83,11 +80,7 @@ beforeAll(async () => {
   const worker = async (): Promise<void> => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const [defect, workload] = next;
-      for (const seconds of attemptSeconds) {
-        const result = await run(defect, workload, seconds);
-        results.set(`${defect} ${workload}`, result);
-        if (rootFailures(result).length > 0) break;
-      }
+      results.set(`${defect} ${workload}`, await run(defect, workload));
     }
   };
   await Promise.all(Array.from({ length: CONCURRENCY }, worker));

@@ -5,6 +5,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { nothing } from '../../../chaos';
+import { inParallel } from '../../../chaos/stage';
 import { diagnose, type PropertyResult } from '../../../reports';
 import { ProgressLine } from '../../runtime/command/progress';
 import { defects, limitedStores } from '../../../chaos/testing/faultyStores/defects';
@@ -13,25 +15,26 @@ import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
 import type { NamedDefect } from '../../../chaos/testing/faultyStores/namedDefect';
 import { runVerify } from './verify';
 
-const CONCURRENCY = 6;
-/** The duration of each attempt. On a busy machine, a short run may be inconclusive. */
-const attemptSeconds = [2, 6, 15];
+/** A search goes on to the next number of operations while it has too little evidence. */
+const operationCounts = [300, 1_500, 5_000];
+const CONCURRENCY = 4;
 let runsDirectory: string;
 const results = new Map<string, readonly PropertyResult[]>();
-/** Names of the stores for which any attempt wrongly reported data loss. */
-const falseLosses: string[] = [];
 
 async function verify(
   { name, members, workload }: Omit<NamedDefect, 'failingChecks'>,
-  chaosSeconds: number,
+  count: number,
 ): Promise<readonly PropertyResult[]> {
   const store = await FaultyStore.start(...members);
   try {
     const { report } = await runVerify({
       target: { kind: 'endpoints', urls: store.urls, isOwn: true },
-      chaosSeconds,
-      simulation: { seconds: 0 },
-      requestSeconds: 0,
+      amounts: {
+        simulation: nothing,
+        requests: nothing,
+        situations: nothing,
+        workloads: { count },
+      },
       workloads: [workload],
       clients: 4,
       seed: 'defects',
@@ -51,43 +54,26 @@ function kindsOf(name: string): readonly string[] {
   return diagnose({ properties: results.get(name)! }).map(({ finding }) => finding.kind);
 }
 
-function isClean({ verdict }: PropertyResult): boolean {
-  return verdict === 'ok' || verdict === 'skipped';
-}
-
-/** Runs `verify` for this long, and returns whether it gave the expected result. */
-async function attempt(
-  spec: NamedDefect | (typeof limitedStores)[number],
-  seconds: number,
-): Promise<boolean> {
-  const expected = 'failingChecks' in spec ? spec.failingChecks : [];
-  const properties = await verify(spec, seconds);
-  results.set(spec.name, properties);
-  const fails = properties.filter(({ verdict }) => verdict === 'fail').map(({ id }) => id);
-  if (expected.length === 0) return properties.every(isClean);
-  const kinds = kindsOf(spec.name);
-  if (kinds.includes('lost') && expectedFindings[spec.name] !== 'lost') falseLosses.push(spec.name);
-  return expected.every((id) => fails.includes(id)) && kinds.join() === expectedFindings[spec.name];
+/** Searches a store until its defect shows. A wrong finding ends the search, and fails the test. */
+async function search(spec: NamedDefect | (typeof limitedStores)[number]): Promise<void> {
+  for (const count of operationCounts) {
+    const properties = await verify(spec, count);
+    results.set(spec.name, properties);
+    const idsWith = (wanted: string) =>
+      properties.filter(({ verdict }) => verdict === wanted).map(({ id }) => id);
+    const isWrong = kindsOf(spec.name).some((kind) => kind !== expectedFindings[spec.name]);
+    const isComplete =
+      'failingChecks' in spec
+        ? spec.failingChecks.every((id) => idsWith('fail').includes(id))
+        : idsWith('unknown').length === 0;
+    if (isWrong || isComplete) return;
+  }
 }
 
 beforeAll(async () => {
   runsDirectory = mkdtempSync(join(tmpdir(), 'crucible-defects-'));
-  const queue = [...defects, ...limitedStores];
-  const retries: typeof queue = [];
-  const worker = async (): Promise<void> => {
-    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      let isDone = false;
-      for (const seconds of attemptSeconds) {
-        // Retry on errors: a parallel run's checker can block the event loop and cause timeouts.
-        isDone = await attempt(next, seconds).catch(() => false);
-        if (isDone) break;
-      }
-      if (!isDone) retries.push(next);
-    }
-  };
-  await Promise.all(Array.from({ length: CONCURRENCY }, worker));
-  // Retry the remaining stores one at a time.
-  for (const defect of retries) await attempt(defect, attemptSeconds.at(-1)!);
+  const stores = [...defects, ...limitedStores];
+  await inParallel(stores.length, CONCURRENCY, (i) => search(stores[i]!));
 }, 900_000);
 afterAll(() => rmSync(runsDirectory, { recursive: true, force: true }));
 
@@ -96,8 +82,6 @@ function verdictsOf(name: string): Readonly<Record<string, string>> {
 }
 
 describe('verify on a store with a planted defect or a missing feature', () => {
-  it('reports data loss only if data was lost', () => expect(falseLosses).toEqual([]));
-
   it.each(defects.map((defect) => [defect.name, defect] as const))(
     'detects a store that: %s',
     (name, defect) => {

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runScenarioList, workloads } from '../../../chaos';
+import { nothing, runScenarioList, workloads } from '../../../chaos';
 import { underFaults } from '../../../chaos/suite/underFaults';
 import { endpoints } from '../../../chaos/targets/endpoints';
 import { catalogue } from '../../../models/rules/catalogue';
@@ -40,9 +40,12 @@ function expectInternalError(text = ''): void {
 it('verify is inconclusive when the checker throws, and runs the next workload', async () => {
   const { report } = await runVerify({
     target: { kind: 'endpoints', urls: store.urls, isOwn: true },
-    chaosSeconds: 0.4,
-    simulation: { seconds: 0 },
-    requestSeconds: 0,
+    amounts: {
+      simulation: nothing,
+      requests: nothing,
+      situations: nothing,
+      workloads: { count: 20 },
+    },
     workloads: ['txn', 'kv'],
     clients: 2,
     seed: 'internal',

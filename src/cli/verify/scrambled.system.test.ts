@@ -52,8 +52,8 @@ it('the request fuzzer does not crash on randomly corrupted responses', () =>
   forScrambledStores(3, async (urls, seed, directory) => {
     const results = await checkRequests({
       target: { kind: 'endpoints', urls, isOwn: true },
-      requestSeconds: 2,
-      shrinkMs: 100,
+      amount: { count: 10 },
+      shrinkTries: 3,
       seed,
       directory,
       progress: new ProgressLine({ isTTY: false, write: () => undefined }),

@@ -2,6 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { defaultAmounts, nothing } from '../../../chaos';
 import { readHistory } from '../../history';
 import type { FinishedRun } from '../runWithReport';
 import { ProgressLine } from '../../runtime/command/progress';
@@ -16,14 +17,17 @@ let result: FinishedRun;
 async function interruptedRun(): Promise<FinishedRun> {
   const controller = new AbortController();
   const write = (text: string): void => {
-    if (/register: working.*, (kill|stop|pause)/.test(text)) controller.abort();
+    if (/register: working[^;]* operations, \w/.test(text)) controller.abort();
   };
   return runVerify({
     target: parseTarget('reference'),
-    chaosSeconds: 60,
-    simulation: { seeds: 1 },
-    requestSeconds: 0,
-    workloads: ['register', 'txn'],
+    amounts: {
+      ...defaultAmounts,
+      simulation: { count: 1 },
+      requests: nothing,
+      situations: nothing,
+    },
+    workloads: ['register'],
     clients: 4,
     seed: 'interrupted',
     runsDirectory,
@@ -40,20 +44,14 @@ beforeAll(async () => {
 afterAll(() => rmSync(runsDirectory, { recursive: true, force: true }));
 
 describe('an interrupted `crucible verify`', () => {
-  it('still checks the history recorded so far', () => {
+  it('checks the history so far, but passes no check that lacks its work', () => {
     const verdicts = new Map(result.report.properties.map(({ id, verdict }) => [id, verdict]));
     expect(verdicts.get('simulation')).toBe('ok');
     expect([...verdicts.values()]).not.toContain('fail');
     const linearizable = result.report.properties.find(({ id }) => id === 'linearizable')!;
     expect(linearizable.evidence.operations).toBeGreaterThan(0);
-    expect(linearizable.verdict).toBe('ok');
-  });
-
-  it('reports the workloads that had not started as skipped', () => {
-    const skipped = result.report.properties.filter(({ verdict }) => verdict === 'skipped');
-    expect(skipped.map(({ id, reason }) => `${id}: ${reason}`)).toContain(
-      'txn/run: skipped, because the run was interrupted',
-    );
+    expect(linearizable.verdict).toBe('unknown');
+    expect(linearizable.reason).toMatch(/ of the 2,000 operations that a pass needs.*interrupted$/);
   });
 
   it('writes all report files and a readable history', () => {

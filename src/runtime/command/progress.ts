@@ -15,21 +15,14 @@ export class ProgressLine {
   private lastShownMs = -Infinity;
   private lastText = '';
   private isLineVisible = false;
-  private summary: (() => string) | undefined;
 
   constructor(
     private readonly stream: ProgressStream,
     private readonly nowMs: () => number = () => performance.now(),
   ) {}
 
-  /** Starts each progress line with a summary of the whole run, such as the time left. */
-  setSummary(summary: (() => string) | undefined): void {
-    this.summary = summary;
-  }
-
   /** Shows the current activity, unless the previous update was too recent. */
-  update(activity: string): void {
-    const text = [this.summary?.(), activity].filter(Boolean).join('; ');
+  update(text: string): void {
     const now = this.nowMs();
     const isTerminal = this.stream.isTTY === true;
     const interval = isTerminal ? REWRITE_INTERVAL_MS : LINE_INTERVAL_MS;

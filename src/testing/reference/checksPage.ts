@@ -165,8 +165,8 @@ function scenarioBlocks(): readonly string[] {
   return [
     '## Scenarios',
     'A scenario is a longer test that `crucible chaos` runs by name. Scenarios marked "shared" ' +
-      'split the time given by `--minutes`. The others do a fixed amount of work, which ' +
-      '`--short` reduces for most of them; their minutes are estimates.',
+      'do a minimum of work, and then share the time that is left. The others do a fixed amount ' +
+      'of work, which `--short` reduces for most of them; their minutes are estimates.',
     table(['Scenario', 'Passes if', 'Minutes'], rows),
   ];
 }

@@ -159,13 +159,12 @@ export function searchOf(
   options: Partial<SearchOptions> & Pick<SearchOptions, 'signal'>,
 ): RequestSearch {
   const random = new Random('solo');
-  // Allow plenty of time: tests expect the fully shrunk sequence, even on a busy machine.
-  const shrinkMs = 80_000;
   return new RequestSearch({
     store,
     root: '',
     random,
-    shrinkMs,
+    // Tests expect the fully shrunk sequence.
+    shrinkTries: Infinity,
     onProgress: () => undefined,
     ...options,
   });

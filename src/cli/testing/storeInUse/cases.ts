@@ -33,7 +33,7 @@ export interface LiveClusterCase {
 const verify = ['verify', '--simulation-seconds', '0'];
 const shortVerify = [...verify, '--request-seconds', '5', '--seconds', '20'];
 const longVerify = [...verify, '--request-seconds', '12', '--seconds', '60'];
-const chaos = ['chaos', '--all', '--short', '--minutes', '0.3'];
+const chaos = ['chaos', '--all', '--short'];
 
 export const liveClusterCases: readonly LiveClusterCase[] = [
   { title: 'verify', args: shortVerify, isShort: true },
@@ -56,7 +56,7 @@ export const liveClusterCases: readonly LiveClusterCase[] = [
   { title: 'chaos, killed and started again', args: chaos, end: 'kill', afterSeconds: 6 },
 ];
 
-const nextRun = [...verify, '--request-seconds', '0', '--seconds', '2', '--workload', 'register'];
+const nextRun = [...verify, '--request-seconds', '0', '--workload', 'register'];
 
 /** Runs the case against the cluster, and returns the exit and side-effect checks. */
 export async function runLiveClusterCase(

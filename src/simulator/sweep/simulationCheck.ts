@@ -1,38 +1,28 @@
 /** The simulator part of `verify`: runs seeds of the reference store and gives one verdict. */
 import { join, relative } from 'node:path';
-import { defineCheck, findingOf } from '../../../models';
+import { defineCheck, findingOf, type Check } from '../../../models';
 import {
   failed,
   inconclusive,
+  needing,
   passed,
-  skipped,
   type CheckResult,
   type Counterexample,
   type Evidence,
 } from '../../../reports';
 import { counted } from '../../basics/words';
-import { simulate, type SimPlan } from '../../simulator';
-import type { ProgressLine } from '../../runtime/command/progress';
-import {
-  renderRunLog,
-  describeFailure,
-  minimize,
-  saveFailure,
-} from '../../simulator/sweep/failure';
-import { judgeHistory } from '../../simulator/sweep/judge';
-import { runSeeds, type SeedRecord, type SweepSummary } from '../../simulator/sweep/runSeeds';
-import type { TargetOption } from './target';
-
-/** Limits the simulation by time or by the number of seeds. */
-export type SimulationBudget = { readonly seconds: number } | { readonly seeds: number };
+import { simulate, type SimPlan } from '..';
+import { renderRunLog, describeFailure, minimize, saveFailure } from './failure';
+import { judgeHistory } from './judge';
+import { runSeeds, type SeedRecord, type SweepSummary } from './runSeeds';
 
 export interface SimulationRequest {
-  readonly target: TargetOption;
-  readonly simulation: SimulationBudget;
+  /** The number of seeds, or the time for as many as fit. */
+  readonly amount: { readonly count: number } | { readonly seconds: number };
   readonly seed: string;
   /** Where a failure's replay file goes. */
   readonly directory: string;
-  readonly progress: ProgressLine;
+  readonly progress: { update(text: string): void; line(text: string): void };
   readonly signal: AbortSignal;
 }
 
@@ -50,18 +40,14 @@ const SHRINK_MS = 20_000;
 const LOG_LINES_MAX = 40;
 
 export async function simulationCheck(request: SimulationRequest): Promise<CheckResult> {
-  const { target, simulation, progress, signal, seed } = request;
-  if (target.kind !== 'reference') {
-    return skipped(check, 'only the reference store can be simulated');
-  }
-  const isTimed = 'seconds' in simulation;
-  if (isTimed && simulation.seconds === 0) return skipped(check, 'no simulation was requested');
-  const count = isTimed ? SEEDS_MAX : simulation.seeds;
+  const { amount, progress, signal, seed } = request;
+  const isTimed = 'seconds' in amount;
+  const count = isTimed ? SEEDS_MAX : amount.count;
   let failure: { readonly record: SeedRecord; readonly plan: SimPlan } | undefined;
   let seedsDone = 0;
   const summary = await runSeeds({
     names: Array.from({ length: count }, (_, i) => `${seed}-${i + 1}`),
-    ...(isTimed && { budgetMs: simulation.seconds * 1_000 }),
+    ...(isTimed && { budgetMs: amount.seconds * 1_000 }),
     signal,
     onSeed: (record, plan) => {
       seedsDone++;
@@ -80,8 +66,17 @@ export async function simulationCheck(request: SimulationRequest): Promise<Check
     const { seed: first, reason } = summary.undecided[0]!;
     return inconclusive(check, evidence, `seed ${first}: ${reason}`);
   }
-  if (summary.seeds === 0) return inconclusive(check, evidence, 'no seed was run');
-  return passed(check, evidence);
+  return seedsResult(check, amount, evidence);
+}
+
+/** Returns a pass only if all seeds were simulated. */
+export function seedsResult(
+  simulated: Check,
+  amount: SimulationRequest['amount'],
+  evidence: Evidence,
+): CheckResult {
+  const seeds = 'count' in amount ? amount.count : 1;
+  return passed(needing(simulated, { seeds }), evidence);
 }
 
 function evidenceOf(summary: SweepSummary): Evidence {

@@ -2,17 +2,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { defineCheck, findingOf, judge, type RuleResult } from '../../../models';
-import {
-  failed,
-  inconclusive,
-  passed,
-  skipped,
-  type CheckResult,
-  type Evidence,
-} from '../../../reports';
+import { failed, type CheckResult, type Evidence } from '../../../reports';
 import { writeHistory, type History } from '../../history';
-import { kubernetesPlan, simulateKubernetes } from '../../simulator';
-import type { SimulationRequest } from './simulation';
+import { kubernetesPlan, simulateKubernetes } from '..';
+import { seedsResult, type SimulationRequest } from './simulationCheck';
 
 const check = defineCheck({
   id: 'simulation',
@@ -22,13 +15,11 @@ const check = defineCheck({
   evidence: { operations: 1, seeds: 1 },
 });
 
-export async function kubernetesSimulation(request: SimulationRequest): Promise<CheckResult> {
-  const { target, simulation, seed, signal, progress } = request;
-  if (target.kind !== 'reference') return skipped(check, 'this store cannot be simulated');
-  const isTimed = 'seconds' in simulation;
-  if (isTimed && simulation.seconds === 0) return skipped(check, 'no simulation was requested');
-  const untilMs = isTimed ? performance.now() + simulation.seconds * 1_000 : Infinity;
-  const seedsMax = isTimed ? Infinity : simulation.seeds;
+export async function kubernetesCheck(request: SimulationRequest): Promise<CheckResult> {
+  const { amount, seed, signal, progress } = request;
+  const isTimed = 'seconds' in amount;
+  const untilMs = isTimed ? performance.now() + amount.seconds * 1_000 : Infinity;
+  const seedsMax = isTimed ? Infinity : amount.count;
   let operations = 0;
   let seeds = 0;
   while (seeds < seedsMax && performance.now() < untilMs && !signal.aborted) {
@@ -48,9 +39,7 @@ export async function kubernetesSimulation(request: SimulationRequest): Promise<
     await new Promise((resolve) => setImmediate(resolve));
   }
   progress.line(`simulator: ${seeds} seeds checked`);
-  const evidence = { operations, counts: { seeds } };
-  if (seeds === 0) return inconclusive(check, evidence, 'no seed was run');
-  return passed(check, evidence);
+  return seedsResult(check, amount, { operations, counts: { seeds } });
 }
 
 function failedResult(

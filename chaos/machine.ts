@@ -1,0 +1,83 @@
+/**
+ * The machine that runs the tests, and the only place that decides whether it is busy.
+ *
+ * The machine is busy while a step that needs no time of its own, such as a timer or a small
+ * request, ends late. A timeout during that time proves nothing about a store, so time limits count
+ * only responsive time. The scheduler avoids that state by starting tests only on idle CPU time.
+ */
+import { open, rm } from 'node:fs/promises';
+import { availableParallelism, cpus, freemem } from 'node:os';
+import { performance as loop } from 'node:perf_hooks';
+
+import { sum } from '../src/basics/lists';
+import { tryReadFile } from './targets/systemFiles';
+
+/** A step that ends this much later than it should shows that the machine is busy. */
+const LATE_MS = 250;
+
+/** Whether a step that usually takes `usualMs` took so long that the machine must be busy. */
+export function isLate(tookMs: number, usualMs = 0): boolean {
+  return tookMs > usualMs + LATE_MS;
+}
+
+/** A stopwatch that stands still while the machine is busy. */
+export class ResponsiveTime {
+  elapsedMs = 0;
+  private lapStartMs = performance.now();
+
+  /** Ends a lap that usually takes `usualMs`. Its time counts only if it was not late. */
+  lap(usualMs = 0): void {
+    const nowMs = performance.now();
+    const tookMs = nowMs - this.lapStartMs;
+    if (!isLate(tookMs, usualMs)) this.elapsedMs += tookMs;
+    this.lapStartMs = nowMs;
+  }
+
+  restart(): void {
+    this.elapsedMs = 0;
+    this.lapStartMs = performance.now();
+  }
+}
+
+/** Syncs a small file. A member whose disk is as slow as this step cannot be blamed for waiting. */
+export async function touchDisk(path: string): Promise<void> {
+  await using file = await open(path, 'w');
+  await file.write('.');
+  await file.sync();
+  await rm(path);
+}
+
+export interface CpuTimes {
+  readonly idleMs: number;
+  readonly totalMs: number;
+  /** The time in which the event loop of this process was not idle. */
+  readonly ownMs: number;
+}
+
+/** The readings that the scheduler depends on. Tests supply their own. */
+export interface Machine {
+  readonly cores: number;
+  cpuTimes(): CpuTimes;
+  freeBytes(): number;
+}
+
+/** Returns the number of cores that this process may use, within the quota of its cgroup. */
+export function usableCores(): number {
+  const [quota, period] = (tryReadFile('/sys/fs/cgroup/cpu.max') ?? '').split(' ').map(Number);
+  const quotaCores = Math.ceil(quota! / period!);
+  return Math.min(availableParallelism(), quotaCores > 0 ? quotaCores : Infinity);
+}
+
+export function thisMachine(): Machine {
+  return {
+    cores: usableCores(),
+    cpuTimes: () => {
+      const times = cpus().map((cpu) => cpu.times);
+      const totalMs = sum(times.flatMap((time) => Object.values(time)));
+      const ownMs = loop.eventLoopUtilization().active;
+      return { idleMs: sum(times.map(({ idle }) => idle)), totalMs, ownMs };
+    },
+    // Only Linux counts the page cache as free memory.
+    freeBytes: () => (process.platform === 'linux' ? freemem() : Infinity),
+  };
+}

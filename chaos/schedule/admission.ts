@@ -1,0 +1,93 @@
+/**
+ * Decides when one more test may start. Most tests wait for elections and timeouts, so a fixed
+ * number at a time would either leave the CPUs idle or overload them.
+ */
+import { MIB } from '../../src/basics/sizes';
+import type { CpuTimes, Machine } from '../machine';
+
+/** How often the CPU use is sampled. A script needs about this long to show its load. */
+export const SAMPLE_MS = 200;
+/** This many scripts per core run however busy the machine is, so that a run still ends. */
+const PER_CORE_MIN = 2;
+/** The upper limit protects a container, whose CPUs look idle when its quota is used up. */
+const PER_CORE_MAX = 7;
+/** Beyond this many clusters, the disk becomes the bottleneck. */
+const RUNNING_MAX = 32;
+/** Idle time below this many cores is noise from scheduling. */
+const IDLE_CORES_MIN = 0.15;
+const FREE_BYTES_MIN = 512 * MIB;
+/** A generated test shows its load only after its first election, and needs more of the CPUs. */
+const GENERATED_SAMPLE_MS = 3_000;
+const GENERATED_IDLE_CORES_MIN = 0.3;
+const GENERATED_MIN = 2;
+/** Clients and proxies share this process. Beyond this load, they delay each other's requests. */
+const OWN_SHARE_MAX = 0.6;
+
+export interface RunningCounts {
+  readonly all: number;
+  readonly generated: number;
+}
+
+/** Measures how many cores were idle since its last reading. */
+class IdleMeter {
+  private sample: CpuTimes;
+  private sampledMs = performance.now();
+
+  constructor(
+    private readonly machine: Machine,
+    private readonly periodMs: number,
+  ) {
+    this.sample = machine.cpuTimes();
+  }
+
+  /** The idle cores, or 0 if this process is saturated. Undefined until a period ends. Undefined before the period is over. */
+  read(): number | undefined {
+    const tookMs = performance.now() - this.sampledMs;
+    if (tookMs < this.periodMs) return undefined;
+    const before = this.sample;
+    this.restart();
+    const { idleMs, totalMs, ownMs } = this.sample;
+    const idleShare = (idleMs - before.idleMs) / (totalMs - before.totalMs);
+    const isSaturated = (ownMs - before.ownMs) / tookMs > OWN_SHARE_MAX;
+    return isSaturated ? 0 : idleShare * this.machine.cores;
+  }
+
+  restart(): void {
+    this.sample = this.machine.cpuTimes();
+    this.sampledMs = performance.now();
+  }
+}
+
+export class Admission {
+  private readonly recent: IdleMeter;
+  private readonly sustained: IdleMeter;
+  /** How many more scripts the last sample has room for. */
+  private credits = 0;
+
+  constructor(private readonly machine: Machine) {
+    this.recent = new IdleMeter(machine, SAMPLE_MS);
+    this.sustained = new IdleMeter(machine, GENERATED_SAMPLE_MS);
+  }
+
+  /** Returns whether a test may start beside the running ones. The caller must then start it. */
+  admits(isGenerated: boolean, running: RunningCounts): boolean {
+    const { cores } = this.machine;
+    if (running.all >= Math.min(RUNNING_MAX, PER_CORE_MAX * cores)) return false;
+    if (running.all > 0 && this.machine.freeBytes() < FREE_BYTES_MIN) return false;
+    if (isGenerated) {
+      const isAdmitted =
+        running.generated < GENERATED_MIN ||
+        (this.sustained.read() ?? 0) >= GENERATED_IDLE_CORES_MIN;
+      if (isAdmitted) this.sustained.restart();
+      return isAdmitted;
+    }
+    const idleCores = this.recent.read();
+    if (idleCores !== undefined)
+      this.credits = idleCores >= IDLE_CORES_MIN ? Math.ceil(idleCores) : 0;
+    // Beside generated tests, a script gets only the CPU time that they leave idle.
+    const isGuaranteed = running.generated === 0 && running.all < PER_CORE_MIN * cores;
+    if (!isGuaranteed && this.credits <= 0) return false;
+    this.credits -= 1;
+    return true;
+  }
+}

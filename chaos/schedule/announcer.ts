@@ -1,0 +1,17 @@
+/** Prints each finding when it is made, so that nobody has to wait for the end of a long run. */
+import type { CheckResult } from '../../reports';
+
+/** Returns a function that prints the findings among a test's results, each signature once. */
+export function announcer(
+  print: (line: string) => void,
+): (test: string, results: readonly CheckResult[]) => void {
+  const signatures = new Set<string>();
+  return (test, results) => {
+    for (const result of results) {
+      if (result.verdict !== 'fail' || result.symptomOf !== undefined) continue;
+      const { signature, title } = result.finding;
+      if (!signatures.has(signature)) print(`${test}: FOUND: ${title}`);
+      signatures.add(signature);
+    }
+  };
+}

@@ -1,0 +1,199 @@
+/** Tests the scheduler on virtual time, with jobs that only wait and machines that only report. */
+import fc from 'fast-check';
+
+import type { Machine } from '../machine';
+import { OutOfTime } from '../stage/errors';
+import { pause } from '../wait';
+import { Scheduler, type Job, type SchedulerOptions } from './scheduler';
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+function machineWith({
+  idleShare = 1,
+  ownShare = 0,
+  cores = 2,
+  freeBytes = 2 ** 33,
+} = {}): Machine {
+  const cpuTimes = () => {
+    const totalMs = performance.now();
+    return { idleMs: totalMs * idleShare, ownMs: totalMs * ownShare, totalMs };
+  };
+  return { cores, cpuTimes, freeBytes: () => freeBytes };
+}
+
+interface Span {
+  readonly name: string;
+  readonly start: number;
+  readonly end: number;
+  readonly isStopped: boolean;
+}
+
+type Spec = Partial<Job> & { readonly name: string; readonly takes?: number };
+
+/** Runs jobs that wait for `takes` seconds (default: the usual ones), and use spare time. */
+async function spansOf(specs: readonly Spec[], options: SchedulerOptions = {}) {
+  const startMs = performance.now();
+  const now = () => (performance.now() - startMs) / 1_000;
+  const scheduler = new Scheduler({ machine: machineWith(), ...options });
+  const spans: Span[] = [];
+  for (const { takes, ...spec } of specs) {
+    const { name, seconds = 10, kind = 'script' } = spec;
+    const run: Job['run'] = async ({ signal, secondsLeft }) => {
+      const start = now();
+      await pause((takes ?? seconds) * 1_000, signal);
+      while (spec.isElastic && secondsLeft() > 1 && !signal.aborted) await pause(500, signal);
+      spans.push({ name, start, end: now(), isStopped: signal.reason instanceof OutOfTime });
+    };
+    scheduler.add({ seconds, kind, run, ...spec });
+  }
+  await Promise.all([scheduler.run(), jest.runAllTimersAsync()]);
+  return spans.sort((a, b) => a.start - b.start);
+}
+
+const namesOf = (spans: readonly Span[]) => spans.map(({ name }) => name);
+const overlap = (a: Span, b: Span) => a !== b && a.start < b.end && b.start < a.end;
+const scripts = (count: number, spec: Partial<Spec> = {}): Spec[] =>
+  Array.from({ length: count }, (_, i) => ({ name: `s${i}`, ...spec }));
+
+function mostAtOnce(spans: readonly Span[]): number {
+  const runningAt = (time: number) => spans.filter(({ start, end }) => start <= time && time < end);
+  return Math.max(...spans.map(({ start }) => runningAt(start).length));
+}
+
+const anyJobs = fc
+  .array(
+    fc.record({
+      kind: fc.constantFrom('generated' as const, 'script' as const),
+      seconds: fc.integer({ min: 1, max: 8 }),
+      takes: fc.integer({ min: 1, max: 16 }),
+      isAlone: fc.boolean(),
+      isElastic: fc.boolean(),
+      isOptional: fc.boolean(),
+    }),
+    { maxLength: 10 },
+  )
+  .map((specs) => specs.map((spec, i) => ({ ...spec, name: `j${i}` })));
+const anyMachine = fc
+  .record({ idleShare: fc.constantFrom(0, 0.3, 1), cores: fc.integer({ min: 1, max: 4 }) })
+  .map(machineWith);
+
+describe('without a deadline', () => {
+  it('every job does all its work once, on any machine, and a lone job has no company', () =>
+    fc.assert(
+      fc.asyncProperty(anyJobs, anyMachine, async (specs, machine) => {
+        const spans = await spansOf(specs, { machine });
+        expect(namesOf(spans).sort()).toEqual(specs.map(({ name }) => name).sort());
+        for (const span of spans) {
+          const { takes, isAlone } = specs.find(({ name }) => name === span.name)!;
+          expect(span.end - span.start).toBeCloseTo(takes);
+          expect(isAlone && spans.some((other) => overlap(span, other))).toBe(false);
+        }
+      }),
+      { numRuns: 30 },
+    ));
+
+  it('scripts take no CPU time from generated tests, but share an idle machine', async () => {
+    const specs: Spec[] = [{ name: 'script' }, { name: 'generated', kind: 'generated' }];
+    const [first, second] = await spansOf(specs, { machine: machineWith({ idleShare: 0 }) });
+    expect([first!.name, second!.start]).toEqual(['generated', first!.end]);
+    expect(mostAtOnce(await spansOf(specs))).toBe(2);
+  });
+
+  it.each([
+    ['two scripts per core on a machine without idle time', { idleShare: 0 }, 4],
+    ['at most seven per core on a machine that always looks idle', { idleShare: 1 }, 14],
+    ['one job at a time when memory is short', { freeBytes: 2 ** 27 }, 1],
+  ])('there are %s', async (_, machine, count) => {
+    expect(mostAtOnce(await spansOf(scripts(30), { machine: machineWith(machine) }))).toBe(count);
+  });
+
+  it.each([
+    ['two', 'the machine is full', { idleShare: 0.1 }, 2],
+    ['two', 'this process is full', { ownShare: 0.9, cores: 16 }, 2],
+    ['all', 'there is room', {}, 5],
+  ])('%s generated tests run at once if %s', async (_, __, machine, count) => {
+    const specs = scripts(5, { kind: 'generated', seconds: 40 });
+    expect(mostAtOnce(await spansOf(specs, { machine: machineWith(machine) }))).toBe(count);
+  });
+
+  it('a job waits for the job that it follows', async () => {
+    const scheduler = new Scheduler({ machine: machineWith() });
+    const events: string[] = [];
+    const jobOf = (name: string, after?: Job): Job => {
+      const run = () => (events.push(name), pause(5_000).then(() => void events.push('end')));
+      return { name, kind: 'generated', seconds: 5, after, run };
+    };
+    const first = jobOf('first');
+    scheduler.add(jobOf('second', first), first);
+    await Promise.all([scheduler.run(), jest.runAllTimersAsync()]);
+    expect(events).toEqual(['first', 'end', 'second', 'end']);
+  });
+
+  it('a budget leaves out the optional jobs that would exceed it', async () => {
+    const specs = scripts(5, { budget: { seconds: 35 }, isOptional: true });
+    expect(namesOf(await spansOf(specs, { isSerial: true }))).toEqual(['s0', 's1', 's2']);
+  });
+
+  it('an error stops the other jobs, and is thrown when they have ended', async () => {
+    const run = () => pause(1_000).then(() => Promise.reject(new Error('broken')));
+    const startMs = performance.now();
+    const spans = spansOf([
+      { name: 'long', takes: 500 },
+      { name: 'bad', run },
+    ]);
+    await expect(spans).rejects.toThrow('broken');
+    expect(performance.now() - startMs).toBeLessThan(2_000);
+  });
+});
+
+describe('with a deadline', () => {
+  it('every job ends in time, however wrong its usual duration is', () =>
+    fc.assert(
+      fc.asyncProperty(anyJobs, anyMachine, fc.nat(60), async (specs, machine, seconds) => {
+        const deadlineSeconds = 3 + seconds;
+        for (const { end } of await spansOf(specs, { machine, deadlineSeconds }))
+          expect(end).toBeLessThanOrEqual(deadlineSeconds);
+      }),
+      { numRuns: 30 },
+    ));
+
+  it('a required job starts and is stopped, but an optional one is left out', async () => {
+    const specs = [
+      { name: 'optional', seconds: 100, isOptional: true },
+      { name: 'required', seconds: 100 },
+    ];
+    expect(await spansOf(specs, { deadlineSeconds: 60 })).toMatchObject([
+      { name: 'required', isStopped: true },
+    ]);
+  });
+
+  it('elastic jobs share the spare time equally, and leave enough for the others', async () => {
+    const elastic = { kind: 'generated', isElastic: true } as const;
+    const specs = [{ name: 'a', ...elastic }, { name: 'b', ...elastic }, ...scripts(3)];
+    const spans = await spansOf(specs, { deadlineSeconds: 245, isSerial: true });
+    expect(spans.filter(({ isStopped }) => !isStopped)).toHaveLength(5);
+    for (const { start, end } of spans.slice(0, 2)) expect(end - start).toBeCloseTo(100, -1);
+  });
+
+  it('a repeat runs only in time that no other job needs', async () => {
+    const specs: Spec[] = [
+      { name: 'long', seconds: 20 },
+      { name: 'measured', seconds: 30, isAlone: true },
+      { name: 'repeat', kind: 'repeat', seconds: 30, isOptional: true },
+    ];
+    expect(namesOf(await spansOf(specs, { deadlineSeconds: 60 }))).toEqual(['long', 'measured']);
+    expect(namesOf(await spansOf(specs, { deadlineSeconds: 120 }))).toContain('repeat');
+  });
+});
+
+it('progress names what is running, even while a job reports nothing', async () => {
+  const lines: string[] = [];
+  const run: Job['run'] = ({ report }) => (report('talking: 3 faults'), pause(30_000));
+  const specs = [
+    { name: 'silent', takes: 30 },
+    { name: 'talking', run },
+  ];
+  await spansOf(specs, { onProgress: (text) => lines.push(text) });
+  expect(lines).toContain('20 s, about 10 s left, 0 of 2 done; silent; talking: 3 faults');
+});

@@ -1,0 +1,246 @@
+/**
+ * The scheduler of `verify` and `chaos`: one queue of jobs, and an optional deadline.
+ *
+ * A job does a fixed amount of work, however long that takes on this machine. The scheduler decides
+ * only when it starts: generated tests first, and then scripts on the CPU time that is left.
+ *
+ * Invariant: only a deadline changes the work. It leaves out scripts that do not fit, stops the
+ * jobs that are still running, and gives spare time to jobs that can use it.
+ */
+import { setMaxListeners } from 'node:events';
+
+import { sum } from '../../src/basics/lists';
+import { thisMachine, type Machine } from '../machine';
+import { OutOfTime } from '../stage/errors';
+import { pause } from '../wait';
+import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
+
+/** The kinds of jobs, in the order in which they start. A `repeat` gets only spare time. */
+const jobKinds = ['generated', 'script', 'repeat'] as const;
+
+export interface Job {
+  readonly name: string;
+  readonly kind: (typeof jobKinds)[number];
+  /** The usual duration. It affects only the order of jobs and the use of a deadline. */
+  readonly seconds: number;
+  /** Whether no other job may run at the same time. Default false. */
+  readonly isAlone?: boolean;
+  /** Whether the job goes on after its work while its slot has time left. Default false. */
+  readonly isElastic?: boolean;
+  /** Whether the job is left out if it would not end in time. Default: it is started anyway. */
+  readonly isOptional?: boolean;
+  /** A time limit for starting jobs, which this job shares with others. Default none. */
+  readonly budget?: Budget | undefined;
+  /** A job that must have ended, or have been left out, before this one starts. */
+  readonly after?: Job | undefined;
+  run(slot: Slot): Promise<void>;
+}
+
+/** A time limit that begins with the first job that has it. */
+export interface Budget {
+  readonly seconds: number;
+}
+
+/** What a running job gets from the scheduler. */
+export interface Slot {
+  /** Aborts at an interrupt, or with `OutOfTime` shortly before the deadline. */
+  readonly signal: AbortSignal;
+  /** How much longer an elastic job may run without displacing others; 0 without a deadline. */
+  readonly secondsLeft: () => number;
+  /** Says what the job is doing, for the progress line. The text begins with the job's name. */
+  readonly report: (status: string) => void;
+}
+
+export interface SchedulerOptions {
+  /** The time from now until the run must have ended. Default: no deadline. */
+  readonly deadlineSeconds?: number | undefined;
+  /** Whether jobs run one at a time, as they must on a cluster that they share. Default false. */
+  readonly isSerial?: boolean;
+  readonly signal?: AbortSignal | undefined;
+  /** Called several times a second, with the time left and the running jobs. */
+  readonly onProgress?: ((text: string) => void) | undefined;
+  readonly machine?: Machine;
+}
+
+/** Jobs are stopped this long before the deadline, to heal, check and write the report. */
+const RESERVE_SHARE = 0.1;
+const RESERVE_SECONDS_MAX = 15;
+/** How many jobs a core runs at a time, on average. */
+const JOBS_PER_CORE = 3;
+/** The usual durations count as much as this many seconds of observed ones. */
+const PRIOR_SECONDS = 60;
+
+interface RunningJob {
+  readonly startMs: number;
+  status: string;
+}
+
+export class Scheduler {
+  private queue: Job[] = [];
+  private readonly running = new Map<Job, RunningJob>();
+  private readonly budgetEndsMs = new Map<Budget, number>();
+  private readonly stopping = new AbortController();
+  private readonly signal: AbortSignal;
+  private readonly machine: Machine;
+  private readonly startMs = performance.now();
+  private readonly endMs: number;
+  /** The usual and the observed seconds of the jobs that have ended. */
+  private readonly durations = { usual: PRIOR_SECONDS, observed: PRIOR_SECONDS };
+  private endedCount = 0;
+  /** Aborts when a job ends, so that the next one starts at once. */
+  private jobEnd = new AbortController();
+  private error: Error | undefined;
+
+  constructor(private readonly options: SchedulerOptions = {}) {
+    const { deadlineSeconds: seconds = Infinity, signal, machine = thisMachine() } = options;
+    const reserve = Math.min(RESERVE_SECONDS_MAX, RESERVE_SHARE * seconds);
+    this.endMs = this.startMs + (seconds - reserve) * 1_000;
+    this.signal = AbortSignal.any([this.stopping.signal, ...(signal ? [signal] : [])]);
+    // Every waiting job adds listeners to this signal.
+    setMaxListeners(0, this.signal);
+    this.machine = machine;
+  }
+
+  /** The time until jobs are stopped; infinite without a deadline. */
+  get secondsLeft(): number {
+    return (this.endMs - performance.now()) / 1_000;
+  }
+
+  /** Why a job that has not run was left out. */
+  get leftOutReason(): string {
+    return this.options.signal?.aborted ? 'the run was interrupted' : new OutOfTime().message;
+  }
+
+  /** Queues jobs behind the others of their kind. A running job may call this. */
+  add(...jobs: readonly Job[]): void {
+    const rankOf = ({ kind }: Job): number => jobKinds.indexOf(kind);
+    this.queue = [...this.queue, ...jobs].sort((a, b) => rankOf(a) - rankOf(b));
+  }
+
+  /** Removes queued jobs, because running them has become pointless. */
+  drop(isPointless: (job: Job) => boolean): void {
+    this.queue = this.queue.filter((job) => !isPointless(job));
+  }
+
+  /** Runs the jobs. If one throws, the others are stopped and awaited before the error goes on. */
+  async run(): Promise<void> {
+    const admission = new Admission(this.machine);
+    for (;;) {
+      if (this.secondsLeft <= 0) this.stopping.abort(new OutOfTime());
+      this.drop((job) => this.signal.aborted || (job.isOptional === true && !this.fits(job)));
+      const job = this.next();
+      if (job === undefined && this.running.size === 0) break;
+      if (job !== undefined && admission.admits(isGenerated(job), this.runningCounts))
+        this.start(job);
+      else await this.untilChange();
+    }
+    if (this.error !== undefined) throw this.error;
+  }
+
+  private async untilChange(): Promise<void> {
+    this.options.onProgress?.(this.describe());
+    this.jobEnd = new AbortController();
+    await pause(SAMPLE_MS, this.jobEnd.signal);
+  }
+
+  private isAlone(job: Job): boolean {
+    return job.isAlone === true || this.options.isSerial === true;
+  }
+
+  private get runningCounts(): RunningCounts {
+    const jobs = [...this.running.keys()];
+    return { all: jobs.length, generated: jobs.filter(isGenerated).length };
+  }
+
+  /** Returns the first job that could start. One that must be alone lets the others go ahead. */
+  private next(): Job | undefined {
+    if ([...this.running.keys()].some((job) => this.isAlone(job))) return undefined;
+    return this.queue.find((job) => {
+      const { after, kind } = job;
+      if (after && (this.queue.includes(after) || this.running.has(after))) return false;
+      if (this.isAlone(job) && this.running.size > 0) return false;
+      return kind !== 'repeat' || this.fits(job, this.secondsFor(this.queue));
+    });
+  }
+
+  /** Whether a job would end in time, even if `reservedSeconds` of other work came after it. */
+  private fits({ seconds, budget }: Job, reservedSeconds = 0): boolean {
+    const nowMs = performance.now();
+    const budgetEndMs = budget && (this.budgetEndsMs.get(budget) ?? nowMs + budget.seconds * 1_000);
+    const leftMs = Math.min(this.endMs, budgetEndMs ?? Infinity) - nowMs;
+    return (seconds + reservedSeconds) * 1_000 <= leftMs;
+  }
+
+  private start(job: Job): void {
+    const { budget } = job;
+    const startMs = performance.now();
+    this.drop((other) => other === job);
+    if (budget && !this.budgetEndsMs.has(budget))
+      this.budgetEndsMs.set(budget, startMs + budget.seconds * 1_000);
+    const slot: Slot = {
+      signal: this.signal,
+      secondsLeft: () => this.shareLeft((performance.now() - startMs) / 1_000),
+      report: (status) => (state.status = status),
+    };
+    const state = { startMs, status: job.name };
+    this.running.set(job, state);
+    void Promise.resolve()
+      .then(() => job.run(slot))
+      .catch((error: Error) => {
+        this.error ??= error;
+        this.stopping.abort(error);
+      })
+      .finally(() => this.end(job, (performance.now() - startMs) / 1_000));
+  }
+
+  private end(job: Job, seconds: number): void {
+    this.running.delete(job);
+    this.jobEnd.abort();
+    this.endedCount += 1;
+    if (job.isElastic) return;
+    this.durations.usual += job.seconds;
+    this.durations.observed += seconds;
+  }
+
+  /** An elastic job shares the time that the other jobs leave with those that still wait. */
+  private shareLeft(elapsedSeconds: number): number {
+    if (this.endMs === Infinity) return 0;
+    const waitingCount = this.queue.filter(({ isElastic }) => isElastic).length;
+    const reserved = this.secondsFor(this.queue.filter(({ isElastic }) => !isElastic));
+    const share = (elapsedSeconds + this.secondsLeft - reserved) / (1 + waitingCount);
+    return Math.max(0, share - elapsedSeconds);
+  }
+
+  /** Estimates how long these jobs take at the pace observed so far. Repeats need not run. */
+  private secondsFor(jobs: readonly Job[]): number {
+    const required = jobs.filter(({ kind }) => kind !== 'repeat');
+    const secondsOf = (job: Job): number => {
+      const startMs = this.running.get(job)?.startMs ?? performance.now();
+      const seconds = (job.seconds * this.durations.observed) / this.durations.usual;
+      return Math.max(0, seconds - (performance.now() - startMs) / 1_000);
+    };
+    const alone = sum(required.filter((job) => this.isAlone(job)).map(secondsOf));
+    const shared = required.filter((job) => !this.isAlone(job)).map(secondsOf);
+    return alone + Math.max(sum(shared) / (JOBS_PER_CORE * this.machine.cores), ...shared);
+  }
+
+  /** Returns a line such as `45 s, about 2 min left, 12 of 85 tests done; kv: ...; txn: ...`. */
+  private describe(): string {
+    const jobs = [...this.running.keys(), ...this.queue];
+    const fillsTime = this.endMs < Infinity && jobs.some(({ isElastic }) => isElastic);
+    const left = Math.min(this.secondsLeft, fillsTime ? Infinity : this.secondsFor(jobs));
+    const total = this.endedCount + jobs.filter(({ kind }) => kind !== 'repeat').length;
+    const elapsed = Math.round((performance.now() - this.startMs) / 1_000);
+    const summary = `${elapsed} s, ${describeTimeLeft(left)}, ${this.endedCount} of ${total} done`;
+    return [summary, ...[...this.running.values()].map(({ status }) => status)].join('; ');
+  }
+}
+
+function isGenerated({ kind }: Job): boolean {
+  return kind === 'generated';
+}
+
+function describeTimeLeft(seconds: number): string {
+  if (seconds > 90) return `about ${Math.round(seconds / 60)} min left`;
+  return `about ${Math.max(1, Math.ceil(seconds / 10)) * 10} s left`;
+}

@@ -1,0 +1,73 @@
+/** A silent member hangs only if no fault, lost quorum or busy machine explains its silence. */
+import type { EtcdClient } from '../../src/client';
+import * as machine from '../machine';
+import { pause } from '../wait';
+import { hangInScript } from './hangs';
+import { Stage } from './stage';
+import { stubCluster } from './testing';
+
+const CLIENT_URL = 'http://127.0.0.1:1';
+const names = ['m1', 'm2', 'm3'];
+const noop = (): Promise<void> => Promise.resolve();
+
+beforeEach(() => jest.useFakeTimers());
+afterEach(() => jest.useRealTimers());
+
+interface State {
+  /** The members that respond to nothing. */
+  readonly silent?: readonly string[];
+  /** The members that respond only to serializable reads. */
+  readonly withoutQuorum?: readonly string[];
+  readonly script?: (stage: Stage) => Promise<void>;
+  readonly diskMs?: number;
+}
+
+async function hangIn({ silent = [], withoutQuorum = [], script = noop, diskMs = 1 }: State) {
+  const members = () =>
+    names.map((name) => ({
+      name,
+      clientUrl: CLIENT_URL,
+      pid: undefined,
+      state: 'running' as const,
+    }));
+  const cluster = stubCluster(CLIENT_URL, { members, kill: noop, start: noop, cut: noop });
+  await using stage = await Stage.open(cluster, { name: 'test', seed: 'test' });
+  await script(stage);
+  const range = async ({ serializable = false }, { endpoint = 0, timeoutMs = 0 }) => {
+    const name = names[endpoint]!;
+    if (!silent.includes(name) && (serializable || !withoutQuorum.includes(name)))
+      return { type: 'ok' };
+    await pause(timeoutMs);
+    return { type: 'info', code: 'deadlineExceeded' };
+  };
+  jest.spyOn(stage, 'connect').mockReturnValue({ range, close: noop } as unknown as EtcdClient);
+  jest.spyOn(machine, 'touchDisk').mockImplementation(() => pause(diskMs));
+  return (await Promise.all([hangInScript(stage), jest.advanceTimersByTimeAsync(120_000)]))[0];
+}
+
+const restartM2 = (stage: Stage) => stage.restart(['m2'], 'kill');
+
+it('a restarted member hangs if it is silent while the others respond', async () => {
+  expect(await hangIn({ silent: ['m2'], script: restartM2 })).toMatchObject({
+    actual: 'no response for 20 s, although m2 is running after its restart',
+    kind: { kind: 'hang' },
+    isShared: false,
+  });
+});
+
+it('members hang without any fault, and all tests then share one finding', async () => {
+  expect(await hangIn({ silent: names })).toMatchObject({ kind: { kind: 'hang' }, isShared: true });
+});
+
+it.each<[string, State]>([
+  ['all members respond', { script: restartM2 }],
+  ['the cluster has lost its quorum', { withoutQuorum: names }],
+  [
+    'a restarted member lacks a quorum',
+    { silent: ['m2'], withoutQuorum: names, script: restartM2 },
+  ],
+  ['a partition is active', { silent: ['m3'], script: (stage) => stage.cluster.cut('m1', 'm2') }],
+  ['the disk of this machine is stalled', { silent: names, diskMs: 3_000 }],
+])('nothing hangs if %s', async (_, state) => {
+  expect(await hangIn(state)).toBeUndefined();
+});

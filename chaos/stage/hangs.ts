@@ -1,0 +1,120 @@
+/**
+ * Distinguishes a member that hangs from a request that timed out on a busy machine. A member hangs
+ * if it runs and no fault is active, but it stays silent while this machine and its disk respond.
+ */
+import { randomUUID } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { findingKinds } from '../../models';
+import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/client';
+import { ResponsiveTime, touchDisk } from '../machine';
+import { pause } from '../wait';
+import { hasResponse, type Session } from './session';
+import { violation, type FailVerdict } from './test';
+
+export type Probe = (
+  client: EtcdClient,
+  options: RequestOptions,
+) => Promise<RequestOutcome<unknown>>;
+
+export interface Hang {
+  readonly member: string;
+  /** For how much responsive time the member was silent. */
+  readonly limitMs: number;
+  /** The last request that got no response. */
+  readonly outcome: RequestOutcome<unknown>;
+}
+
+export interface HangOptions {
+  /** The members that should respond. Default: all that are running. */
+  readonly members?: readonly string[];
+  /** The request that they should respond to. Default: a linearizable read. */
+  readonly probe?: Probe;
+  /** How long a member may be silent. Default 20,000 ms. */
+  readonly limitMs?: number;
+  /** Whether the probes appear in the test's history. Default false. */
+  readonly isRecorded?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+const LIMIT_MS_DEFAULT = 20_000;
+const PROBE_MS = 2_000;
+const RETRY_MS = 100;
+const LAP_MS = 500;
+/** The search ends without a result if the machine is busy for this many times the limit. */
+const PATIENCE = 5;
+
+const linearizableRead: Probe = (client, options) =>
+  client.range({ key: client.healthKey }, options);
+
+/** A member responds to this read even without a quorum. */
+const serializableRead: Probe = (client, options) =>
+  client.range({ key: client.healthKey, serializable: true }, options);
+
+/** Waits until the members respond, and returns those that did not. It is quick if all do. */
+export async function findHangs(
+  session: Session,
+  options: HangOptions = {},
+): Promise<readonly Hang[]> {
+  const { members = session.running, probe = linearizableRead, signal = session.signal } = options;
+  const { limitMs = LIMIT_MS_DEFAULT, isRecorded = false } = options;
+  const client = session.connect({ isRecorded });
+  const done = new AbortController();
+  const stop = AbortSignal.any([done.signal, signal]);
+  const silent = new Map<string, Hang>();
+  const untilResponse = async (member: string): Promise<void> => {
+    const endpoint = session.names.indexOf(member);
+    while (!stop.aborted && session.running.includes(member)) {
+      const outcome = await probe(client, { endpoint, timeoutMs: PROBE_MS });
+      if (hasResponse(outcome)) break;
+      silent.set(member, { member, limitMs, outcome });
+      await pause(RETRY_MS, stop);
+    }
+    silent.delete(member);
+  };
+  const probing = Promise.allSettled(members.map(untilResponse)).then(() => done.abort());
+  try {
+    const time = new ResponsiveTime();
+    const endMs = performance.now() + PATIENCE * limitMs;
+    const file = join(session.options.directory ?? tmpdir(), `.probe-${randomUUID()}`);
+    while (time.elapsedMs < limitMs) {
+      await pause(LAP_MS, stop);
+      if (stop.aborted || performance.now() > endMs) return [];
+      // A disk that rejects the write has still responded.
+      await touchDisk(file).catch(() => undefined);
+      time.lap(LAP_MS);
+    }
+    return [...silent.values()];
+  } finally {
+    done.abort();
+    void probing.then(() => client.close());
+  }
+}
+
+/**
+ * Checks whether a hang explains why a script did not finish. A script may have left its cluster
+ * without a quorum, so a member hangs only if it rejects that explanation: it was restarted and is
+ * the only silent one, or it was left alone and does not even serve from its own state.
+ */
+export async function hangInScript(session: Session): Promise<FailVerdict | undefined> {
+  const { names, running, restarted, untouched } = session;
+  if (session.describeOffence().fault?.isActive || 2 * running.length <= names.length)
+    return undefined;
+  const probeAll = (members: readonly string[], probe: Probe) =>
+    findHangs(session, { members, probe, isRecorded: true });
+  const [afterRestart, [withoutFault]] = await Promise.all([
+    probeAll(restarted.length > 0 ? running : [], linearizableRead),
+    probeAll(untouched, serializableRead),
+  ]);
+  const isAlone = afterRestart.length === 1 && restarted.includes(afterRestart[0]!.member);
+  const hang = withoutFault ?? (isAlone ? afterRestart[0] : undefined);
+  if (hang === undefined) return undefined;
+  const details = { step: hang.outcome, kind: findingKinds.hang, isShared: hang === withoutFault };
+  const when = hang === withoutFault ? '' : ' after its restart';
+  return violation(`${describeHang(hang)}${when}`, 'a response', details);
+}
+
+export function describeHang({ member, limitMs }: Hang): string {
+  return `no response for ${limitMs / 1_000} s, although ${member} is running`;
+}

@@ -1,0 +1,42 @@
+/** What `verify` is asked to do, and what its parts share. */
+import type { CheckResult, TargetReport } from '../../reports';
+import type { ProfileName } from '../profile';
+import type { Slot } from '../schedule/scheduler';
+import type { TargetChoice } from '../targets/makeTarget';
+import type { Amount, Amounts } from './amounts';
+
+export interface VerifyOptions {
+  readonly target: TargetChoice;
+  /** Whether to run only the four steps of `quick.ts`. Default false. */
+  readonly isQuick?: boolean;
+  readonly amounts: Amounts;
+  readonly workloads: readonly string[];
+  /** Names of the situations to run. Default: all. */
+  readonly situations?: readonly string[] | undefined;
+  /** The time from now until the run must have ended. Default: no deadline. */
+  readonly deadlineSeconds?: number | undefined;
+  /** The kind of client that the store is tested for. Default `etcd`. */
+  readonly profile?: ProfileName;
+  readonly clients: number;
+  /** Number of members. Default 3. */
+  readonly memberCount?: number | undefined;
+  /** Path of the `kube-apiserver` binary for the `apiserver` workload. */
+  readonly apiServer?: string | undefined;
+  readonly seed: string;
+  readonly directory: string;
+  readonly signal: AbortSignal;
+  readonly progress: {
+    /** Replaces the status line. */
+    update(text: string): void;
+    /** Prints a permanent line. */
+    line(text: string): void;
+  };
+  readonly onTarget?: (target: TargetReport) => void;
+  /** Runs the simulator, which is passed in because black-box tests must not know the store. */
+  readonly simulate: (amount: Amount, slot: Slot) => Promise<CheckResult>;
+}
+
+export interface PartOptions extends VerifyOptions {
+  /** Prints the findings among these results that have not been printed yet. */
+  readonly announce: (test: string, results: readonly CheckResult[]) => void;
+}

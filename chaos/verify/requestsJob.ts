@@ -1,0 +1,69 @@
+/** The random requests of `verify`, as a job for the scheduler. */
+import type { CheckResult } from '../../reports';
+import { describeInternalError, isInternalError } from '../../src/basics/internalError';
+import { NOT_SENT_BY_KUBERNETES, profiles } from '../profile';
+import type { Job, Scheduler, Slot } from '../schedule/scheduler';
+import { checkRequests } from '../suite/requests/requests';
+import { agreementCheck, inconclusiveResults, skippedResults } from '../suite/requests/results';
+import { withoutUsers } from '../targets/makeTarget';
+import { isNothing } from './amounts';
+import type { PartOptions } from './options';
+
+/** The usual time of all searches, for each sequence that is compared with the model. */
+const SEQUENCE_SECONDS = 0.3;
+/** Restarts and shrinking roughly double a time that the user gave. */
+const TIME_FACTOR = 2;
+
+export class RequestsJob {
+  /** The job; undefined if there is nothing to run. */
+  readonly job: Job | undefined;
+  private finished: readonly CheckResult[] | undefined;
+
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly options: PartOptions,
+  ) {
+    const { amounts, profile = 'etcd' } = options;
+    const amount = amounts.requests;
+    if (!profiles[profile].usesFullApi) this.finished = skippedResults(NOT_SENT_BY_KUBERNETES);
+    else if (isNothing(amount)) this.finished = skippedResults('this part was not requested');
+    else {
+      const seconds =
+        'count' in amount ? amount.count * SEQUENCE_SECONDS : amount.seconds * TIME_FACTOR;
+      this.job = { name: 'requests', kind: 'generated', seconds, run: (slot) => this.run(slot) };
+      scheduler.add(this.job);
+    }
+  }
+
+  get results(): readonly CheckResult[] {
+    const notRun = this.options.signal.aborted ? skippedResults : inconclusiveResults;
+    return this.finished ?? notRun(this.scheduler.leftOutReason);
+  }
+
+  /** Whether a request made the replicas diverge. */
+  get hasDiverged(): boolean {
+    return this.results.some(
+      ({ id, verdict }) => verdict === 'fail' && id.startsWith(agreementCheck.id),
+    );
+  }
+
+  private async run({ signal, report }: Slot): Promise<void> {
+    const { options } = this;
+    try {
+      this.finished = await checkRequests({
+        ...options,
+        target: withoutUsers(options.target),
+        amount: options.amounts.requests,
+        comparesOnly: options.isQuick === true,
+        signal,
+        progress: { update: report, line: (text) => options.progress.line(text) },
+        onResults: (results) => options.announce('requests', results),
+      });
+    } catch (error) {
+      // If the target cannot start at all, the error of the first workload ends the run.
+      this.finished = inconclusiveResults(
+        isInternalError(error) ? describeInternalError(error) : (error as Error).message,
+      );
+    }
+  }
+}

@@ -1,0 +1,156 @@
+/**
+ * The core of `crucible verify`: queues the jobs of all parts, runs them, and builds the report.
+ * After an interrupt or at the deadline, the report has the results so far.
+ */
+import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { inconclusive, requireEvidence, skipped } from '../../reports';
+import type { CheckResult, PropertyResult, RunReport } from '../../reports';
+import { emptyReport, reportOf } from '../report';
+import { announcer } from '../schedule/announcer';
+import { Scheduler } from '../schedule/scheduler';
+import { hasTag, isInProfile } from '../stage';
+import { situations } from '../suite';
+import { SituationJobs } from '../suite/runSituations';
+import type { Situation } from '../suite/situation';
+import { SituationWorkers } from '../suite/situationWorkers';
+import { makeTarget, withoutUsers } from '../targets/makeTarget';
+import { isNothing } from './amounts';
+import type { PartOptions, VerifyOptions } from './options';
+import { quickReport } from './quick';
+import { RequestsJob } from './requestsJob';
+import { WorkloadJobs } from './workloadJobs';
+
+const SEED_SECONDS = 0.1;
+
+/** @throws the error of the first workload, if the store could not be tested at all. */
+export async function verify(request: VerifyOptions, command: string): Promise<RunReport> {
+  const { target, progress, signal, deadlineSeconds } = request;
+  const options = { ...request, announce: announcer((line) => progress.line(line)) };
+  const scheduler = new Scheduler({
+    deadlineSeconds,
+    signal,
+    isSerial: target.kind === 'endpoints',
+    onProgress: (text) => progress.update(text),
+  });
+  const report = await (request.isQuick ? quickReport : fullReport)(scheduler, options, command);
+  progress.update('writing the report');
+  try {
+    joinHistories(report, request.directory);
+  } catch (error) {
+    // Do not lose the verdicts if history.jsonl cannot be written; each history has its own file.
+    return { ...report, notes: [...report.notes, `no history.jsonl: ${(error as Error).message}`] };
+  }
+  return report;
+}
+
+async function fullReport(
+  scheduler: Scheduler,
+  options: PartOptions,
+  command: string,
+): Promise<RunReport> {
+  const simulated = queueSimulation(scheduler, options);
+  const requests = new RequestsJob(scheduler, options);
+  await using workers = new SituationWorkers(withoutUsers(options.target));
+  const situationJobs = queueSituations(scheduler, options, workers);
+  const workloads = new WorkloadJobs(scheduler, options, requests);
+  await scheduler.run();
+  const scripts = await situationJobs.outcome();
+  const others = requireEvidence([simulated(), ...requests.results, ...scripts.results]);
+  const { results, firstError } = workloads;
+  const hasVerdicts = others.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
+  if (firstError !== undefined && results.length === 0 && !hasVerdicts) throw firstError;
+  const { kind } = options.target;
+  const heading = { title: `verify ${results[0]?.target.name ?? kind}`, command };
+  const how = options.workloads.length === 0 ? 'without workloads' : 'no workload was completed';
+  const report = results.length > 0 ? reportOf(results, heading) : emptyReport(heading, kind, how);
+  const divergenceNotes =
+    requests.hasDiverged && results.some(({ name }) => name === 'compaction')
+      ? ['the compaction workload avoided the transactions that make these replicas diverge']
+      : [];
+  return {
+    ...report,
+    notes: [...report.notes, ...divergenceNotes, ...scripts.notes],
+    properties: rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),
+    histories: results.flatMap(({ name, history: { file, ...history } }) =>
+      file === undefined ? [] : [{ ...history, file: join(workloads.subdirectoryOf(name), file) }],
+    ),
+  };
+}
+
+/** Queues the simulator, and returns a function that gives its result. */
+function queueSimulation(scheduler: Scheduler, options: PartOptions): () => CheckResult {
+  const { target, amounts, simulate, announce, signal } = options;
+  const amount = amounts.simulation;
+  const check = { id: 'simulation', title: 'In simulation, the store keeps every invariant' };
+  if (target.kind !== 'reference')
+    return () => skipped(check, 'only the reference store can be simulated');
+  if (isNothing(amount)) return () => skipped(check, 'no simulation was requested');
+  let result: CheckResult | undefined;
+  scheduler.add({
+    name: check.id,
+    kind: 'generated',
+    seconds: 'count' in amount ? amount.count * SEED_SECONDS : amount.seconds,
+    // A simulation blocks this process, and with it the clients of other tests.
+    isAlone: true,
+    run: async (slot) => {
+      result = await simulate(amount, slot);
+      announce(check.id, [result]);
+    },
+  });
+  return () => {
+    const reason = scheduler.leftOutReason;
+    return result ?? (signal.aborted ? skipped(check, reason) : inconclusive(check, {}, reason));
+  };
+}
+
+function queueSituations(
+  scheduler: Scheduler,
+  options: PartOptions,
+  workers: SituationWorkers,
+): SituationJobs {
+  const { amounts, signal, progress } = options;
+  const target = withoutUsers(options.target);
+  return new SituationJobs(scheduler, {
+    ...options,
+    situations: selectSituations(options),
+    seconds: amounts.situations === 'all' ? undefined : amounts.situations.seconds,
+    includesLong: options.situations !== undefined,
+    directory: join(options.directory, 'situations'),
+    runOnce: workers.run,
+    makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
+    onNotice: (text) => progress.line(text),
+    onFailure: options.announce,
+  });
+}
+
+function selectSituations(options: VerifyOptions): readonly Situation[] {
+  const { target, amounts, profile = 'etcd', situations: names } = options;
+  if (isNothing(amounts.situations) || target.kind === 'endpoints') return [];
+  // With `--auth`, default to the permission tests, since auth makes no difference to the others.
+  const hasAuth = 'auth' in target && target.auth === true;
+  const isChosen = (test: Situation): boolean =>
+    names?.includes(test.name) ?? (!hasAuth || hasTag(test, 'permissions'));
+  return situations.filter((test) => isInProfile(test, profile) && isChosen(test));
+}
+
+/** Moves the checks about rejected requests to the front, so that reports show them first. */
+function rejectionsFirst(properties: readonly PropertyResult[]): readonly PropertyResult[] {
+  const isRejection = ({ id }: PropertyResult): boolean => /(?:^|\/)refused$/.test(id);
+  return [...properties.filter(isRejection), ...properties.filter((other) => !isRejection(other))];
+}
+
+/** Concatenates all histories of the run into one file, each after its own meta line. */
+function joinHistories(report: RunReport, directory: string): void {
+  const joinedPath = join(directory, 'history.jsonl');
+  if (existsSync(joinedPath)) return;
+  const file = openSync(joinedPath, 'w');
+  try {
+    for (const { file: part } of report.histories) {
+      if (part !== undefined) writeSync(file, readFileSync(join(directory, part)));
+    }
+  } finally {
+    closeSync(file);
+  }
+}
