@@ -7,7 +7,7 @@ on:
   workflow_dispatch:
     inputs:
       minutes:
-        description: minutes for the timed scenarios of each shard
+        description: deadline of each shard, in minutes
         default: '30'
 permissions:
   contents: read
