@@ -1,8 +1,8 @@
 /**
  * Measures default runs of `crucible verify`: their wall time, their CPU time with that of all
- * members, and whether they run the same tests and report the same findings. It needs Linux.
+ * members, and whether they do the same work and report the same findings. It needs Linux.
  *
- *   npm run bench -- verify [--targets etcd,reference] [--rounds N] [--load N] [--out DIRECTORY]
+ *   npm run bench -- verify [--targets etcd,reference] [--rounds N] [--load N] [--quick] [--out DIR]
  *
  * A target is a value of `--target`. `--load` keeps that many threads busy beside the runs. Prints
  * one JSON line per target.
@@ -16,6 +16,7 @@ import { Worker } from 'node:worker_threads';
 import { diagnose } from '../reports';
 import { checkIdOf } from '../reports/checkNames';
 import type { StoredResult } from '../reports/writers/json';
+import { sum } from '../src/basics/lists';
 import { median } from './server/figures';
 
 const SCRIPT = join(__dirname, '..', 'dist', 'src', 'cli', 'main.js');
@@ -26,6 +27,7 @@ const { values: flags } = parseArgs({
   options: {
     targets: { type: 'string', default: 'etcd,reference' },
     rounds: { type: 'string', default: '1' },
+    quick: { type: 'boolean', default: false },
     load: { type: 'string', default: '0' },
     out: { type: 'string', default: join('reports', 'runs', 'bench') },
   },
@@ -34,6 +36,9 @@ const { values: flags } = parseArgs({
 interface Run {
   readonly seconds: number;
   readonly cpuSeconds: number;
+  readonly exitCode: number;
+  /** The amounts of work of the generated tests, as text. */
+  readonly work: string;
   readonly situations: readonly string[];
   readonly findings: readonly string[];
   readonly inconclusive: readonly string[];
@@ -45,22 +50,34 @@ function descendantCpuSeconds(): number {
   return (Number(fields[13]) + Number(fields[14])) / CLOCK_TICKS_PER_SECOND;
 }
 
+function workOf({ properties, faults }: Pick<StoredResult, 'properties' | 'faults'>): string {
+  const totals = ['seeds', 'random sequences', 'responses', 'crashes', 'MiB written'].map(
+    (name) => {
+      return `${sum(properties.map(({ evidence }) => evidence.counts?.[name] ?? 0))} ${name}`;
+    },
+  );
+  return [...totals, `${sum(faults.map(({ count }) => count))} faults`].join(', ');
+}
+
 function verify(target: string): Run {
   const [startMs, cpuBefore] = [performance.now(), descendantCpuSeconds()];
   const argv = [SCRIPT, 'verify', '--target', target, '--out', flags.out, '--json'];
+  if (flags.quick) argv.push('--quick');
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, {
     encoding: 'utf8',
     maxBuffer: OUTPUT_BYTES_MAX,
   });
   // The exit codes up to 2 are verdicts; any other is an error.
   if (status === null || status > 2) throw new Error(`verify exited with ${status}: ${stderr}`);
-  const { properties, target: store } = JSON.parse(stdout) as StoredResult;
+  const { properties, faults, target: store } = JSON.parse(stdout) as StoredResult;
   const causes = diagnose({ properties, target: store });
   const ran = properties.filter(({ verdict }) => verdict !== 'skipped');
   const situations = ran.filter(({ id }) => id.startsWith('situations/')).map(checkIdOf);
   return {
     seconds: (performance.now() - startMs) / 1_000,
     cpuSeconds: descendantCpuSeconds() - cpuBefore,
+    exitCode: status,
+    work: workOf({ properties, faults }),
     situations: [...new Set(situations)],
     findings: causes.map(({ upstream, signature }) => upstream?.id ?? signature),
     inconclusive: ran.filter(({ verdict }) => verdict === 'unknown').map(({ id }) => id),
@@ -91,6 +108,9 @@ for (const target of flags.targets.split(',')) {
     load,
     seconds: Math.round(median(runs.map((run) => run.seconds))),
     cpuSeconds: Math.round(median(runs.map((run) => run.cpuSeconds))),
+    slowestSeconds: Math.round(Math.max(...runs.map((run) => run.seconds))),
+    exitCodes: occurrences(runs.map((run) => [String(run.exitCode)])),
+    work: occurrences(runs.map((run) => [run.work])),
     situations: situations.length,
     situationsInEveryRun: situations.filter((runCount) => runCount === runs.length).length,
     findings: occurrences(runs.map((run) => run.findings)),
