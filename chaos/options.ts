@@ -47,6 +47,8 @@ export interface ChaosOptions {
   readonly healLimitMs?: number;
   /** Time limit of the linearizability checker. Default 60,000 ms. */
   readonly checkLimitMs?: number;
+  /** When the run must have ended, on the clock of `performance`. It shortens that limit. */
+  readonly deadlineMs?: number;
   /** Mean time between faults. `holdMs` is the mean duration of a fault; see `planNemesis`. */
   readonly quietMs?: number;
   readonly holdMs?: number;

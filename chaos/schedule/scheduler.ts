@@ -47,6 +47,8 @@ export interface Slot {
   readonly signal: AbortSignal;
   /** How much longer an elastic job may run without displacing others; 0 without a deadline. */
   readonly secondsLeft: () => number;
+  /** The deadline itself, on the clock of `performance`; infinite if there is none. */
+  readonly deadlineMs: number;
   /** Says what the job is doing, for the progress line. The text begins with the job's name. */
   readonly report: (status: string) => void;
 }
@@ -180,6 +182,7 @@ export class Scheduler {
     const slot: Slot = {
       signal: this.signal,
       secondsLeft: () => this.shareLeft((performance.now() - startMs) / 1_000),
+      deadlineMs: this.startMs + (this.options.deadlineSeconds ?? Infinity) * 1_000,
       report: (status) => (state.status = status),
     };
     const state = { startMs, status: job.name };

@@ -54,6 +54,7 @@ const SCOPE_LIMIT_MS = 5_000;
 /** Time limit for reading back from a live cluster, which has no fault to recover from. */
 const LIVE_LIMIT_MS = 10_000;
 const CHECK_LIMIT_INTERRUPTED_MS = 5_000;
+const CHECK_LIMIT_MS_MIN = 2_000;
 
 export class Clients {
   /** Number of operations invoked so far. */
@@ -151,7 +152,8 @@ export class Clients {
     const observations = await this.finish();
     const { name, workload } = this;
     const { target, options, recordings } = this.session;
-    const { signal, checkLimitMs = chaosDefaults.checkLimitMs } = options;
+    const { signal, checkLimitMs = chaosDefaults.checkLimitMs, deadlineMs = Infinity } = options;
+    const leftMs = Math.max(CHECK_LIMIT_MS_MIN, deadlineMs - performance.now());
     const file = join(options.directory ?? '.', recordings.fileOf(name));
     const run = {
       target,
@@ -159,7 +161,7 @@ export class Clients {
       faults,
       directory: dirname(file),
       healLimitMs: this.session.healLimitMs,
-      checkLimitMs: signal?.aborted ? CHECK_LIMIT_INTERRUPTED_MS : checkLimitMs,
+      checkLimitMs: Math.min(leftMs, signal?.aborted ? CHECK_LIMIT_INTERRUPTED_MS : checkLimitMs),
     };
     try {
       return (this.results ??= requireEvidence(

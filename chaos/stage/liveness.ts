@@ -72,6 +72,11 @@ export class Liveness implements Disposable {
     this.silentTime.restart();
   }
 
+  /** Restarts the timer, because the clients have no request that the store could respond to. */
+  onIdle(): void {
+    this.silentTime.restart();
+  }
+
   /** Ends the run because one member hangs, even if the others respond. */
   onHang(member: string, silentMs: number): void {
     this.hungMs = silentMs;

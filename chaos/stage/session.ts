@@ -33,6 +33,8 @@ export interface StageOptions {
   readonly healLimitMs?: number | undefined;
   /** How long the checker may take for a history. Default 60,000 ms. */
   readonly checkLimitMs?: number | undefined;
+  /** When the run must have ended, on the clock of `performance`. It shortens that limit. */
+  readonly deadlineMs?: number | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
   /** Called at once when a member exits unexpectedly. */
   readonly onNotice?: ((text: string) => void) | undefined;

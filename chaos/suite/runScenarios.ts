@@ -71,11 +71,11 @@ export function queueScenarios(
   const jobOf = (scenario: Scenario): Job => {
     const usualSeconds = sum(scenario.tests.map(({ seconds }) => seconds));
     const fixedSeconds = usualSeconds * (isShort ? SHORT_RUN_SHARE : 1);
-    const run = async ({ signal: stop, secondsLeft, report }: Slot): Promise<void> => {
+    const run = async ({ signal: stop, secondsLeft, report, deadlineMs }: Slot): Promise<void> => {
       if (deadReason !== undefined) return;
       const spare = Math.max(0, (1 - CHECK_SHARE) * secondsLeft() - usualSeconds);
       const seconds = hasDeadline ? spare : timedSeconds;
-      const settings = { ...options, seconds, signal: stop, onProgress: report };
+      const settings = { ...options, seconds, signal: stop, deadlineMs, onProgress: report };
       results.set(scenario, await runScenario(scenario, settings, (text) => (deadReason = text)));
       options.onScenario?.(scenario, results.get(scenario)!);
     };

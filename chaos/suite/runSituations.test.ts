@@ -69,7 +69,7 @@ async function runAll(
 async function runToDeadline(tests: (reach: () => void) => Situation[], stub: StubOptions = {}) {
   const scheduler = new Scheduler();
   const reach = () => void jest.spyOn(scheduler, 'secondsLeft', 'get').mockReturnValue(0);
-  const jobs = new SituationJobs(scheduler, optionsOf(tests(reach), stub, {}));
+  const jobs = new SituationJobs(scheduler, optionsOf(tests(reach), stub, { seconds: undefined }));
   await scheduler.run();
   return jobs.outcome();
 }

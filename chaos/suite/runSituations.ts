@@ -88,11 +88,12 @@ export class SituationJobs {
   async outcome(): Promise<SituationsOutcome> {
     const { history, options } = this;
     const reason = this.brokenReason ?? this.scheduler.leftOutReason;
+    const isRequired = (test: Situation): boolean => hasTag(test, 'search') && !this.budget;
     const results = options.situations.flatMap((test) => {
       if (history.has(test)) return situationResults(test, history.get(test)!);
-      return hasTag(test, 'search') ? [inconclusive(checkOf(test), {}, reason)] : [];
+      return isRequired(test) ? [inconclusive(checkOf(test), {}, reason)] : [];
     });
-    const notRun = options.situations.filter((one) => !history.has(one) && !hasTag(one, 'search'));
+    const notRun = options.situations.filter((one) => !history.has(one) && !isRequired(one));
     if (notRun.length === 0) return { results, notes: [] };
     const isForTime = this.brokenReason === undefined && options.signal?.aborted !== true;
     return {
@@ -115,8 +116,9 @@ export class SituationJobs {
       kind,
       seconds: test.seconds,
       isAlone: hasTag(test, 'measured'),
-      isOptional: kind !== 'generated',
-      budget: kind === 'generated' ? undefined : this.budget,
+      isOptional: kind !== 'generated' || this.budget !== undefined,
+      // A search starts long before the scripts, so it must not start the clock of their budget.
+      budget: kind === 'generated' ? this.budget && { ...this.budget } : this.budget,
       run: (slot) => this.runOnce(test, slot),
     };
     this.jobs.add(job);

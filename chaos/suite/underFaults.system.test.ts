@@ -37,7 +37,7 @@ describeWithEtcd('a chaos run on etcd', () => {
 
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  it('a chaos run injects faults, records the history and passes all checks', async () => {
+  it('a chaos run does its counted work, records the history and passes all checks', async () => {
     const pids: number[] = [];
     const cluster = etcdProcess({ ...quickTimings, directory: join(directory, 'cluster') });
     const phases = new Set<string>();
@@ -45,11 +45,9 @@ describeWithEtcd('a chaos run on etcd', () => {
       target: trackPids(cluster, pids),
       workload: registerWorkload(),
       faults: [faults.kill('leader'), faults.pause('leader'), faults.partition('leader')],
-      seconds: 4,
+      operations: 400,
       seed: 'test',
       directory,
-      quietMs: 300,
-      holdMs: 800,
       // The watch defects of etcd 3.4 are covered by other tests.
       watchers: 0,
       onProgress: ({ phase }) => phases.add(phase),
@@ -68,6 +66,10 @@ describeWithEtcd('a chaos run on etcd', () => {
     ];
     const expected = [...ids, 'recovers', 'alive', 'exercised'].map((id) => [id, 'ok']);
     expect(verdicts).toEqual(expected);
+    // The work is the same on any machine: each fault once, 400 operations and the final reads.
+    expect(result.faults.map(({ count }) => count)).toEqual([1, 1, 1]);
+    const finalReads = 3 * registerWorkload().finalReads().length;
+    expect(result.properties.at(-1)!.evidence.counts!['responses']).toBe(400 + finalReads);
     for (const phase of ['starting', 'working', 'reading back', 'judging']) {
       expect(phases).toContain(phase);
     }

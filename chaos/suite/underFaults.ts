@@ -139,7 +139,9 @@ function missingWork({ faults }: Stage, work: Work, answered: number): string | 
     faults.unsupportedFaults.has(name) ||
     faults.ineffectiveFaults.includes(name);
   const untried = work.faults.filter((fault) => !wasTried(fault)).map(({ name }) => name);
-  if (operations === undefined || untried.length === 0) return undefined;
+  // A run whose time the user chose needs one fault, and not every kind.
+  const isTimedAndTested = operations === undefined && (faults.count > 0 || operationsMin === 0);
+  if (untried.length === 0 || isTimedAndTested) return undefined;
   return `the run ended before these faults: ${listed(untried, 3)}`;
 }
 
@@ -187,6 +189,7 @@ async function injectFaults(
   };
   const progress = setInterval(() => {
     checkTime();
+    if (quota.isUsedUp) liveness.onIdle();
     if (tooLong.signal.aborted) quota[Symbol.dispose]();
     report(signal.aborted && faults.length > 0 ? 'healing' : 'working', fault);
   }, PROGRESS_INTERVAL_MS);
@@ -237,10 +240,7 @@ async function untilMembersServe(
 ): Promise<void> {
   // After a crash the others may lack a quorum, which `liveness` notices much sooner.
   if (stage.unexpectedExits.length > 0) return;
-  // The clients may be idle during this wait, which is no silence of the store.
-  liveness.fault(true);
   const [hang] = await findHangs(stage, { limitMs: stage.healLimitMs, signal });
-  liveness.fault(false);
   if (hang !== undefined) liveness.onHang(hang.member, hang.limitMs);
 }
 

@@ -113,7 +113,7 @@ export class WorkloadJobs {
 
   private async runWorkload(name: string, slot: Slot): Promise<ChaosResult> {
     const { progress, target, clients, seed, memberCount = 3, onTarget, apiServer } = this.options;
-    const { signal, report } = slot;
+    const { signal, report, deadlineMs } = slot;
     const directory = join(this.options.directory, this.subdirectoryOf(name));
     const cluster = await makeTarget(target, directory, { upgraded: 0, memberCount }, signal);
     const work = {
@@ -122,6 +122,7 @@ export class WorkloadJobs {
       directory,
       clients,
       signal,
+      deadlineMs,
       onTarget,
       onNotice: (text: string) => progress.line(`${name}: ${text}`),
     };

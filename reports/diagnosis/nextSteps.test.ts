@@ -207,6 +207,11 @@ describe('the reproduce command', () => {
     expect(commandOf(chaos, 'memory-lag/alive')).toBe('crucible chaos memory');
   });
 
+  it('repeats a quick run whole, since its steps cannot be selected', () => {
+    const quick = { ...verify, options: [{ flag: '--quick' }] };
+    expect(commandOf(quick, 'kill/durable')).toBe('crucible verify --quick');
+  });
+
   it('stays the same when runs are merged, as do the names of stores and checks', async () => {
     const runs = ['my store 2', 'etcd'].map((name, i) => {
       const report = { ...runOn(name, '', failure('requests')), invocation: verify };

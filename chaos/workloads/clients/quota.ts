@@ -58,6 +58,11 @@ export class Quota implements Disposable {
     await this.until(() => this.answered >= start + burst / 2);
   }
 
+  /** Whether the clients are idle, because all operations released so far are answered. */
+  get isUsedUp(): boolean {
+    return this.answered >= this.limit;
+  }
+
   /** Whether the store has responded since the first part of the current share. */
   get hasProgressed(): boolean {
     return this.answered >= this.burstEnd + this.portion;

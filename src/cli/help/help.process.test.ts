@@ -34,7 +34,7 @@ describe('the help', () => {
 
   it('says where to start, and lists the commands for developers last', () => {
     const help = helpOf(buildProgram([]));
-    expect(help).toContain('Start with "crucible verify"');
+    expect(help).toContain('Start with "crucible verify --quick"');
     const headings = headingsOf(help);
     expect([headings[1], headings.at(-2)]).toEqual(['Test a store', 'Develop raft-crucible']);
   });

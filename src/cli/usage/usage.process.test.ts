@@ -123,6 +123,7 @@ describe('a mistake', () => {
     ['verify --situation leases', 'similar names: '],
     ['verify etcd:3.5', 'does not download etcd 3.5'],
     ['verify --owm', 'unknown option --owm'],
+    ['verify --quick --seconds 5', 'cannot be used with'],
     ['verify --minutes 5x', 'a duration such as 90s'],
   ])('in "%s" is explained without a guess', async (line, explanation) => {
     const text = await rejection(line);
