@@ -98,6 +98,12 @@ function regrouped({ responses }: WatchLog, isForLateEvents: boolean): readonly 
   });
 }
 
+/** Joins split revisions. The last one is dropped, since the client may have left in its middle. */
+function withoutSplits(log: WatchLog): readonly WatchResponse[] {
+  const last = log.responses.at(-1)?.events.at(-1)?.rev;
+  return regrouped({ ...log, responses: withoutEvents(log, ({ rev }) => rev === last) }, false);
+}
+
 /** Adds missing changes to the full watch history, since it shares the defects of watches. */
 function withCompleteLog(subject: RuleInput): RuleInput {
   const { replay } = subject;
@@ -205,7 +211,7 @@ export const deliveryDetectors: readonly Detector[] = [
       (changes) => changes,
     ),
   ),
-  whenReported(['split'], (subject) => withResponses(subject, (log) => regrouped(log, false))),
+  whenReported(['split'], (subject) => withResponses(subject, withoutSplits)),
   whenReported(['progress', 'regress'], withoutProgress),
 ];
 
