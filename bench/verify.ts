@@ -2,7 +2,7 @@
  * Measures default runs of `crucible verify`: their wall time, their CPU time with that of all
  * members, and whether they do the same work and report the same findings. It needs Linux.
  *
- *   npm run bench -- verify [--targets etcd,reference] [--rounds N] [--load N] [--quick] [--out DIR]
+ *   npm run bench -- verify [--targets LIST] [--rounds N] [--load N] [--quick] [--out DIR]
  *
  * A target is a value of `--target`. `--load` keeps that many threads busy beside the runs. Prints
  * one JSON line per target.

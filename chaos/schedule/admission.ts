@@ -40,7 +40,7 @@ class IdleMeter {
     this.sample = machine.cpuTimes();
   }
 
-  /** The idle cores, or 0 if this process is saturated. Undefined until a period ends. Undefined before the period is over. */
+  /** Returns the idle cores after each period; 0 if this process itself is saturated. */
   read(): number | undefined {
     const tookMs = performance.now() - this.sampledMs;
     if (tookMs < this.periodMs) return undefined;

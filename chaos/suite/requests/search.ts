@@ -42,6 +42,8 @@ const BATCH_SIZE = 5;
 const FINDINGS_MAX_DEFAULT = 12;
 /** The search stops once known crashes have recurred this many times `findingsMax`. */
 const REPEATS_PER_FINDING = 3;
+/** The search stops once half of its sequences, and this many more, have timed out. */
+const TIMEOUTS_SLACK = 10;
 const SHRINK_TRIES_DEFAULT = 150;
 
 /** A search ends when it has compared this many random sequences, and this time is up. */
@@ -84,7 +86,8 @@ export class RequestSearch {
     const isOver = (): boolean => {
       const isEnough =
         this.discoveries.length >= findingsMax || this.repeats >= findingsMax * REPEATS_PER_FINDING;
-      const isHopeless = trials.isSilent || trials.unanswered > sequences + trials.sequences / 2;
+      const isHopeless =
+        trials.isSilent || trials.unanswered > TIMEOUTS_SLACK + trials.sequences / 2;
       const isDone = compared.count >= compared.min && performance.now() >= endMs;
       return (queue.length === 0 && isDone) || signal.aborted || isHopeless || isEnough;
     };
