@@ -22,6 +22,7 @@ export class RequestsJob {
   constructor(
     private readonly scheduler: Scheduler,
     private readonly options: PartOptions,
+    after?: Job,
   ) {
     const { amounts, profile = 'etcd' } = options;
     const amount = amounts.requests;
@@ -30,7 +31,13 @@ export class RequestsJob {
     else {
       const seconds =
         'count' in amount ? amount.count * SEQUENCE_SECONDS : amount.seconds * TIME_FACTOR;
-      this.job = { name: 'requests', kind: 'generated', seconds, run: (slot) => this.run(slot) };
+      this.job = {
+        name: 'requests',
+        kind: 'generated',
+        seconds,
+        after,
+        run: (slot) => this.run(slot),
+      };
       scheduler.add(this.job);
     }
   }

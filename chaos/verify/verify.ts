@@ -9,7 +9,7 @@ import { inconclusive, requireEvidence, skipped } from '../../reports';
 import type { CheckResult, PropertyResult, RunReport } from '../../reports';
 import { emptyReport, reportOf } from '../report';
 import { announcer } from '../schedule/announcer';
-import { Scheduler } from '../schedule/scheduler';
+import { Scheduler, type Job } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
 import { SituationJobs } from '../suite/runSituations';
@@ -50,14 +50,15 @@ async function fullReport(
   options: PartOptions,
   command: string,
 ): Promise<RunReport> {
-  const simulated = queueSimulation(scheduler, options);
-  const requests = new RequestsJob(scheduler, options);
+  const simulation = queueSimulation(scheduler, options);
+  // A simulation blocks this process, so only tests in worker processes may run beside it.
+  const requests = new RequestsJob(scheduler, options, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
   const situationJobs = queueSituations(scheduler, options, workers);
-  const workloads = new WorkloadJobs(scheduler, options, requests);
+  const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   await scheduler.run();
   const scripts = await situationJobs.outcome();
-  const others = requireEvidence([simulated(), ...requests.results, ...scripts.results]);
+  const others = requireEvidence([simulation.result(), ...requests.results, ...scripts.results]);
   const { results, firstError } = workloads;
   const hasVerdicts = others.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
   if (firstError !== undefined && results.length === 0 && !hasVerdicts) throw firstError;
@@ -79,30 +80,30 @@ async function fullReport(
   };
 }
 
-/** Queues the simulator, and returns a function that gives its result. */
-function queueSimulation(scheduler: Scheduler, options: PartOptions): () => CheckResult {
+function queueSimulation(
+  scheduler: Scheduler,
+  options: PartOptions,
+): { readonly job?: Job; readonly result: () => CheckResult } {
   const { target, amounts, simulate, announce, signal } = options;
   const amount = amounts.simulation;
   const check = { id: 'simulation', title: 'In simulation, the store keeps every invariant' };
   if (target.kind !== 'reference')
-    return () => skipped(check, 'only the reference store can be simulated');
-  if (isNothing(amount)) return () => skipped(check, 'no simulation was requested');
+    return { result: () => skipped(check, 'only the reference store can be simulated') };
+  if (isNothing(amount)) return { result: () => skipped(check, 'no simulation was requested') };
   let result: CheckResult | undefined;
-  scheduler.add({
+  const job: Job = {
     name: check.id,
     kind: 'generated',
     seconds: 'count' in amount ? amount.count * SEED_SECONDS : amount.seconds,
-    // A simulation blocks this process, and with it the clients of other tests.
-    isAlone: true,
     run: async (slot) => {
       result = await simulate(amount, slot);
       announce(check.id, [result]);
     },
-  });
-  return () => {
-    const reason = scheduler.leftOutReason;
-    return result ?? (signal.aborted ? skipped(check, reason) : inconclusive(check, {}, reason));
   };
+  scheduler.add(job);
+  const notRun = (reason: string): CheckResult =>
+    signal.aborted ? skipped(check, reason) : inconclusive(check, {}, reason);
+  return { job, result: () => result ?? notRun(scheduler.leftOutReason) };
 }
 
 function queueSituations(

@@ -44,6 +44,7 @@ export class WorkloadJobs {
     private readonly scheduler: Scheduler,
     private readonly options: PartOptions,
     private readonly requests: RequestsJob,
+    after: Job | undefined,
   ) {
     const seconds = this.timedSeconds;
     const jobOf = (name: string): Job => ({
@@ -52,7 +53,7 @@ export class WorkloadJobs {
       seconds: seconds === undefined ? COUNTED_SECONDS : seconds + OVERHEAD_SECONDS,
       isElastic: seconds === undefined,
       // This workload must avoid requests that make replicas diverge, or they would hide its bugs.
-      after: name === 'compaction' ? requests.job : undefined,
+      after: name === 'compaction' ? (requests.job ?? after) : after,
       run: (slot) => this.run(name, slot),
     });
     scheduler.add(...options.workloads.map(jobOf));

@@ -51,7 +51,9 @@ describe.each([
   ['compare', compareCommand, ['etcd:/old etcd', '-new']],
   ['rehearse', rehearseCommand, [AWKWARD]],
 ])('the reproduce command of crucible %s', (_, make, operands) => {
-  const options = make().options.filter(({ long }) => !unrecordedFlags.includes(long!));
+  // `--quick` cannot be combined with the flags that select tests.
+  const leftOut = [...unrecordedFlags, '--quick'];
+  const options = make().options.filter(({ long }) => !leftOut.includes(long!));
 
   it('parses back to the same options and operands', () => {
     const words = options.flatMap((option) =>
