@@ -15,7 +15,7 @@ export interface Amounts {
 }
 
 export const defaultAmounts = {
-  simulation: { count: 100 },
+  simulation: { count: 50 },
   requests: { count: 100 },
   workloads: { count: 3_000 },
   situations: 'all',

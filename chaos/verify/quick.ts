@@ -2,7 +2,8 @@
  * `verify --quick`: the four core tests in about a minute, on any target. Each step has a fixed
  * amount of work, and is skipped with its reason if the target does not allow it.
  */
-import { groupDigits, overallVerdict, requireEvidence, verdictLabels } from '../../reports';
+import { diagnose, groupDigits, overallVerdict, requireEvidence } from '../../reports';
+import { verdictLabels } from '../../reports';
 import type { PropertyResult, RunReport } from '../../reports';
 import { counted, listed } from '../../src/basics/words';
 import { faults } from '../faults/faults';
@@ -100,14 +101,17 @@ function stepNote(
     const count = Math.max(0, ...results.map(({ evidence }) => evidence.counts?.[name] ?? 0));
     return count === 0 ? [] : `${groupDigits(count)} ${label}`;
   });
-  return `${title}: ${[verdictLabels[overallVerdict(results)], ...counts].join(', ')}`;
+  // A step has several checks, so a failure must say which defect it found.
+  const [worst] = diagnose({ properties: results });
+  const finding = worst === undefined ? '' : ` (${worst.finding.title})`;
+  return `${title}: ${[verdictLabels[overallVerdict(results)] + finding, ...counts].join(', ')}`;
 }
 
 function killNote(result: ChaosResult): string {
   const isSkipped = result.history.file !== undefined && result.faults.length === 0;
   const title = isSkipped
-    ? 'linearizability (no member of this target can be killed)'
-    : 'linearizability under kills';
+    ? 'checks of a concurrent history, without kills on this target'
+    : 'kills, with checks of linearizability and watches';
   return `${stepNote(title, result.properties, {})}, ${describeWork(result)}`;
 }
 

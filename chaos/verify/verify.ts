@@ -22,7 +22,7 @@ import { quickReport } from './quick';
 import { RequestsJob } from './requestsJob';
 import { WorkloadJobs } from './workloadJobs';
 
-const SEED_SECONDS = 0.1;
+const SEED_SECONDS = 0.2;
 
 /** @throws the error of the first workload, if the store could not be tested at all. */
 export async function verify(request: VerifyOptions, command: string): Promise<RunReport> {
