@@ -10,6 +10,7 @@ import type { ChaosResult } from '../options';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../profile';
 import { isNotCapable, unsupportedReason, type Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
+import { withGracePeriod } from '../wait';
 import { OutOfTime, Unsupported } from './errors';
 import type { StageOptions } from './session';
 import { Stage } from './stage';
@@ -42,6 +43,9 @@ export type TestRun<Result> =
       readonly target: Cluster | undefined;
       readonly stage: Stage | undefined;
     };
+
+/** Time for a stopped test to heal its faults and read back, before its clusters are removed. */
+const STOP_GRACE_MS = 11_000;
 
 export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileName): boolean {
   return profiles[profile].usesFullApi || hasTag(test, 'kubernetes');
@@ -90,6 +94,10 @@ export async function runTest<Result>(
   };
   const another = (name: string, clusterOptions?: TargetOptions) =>
     openStage(name, directory && join(directory, name), clusterOptions);
+  const closeAll = (): Promise<unknown> => Promise.all(stages.map((stage) => stage.close()));
+  // A script that only sends requests never sees the signal, but fails once its client is closed.
+  const overdue = withGracePeriod(signal, STOP_GRACE_MS);
+  overdue.addEventListener('abort', () => void closeAll().catch(() => undefined));
   try {
     if (!isInProfile(test, settings.profile)) throw new Unsupported(NOT_SENT_BY_KUBERNETES);
     try {
@@ -100,7 +108,7 @@ export async function runTest<Result>(
         result: await test.run(stage, { ...settings, startCluster: another }),
       };
     } finally {
-      await Promise.all(stages.map((stage) => stage.close()));
+      await closeAll();
     }
   } catch (error) {
     const history = directory && stages[0] && join(directory, 'history.jsonl');

@@ -316,6 +316,20 @@ describe('tests that do not fit the time budget', () => {
     expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
   });
 
+  it('include a test that only sends requests, and so never notices the deadline', async () => {
+    jest.useFakeTimers();
+    const running = runToDeadline((reach) => [
+      situation(async (stage) => {
+        reach();
+        while (!stage.isClosed) await pause(200);
+        throw new Error('the client is closed');
+      }),
+    ]);
+    const advancing = jest.advanceTimersByTimeAsync(20_000).then(() => jest.useRealTimers());
+    const [{ results }] = await Promise.all([running, advancing]);
+    expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
+  });
+
   it('exclude a test that had failed in time, but was still closing its cluster', async () => {
     let reachDeadline!: () => void;
     const stub = { onDispose: () => (reachDeadline(), pause(500)) };

@@ -53,9 +53,9 @@ async function fullReport(
   const simulation = queueSimulation(scheduler, options);
   // A simulation blocks this process, so only tests in worker processes may run beside it.
   const requests = new RequestsJob(scheduler, options, simulation.job);
+  const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
   const situationJobs = queueSituations(scheduler, options, workers);
-  const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   await scheduler.run();
   const scripts = await situationJobs.outcome();
   const others = requireEvidence([simulation.result(), ...requests.results, ...scripts.results]);
