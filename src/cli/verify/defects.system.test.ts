@@ -54,17 +54,22 @@ function kindsOf(name: string): readonly string[] {
   return diagnose({ properties: results.get(name)! }).map(({ finding }) => finding.kind);
 }
 
-/** Searches a store until its defect shows. A wrong finding ends the search, and fails the test. */
+function isFalseLoss(name: string): boolean {
+  return kindsOf(name).includes('lost') && expectedFindings[name] !== 'lost';
+}
+
+/** Searches a store until its defect shows. A false alarm ends the search, and fails the test. */
 async function search(spec: NamedDefect | (typeof limitedStores)[number]): Promise<void> {
   for (const count of operationCounts) {
     const properties = await verify(spec, count);
     results.set(spec.name, properties);
     const idsWith = (wanted: string) =>
       properties.filter(({ verdict }) => verdict === wanted).map(({ id }) => id);
-    const isWrong = kindsOf(spec.name).some((kind) => kind !== expectedFindings[spec.name]);
+    const isWrong = 'failingChecks' in spec ? isFalseLoss(spec.name) : idsWith('fail').length > 0;
     const isComplete =
       'failingChecks' in spec
-        ? spec.failingChecks.every((id) => idsWith('fail').includes(id))
+        ? spec.failingChecks.every((id) => idsWith('fail').includes(id)) &&
+          kindsOf(spec.name).includes(expectedFindings[spec.name]!)
         : idsWith('unknown').length === 0;
     if (isWrong || isComplete) return;
   }
@@ -89,7 +94,10 @@ describe('verify on a store with a planted defect or a missing feature', () => {
         verdict === 'fail' ? [id] : [],
       );
       expect(failedIds).toEqual(expect.arrayContaining([...defect.failingChecks]));
-      expect(kindsOf(name)).toEqual([expectedFindings[name]]);
+      // Timing decides whether a symptom gets a finding of its own. `properties/diagnosis` tests on
+      // recorded runs that a defect gets exactly one.
+      expect(kindsOf(name)).toContain(expectedFindings[name]);
+      expect(isFalseLoss(name)).toBe(false);
       for (const { counterexample, verdict, reason } of results.get(name)!) {
         if (verdict !== 'fail') continue;
         expect(reason).toBeTruthy();
