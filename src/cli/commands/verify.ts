@@ -83,7 +83,7 @@ export function verifyCommand(): Command {
     .option(
       '--minutes <time>',
       'deadline of the run; leaves out situations that do not fit, and fills spare time ' +
-        '(default: none, and a fixed amount of work that takes about 4 on two cores)',
+        '(default: none, and a fixed amount of work, which takes several minutes)',
       duration('minutes'),
     )
     .addOption(profileOption())
