@@ -97,7 +97,8 @@ export async function runTest<Result>(
   const closeAll = (): Promise<unknown> => Promise.all(stages.map((stage) => stage.close()));
   // A script that only sends requests never sees the signal, but fails once its client is closed.
   const overdue = withGracePeriod(signal, STOP_GRACE_MS);
-  overdue.addEventListener('abort', () => void closeAll().catch(() => undefined));
+  const onOverdue = (): void => void closeAll().catch(() => undefined);
+  overdue.addEventListener('abort', onOverdue);
   try {
     if (!isInProfile(test, settings.profile)) throw new Unsupported(NOT_SENT_BY_KUBERNETES);
     try {
@@ -108,6 +109,8 @@ export async function runTest<Result>(
         result: await test.run(stage, { ...settings, startCluster: another }),
       };
     } finally {
+      // The signal outlives this test, and must not keep its stages and their histories in memory.
+      overdue.removeEventListener('abort', onOverdue);
       await closeAll();
     }
   } catch (error) {
