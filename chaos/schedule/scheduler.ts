@@ -9,6 +9,7 @@
  */
 import { setMaxListeners } from 'node:events';
 
+import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { sum } from '../../src/basics/lists';
 import { thisMachine, type Machine } from '../machine';
 import { OutOfTime } from '../stage/errors';
@@ -21,7 +22,7 @@ const jobKinds = ['generated', 'script', 'repeat'] as const;
 export interface Job {
   readonly name: string;
   readonly kind: (typeof jobKinds)[number];
-  /** The usual duration. It affects only the order of jobs and the use of a deadline. */
+  /** The usual duration. It affects only the estimate of the time left, and time limits. */
   readonly seconds: number;
   /** Whether no other job may run at the same time. Default false. */
   readonly isAlone?: boolean;
@@ -111,6 +112,12 @@ export class Scheduler {
   /** Why a job that has not run was left out. */
   get leftOutReason(): string {
     return this.options.signal?.aborted ? 'the run was interrupted' : new OutOfTime().message;
+  }
+
+  /** Returns the result of a job that has not run. Only an interrupt excuses its missing work. */
+  leftOutResult(check: Pick<CheckResult, 'id' | 'title'>): CheckResult {
+    const reason = this.leftOutReason;
+    return this.options.signal?.aborted ? skipped(check, reason) : inconclusive(check, {}, reason);
   }
 
   /** Queues jobs behind the others of their kind. A running job may call this. */
@@ -227,7 +234,7 @@ export class Scheduler {
     return alone + Math.max(sum(shared) / (JOBS_PER_CORE * this.machine.cores), ...shared);
   }
 
-  /** Returns a line such as `45 s, about 2 min left, 12 of 85 tests done; kv: ...; txn: ...`. */
+  /** Returns a line such as `45 s, about 2 min left, 12 of 85 done; kv: ...; txn: ...`. */
   private describe(): string {
     const jobs = [...this.running.keys(), ...this.queue];
     const fillsTime = this.endMs < Infinity && jobs.some(({ isElastic }) => isElastic);

@@ -63,7 +63,7 @@ export function queueScenarios(
   scheduler: Scheduler,
   options: RunScenariosOptions,
 ): () => readonly ChaosResult[] {
-  const { scenarios, seed, signal, isShort = false } = options;
+  const { scenarios, seed, isShort = false } = options;
   const hasDeadline = options.deadlineSeconds !== undefined;
   const timedSeconds = (options.seconds ?? 0) / Math.max(1, scenarios.filter(isTimed).length);
   const results = new Map<Scenario, readonly ChaosResult[]>();
@@ -92,9 +92,8 @@ export function queueScenarios(
   scheduler.add(...scenarios.map(jobOf));
   const notRun = ({ name, promise }: Scenario): ChaosResult => {
     const check = { id: 'played', title: promise };
-    const reason = deadReason ?? scheduler.leftOutReason;
-    const isSkipped = deadReason !== undefined || signal?.aborted === true;
-    const result = isSkipped ? skipped(check, reason) : inconclusive(check, {}, reason);
+    const result =
+      deadReason === undefined ? scheduler.leftOutResult(check) : skipped(check, deadReason);
     return notRunResult({ name, seed }, undefined, result);
   };
   return () => scenarios.flatMap((scenario) => results.get(scenario) ?? notRun(scenario));

@@ -141,11 +141,10 @@ export class SituationJobs {
     if (run.failures.some(({ finding }) => finding.signature === HANG_SIGNATURE))
       this.hung.add(test);
     if (!run.failedToStart && run.judgement.verdict !== 'skipped') this.hasStartedCluster = true;
-    unstarted.add(test);
     if (this.hasStartedCluster) {
-      for (const waiting of unstarted) this.queueNextRun(waiting);
+      for (const ended of [...unstarted, test]) this.queueNextRun(ended);
       unstarted.clear();
-    } else if (!run.failedToStart) unstarted.delete(test);
+    } else if (run.failedToStart) unstarted.add(test);
     if (this.brokenReason !== undefined) this.scheduler.drop((job) => this.jobs.has(job));
   }
 

@@ -3,8 +3,9 @@ import type { CheckResult } from '../../reports';
 import { describeInternalError, isInternalError } from '../../src/basics/internalError';
 import { NOT_SENT_BY_KUBERNETES, profiles } from '../profile';
 import type { Job, Scheduler, Slot } from '../schedule/scheduler';
+import { agreementCheck, responsesCheck } from '../suite/requests/checks';
 import { checkRequests } from '../suite/requests/requests';
-import { agreementCheck, inconclusiveResults, skippedResults } from '../suite/requests/results';
+import { inconclusiveResults, skippedResults } from '../suite/requests/results';
 import { withoutUsers } from '../targets/makeTarget';
 import { isNothing } from './amounts';
 import type { PartOptions } from './options';
@@ -43,8 +44,8 @@ export class RequestsJob {
   }
 
   get results(): readonly CheckResult[] {
-    const notRun = this.options.signal.aborted ? skippedResults : inconclusiveResults;
-    return this.finished ?? notRun(this.scheduler.leftOutReason);
+    const checks = [responsesCheck, agreementCheck];
+    return this.finished ?? checks.map((check) => this.scheduler.leftOutResult(check));
   }
 
   /** Whether a request made the replicas diverge. */

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { inconclusive, requireEvidence, skipped } from '../../reports';
+import { requireEvidence, skipped } from '../../reports';
 import type { CheckResult, PropertyResult, RunReport } from '../../reports';
 import { emptyReport, reportOf } from '../report';
 import { announcer } from '../schedule/announcer';
@@ -51,7 +51,7 @@ async function fullReport(
   command: string,
 ): Promise<RunReport> {
   const simulation = queueSimulation(scheduler, options);
-  // A simulation blocks this process, so only tests in worker processes may run beside it.
+  // The simulator blocks this process, so the tests whose clients run here wait for it.
   const requests = new RequestsJob(scheduler, options, simulation.job);
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
@@ -84,7 +84,7 @@ function queueSimulation(
   scheduler: Scheduler,
   options: PartOptions,
 ): { readonly job?: Job; readonly result: () => CheckResult } {
-  const { target, amounts, simulate, announce, signal } = options;
+  const { target, amounts, simulate, announce } = options;
   const amount = amounts.simulation;
   const check = { id: 'simulation', title: 'In simulation, the store keeps every invariant' };
   if (target.kind !== 'reference')
@@ -101,9 +101,7 @@ function queueSimulation(
     },
   };
   scheduler.add(job);
-  const notRun = (reason: string): CheckResult =>
-    signal.aborted ? skipped(check, reason) : inconclusive(check, {}, reason);
-  return { job, result: () => result ?? notRun(scheduler.leftOutReason) };
+  return { job, result: () => result ?? scheduler.leftOutResult(check) };
 }
 
 function queueSituations(

@@ -77,10 +77,9 @@ export class WorkloadJobs {
       const check = { id: `${name}/run`, title: `${name}: the workload under faults` };
       const error = errors.get(name);
       if (error !== undefined) return inconclusive(check, {}, this.describeError(name, error));
-      if (options.signal.aborted) return skipped(check, this.scheduler.leftOutReason);
-      return startFailures >= START_FAILURES_MAX
+      return startFailures >= START_FAILURES_MAX && !options.signal.aborted
         ? skipped(check, `the store failed to start ${startFailures} times`)
-        : inconclusive(check, {}, this.scheduler.leftOutReason);
+        : this.scheduler.leftOutResult(check);
     });
   }
 

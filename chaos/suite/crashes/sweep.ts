@@ -14,7 +14,7 @@ import type { RunSettings, Stage, TestContext } from '../../stage';
 import { unsupportedReason } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { scenarioOf, type Scenario } from '../scenario';
-import { search, searchResults, searchSkipReason } from '../search/search';
+import { hasManyErrors, search, searchResults, searchSkipReason } from '../search/search';
 import type { AttemptResult, SearchResult } from '../search/search';
 import type { Testbed } from '../search/testbed';
 import type { Situation } from '../situation';
@@ -226,7 +226,7 @@ export const shortCrashSweep: Situation = {
     const { findings, faults, operations, errors } = await sweep(stage, context, shortScope);
     const [first] = findings;
     if (first === undefined) {
-      if (faults >= CRASHES_MIN && errors.length < faults / 4)
+      if (faults >= CRASHES_MIN && !hasManyErrors({ errors, faults }))
         return pass({ crashes: faults, operations });
       const { signal } = stage.options;
       const cause = signal?.aborted ? stopReasonOf(signal) : errors[0];

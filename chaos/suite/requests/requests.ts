@@ -16,6 +16,7 @@ import type { TestContext, TestRun } from '../../stage';
 import { describeHang, findHangs, type Probe } from '../../stage/hangs';
 import type { StorePart } from '../../target';
 import { makeTarget, type TargetOptions, type TargetChoice } from '../../targets/makeTarget';
+import type { Amount } from '../../verify/amounts';
 import { runAgreement } from './agreement';
 import { edgeCaseCalls } from './calls/edgeCases';
 import { calls, runCalls } from './calls/runCalls';
@@ -33,7 +34,7 @@ import type { SearchedStore } from './store';
 export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'shrinkTries'> {
   readonly target: TargetChoice;
   /** How many random sequences are compared with the model, or the time for all searches. */
-  readonly amount: { readonly count: number } | { readonly seconds: number };
+  readonly amount: Amount;
   /** Whether to leave out the searches other than that comparison. Default false. */
   readonly comparesOnly?: boolean;
   readonly seed: string;

@@ -17,8 +17,6 @@ import { sequenceFinding } from './findings';
 import type { Discovery, RequestSearch } from './search';
 import type { SequenceRunner } from './trials';
 
-export { agreementCheck } from './checks';
-
 type Evidence = PropertyResult['evidence'];
 
 const LINES_MAX = 40;

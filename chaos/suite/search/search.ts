@@ -65,7 +65,7 @@ interface Share {
   hasHung: boolean;
 }
 
-/** A single member gets twice the faults of a cluster, because each costs half as much. */
+/** A single member gets twice the faults of a cluster, because its attempts are cheaper. */
 function weightOf({ memberCount }: TargetOptions): number {
   return memberCount === 1 ? 2 : 1;
 }
@@ -207,6 +207,14 @@ function withOrigin(
   return { finding: located, lines: [cluster, ...stage.story(), ...lines] };
 }
 
+/** Whether so many attempts ended without a check that the others are no evidence. */
+export function hasManyErrors({
+  errors,
+  faults,
+}: Pick<SearchResult, 'errors' | 'faults'>): boolean {
+  return errors.length >= Math.max(1, faults / 4);
+}
+
 /** Returns one result for each finding or, without any, a pass with `counts` as its evidence. */
 export function searchResults(
   check: Check,
@@ -216,8 +224,7 @@ export function searchResults(
   const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
   const evidence = { operations, faults, counts: { ...counts, ...unchecked } };
   if (findings.length === 0) {
-    const isPattern = errors.length >= Math.max(1, faults / 4);
-    if (isPattern) return [inconclusive(check, evidence, errors[0]!)];
+    if (hasManyErrors({ errors, faults })) return [inconclusive(check, evidence, errors[0]!)];
     return [passed(needing(check, { faults: faultsMin }), evidence)];
   }
   return findings.map(({ finding, lines, count }, i) => {
