@@ -1,5 +1,5 @@
-# Runs the README's commands and the process tests before a change is merged: on the oldest supported
-# Node, on a recent one, and on macOS. All other tests run at night.
+# Runs a full verify, and the pure and process tests, before a change is merged: on the oldest
+# supported Node, on a recent one, and on macOS. All other tests run at night.
 name: pull request
 on: pull_request
 permissions:

@@ -93,9 +93,9 @@ export async function findHangs(
 }
 
 /**
- * Checks whether a hang explains why a script did not finish. A script may have left its cluster
- * without a quorum, so a member hangs only if it rejects that explanation: it was restarted and is
- * the only silent one, or it was left alone and does not even serve from its own state.
+ * Checks whether a hang explains why a script did not finish. The script may have cost the cluster
+ * its quorum, so only two cases count: a restarted member is silent while all others respond, or a
+ * member that the script never touched does not respond even to a serializable read.
  */
 export async function hangInScript(session: Session): Promise<FailVerdict | undefined> {
   const { names, running, restarted, untouched } = session;

@@ -13,7 +13,7 @@ export type Tag =
   | 'measured'
   /** The test can limit itself to Kubernetes' requests, so the Kubernetes profile includes it. */
   | 'kubernetes'
-  /** The test generates many attempts, so it starts before the scripts, and runs once. */
+  /** The test generates many attempts, so it starts before the scripts. */
   | 'search'
   /** The test works with any number of members, so `--members` applies to it. */
   | 'anySize'
@@ -23,7 +23,7 @@ export type Tag =
 /** Settings that apply to all tests of a run. */
 export interface RunSettings {
   readonly seed: string;
-  /** Duration of a test with the tag `timed`. It runs longer if its least work needs that. */
+  /** Duration of a test with the tag `timed`. It runs longer to do its minimum work. */
   readonly seconds: number;
   /** Whether to run a smaller version of the test, with the same checks. */
   readonly isShort: boolean;

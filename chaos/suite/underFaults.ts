@@ -127,7 +127,7 @@ function messageOf({ aborted, reason }: AbortSignal): string | undefined {
   return aborted ? (reason as Error).message : undefined;
 }
 
-/** Says which part of its least work a run did not do; undefined if it did all of it. */
+/** Says which part of its minimum work a run did not do; undefined if it did all of it. */
 function missingWork({ faults }: Stage, work: Work, answered: number): string | undefined {
   const { operations, operationsMin = operations ?? 0 } = work;
   if (answered < operationsMin) {

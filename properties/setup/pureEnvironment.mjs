@@ -7,7 +7,7 @@ import { Server } from 'node:net';
 
 import { TestEnvironment } from 'jest-environment-node';
 
-/** Every asynchronous way to start a process ends in `ChildProcess.spawn`. */
+/** All asynchronous functions that start a process call `ChildProcess.spawn`. */
 const forbidden = [
   { owner: childProcess.ChildProcess.prototype, name: 'spawn' },
   { owner: childProcess, name: 'spawnSync' },
