@@ -4,8 +4,10 @@
  */
 import { setFlagsFromString } from 'node:v8';
 
-/** Sets the inlining limits to about a quarter of V8's defaults. */
+/**
+ * Sets the total that one function may inline to about a quarter of V8's default. The limit for a
+ * single callee must stay: V8 reads it twice in a compilation, and aborts the process if it shrank.
+ */
 export function inlineLess(): void {
-  setFlagsFromString('--max-inlined-bytecode-size=120');
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
 }
