@@ -70,6 +70,12 @@ describe('the log excerpt of a crash', () => {
       'Error: no disk',
     );
   });
+
+  it('lastLine skips the native stack trace after a fatal error of Node', () => {
+    const frames = ' 9: 0xd32ce1  [node]\n10: 0x7f391ef278ec  [/lib/libc.so.6]\n';
+    const trailer = `#\n#FailureMessage Object: 0x7f\n----- Native stack trace -----\n\n${frames}`;
+    expect(lastLine(`ready\n# Check failed: a == b.\n${trailer}`)).toBe('# Check failed: a == b.');
+  });
 });
 
 it('the crash reason is the fatal signal, not the register dump after it', () => {

@@ -55,11 +55,13 @@ export function exitReason(log: string): string | undefined {
   return location === undefined ? reason : `${reason}, in ${location}`;
 }
 
+/** The lines that Node prints after the message of an uncaught or fatal error. */
+const TRACE_LINE = /^(?:\s|$|Node\.js v|at |\d+: 0x|#$|#FailureMessage |-+ Native stack trace)/;
+
 /** Returns the last log line that is not part of a stack trace; empty if there is none. */
 export function lastLine(log: string): string {
-  const isMessage = (line: string): boolean =>
-    /^\S/.test(line) && !/^(?:Node\.js v|at )/.test(line);
-  return shortened(log.split('\n').findLast(isMessage) ?? '', CHARACTERS_MAX);
+  const message = log.split('\n').findLast((line) => !TRACE_LINE.test(line));
+  return shortened(message ?? '', CHARACTERS_MAX);
 }
 
 /** Returns a readable excerpt of a log: the lines around the panic, or else its end. */
