@@ -174,3 +174,21 @@ describe('rollback detection', () => {
     expect(rollbacksIn([...before, old, write(100, 'a', '5', 4), reused])).toHaveLength(1);
   });
 });
+
+describe('root cause analysis of a store that starts watches too late', () => {
+  const operations = [...after, read(130, 4)];
+  const late = watchOf(125, ...newEvents.slice(1));
+  const causesWith = (other: ReturnType<typeof watchOf>) =>
+    check({ operations, faults: [], watches: [late, { ...other, name: 'other' }] }, ['watches'])
+      .filter(({ verdict, follows }) => verdict === 'fail' && follows === undefined)
+      .map(({ rule }) => rule);
+
+  it('also blames the late start for a watch that delivered only progress', () => {
+    const progress = { rev: 2, events: [], isProgress: true, time: 125 * MS };
+    expect(causesWith({ ...watchOf(125), responses: [progress] })).toEqual(['watch-resumable']);
+  });
+
+  it('does not blame the late start for a gap between two events', () => {
+    expect(causesWith(watchOf(125, newEvents[0]!, newEvents[2]!))).toEqual(['watch-reliable']);
+  });
+});

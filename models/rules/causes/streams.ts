@@ -129,12 +129,13 @@ function withCompleteLog(subject: RuleInput): RuleInput {
   );
 }
 
-/** Moves the start revision of each watch to that of its first event. */
+/** Moves each requested start revision to the first event. Without events, the start is unknown. */
 function fromFirstEvent(subject: RuleInput): RuleInput {
-  const watches = (subject.watches ?? []).map((log) => {
+  const watches = (subject.watches ?? []).flatMap((log) => {
     const { request } = log;
+    if (!request.revision) return [log];
     const revision = eventsOf(log)[0]?.rev;
-    return request.revision && revision ? { ...log, request: { ...request, revision } } : log;
+    return revision === undefined ? [] : [{ ...log, request: { ...request, revision } }];
   });
   return withCompleteLog({ ...subject, watches });
 }
