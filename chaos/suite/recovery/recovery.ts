@@ -5,14 +5,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { isBefore } from '../../../src/advice';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType, AuthService } from '../../../src/api';
-import {
-  hasResponse,
-  pass,
-  Unsupported,
-  violation,
-  type Stage,
-  type TestVerdict,
-} from '../../stage';
+import { pass, Unsupported, violation, type Stage, type TestVerdict } from '../../stage';
 import { panicOf } from '../../targets/exitReason';
 import { endOfLog } from '../../targets/memberProcess';
 import { verdictOfCases } from '../cases';
@@ -136,10 +129,14 @@ const forcedLearner: Situation = {
     const old = await prepare(stage, 0, 'log');
     const endpoint = names.length - 1;
     const name = names[endpoint]!;
-    // A member knows only the tokens that were issued after it had joined.
-    const isUp = async () => hasResponse(await client.status({ endpoint, timeoutMs: 1_000 }));
-    await stage.until(`${name} to join`, isUp);
-    const token = await stage.login({ name: ROOT_ROLE, password: PASSWORD });
+    // A member does not know the tokens that were issued before the snapshot that it received.
+    let token = '';
+    await stage.until(`${name} to accept a new token`, async () => {
+      token = await stage.login({ name: ROOT_ROLE, password: PASSWORD }, { endpoint: 0 });
+      const options = { endpoint, token, timeoutMs: 1_000 };
+      const read = await client.range({ key: 'a', end: 'z', serializable: true }, options);
+      return read.type === 'ok' && read.value.count > 0;
+    });
     await destroy(stage, { endpoint: 0, token }, endpoint);
     await cluster.forceNewCluster!(name);
     cluster.allowExit(name);
