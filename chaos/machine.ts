@@ -5,8 +5,10 @@
  * request, ends late. A timeout during that time proves nothing about a store, so time limits count
  * only responsive time. The scheduler avoids that state by starting tests only on idle CPU time.
  */
-import { open, rm } from 'node:fs/promises';
-import { availableParallelism, cpus, freemem } from 'node:os';
+import { randomUUID } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
+import { availableParallelism, cpus, freemem, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { performance as loop } from 'node:perf_hooks';
 
 import { sum } from '../src/basics/lists';
@@ -14,6 +16,9 @@ import { tryReadFile } from './targets/systemFiles';
 
 /** A step that ends this much later than it should shows that the machine is busy. */
 const LATE_MS = 250;
+
+/** A wait for responsive time ends when it has lasted this many times its limit. */
+export const PATIENCE = 5;
 
 /** Whether a step that usually takes `usualMs` took so long that the machine must be busy. */
 export function isLate(tookMs: number, usualMs = 0): boolean {
@@ -40,11 +45,14 @@ export class ResponsiveTime {
 }
 
 /** Syncs a small file. A member whose disk is as slow as this step cannot be blamed for waiting. */
-export async function touchDisk(path: string): Promise<void> {
-  await using file = await open(path, 'w');
-  await file.write('.');
-  await file.sync();
-  await rm(path);
+export async function touchDisk(directory = tmpdir()): Promise<void> {
+  const path = join(directory, `.probe-${randomUUID()}`);
+  try {
+    await writeFile(path, '.', { flush: true });
+    await rm(path);
+  } catch {
+    // A disk that rejects the write has still responded.
+  }
 }
 
 export interface CpuTimes {

@@ -16,6 +16,7 @@ import type { ChangesRead } from '../checks/readBack/changeLog';
 import { runFinalPhase } from '../checks/readBack/finalPhase';
 import { settleOpenWatches } from '../checks/readBack/openWatches';
 import type { Fault } from '../faults/fault';
+import { touchDisk } from '../machine';
 import { chaosDefaults, type ChaosOptions } from '../options';
 import { clientOf } from '../storeClient';
 import { createScope, wholeStoreScope, type StoreScope } from '../storeScope';
@@ -86,10 +87,16 @@ export class Clients {
       ...(model === undefined ? {} : { model }),
       judge: initialJudgeOptions(workload, this.watcherCount),
     });
-    this.liveness = new Liveness(session.healLimitMs, session.cluster, (text) => {
-      const isResponseExpected =
-        !this.stopping.signal.aborted && faults.faultedMembers.length === 0;
-      if (isResponseExpected) session.options.onNotice?.(text);
+    this.liveness = new Liveness(session.cluster, {
+      limitMs: session.healLimitMs,
+      report: (text) => {
+        const isResponseExpected =
+          !this.stopping.signal.aborted && faults.faultedMembers.length === 0;
+        if (isResponseExpected) session.options.onNotice?.(text);
+      },
+      touchDisk: async () => {
+        if (!this.stopping.signal.aborted) await touchDisk(session.options.directory);
+      },
     });
     // Every pausing client adds a listener to this signal.
     setMaxListeners(0, this.stopping.signal);

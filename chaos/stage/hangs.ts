@@ -2,13 +2,9 @@
  * Distinguishes a member that hangs from a request that timed out on a busy machine. A member hangs
  * if it runs and no fault is active, but it stays silent while this machine and its disk respond.
  */
-import { randomUUID } from 'node:crypto';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
 import { findingKinds } from '../../models';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/client';
-import { ResponsiveTime, touchDisk } from '../machine';
+import { PATIENCE, ResponsiveTime, touchDisk } from '../machine';
 import { pause } from '../wait';
 import { hasResponse, type Session } from './session';
 import { violation, type FailVerdict } from './test';
@@ -42,8 +38,6 @@ const LIMIT_MS_DEFAULT = 20_000;
 const PROBE_MS = 2_000;
 const RETRY_MS = 100;
 const LAP_MS = 500;
-/** The search ends without a result if the machine is busy for this many times the limit. */
-const PATIENCE = 5;
 
 const linearizableRead: Probe = (client, options) =>
   client.range({ key: client.healthKey }, options);
@@ -77,12 +71,10 @@ export async function findHangs(
   try {
     const time = new ResponsiveTime();
     const endMs = performance.now() + PATIENCE * limitMs;
-    const file = join(session.options.directory ?? tmpdir(), `.probe-${randomUUID()}`);
     while (time.elapsedMs < limitMs) {
       await pause(LAP_MS, stop);
       if (stop.aborted || performance.now() > endMs) return [];
-      // A disk that rejects the write has still responded.
-      await touchDisk(file).catch(() => undefined);
+      await touchDisk(session.options.directory);
       time.lap(LAP_MS);
     }
     return [...silent.values()];

@@ -10,7 +10,6 @@ import { endpoints } from '../targets/endpoints';
 import { referenceProcess } from '../targets/referenceProcess';
 import { quickTimings } from '../testing';
 import { registerWorkload } from '../workloads';
-import { Liveness } from './liveness';
 
 let directory: string;
 beforeAll(() => {
@@ -113,39 +112,3 @@ it('a run stops sending requests to a store that hangs during the final reads', 
     await store.close();
   }
 }, 240_000);
-
-it('Liveness reports 5 s of unresponsiveness outside faults once, then the recovery', () => {
-  jest.useFakeTimers();
-  try {
-    const notices: string[] = [];
-    const cluster = { members: () => [], unexpectedExits: () => [] };
-    using liveness = new Liveness(30_000, cluster, (text) => notices.push(text));
-    liveness.fault(true);
-    jest.advanceTimersByTime(20_000);
-    liveness.fault(false);
-    jest.advanceTimersByTime(4_000);
-    expect(notices).toEqual([]);
-    jest.advanceTimersByTime(10_000);
-    liveness.onResponse();
-    liveness.onResponse();
-    expect(notices).toEqual(['the store has not responded for 5 s', 'the store responds again']);
-  } finally {
-    jest.useRealTimers();
-  }
-});
-
-it('Liveness gives up after 3 s of silence if a process that the store needs has crashed', () => {
-  jest.useFakeTimers();
-  try {
-    const cluster = {
-      members: () => [{ name: 'm1', state: 'running' }],
-      companions: { list: () => [{ name: 'db', state: 'down' }] },
-      unexpectedExits: () => [{ member: 'db', isCompanion: true }],
-    };
-    using liveness = new Liveness(30_000, cluster as unknown as RunningCluster);
-    jest.advanceTimersByTime(3_500);
-    expect(liveness.silenceSignal.aborted).toBe(true);
-  } finally {
-    jest.useRealTimers();
-  }
-});

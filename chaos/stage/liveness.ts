@@ -2,7 +2,7 @@
  * Monitors a store while clients run. A crash is reported at once. An unresponsive store is
  * reported within seconds, and gets no requests for the rest of the run.
  */
-import { ResponsiveTime } from '../machine';
+import { PATIENCE, ResponsiveTime } from '../machine';
 import type { RunningCluster, UnexpectedExit } from '../target';
 import { describeExit } from '../targets/exitReason';
 
@@ -37,20 +37,31 @@ const POLL_MS = 250;
 const CRASHED_LIMIT_MS = 3_000;
 /** Time without a response before a notice is printed; longer than an election takes. */
 const NOTICE_MS = 5_000;
+/** Time without a response before the disk is probed; a healthy store is not slowed by probes. */
+const DISK_PROBE_MS = 2_000;
+
+export interface LivenessOptions {
+  /** How long the store may be unresponsive while no fault is active. */
+  readonly limitMs: number;
+  readonly report: (text: string) => void;
+  /** Writes to this machine's disk. The store's silence does not count while that is slow. */
+  readonly touchDisk: () => Promise<void>;
+}
 
 export class Liveness implements Disposable {
   private readonly silence = new AbortController();
   private readonly timer: NodeJS.Timeout;
   private readonly silentTime = new ResponsiveTime();
   private hungMs = 0;
+  private isDiskPending = false;
+  /** For how long the disk has kept the present silence from counting. */
+  private diskWaitMs = 0;
   private isFaultActive = false;
   private isReported = false;
 
-  /** `limitMs`: how long the store may be unresponsive while no fault is active. */
   constructor(
-    private readonly limitMs: number,
     private readonly cluster: Pick<RunningCluster, 'members' | 'companions' | 'unexpectedExits'>,
-    private readonly report: (text: string) => void = () => undefined,
+    private readonly options: LivenessOptions,
   ) {
     this.timer = setInterval(() => this.poll(), POLL_MS);
     this.timer.unref();
@@ -67,8 +78,9 @@ export class Liveness implements Disposable {
   }
 
   onResponse(): void {
-    if (this.isReported) this.report('the store responds again');
+    if (this.isReported) this.options.report('the store responds again');
     this.isReported = false;
+    this.diskWaitMs = 0;
     this.silentTime.restart();
   }
 
@@ -99,12 +111,21 @@ export class Liveness implements Disposable {
   }
 
   private poll(): void {
+    const { options } = this;
+    if (this.isDiskPending && this.diskWaitMs < PATIENCE * options.limitMs) {
+      this.diskWaitMs += POLL_MS;
+      return;
+    }
     this.silentTime.lap(POLL_MS);
     const { silentMs } = this;
-    const limitMs = disablingCrash(this.cluster) === undefined ? this.limitMs : CRASHED_LIMIT_MS;
+    if (silentMs >= DISK_PROBE_MS && !this.isDiskPending) {
+      this.isDiskPending = true;
+      void options.touchDisk().then(() => (this.isDiskPending = false));
+    }
+    const limitMs = disablingCrash(this.cluster) === undefined ? options.limitMs : CRASHED_LIMIT_MS;
     if (silentMs >= NOTICE_MS && !this.isReported && this.hungMs === 0) {
       this.isReported = true;
-      this.report(`the store has not responded for ${NOTICE_MS / 1_000} s`);
+      options.report(`the store has not responded for ${NOTICE_MS / 1_000} s`);
     }
     if (silentMs < limitMs || this.silence.signal.aborted) return;
     const seconds = Math.round(silentMs / 1_000);
