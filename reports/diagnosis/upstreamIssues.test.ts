@@ -89,6 +89,10 @@ describe('matching a finding to an upstream issue', () => {
     expect(match('requests-alive', revisionPanic([...overlap, 'compact']), '3.7.4')).toBe('22376');
     expect(match('requests-alive', revisionPanic(['put', 'compact']), '3.7.4')).toBeUndefined();
     expect(match('alive', revisionPanic(), '3.7.4')).toBe('22376?');
+    const txnPanic = (traits: readonly string[]) =>
+      crash('panic: unexpected error during txn', undefined, traits);
+    expect(match('requests-alive', txnPanic(overlap), '3.5.0')).toBe('22445');
+    expect(match('requests-alive', txnPanic(['txn', 'txn: put']), '3.5.0')).toBeUndefined();
   });
 
   it('matches a finding without a crash by its kind, tags, fault and cluster size', () => {

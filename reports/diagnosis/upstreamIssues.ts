@@ -125,7 +125,11 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     checks: [requestCrash],
     panics: [
       { reason: /unexpected error during txn: etcdserver: key not found/ },
-      { reason: /unexpected error during txn with writes/, isShared: true, traits: overlapTraits },
+      {
+        reason: /unexpected error during txn(?: with writes|$)/,
+        isShared: true,
+        traits: overlapTraits,
+      },
       { reason: /index out of range \[0\] with length 0/, function: /^txn\.put$/ },
     ],
     trigger: 'client',
