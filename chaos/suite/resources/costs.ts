@@ -177,10 +177,8 @@ export function costSituation(growth: Growth): Situation {
     trigger: 'client',
     isSentByKubernetes: true,
     needs: ['ownStore'],
-    // Nothing else runs meanwhile, so a short election keeps the machine from idling.
-    clusterOptions: { memberCount: 1, electionMs: 100 },
-    seconds: 6,
-    tags: ['measured'],
+    clusterOptions: { memberCount: 1 },
+    seconds: 15,
     run: (stage) => compareCosts(stage, growth),
   };
 }
