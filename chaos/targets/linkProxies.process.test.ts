@@ -1,11 +1,12 @@
 /** Tests the link proxies, which must reject a network fault that would have no effect. */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { waitFor } from '../wait';
 import { freePorts } from './freePorts';
 import { LinkProxies } from './linkProxies';
 import { MemberSockets } from './memberSockets';
-import { canIdentifySockets } from './socketTable';
+import { canIdentifySockets, tcpSockets } from './socketTable';
 
 describe('the TCP proxies between members', () => {
   if (!canIdentifySockets()) {
@@ -72,6 +73,27 @@ describe('the TCP proxies between members', () => {
 
   it('refuse to cut a link if no member has connected through them', () => {
     expect(() => proxies.cut('a', 'b')).toThrow('no member has connected through the proxy');
+  });
+
+  describe('with a connection of another process', () => {
+    let dialler;
+    beforeEach(async () => {
+      dialler = spawn(process.execPath, ['-e', `net.connect(${proxyPort}, '127.0.0.1')`]);
+      await once(server, 'connection');
+    });
+    afterEach(() => dialler.kill('SIGKILL'));
+
+    it('refuse a cut if that process is no member', () => {
+      expect(() => proxies.cut('a', 'b')).toThrow('no member has connected through the proxy');
+    });
+
+    it('allow a cut if the connection closed while its owner was looked up', () => {
+      jest.spyOn(members, 'ownersOf').mockImplementation(([wanted]) => {
+        while (tcpSockets().some(({ inode }) => inode === wanted)) dialler.kill('SIGKILL');
+        return new Map();
+      });
+      expect(() => proxies.cut('a', 'b')).not.toThrow();
+    });
   });
 
   it('accept SOCKS requests for the real ports behind them, and no others', async () => {

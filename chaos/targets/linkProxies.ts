@@ -157,7 +157,7 @@ export class LinkProxies {
     this.identify(newLinks, table);
     if (this.isUseVerified) return;
     this.members?.assertNoBypass(table);
-    if (!this.areUsed(table)) {
+    if (!this.areUsed()) {
       const ports = this.routes.map(({ proxyPort }) => proxyPort).join(', ');
       const reason = `no member has connected through the proxy ports (${ports})`;
       if (this.members === undefined) throw new TargetError('notCapable', reason);
@@ -171,10 +171,12 @@ export class LinkProxies {
   }
 
   /** Whether members use the proxies, rather than nobody or processes that cannot be identified. */
-  private areUsed(table: readonly TcpSocket[]): boolean {
+  private areUsed(): boolean {
     const links = [...this.links];
     if (links.some(({ from }) => from !== undefined)) return true;
     // Ignore the test's own connections, and closed ones, whose owner can no longer be looked up.
+    // The table is read again, because a member may have closed a connection during the lookup.
+    const table = tcpSockets();
     const ownSockets = new Set(socketsOf(process.pid));
     const inodes = links.flatMap((link) => diallingSocket(link, table)?.inode ?? []);
     return this.wasUsed && inodes.every((inode) => ownSockets.has(inode));
