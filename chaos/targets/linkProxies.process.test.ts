@@ -1,5 +1,5 @@
 /** Tests the link proxies, which must reject a network fault that would have no effect. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { waitFor } from '../wait';
@@ -76,7 +76,7 @@ describe('the TCP proxies between members', () => {
   });
 
   describe('with a connection of another process', () => {
-    let dialler;
+    let dialler: ChildProcess;
     beforeEach(async () => {
       dialler = spawn(process.execPath, ['-e', `net.connect(${proxyPort}, '127.0.0.1')`]);
       await once(server, 'connection');
