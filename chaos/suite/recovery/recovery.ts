@@ -38,12 +38,18 @@ async function causeSnapshot(stage: Stage, isFirst: boolean): Promise<void> {
 }
 
 /** Builds the old cluster, whose last member becomes a learner, and reads it from `survivor`. */
-async function prepare(stage: Stage, survivor: number, record: Place): Promise<OldCluster> {
+async function prepare(
+  stage: Stage,
+  survivor: number,
+  record: Place,
+  beforeAuth?: () => Promise<unknown>,
+): Promise<OldCluster> {
   const { client, cluster, names } = stage;
   const compacted = await fill(stage);
   await causeSnapshot(stage, true);
   if (names.length > 1) await replaceByLearner(stage, names.length - 1, 0);
   if (record === 'snapshot') await causeSnapshot(stage, false);
+  await beforeAuth?.();
   await stage.done(client.call(AuthService.authEnable, {}));
   const token = await stage.login({ name: ROOT_ROLE, password: PASSWORD }, { endpoint: survivor });
   const access = { endpoint: survivor, token };
@@ -126,18 +132,17 @@ const forcedLearner: Situation = {
   run: async (stage) => {
     const { client, cluster, names } = stage;
     etcdOf(stage);
-    const old = await prepare(stage, 0, 'log');
     const endpoint = names.length - 1;
     const name = names[endpoint]!;
-    // A member does not know the tokens that were issued before the snapshot that it received.
-    let token = '';
-    await stage.until(`${name} to accept a new token`, async () => {
-      token = await stage.login({ name: ROOT_ROLE, password: PASSWORD }, { endpoint: 0 });
-      const options = { endpoint, token, timeoutMs: 1_000 };
-      const read = await client.range({ key: 'a', end: 'z', serializable: true }, options);
-      return read.type === 'ok' && read.value.count > 0;
-    });
-    await destroy(stage, { endpoint: 0, token }, endpoint);
+    // Some releases accept no token at a member that learned of authentication from a snapshot.
+    const old = await prepare(stage, 0, 'log', () =>
+      stage.until(`${name} to catch up`, async () => {
+        const options = { endpoint, timeoutMs: 1_000 };
+        const read = await client.range({ key: 'a', end: 'z', serializable: true }, options);
+        return read.type === 'ok' && read.value.count > 0;
+      }),
+    );
+    await destroy(stage, old.access, endpoint);
     await cluster.forceNewCluster!(name);
     cluster.allowExit(name);
     const hasExited = (): boolean => !stage.running.includes(name);
