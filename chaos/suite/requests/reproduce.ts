@@ -18,6 +18,8 @@ export interface ShrinkContext {
   readonly signal: AbortSignal;
   /** How many quick attempts shrinking may cost. */
   readonly shrinkTries: number;
+  /** Called before each attempt. */
+  readonly onProgress: () => void;
 }
 
 export interface Reproduced {
@@ -40,6 +42,12 @@ const SUSPECTS_MAX = 10;
  * There are fewer for a crash or hang, where each attempt needs a new store.
  */
 const extraTries = { response: 200, outage: 10 };
+
+/**
+ * An extra attempt at a wrong response counts once for each this many steps. A race in a long
+ * sequence does not shrink, and would otherwise be repeated for minutes.
+ */
+const STEPS_PER_EXTRA_TRY = 10;
 
 /** Shrinks a failure as far as its attempts allow, in the store where it was found. */
 export async function shrinkInPlace(
@@ -108,7 +116,7 @@ function complexityOf(steps: readonly SequenceStep[], { crash }: SequenceFailure
 
 /** Finds fewer and simpler steps with the same failure, as far as the attempts allow. */
 async function minimize(
-  { trials, shrinkTries, store }: ShrinkContext,
+  { trials, shrinkTries, store, onProgress }: ShrinkContext,
   found: readonly SequenceStep[],
   first: SequenceFailure,
   failureOf: (steps: readonly SequenceStep[]) => Promise<SequenceFailure | undefined>,
@@ -122,8 +130,11 @@ async function minimize(
   const stillFails = async (candidate: readonly SequenceStep[]): Promise<boolean> => {
     const isLate = tries >= shrinkTries;
     tries += isOutage(first) || candidate.some(({ f }) => f === 'restart') ? RESTART_TRIES : 1;
-    if (isLate && (complexityOf(candidate, first) >= complexity || extraTriesLeft-- <= 0))
-      return false;
+    if (isLate) {
+      if (extraTriesLeft <= 0 || complexityOf(candidate, first) >= complexity) return false;
+      extraTriesLeft -= isOutage(first) ? 1 : Math.ceil(candidate.length / STEPS_PER_EXTRA_TRY);
+    }
+    onProgress();
     const failure = await failureOf(candidate);
     if (failure === undefined) return false;
     // One defect can fail in several ways; accept a different mismatch if it is simpler.

@@ -147,10 +147,10 @@ export class RequestSearch {
     runner: RunSequence,
   ): Promise<readonly (readonly SequenceStep[])[]> {
     const { trials, known } = this;
-    const { store, signal, shrinkTries = SHRINK_TRIES_DEFAULT } = this.options;
+    const { store, signal, onProgress, shrinkTries = SHRINK_TRIES_DEFAULT } = this.options;
     // If the member was already down before the first request, blame the previous sequence.
     const culprit = first.sent.length === 0 ? trials.previous : steps;
-    const context = { trials, store, runner, signal, shrinkTries };
+    const context = { trials, store, runner, signal, shrinkTries, onProgress };
     if (known.hasCrash(first)) {
       this.repeats += 1;
       known.learn(await shrinkInPlace(context, culprit, first));
