@@ -134,7 +134,7 @@ const forcedLearner: Situation = {
     etcdOf(stage);
     const endpoint = names.length - 1;
     const name = names[endpoint]!;
-    // Some releases accept no token at a member that learned of authentication from a snapshot.
+    // A learner that is still joining when authentication is enabled may reject every token.
     const old = await prepare(stage, 0, 'log', () =>
       stage.until(`${name} to catch up`, async () => {
         const options = { endpoint, timeoutMs: 1_000 };

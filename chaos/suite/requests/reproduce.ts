@@ -44,7 +44,7 @@ const SUSPECTS_MAX = 10;
 const extraTries = { response: 200, outage: 10 };
 
 /**
- * An extra attempt at a wrong response counts once for each this many steps. A race in a long
+ * For a wrong response, this many steps of a candidate use up one extra attempt. A race in a long
  * sequence does not shrink, and would otherwise be repeated for minutes.
  */
 const STEPS_PER_EXTRA_TRY = 10;
