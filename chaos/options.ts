@@ -26,7 +26,10 @@ export interface ChaosOptions {
    * injected each kind of fault. Without `seconds`, the operations are spread over the faults.
    */
   readonly operations?: number | undefined;
-  /** With fewer responses than this, no check passes. Default: `operations`, or no minimum. */
+  /**
+   * With fewer responses than this, no check passes. A run without `operations` goes on until it
+   * has them. Default: `operations`, or no minimum.
+   */
   readonly operationsMin?: number | undefined;
   /** Returns for how many more seconds a run with `operations` may go on. Default 0. */
   readonly spareSeconds?: (() => number) | undefined;

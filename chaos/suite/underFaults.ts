@@ -174,6 +174,8 @@ async function injectFaults(
   report: Report,
 ): Promise<void> {
   const { faults, quota, seconds, operations, spareSeconds = () => 0 } = work;
+  // A timed run on a slow machine goes on, without faults, until it has enough for a verdict.
+  const required = operations ?? work.operationsMin ?? 0;
   const startMs = performance.now();
   const timeIsUp = new AbortController();
   const tooLong = new AbortController();
@@ -185,7 +187,7 @@ async function injectFaults(
   const checkTime = (): void => {
     const elapsedMs = performance.now() - startMs;
     if (elapsedMs >= (seconds ?? 0) * 1_000 && spareSeconds() <= 0) timeIsUp.abort();
-    if (elapsedMs > COUNTED_WORK_MS_MAX && quota.answered < (operations ?? 0)) tooLong.abort();
+    if (elapsedMs > COUNTED_WORK_MS_MAX && quota.answered < required) tooLong.abort();
   };
   const progress = setInterval(() => {
     checkTime();
@@ -225,8 +227,8 @@ async function injectFaults(
     // Wait out the remaining time: the faults may end early, or there may be none.
     if (!isPaced) await pause(TIMER_MS_MAX, AbortSignal.any([signal, timeIsUp.signal]));
     await pause(SETTLE_MS, stage.signal);
-    quota.allow(operations ?? 0);
-    await quota.untilAnswered(operations ?? 0);
+    quota.allow(required);
+    await quota.untilAnswered(required);
   } finally {
     clearInterval(progress);
   }

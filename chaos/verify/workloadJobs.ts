@@ -22,7 +22,7 @@ const COUNTED_SECONDS = 40;
 /** The usual time to start, heal, read back and check. The last two grow with the history. */
 const OVERHEAD_SECONDS = 8;
 const OVERHEAD_SHARE = 0.05;
-/** Even a workload whose time the user chose passes no check with fewer responses than this. */
+/** Even a workload whose time the user chose goes on until it has this many responses. */
 const TIMED_OPERATIONS_MIN = 200;
 /** The default time of the API server test, whose requests to the store cannot be counted. */
 const API_SERVER_SECONDS = 30;

@@ -42,14 +42,12 @@ function verify(name: string, proxyArgs: string, words: string) {
   });
 }
 
-it.concurrent('a store that responds 1.2 s late is tested, and gets no finding', async () => {
+it.concurrent('a store that responds 1.2 s late gets its minimum of work, and passes', async () => {
   const words = '--only workloads --workload register --seconds 5';
   const { status, properties } = await verify('slow', '1200 Infinity', words);
-  expect(status).toBe(exitCodes.undecided);
-  expect(properties.find(({ id }) => id === 'linearizable')).toMatchObject({
-    verdict: 'unknown',
-    reason: expect.stringMatching(/^only [1-9]\d* of the 200 operations that a pass/) as string,
-  });
+  const { verdict, evidence } = properties.find(({ id }) => id === 'linearizable')!;
+  expect([status, verdict]).toEqual([exitCodes.ok, 'ok']);
+  expect(evidence.operations).toBeGreaterThanOrEqual(200);
 });
 
 it.concurrent('a deadline stops a slow store, and no unfinished check passes', async () => {
