@@ -28,6 +28,8 @@ export { loads } from './suite/comparison/loads';
 export { PAIRS_MIN } from './suite/comparison/ratio';
 export type { Scenario } from './suite';
 export { runScenarioList, scenarios, situations } from './suite';
+export { EXPLORE } from './suite/explore/explore';
+export { PlanFileError, readPlan } from './suite/explore/plan/planFile';
 export type { Situation } from './suite/situation';
 export { needsMinutes } from './suite/situation';
 export { announcer } from './schedule/announcer';

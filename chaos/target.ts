@@ -162,6 +162,16 @@ export interface ClusterDescription {
   readonly hasOwnApi?: boolean;
 }
 
+/** What is known about the flags of a store. */
+export interface FlagChoices {
+  /** The output of `--help` of each program that members may run, if these take etcd's flags. */
+  readonly helpTexts: readonly string[];
+  /** The flags that the user listed for tests to draw from. */
+  readonly listed: readonly string[];
+  /** The flags that every member has anyway. */
+  readonly fixed: readonly string[];
+}
+
 export interface Cluster {
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
@@ -169,6 +179,8 @@ export interface Cluster {
   readonly missing?: ReadonlyMap<Capability, string>;
   /** The missing capabilities that the same cluster would have on another machine. */
   readonly machineLacks?: ReadonlySet<Capability> | undefined;
+  /** Describes the flags that a test may add. Absent if it may add none. */
+  flagChoices?(): FlagChoices;
   /**
    * Starts the members and waits until all of them respond and there is a leader.
    * @throws TargetError if the binary is missing or the members are not ready in time.

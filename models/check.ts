@@ -124,6 +124,8 @@ export interface FindingDetails {
   readonly trigger?: Trigger;
   /** Set by a scenario of many short attempts: the one that showed the defect. */
   readonly attempt?: Attempt;
+  /** Set by `explore`: the path of the shrunk plan, which `--plan` runs again. */
+  readonly planFile?: string;
   /** Whether Kubernetes sends requests like those of the counterexample. Default: unknown. */
   readonly isSentByKubernetes?: boolean | undefined;
 }

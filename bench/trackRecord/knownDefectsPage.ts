@@ -161,7 +161,9 @@ export function knownDefectsPage(record: Releases): string {
     'This page lists known defects of etcd and of etcd-compatible stores. A report links a ' +
       'finding to an upstream issue when the store, version and symptom match.',
     'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
-      '(scripted test). The defects that only a scenario finds need `crucible chaos`.',
+      '(scripted test), most of which were written for one of these defects. The defects that ' +
+      'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +
+      '[`explore`](../test-a-store/explore.md), which has no script for any defect.',
     legend,
     '## etcd',
     `The status is current as of etcd ${listed(newestReleases)}.`,
@@ -178,7 +180,8 @@ export function knownDefectsPage(record: Releases): string {
     "etcd's own robustness suite lists 17 bugs. This table gives the `crucible` command for " +
       'each, and its time on an unmodified binary and a busy machine. For `chaos` that is the ' +
       'median time to the finding; the [benchmarks](../benchmarks.md#finding-bugs) give the ' +
-      'details.',
+      'details. A command with `--situation` or `--only requests` runs a script that was written ' +
+      'for its bug. `crashes` and `messages` are searches, but were tuned on these bugs.',
     robustnessTable(etcd),
     '## kine',
     'kine implements the part of the etcd API that Kubernetes uses, on top of a database such as ' +

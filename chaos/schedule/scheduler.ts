@@ -28,6 +28,8 @@ export interface Job {
   readonly isAlone?: boolean;
   /** Whether the job goes on after its work while its slot has time left. Default false. */
   readonly isElastic?: boolean;
+  /** The part of the spare time that an elastic job gets, relative to the others. Default 1. */
+  readonly weight?: number | undefined;
   /** Whether the job is left out if it would not end in time. Default: it is started anyway. */
   readonly isOptional?: boolean;
   /** A time limit for starting jobs, which this job shares with others. Default none. */
@@ -188,7 +190,7 @@ export class Scheduler {
       this.budgetEndsMs.set(budget, startMs + budget.seconds * 1_000);
     const slot: Slot = {
       signal: this.signal,
-      secondsLeft: () => this.shareLeft((performance.now() - startMs) / 1_000),
+      secondsLeft: () => this.shareLeft(job, (performance.now() - startMs) / 1_000),
       deadlineMs: this.startMs + (this.options.deadlineSeconds ?? Infinity) * 1_000,
       report: (status) => (state.status = status),
     };
@@ -213,11 +215,11 @@ export class Scheduler {
   }
 
   /** An elastic job shares the time that the other jobs leave with those that still wait. */
-  private shareLeft(elapsedSeconds: number): number {
+  private shareLeft({ weight = 1 }: Job, elapsedSeconds: number): number {
     if (this.endMs === Infinity) return 0;
-    const waitingCount = this.queue.filter(({ isElastic }) => isElastic).length;
+    const waiting = sum(this.queue.map((job) => (job.isElastic ? (job.weight ?? 1) : 0)));
     const reserved = this.secondsFor(this.queue.filter(({ isElastic }) => !isElastic));
-    const share = (elapsedSeconds + this.secondsLeft - reserved) / (1 + waitingCount);
+    const share = ((elapsedSeconds + this.secondsLeft - reserved) * weight) / (weight + waiting);
     return Math.max(0, share - elapsedSeconds);
   }
 

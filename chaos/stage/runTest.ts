@@ -14,9 +14,7 @@ import { withGracePeriod } from '../wait';
 import { OutOfTime, Unsupported } from './errors';
 import type { StageOptions } from './session';
 import { Stage } from './stage';
-import { hasTag, type ClusterTest, type RunSettings } from './test';
-
-export type MakeCluster = (directory: string, clusterOptions: TargetOptions) => Promise<Cluster>;
+import { hasTag, type ClusterTest, type MakeCluster, type RunSettings } from './test';
 
 export interface RunTestOptions
   extends Omit<StageOptions, 'name'>, Partial<Omit<RunSettings, 'seed'>> {
@@ -53,7 +51,7 @@ export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileNam
 
 function settingsOf(options: RunTestOptions): RunSettings {
   const { seed, seconds = 0, isShort = false, profile = 'etcd', memberCount, point } = options;
-  return { seed, seconds, isShort, profile, memberCount, point };
+  return { seed, seconds, isShort, profile, memberCount, point, planFile: options.planFile };
 }
 
 export function clusterOptionsOf(
@@ -106,7 +104,7 @@ export async function runTest<Result>(
       return {
         target: stage.target,
         stage,
-        result: await test.run(stage, { ...settings, startCluster: another }),
+        result: await test.run(stage, { ...settings, startCluster: another, makeCluster }),
       };
     } finally {
       // The signal outlives this test, and must not keep its stages and their histories in memory.

@@ -32,11 +32,17 @@ export interface RunSettings {
   readonly memberCount?: number | undefined;
   /** The one attempt of a search that the user wants repeated; see `Scenario.isPoint`. */
   readonly point?: string | undefined;
+  /** The file of the one plan that the user wants `explore` to run. */
+  readonly planFile?: string | undefined;
 }
+
+export type MakeCluster = (directory: string, clusterOptions: TargetOptions) => Promise<Cluster>;
 
 export interface TestContext extends RunSettings {
   /** Starts another cluster, by default with the test's options. It is closed with the test. */
   readonly startCluster: (name: string, options?: TargetOptions) => Promise<Stage>;
+  /** Describes another cluster with its files in `directory`. The test starts and removes it. */
+  readonly makeCluster: MakeCluster;
 }
 
 /** A test on a cluster. `Result` is what `run` returns: by default, a single verdict. */

@@ -15,6 +15,7 @@ import {
 } from './durability/faultRuns';
 import { killedCompactionSituations } from './durability/killedCompactions';
 import { pairSituations } from './durability/pairs';
+import { exploreScenario } from './explore/explore';
 import { kubernetesSituations } from './kubernetes';
 import { leases } from './leases/manyLeases';
 import { leaseSituations } from './leases/renewals';
@@ -108,4 +109,5 @@ export const scenarios: readonly Scenario[] = [
   crashes,
   messages,
   corruption,
+  exploreScenario,
 ];

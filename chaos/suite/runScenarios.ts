@@ -16,13 +16,13 @@ import {
 } from '../stage';
 import { memoryCap, REFERENCE_BYTES_MAX } from '../stage/memory';
 import { TargetError, type Cluster } from '../target';
-import type { Scenario } from './scenario';
+import type { LongTest, Scenario } from './scenario';
 import { MIB } from '../../src/basics/sizes';
 
 export interface RunScenariosOptions extends RunTestOptions {
   readonly scenarios: readonly Scenario[];
   readonly directory: string;
-  /** Total duration of all tests with the tag `timed`; each gets an equal share. Default 0. */
+  /** Total duration of all tests with the tag `timed`, divided by their weights. Default 0. */
   readonly seconds?: number;
   /** The time from now until the run must have ended. Timed tests get what the others leave. */
   readonly deadlineSeconds?: number | undefined;
@@ -65,10 +65,11 @@ export function queueScenarios(
 ): () => readonly ChaosResult[] {
   const { scenarios, seed, isShort = false } = options;
   const hasDeadline = options.deadlineSeconds !== undefined;
-  const timedSeconds = (options.seconds ?? 0) / Math.max(1, scenarios.filter(isTimed).length);
+  const weights = sum(scenarios.filter(isTimed).map(({ weight = 1 }) => weight));
   const results = new Map<Scenario, readonly ChaosResult[]>();
   let deadReason: string | undefined;
   const jobOf = (scenario: Scenario): Job => {
+    const timedSeconds = ((options.seconds ?? 0) * (scenario.weight ?? 1)) / Math.max(1, weights);
     const usualSeconds = sum(scenario.tests.map(({ seconds }) => seconds));
     const fixedSeconds = usualSeconds * (isShort ? SHORT_RUN_SHARE : 1);
     const run = async ({ signal: stop, secondsLeft, report, deadlineMs }: Slot): Promise<void> => {
@@ -85,6 +86,7 @@ export function queueScenarios(
           kind: 'generated',
           seconds: timedSeconds + usualSeconds,
           isElastic: true,
+          weight: scenario.weight,
           run,
         }
       : { name: scenario.name, kind: 'script', seconds: fixedSeconds, run };
@@ -126,7 +128,7 @@ async function runScenario(
     const properties = stop === undefined ? run.result : [stoppedResult(stop, title)];
     // Keep the measurements even if the script stopped early.
     const result = stage
-      ? resultOf(stage, properties)
+      ? resultOf(test, stage, properties)
       : notRunResult({ name, seed }, target, properties[0]!);
     const isHeavy = i === 0 && !isShort && target !== undefined && stop?.verdict !== 'skipped';
     const warning = isHeavy ? lowMemoryWarning(scenario, target.description, freeBytes) : undefined;
@@ -145,7 +147,9 @@ async function runScenario(
 }
 
 /** Builds a test's result, adding the common checks and a memory check for the reference store. */
-function resultOf(stage: Stage, checks: readonly CheckResult[]): ChaosResult {
+function resultOf(test: LongTest, stage: Stage, checks: readonly CheckResult[]): ChaosResult {
+  // A search judges its own clusters, and only looks at the first one.
+  if (hasTag(test, 'search')) return stage.result(requireEvidence(checks));
   const result = stage.result([...checks, ...stage.scriptProperties()]);
   const memoryChecks = stage.isReference ? [memoryCap(result.series, REFERENCE_BYTES_MAX)] : [];
   return {

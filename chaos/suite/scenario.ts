@@ -10,6 +10,8 @@ export interface Scenario extends Pick<LongTest, 'name' | 'promise'> {
   readonly tests: readonly LongTest[];
   /** Peak memory of one etcd member in this scenario; set only if it may exhaust a machine. */
   readonly memberMiB?: number;
+  /** For a timed scenario: its part of the time, relative to the others. Default 1. */
+  readonly weight?: number;
   /** Whether `--point` names one of its attempts. Set only if it consists of short attempts. */
   readonly isPoint?: (name: string) => boolean;
 }

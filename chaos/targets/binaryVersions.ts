@@ -1,5 +1,6 @@
 /** Reads the versions of etcd binaries and checks that they are at most one minor version apart. */
 import { spawnSync } from 'node:child_process';
+import { statSync } from 'node:fs';
 
 import { TargetError } from '../target';
 import { programEnvironment } from './programEnvironment';
@@ -13,8 +14,17 @@ export interface VersionedBinary {
   readonly version: string;
 }
 
+/** The version of each file. A search starts thousands of clusters, and asks before each. */
+const versions = new Map<string, string>();
+
 /** Runs `--version` and returns the etcd version. @throws TargetError if none is printed. */
 export function versionOf(command: string): string {
+  const key = `${command} ${statSync(command, { throwIfNoEntry: false })?.mtimeMs}`;
+  if (!versions.has(key)) versions.set(key, printedVersionOf(command));
+  return versions.get(key)!;
+}
+
+function printedVersionOf(command: string): string {
   const { stdout, stderr, error } = spawnSync(command, ['--version'], {
     encoding: 'utf8',
     timeout: VERSION_LIMIT_MS,
@@ -27,6 +37,16 @@ export function versionOf(command: string): string {
     'notCapable',
     `${command} --version does not print an etcd version: ${firstLine || 'no output'}`,
   );
+}
+
+/** Returns all that a program prints for `--help`. */
+export function helpOf(command: string, argvPrefix: readonly string[]): string {
+  const { output } = spawnSync(command, [...argvPrefix, '--help'], {
+    encoding: 'utf8',
+    timeout: VERSION_LIMIT_MS,
+    env: programEnvironment(),
+  });
+  return (output ?? []).join('');
 }
 
 /** Throws TargetError `notCapable` if the two versions cannot run in one cluster. */

@@ -80,6 +80,8 @@ export interface TargetOptions extends VersionedOptions {
   readonly upgraded?: number;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
   readonly grpcProxy?: boolean;
+  /** More flags for each member, from the target's `flagChoices`. Default none. */
+  readonly flags?: readonly string[];
 }
 
 /** Disables authentication, for tests that enable it themselves or do not need it. */
@@ -115,7 +117,8 @@ async function buildTarget(
   signal: AbortSignal | undefined,
 ): Promise<Cluster> {
   const { memberCount = 3, electionMs, snapshotCount, catchUpEntries, ...otherOptions } = options;
-  const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...own } = otherOptions;
+  const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...rest } = otherOptions;
+  const { flags: drawn = [], ...own } = rest;
   const hasTls = 'tls' in choice && choice.tls === true;
   const processOptions = hasTls ? { ...own, tls: true } : own;
   const flags = (...names: readonly (readonly [string, number | undefined])[]): string[] =>
@@ -125,7 +128,8 @@ async function buildTarget(
   const common = { directory: join(directory, 'cluster'), memberCount, environment, ...timings };
   // Do not pass `catchUpEntries` to etcd: it keeps 5,000, and had no flag for it up to 3.5.13.
   const quotaFlag = ['--quota-backend-bytes', quotaBytes] as const;
-  const etcd = { ...common, argvExtra: flags(['--snapshot-count', snapshotCount], quotaFlag) };
+  const optionFlags = flags(['--snapshot-count', snapshotCount], quotaFlag);
+  const etcd = { ...common, argvExtra: [...optionFlags, ...drawn] };
   const catchUpFlag = ['--snapshot-catchup-entries', catchUpEntries] as const;
   const reference = { ...common, argvExtra: [...etcd.argvExtra, ...flags(catchUpFlag)] };
   switch (choice.kind) {
@@ -164,6 +168,7 @@ async function buildTarget(
       return clusterFromFile({
         ...processOptions,
         file: choice.file,
+        flags: drawn,
         directory: common.directory,
         environment,
       });

@@ -17,6 +17,7 @@ import {
   type Cluster,
   type ClusterDescription,
   type Companions,
+  type FlagChoices,
   type RunningCluster,
 } from '../target';
 import {
@@ -28,7 +29,7 @@ import {
   untilReady,
   type StartedClusterOptions,
 } from './clusterStart';
-import type { VersionedBinary } from './binaryVersions';
+import { helpOf, type VersionedBinary } from './binaryVersions';
 import { clockEnvironment } from './fakeClock';
 import { FileGate } from './fileCalls/fileGate';
 import { LoopDisk } from './loopDisk';
@@ -62,6 +63,8 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   readonly diskBytes?: number;
   /** How each member is started. Default: `command` with etcd's flags. */
   readonly programOf?: (place: Placement) => MemberProgram;
+  /** The flags that tests may draw for a program that does not take etcd's. Default none. */
+  readonly listedFlags?: readonly string[];
   /** Returns a member's client URL. Default: its client port, without TLS. */
   readonly clientUrlOf?: (place: MemberLocation) => string;
   /** Starts the processes that the members depend on, before the members. Default none. */
@@ -153,6 +156,14 @@ export class ProcessCluster implements Cluster {
     this.capabilities = abilities.capabilities;
     this.missing = abilities.missing;
     this.machineLacks = abilities.machineLacks;
+  }
+
+  flagChoices(): FlagChoices {
+    const { command, argvPrefix = [], argvExtra: fixed = [], versions, ...rest } = this.options;
+    const commands = versions ? [versions.older.command, versions.newer.command] : [command];
+    const isCustom = (rest.memberCommand ?? rest.programOf) !== undefined;
+    const helpTexts = isCustom ? [] : commands.map((one) => helpOf(one, argvPrefix));
+    return { helpTexts, listed: rest.listedFlags ?? [], fixed };
   }
 
   async start(signal?: AbortSignal): Promise<RunningCluster> {

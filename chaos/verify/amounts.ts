@@ -1,4 +1,5 @@
 /** The work of each part of `verify`. It is the same on every machine, and for every store. */
+import { CASES_DEFAULT } from '../suite/explore/explore';
 
 /** A part does a number of things or, if the user asks for that, works for a time. */
 export type Amount = { readonly count: number } | { readonly seconds: number };
@@ -6,6 +7,8 @@ export type Amount = { readonly count: number } | { readonly seconds: number };
 export interface Amounts {
   /** Simulated runs of the reference store. */
   readonly simulation: Amount;
+  /** Generated cases of `explore`. Spare time adds more. */
+  readonly cases: number;
   /** Random request sequences that are compared with the model. */
   readonly requests: Amount;
   /** Operations of each workload that get a response, or the time for all workloads together. */
@@ -16,6 +19,7 @@ export interface Amounts {
 
 export const defaultAmounts = {
   simulation: { count: 50 },
+  cases: CASES_DEFAULT,
   requests: { count: 100 },
   workloads: { count: 3_000 },
   situations: 'all',

@@ -13,6 +13,7 @@ import { reportOf } from '../report';
 import type { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
+import { CASES_DEFAULT } from '../suite/explore/explore';
 import { RANDOM_SEQUENCES } from '../suite/requests/results';
 import { quickMemory } from '../suite/resources/memory';
 import { queueScenarios } from '../suite/runScenarios';
@@ -125,6 +126,7 @@ function fullRunNote({ target, profile = 'etcd' }: PartOptions): string {
     counted(scripts.length, 'scripted situation'),
   ];
   const parts = [
+    counted(CASES_DEFAULT, 'generated case'),
     counted(profiles[profile].workloads.length, 'longer workload'),
     ...(target.kind === 'endpoints' ? [] : onOwnClusters),
     ...(target.kind === 'reference' ? ['the simulator'] : []),

@@ -17,6 +17,7 @@ import type { Situation } from '../suite/situation';
 import { SituationWorkers } from '../suite/situationWorkers';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import { isNothing } from './amounts';
+import { ExploreJob } from './exploreJob';
 import type { PartOptions, VerifyOptions } from './options';
 import { quickReport } from './quick';
 import { RequestsJob } from './requestsJob';
@@ -54,11 +55,17 @@ async function fullReport(
   // The simulator blocks this process, so the tests whose clients run here wait for it.
   const requests = new RequestsJob(scheduler, options, simulation.job);
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
+  const cases = new ExploreJob(scheduler, options, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
   const situationJobs = queueSituations(scheduler, options, workers);
   await scheduler.run();
   const scripts = await situationJobs.outcome();
-  const others = requireEvidence([simulation.result(), ...requests.results, ...scripts.results]);
+  const others = requireEvidence([
+    simulation.result(),
+    ...requests.results,
+    ...cases.results,
+    ...scripts.results,
+  ]);
   const { results, firstError } = workloads;
   const hasVerdicts = others.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
   if (firstError !== undefined && results.length === 0 && !hasVerdicts) throw firstError;
@@ -72,7 +79,7 @@ async function fullReport(
       : [];
   return {
     ...report,
-    notes: [...report.notes, ...divergenceNotes, ...scripts.notes],
+    notes: [...report.notes, ...divergenceNotes, ...cases.notes, ...scripts.notes],
     properties: rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),
     histories: results.flatMap(({ name, history: { file, ...history } }) =>
       file === undefined ? [] : [{ ...history, file: join(workloads.subdirectoryOf(name), file) }],

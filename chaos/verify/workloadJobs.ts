@@ -51,7 +51,7 @@ export class WorkloadJobs {
       name,
       kind: 'generated',
       seconds: seconds === undefined ? COUNTED_SECONDS : seconds + OVERHEAD_SECONDS,
-      isElastic: seconds === undefined,
+      isElastic: this.isElastic,
       // This workload must avoid requests that make replicas diverge, or they would hide its bugs.
       after: name === 'compaction' ? (requests.job ?? after) : after,
       run: (slot) => this.run(name, slot),
@@ -86,6 +86,11 @@ export class WorkloadJobs {
   /** Returns a workload's subdirectory in the run; empty if it is the only workload. */
   subdirectoryOf(name: string): string {
     return this.options.workloads.length === 1 ? '' : name;
+  }
+
+  /** Whether the workloads get the spare time of a deadline, which `explore` gets if it runs. */
+  private get isElastic(): boolean {
+    return this.timedSeconds === undefined && this.options.amounts.cases === 0;
   }
 
   private get timedSeconds(): number | undefined {
@@ -148,7 +153,7 @@ export class WorkloadJobs {
     return {
       operations: amount.count,
       operationsMin: Math.min(amount.count, OPERATIONS_MIN),
-      spareSeconds: () => secondsLeft() - overheadSeconds,
+      spareSeconds: () => (this.isElastic ? secondsLeft() - overheadSeconds : 0),
     };
   }
 

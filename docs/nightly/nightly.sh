@@ -43,8 +43,8 @@ problem=
 touch known.yaml
 earlier=$(readlink "$night/latest" || true)
 # Without etcd this still stores a run, so that the report shows the gap. The report sets the exit code.
-npx --no -- crucible chaos kill partition rolling membership --minutes "${MINUTES:-20}" --name "$name" \
-  --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" 2>&1 | tee "$work/log" >&2
+npx --no -- crucible chaos explore kill partition rolling membership --minutes "${MINUTES:-20}" \
+  --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" 2>&1 | tee "$work/log" >&2
 [ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$work/log")}"
 if [ -n "$problem" ]; then
   report >/dev/null 2>&1 || true

@@ -60,6 +60,18 @@ export class NaiveModel {
     return this.states.at(-1)!;
   }
 
+  /** Returns an independent copy, with revisions that change nothing added up to `revision`. */
+  copy(revision = 0): NaiveModel {
+    const copy = new NaiveModel();
+    for (let at = 2; at <= Math.max(revision, this.revision); at++) {
+      copy.states.push(this.states[at] ?? this.current);
+      copy.events.push(this.events[at] ?? []);
+    }
+    for (const id of this.leases) copy.leases.add(id);
+    copy.compacted = this.compacted;
+    return copy;
+  }
+
   apply(request: Write | TxnOperation): OracleResponse {
     const draft: Draft = { state: this.current, events: [], revision: this.revision + 1 };
     try {

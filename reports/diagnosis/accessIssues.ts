@@ -70,6 +70,14 @@ export const accessIssues: readonly UpstreamIssue[] = [
     fixedIn: ['3.4.22', '3.5.6'],
   },
   {
+    id: 'etcd-io/etcd#13205',
+    title: 'A member that learns of authentication from a snapshot never expires leases as leader',
+    checks: [],
+    trigger: 'fault',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.19', '3.5.5'],
+  },
+  {
     id: 'etcd-io/etcd#14850',
     title: 'A waiting lock request is authorized as a different user',
     checks: ['permissions-locks'],

@@ -34,7 +34,7 @@ export function failuresOf(run: DiagnosisInput): readonly CheckFailure[] {
   const failedResults = run.properties.filter(({ verdict }) => verdict === 'fail');
   const upstreamFor = ({ origin, finding }: PropertyResult, issues: readonly Candidate[]) => {
     const store = origin?.target ?? run.target;
-    const memberCount = finding?.attempt?.memberCount;
+    const memberCount = finding?.attempt?.memberCount ?? finding?.counts?.['clusterSize'];
     return store && upstreamOf(issues, { ...store, ...(memberCount && { memberCount }) });
   };
   const withFindings = failedResults.flatMap((property): readonly CheckFailure[] => {

@@ -11,7 +11,7 @@ const SITUATION_SECONDS_MIN = 90;
 
 /** Returns the options that make `verify` run only the test in which the check failed. */
 function verifyOptions(part: string, property: PropertyResult): Readonly<Record<string, string>> {
-  if (part === 'requests' || part === 'simulation') return { '--only': part };
+  if (['requests', 'simulation', 'explore'].includes(part)) return { '--only': part };
   if (part !== 'situations') {
     // Include the request tests: the compaction workload avoids requests that they find unsafe.
     const parts = part === 'compaction' ? 'requests,workloads' : 'workloads';
@@ -27,15 +27,24 @@ const selectingFlags = ['--only', '--workload', '--situation', '--situation-seco
 /** The flags of `verify` that also describe the store for `chaos`. */
 const storeFlags = ['--target', '--runtime', '--etcd-flags', '--tls', '--env', '--entrypoint'];
 
+/** The flags that say how to reach a live cluster. */
+const accessFlags = ['--cacert', '--cert', '--key', '--server-name', '--user', '--rate'];
+
+/** Returns the command that runs a scenario on the same store, keeping only these other flags. */
+function scenarioCommand({ options }: CliInvocation, name: string, flags: readonly string[]) {
+  const kept = [...storeFlags, '--profile', ...flags];
+  return {
+    name: 'chaos',
+    operands: [name],
+    options: options.filter(({ flag }) => kept.includes(flag)),
+  };
+}
+
 /** Returns the command that repeats one attempt until it fails again. */
 function repeatAttempt(invocation: CliInvocation, attempt: Attempt): CliInvocation {
   const { scenario, point, memberCount } = attempt;
-  const keptFlags = [...storeFlags, '--profile', '--seed'];
-  const options = invocation.options.filter(({ flag }) => keptFlags.includes(flag));
-  return withOptions(
-    { name: 'chaos', operands: [scenario], options },
-    { '--members': String(memberCount), '--point': point },
-  );
+  const options = { '--members': String(memberCount), '--point': point };
+  return withOptions(scenarioCommand(invocation, scenario, ['--seed']), options);
 }
 
 function narrowTo(
@@ -64,7 +73,11 @@ export function reproduceCommand(
   const replay = property.counterexample?.replay;
   if (part === 'simulation' && replay !== undefined) return replay;
   if (invocation !== undefined) {
-    const attempt = property.finding?.attempt;
+    const { attempt, planFile } = property.finding ?? {};
+    if (planFile !== undefined) {
+      const explore = scenarioCommand(invocation, 'explore', accessFlags);
+      return commandLineOf(withOptions(explore, { '--plan': planFile }));
+    }
     if (attempt !== undefined) return commandLineOf(repeatAttempt(invocation, attempt));
     return commandLineOf(part === undefined ? invocation : narrowTo(invocation, part, property));
   }

@@ -3,9 +3,11 @@
  * docs/reference/known-defects.md all come from this list.
  *
  * The versions come from etcd's CHANGELOGs. For issues without a CHANGELOG entry (#9921, #13554,
- * #22376 and #22386), they come from the source code of the releases.
+ * #22376 and #22386) and for those that only `explore` finds, they come from the source code of
+ * the releases.
  */
 import { accessIssues } from './accessIssues';
+import { generatedSymptoms } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
 import type { Symptom, UpstreamIssue } from './upstreamIssue';
 
@@ -20,7 +22,7 @@ const reappliedTraits = ['reapplied', 'defragmentation'];
 /** A member that skips an entry diverges from its peers or, if it has none, loses the write. */
 const skippedKinds = ['diverged', 'lost'];
 
-export const upstreamIssues: readonly UpstreamIssue[] = [
+const issues: readonly UpstreamIssue[] = [
   {
     id: 'etcd-io/etcd#18667',
     title: 'A transaction that one member rejects is applied by the others',
@@ -404,6 +406,31 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     isSentByKubernetes: true,
     fixedIn: ['3.5.0'],
   },
+  {
+    id: 'etcd-io/etcd#14110',
+    title: 'A member crashes if a client cancels a read-only transaction',
+    checks: [requestCrash],
+    panics: [{ reason: /unexpected error during txn$/, isShared: true, traits: ['cancelled'] }],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    introducedIn: ['3.5.0'],
+    fixedIn: ['3.5.5'],
+  },
+  {
+    id: 'etcd-io/etcd#14884',
+    title: 'Transactions that only read or delete are rejected while the quota is exceeded',
+    checks: [],
+    trigger: 'client',
+    isSentByKubernetes: true,
+    fixedIn: ['3.5.7'],
+  },
   ...accessIssues,
+];
+
+export const upstreamIssues: readonly UpstreamIssue[] = [
+  ...issues.map((issue) => ({
+    ...issue,
+    checks: [...issue.checks, ...(generatedSymptoms[issue.id] ?? [])],
+  })),
   ...kineIssues,
 ];

@@ -5,8 +5,7 @@
 import { op } from '../../../src/history';
 import { violation, pass, noVerdict } from '../../stage';
 import type { Situation } from '../situation';
-import { GuardedStore } from './store';
-import { PERM_TYPE_LEGEND } from './describeGrants';
+import { GuardedStore, PERM_TYPE_LEGEND } from './store';
 
 const [rangeGrant, oldGrant, newGrant] = [
   { access: 'write', key: 'b', end: 'c' },

@@ -1,55 +1,10 @@
-/** Tests that a member enforces role changes made while it was down, once it has caught up. */
+/** Tests that every member makes the same decisions, also one that was down while roles changed. */
 import { op } from '../../../src/history';
-import {
-  violation,
-  pass,
-  inParallel,
-  noVerdict,
-  Unsupported,
-  type TestVerdict,
-  type Stage,
-} from '../../stage';
-import { waitFor } from '../../wait';
+import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import type { Situation } from '../situation';
-import { nonLeaders } from '../snapshots/leftBehind';
-import { Matrix } from './matrix';
-import { GuardedStore } from './store';
-import { PERM_TYPE_LEGEND } from './describeGrants';
-
-interface Downtime {
-  readonly rounds: number;
-  /** Number of entries written while the member is down. */
-  readonly entries: number;
-}
-
-const REQUESTS_PER_ROUND = 30;
-const CHANGES_PER_ROUND = 4;
-const RESTART_LIMIT_MS = 20_000;
-const WRITERS_COUNT = 100;
-
-async function runDowntime(stage: Stage, downtime: Downtime): Promise<TestVerdict> {
-  // Pick the follower before auth is on, and not the first member, which gets root's requests.
-  const endpoint = (await nonLeaders(stage)).find((index) => index !== 0);
-  if (endpoint === undefined) throw new Unsupported('the test needs a second member');
-  const name = stage.names[endpoint]!;
-  const accessMatrix = await Matrix.begin(stage);
-  for (let round = 0; round < downtime.rounds; round++) {
-    await stage.cluster.kill(name);
-    for (let i = 0; i < CHANGES_PER_ROUND; i++) await accessMatrix.changeRole();
-    await inParallel(downtime.entries, WRITERS_COUNT, () => accessMatrix.store.restore());
-    const written = downtime.entries === 0 ? '' : `${downtime.entries} writes, `;
-    stage.note(`${written}${CHANGES_PER_ROUND} role changes are omitted from this trace`);
-    await stage.cluster.start(name);
-    await waitFor(async () => (await accessMatrix.store.contents(endpoint), true), {
-      what: `${name} to respond to root`,
-      limitMs: RESTART_LIMIT_MS,
-      signal: stage.signal,
-    });
-    const failure = await accessMatrix.sendRequests('keys', REQUESTS_PER_ROUND, endpoint);
-    if (failure !== undefined) return failure;
-  }
-  return pass(accessMatrix.counts);
-}
+import { generated } from './generated';
+import { downtimePlans } from './plans';
+import { GuardedStore, PERM_TYPE_LEGEND } from './store';
 
 /** Tests that all members deny a transaction, including those that do not serve its client. */
 async function runDeniedTxn(stage: Stage): Promise<TestVerdict> {
@@ -90,7 +45,7 @@ export const memberSituations: readonly Situation[] = [
     seconds: 6,
     run: runDeniedTxn,
   },
-  {
+  generated({
     name: 'permissions-after-restarts',
     promise: 'A restarted member enforces the role changes that it missed',
     failureTitle:
@@ -100,10 +55,10 @@ export const memberSituations: readonly Situation[] = [
     isSentByKubernetes: false,
     needs: ['kill', 'ownStore'],
     clusterOptions: { partitions: false },
-    seconds: 20,
-    run: (stage) => runDowntime(stage, { rounds: 2, entries: 0 }),
-  },
-  {
+    seconds: 12,
+    focus: { plans: downtimePlans(false), cases: 2 },
+  }),
+  generated({
     name: 'permissions-after-snapshot',
     promise: 'A member that received a snapshot enforces the roles in it',
     failureTitle: 'A member that received a snapshot granted access that the roles do not permit',
@@ -111,9 +66,8 @@ export const memberSituations: readonly Situation[] = [
     trigger: 'fault',
     isSentByKubernetes: false,
     needs: ['kill', 'ownStore', 'leader'],
-    // etcd keeps 5,000 entries whatever these options say, so write more to force a snapshot.
-    clusterOptions: { snapshotCount: 100, catchUpEntries: 100, partitions: false },
-    seconds: 40,
-    run: (stage) => runDowntime(stage, { rounds: 1, entries: 5_600 }),
-  },
+    clusterOptions: { snapshotCount: 10, catchUpEntries: 1, partitions: false },
+    seconds: 20,
+    focus: { plans: downtimePlans(true), cases: 2 },
+  }),
 ];

@@ -13,12 +13,12 @@ import { areSentByKubernetes, featuresOf, isOpenRangeFailure, triggerOf } from '
 import { describeStep, type SequenceStep } from './steps';
 import { traitsOf } from './traits';
 
-const wronglyAccepted: FindingKind = {
+export const wronglyAccepted: FindingKind = {
   kind: 'wrongly-accepted',
   failureTitle: 'The store accepted a request that etcd rejects',
   category: 'api',
 };
-const wronglyRejected: FindingKind = {
+export const wronglyRejected: FindingKind = {
   kind: 'wrongly-rejected',
   failureTitle: 'The store rejected a request that etcd accepts',
   category: 'api',

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { op } from '../../../src/history';
 import { isKnown, patternOf, withoutPatterns } from './patterns';
-import { durabilitySequences, sequences, type SequenceStep } from './steps';
+import { sequences, type SequenceStep } from './steps';
 import { arePlainTraits, traitsOf } from './traits';
 
 const compact: SequenceStep = { f: 'compact', value: { revision: 3, physical: true } };
@@ -66,7 +66,7 @@ it('a request is removed only if it has the field value that is known to crash a
 
 it('removing the triggers of a known defect shortens a sequence, and is idempotent', () => {
   fc.assert(
-    fc.property(fc.oneof(sequences, durabilitySequences), fc.nat(), (steps, length) => {
+    fc.property(sequences, fc.nat(), (steps, length) => {
       const prefix = steps.slice(0, length % (steps.length + 1));
       fc.pre(!traitsOf(prefix).every(arePlainTraits));
       const patterns = [patternOf(prefix)];

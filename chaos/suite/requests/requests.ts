@@ -4,7 +4,7 @@
  *
  * Fault tests find concurrency bugs; this finds bugs in single requests, such as filters, sorting,
  * comparisons and nested transactions. A store that the run started is disposable, so it also gets
- * compactions, restarts and requests that could crash a member.
+ * fixed sequences with compactions, restarts and requests that could crash a member.
  */
 import { join } from 'node:path';
 import { findingKinds, findingOf, type Finding } from '../../../models';
@@ -19,7 +19,7 @@ import { makeTarget, type TargetOptions, type TargetChoice } from '../../targets
 import type { Amount } from '../../verify/amounts';
 import { runAgreement } from './agreement';
 import { edgeCaseCalls } from './calls/edgeCases';
-import { calls, runCalls } from './calls/runCalls';
+import { runCalls } from './calls/runCalls';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
@@ -28,7 +28,7 @@ import { basicSequences, basicWrites } from './plainSteps';
 import { searchResults, type CheckSearch } from './results';
 import { RequestSearch, type SearchOptions, type SearchWork } from './search';
 import { runSequence } from './sequence';
-import { anySequences, durabilitySequences, sequences } from './steps';
+import { anySequences, sequences } from './steps';
 import type { SearchedStore } from './store';
 
 export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'shrinkTries'> {
@@ -57,32 +57,31 @@ const TIMEOUT_MS = 1_000;
 const TIMED_SEQUENCES = 10;
 
 /**
- * The random tests. `timeShare` divides a time among them. `countShare` gives their sequences for
- * each one that is compared with the model; a sequence with a restart costs much more than others.
+ * The tests. `timeShare` divides a time among them. `countShare` gives their random sequences for
+ * each one that is compared with the model. Restarts and raw calls have only fixed sequences here,
+ * as `explore` generates them.
  */
 const searchPlans = {
   durability: {
     check: durabilityCheck,
-    drawn: durabilitySequences,
     play: runSequence,
     first: () => [...basicSequences, ...rewrittenKeys],
-    timeShare: 0.4,
-    countShare: 0.15,
+    timeShare: 0,
+    countShare: 0,
   },
   calls: {
     check: rawCallsCheck,
-    drawn: calls,
     play: runCalls,
     first: () => [...multiCallCrashes, ...edgeCaseCalls()],
-    timeShare: 0.2,
-    countShare: 0.1,
+    timeShare: 0,
+    countShare: 0,
   },
   responses: {
     check: responsesCheck,
     drawn: sequences,
     play: runSequence,
     first: () => [basicWrites, leasedKeyRead],
-    timeShare: 0.25,
+    timeShare: 0.85,
     countShare: 1,
   },
   agreement: {
@@ -170,7 +169,8 @@ class SearchRun {
     const store = new DisposableStore(stage, () => startCluster(`renewed-${++renewals}`));
     for (const plan of plans) {
       this.options.signal.throwIfAborted();
-      const { check, drawn, play, first } = plan;
+      const { check, play, first } = plan;
+      const drawn = 'drawn' in plan ? plan.drawn : sequences;
       const skippedBecause = searched.some(({ hang }) => hang !== undefined)
         ? 'the store hangs even without a fault'
         : check === agreementCheck && agreementSkipReason(store);

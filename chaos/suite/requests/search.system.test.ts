@@ -1,12 +1,13 @@
 /** Tests what random requests report for a faulty store, and that one defect hides no other. */
 import type { PropertyResult } from '../../../reports';
-import { calls, runCalls } from './calls/runCalls';
+import { edgeCaseCalls } from './calls/edgeCases';
+import { runCalls } from './calls/runCalls';
 import { responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { KnownFailures } from './known';
 import { basicSequences } from './plainSteps';
 import { searchResults } from './results';
 import { runSequence } from './sequence';
-import { durabilitySequences, sequences } from './steps';
+import { sequences } from './steps';
 import { NoResponse } from './store';
 import { searchOf, soloStore, type SoloDefects } from './testing/soloCluster';
 
@@ -18,9 +19,9 @@ async function searchForLosses(faults: SoloDefects): Promise<readonly PropertyRe
   await using store = await soloStore(faults, signal);
   const known = new KnownFailures();
   const first = searchOf(store, { signal, known, root: '1/' });
-  await first.find(durabilitySequences, runSequence, work, basicSequences);
+  await first.find(sequences, runSequence, work, basicSequences);
   const second = searchOf(store, { signal, known, root: '2/' });
-  await second.find(calls, runCalls, work);
+  await second.find(sequences, runCalls, { sequences: 0 }, edgeCaseCalls().slice(0, 1));
   const found = [
     { check: durabilityCheck, search: first },
     { check: rawCallsCheck, search: second },

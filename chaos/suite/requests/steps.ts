@@ -85,7 +85,8 @@ const PARTS_MAX = 24;
 const READS_MAX = 6;
 
 /** Replaces UTF-8 lead bytes with 0xff, so that raw bytes are not read back as one character. */
-const withoutLeadBytes = (value: string): string => value.replaceAll(/[\udcc2-\udcf4]/gu, '\udcff');
+export const withoutLeadBytes = (value: string): string =>
+  value.replaceAll(/[\udcc2-\udcf4]/gu, '\udcff');
 
 /** Replaces a negative lease id by 0 (no lease), since these sequences never grant such an id. */
 const nonNegativeLease = (id: string): string => (id.startsWith('-') ? '0' : id);
@@ -213,76 +214,6 @@ export const anySequences = fc.array(fc.oneof(conditionalWrites, clientCommands)
   size: 'max',
 });
 
-/**
- * Deletes all keys from some key on and rewrites a few in the same transaction. A key may be
- * modified only once per transaction, but etcd misses the overlap with an open-ended range.
- */
-const deletesAndWrites: fc.Arbitrary<Write> = fc
-  .record({
-    from: fc.constantFrom('\0', 'a', 'ab'),
-    puts: fc.uniqueArray(
-      fc.record({
-        key: fc.constantFrom('a', 'ab', 'b', 'c'),
-        value: values.map(withoutLeadBytes),
-        keeps: fc.constantFrom('nothing', 'nothing', 'value', 'lease'),
-      }),
-      { selector: ({ key }) => key, minLength: 1, maxLength: 2 },
-    ),
-    isDeleteFirst: fc.boolean(),
-  })
-  .map(({ from, puts, isDeleteFirst }) => {
-    const deletion = op.delete(from, { end: '\0' });
-    const rewrites = puts.map(({ key, value, keeps }) => {
-      if (keeps === 'value') return op.put(key, '', { ignoreValue: true });
-      return op.put(key, value, keeps === 'lease' ? { ignoreLease: true } : {});
-    });
-    return op.txn({ success: isDeleteFirst ? [deletion, ...rewrites] : [...rewrites, deletion] });
-  });
-
-/** Highest revision to compact or watch from; small, so that a few runs try every revision. */
-const REVISION_MAX = 8;
-
-/** One compaction, or one at each revision in turn, each followed by a read of all keys. */
-const compactions: fc.Arbitrary<readonly SequenceStep[]> = fc
-  .tuple(fc.integer({ min: 2, max: REVISION_MAX }), fc.constantFrom(1, REVISION_MAX))
-  .map(([first, count]) =>
-    Array.from(
-      { length: Math.min(count, REVISION_MAX - first + 1) },
-      (_, i): readonly SequenceStep[] => [
-        { f: 'compact', value: { revision: first + i, physical: true } },
-        rangeOfAllKeys,
-      ],
-    ).flat(),
-  );
-
-const restart: readonly SequenceStep[] = [{ f: 'restart' }];
-const watches = fc
-  .integer({ min: 2, max: REVISION_MAX })
-  .map((revision): readonly SequenceStep[] => [{ f: 'watch', value: { revision } }]);
-
-/** Sequences of writes, then compactions, then possibly a watch or a restart. */
-export const durabilitySequences: fc.Arbitrary<readonly SequenceStep[]> = fc
-  .tuple(
-    fc.boolean(),
-    firstPuts.map((puts) => puts.slice(0, 3)),
-    fc.array(
-      fc.oneof(
-        { weight: 4, arbitrary: deletesAndWrites },
-        { weight: 4, arbitrary: clientCommands.filter((write) => !writesAndReadsThePast(write)) },
-      ),
-      { minLength: 1, maxLength: 3, size: 'max' },
-    ),
-    compactions,
-    fc.oneof({ weight: 2, arbitrary: watches }, fc.constant(restart), fc.constant([])),
-  )
-  .map(([hasLeases, puts, steps, compacted, finalSteps]) => [
-    ...(hasLeases ? grants : []),
-    ...puts,
-    ...steps,
-    ...compacted,
-    ...finalSteps,
-  ]);
-
 /** A key that sorts after every generated key. */
 const BEYOND_ALL = '\udcff\udcff\udcff\udcff';
 
@@ -290,7 +221,7 @@ const BEYOND_ALL = '\udcff\udcff\udcff\udcff';
 export const readOwnKeys = op.range('\0', { end: BEYOND_ALL });
 
 /** Replaces empty keys and open range ends, so a faulty store cannot touch other clients' keys. */
-const boundedKeys: FieldMappings = {
+export const boundedKeys: FieldMappings = {
   key: (key) => (key === '' ? 'a' : key),
   end: (end) => (end === '\0' ? BEYOND_ALL : end),
 };

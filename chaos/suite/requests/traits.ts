@@ -39,7 +39,7 @@ export function traitsOf(steps: readonly SequenceStep[]): readonly Traits[] {
   return steps.map((step) => new Set([...traitsOfStep(step), ...stateTraits(step, model)]));
 }
 
-function traitsOfStep(step: SequenceStep): readonly string[] {
+export function traitsOfStep(step: SequenceStep): readonly string[] {
   if (step.f === 'call') return [step.rpc, ...messageTraits(step.request, step.rpc)];
   return isTxnOperation(step) ? traitsOfOp(step) : [step.f];
 }

@@ -24,7 +24,7 @@ import {
   type CommandText,
   type RunningDocument,
 } from './document';
-import { clientUrlOf, programOf, validatePrograms } from './programs';
+import { clientUrlOf, programOf, validatePrograms, withFlags } from './programs';
 import { TemplateError } from './template';
 import { parseAsTyped } from './yamlText';
 
@@ -37,6 +37,8 @@ export interface ClusterFileOptions extends Pick<
   readonly directory: string;
   /** Environment variables for each member, which override those of the file. Default none. */
   readonly environment?: Environment;
+  /** The value of `{flags}` in the command. Default none. */
+  readonly flags?: readonly string[];
   readonly disks?: DiskKind;
   readonly fakeClock?: boolean;
   /** How to probe members that lack etcd's API. Default: members speak etcd's API. */
@@ -92,7 +94,7 @@ function contentOf(file: string): unknown {
 
 /** Expands all templates once, so that a misspelled placeholder is reported before any start. */
 function validateTemplates(document: ClusterDocument): void {
-  validatePrograms(document);
+  validatePrograms({ ...document, command: withFlags(document.command, document.flags) });
   for (const { name, command: startCommand, prepare, ready } of document.companions) {
     for (const text of [startCommand, prepare, ready]) {
       if (text !== undefined) expandCommand(text, { port: 1, data: '/data', here: '/', name });
@@ -116,6 +118,7 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     messages = false,
   } = options;
   const readyLimitMs = readySeconds * 1_000;
+  const command = withFlags(document.command, options.flags ?? []);
   const fileDirectory = dirname(resolve(file));
   return new ProcessCluster({
     target: name,
@@ -143,7 +146,8 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     oneByOne: document.oneByOne,
     known: declaredCapabilities(document),
     leaderHint: '`leader: false`, if this store has none',
-    programOf: (place) => programOf({ ...document, environment }, fileDirectory, place),
+    listedFlags: document.flags,
+    programOf: (place) => programOf({ ...document, command, environment }, fileDirectory, place),
     clientUrlOf: (location) => clientUrlOf(document, location),
     ...(companions.length === 0
       ? {}

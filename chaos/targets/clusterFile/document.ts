@@ -59,6 +59,8 @@ export interface ClusterDocument extends ProgramDocument, PeerDocument {
   readonly hasLeader: boolean;
   /** Capabilities that a store started by the run normally has, but this store lacks. */
   readonly without: readonly Capability[];
+  /** The flags from which `explore` draws the value of `{flags}` in the command. */
+  readonly flags: readonly string[];
   readonly readySeconds: number;
   /** Whether each member is started only after the previous one responds. */
   readonly oneByOne: boolean;
@@ -70,6 +72,7 @@ export class ClusterFileError extends Error {}
 
 type Fields = Readonly<Record<string, unknown>>;
 
+export const FLAGS_PLACEHOLDER = '{flags}';
 const MEMBERS_MAX = 9;
 const PEER_PLACEHOLDER = /\{[A-Za-z]+\d\.(?:peerPort\}|ports\.)|\{socksPort\}/;
 const READY_SECONDS_DEFAULT = 60;
@@ -93,6 +96,7 @@ const clusterFields = [
   'singlePort',
   'listensOnOwnEntry',
   'samePorts',
+  'flags',
 ] as const;
 const helperFields = ['count', 'command', 'files', 'stopSignal', 'ready'] as const;
 const companionFields = ['command', 'environment', 'stopSignal', 'prepare', 'ready'] as const;
@@ -191,6 +195,7 @@ export function clusterDocument(file: string, raw: unknown): ClusterDocument {
     url: fields.text('url') ?? `http://${fields.flag('samePorts') ? '{host}' : '127.0.0.1'}:{port}`,
     hasLeader: fields.flag('leader') ?? hasPeers,
     without: missingCapabilitiesOf(fields),
+    flags: flagsOf(fields, program.command),
     readySeconds: fields.number('readySeconds', 1, 3_600) ?? READY_SECONDS_DEFAULT,
     oneByOne: fields.flag('oneByOne') ?? false,
     companions: companionsOf(file, fields),
@@ -209,6 +214,12 @@ function programOf(fields: FieldReader): ProgramDocument {
     stopSignal: stopSignal as NodeJS.Signals,
     environment: fields.stringMap('environment'),
   };
+}
+
+function flagsOf(fields: FieldReader, command: CommandText): readonly string[] {
+  const flags = fields.list('flags').map((flag) => fields.word('flags', flag));
+  if (flags.length === 0 || command.includes(FLAGS_PLACEHOLDER)) return flags;
+  throw fields.error('flags', `needs the word ${FLAGS_PLACEHOLDER} in "command"`);
 }
 
 function missingCapabilitiesOf(fields: FieldReader): readonly Capability[] {

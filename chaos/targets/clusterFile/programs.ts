@@ -7,7 +7,7 @@ import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
 import type { MemberProgram, Placement } from '../processCluster';
 import { programEnvironment } from '../programEnvironment';
 import { expandCommand } from './companions';
-import type { ClusterDocument, CommandText } from './document';
+import { FLAGS_PLACEHOLDER, type ClusterDocument, type CommandText } from './document';
 import { expandTemplate, type Variables } from './template';
 
 function prefixed(prefix: string, values: Variables): Variables {
@@ -48,6 +48,12 @@ function variablesOf({ cluster }: ClusterDocument, here: string, place: Placemen
     ...(cluster !== undefined && { cluster: entries.join(',') }),
     ...Object.fromEntries(others),
   };
+}
+
+/** Puts flags in the place of `{flags}`. They are written as the rest of the command is. */
+export function withFlags(command: CommandText, flags: readonly string[]): CommandText {
+  if (typeof command === 'string') return command.split(FLAGS_PLACEHOLDER).join(flags.join(' '));
+  return command.flatMap((word) => (word === FLAGS_PLACEHOLDER ? flags : word));
 }
 
 /** Builds the program of a member or helper. `here` is the directory of the cluster file. */

@@ -30,6 +30,7 @@ export interface ScenariosRequest extends Omit<ReportedRunPlan, 'title' | 'targe
   readonly profile: ProfileName;
   readonly memberCount?: number | undefined;
   readonly point?: string | undefined;
+  readonly planFile?: string | undefined;
   /** Whether unavailable containers are an error. Default: fall back to processes. */
   readonly isStrict?: boolean;
   readonly progress: ProgressLine;
@@ -61,6 +62,7 @@ async function runAll(
     profile,
     memberCount: request.memberCount,
     point: request.point,
+    planFile: request.planFile,
     signal,
     directory,
     makeCluster: async (place, options) => makeTarget(choice, place, options, signal),

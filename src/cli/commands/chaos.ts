@@ -1,6 +1,7 @@
 /** `crucible chaos`: runs fault scenarios on real clusters, and writes one report for all. */
 import { Argument, Command } from 'commander';
-import { hasTag, scenarios, situations, type ProfileName, type Scenario } from '../../../chaos';
+import { EXPLORE, hasTag, PlanFileError, readPlan, scenarios, situations } from '../../../chaos';
+import type { ProfileName, Scenario } from '../../../chaos';
 import { runScenarios } from '../chaos/runScenarios';
 import { onInterrupt } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
@@ -36,6 +37,7 @@ interface ChaosCommandOptions extends TargetOptions, RunFlags {
   readonly shard?: Shard;
   readonly members?: number;
   readonly point?: string;
+  readonly plan?: string;
 }
 
 /** The time that the timed scenarios share if there is no deadline. */
@@ -49,6 +51,7 @@ const helpSections = [
     scenarios.map(({ name, promise }) => [name, promise]),
   ),
   examples(
+    ['Generated cases on your build of etcd', 'crucible chaos explore etcd:bin/etcd --minutes 10'],
     ['Two scenarios on the built-in reference store', 'crucible chaos kill lag'],
     ['One scenario on three members of the etcd on PATH', 'crucible chaos memory --target etcd'],
     ['Crashes at every file system call', 'crucible chaos crashes --target etcd --minutes 3'],
@@ -61,7 +64,7 @@ const helpSections = [
 const optionGroups = {
   'Common options':
     '--target --endpoints --all --list --minutes --short --profile --known --seed --out',
-  'Reproducing a finding': '--point',
+  'Reproducing a finding': '--plan --point',
   'In CI': '--shard --strict --update-known',
 };
 
@@ -78,6 +81,7 @@ export function chaosCommand(): Command {
     )
     .addOption(profileOption())
     .addOption(membersOption('the timed scenarios (default: set by each scenario)'))
+    .option('--plan <file>', `run one stored plan of ${EXPLORE}, up to 10 times or until it fails`)
     .option('--point <name>', 'repeat the attempt that a finding names, until it fails again')
     .option('--short', 'write less data and shorten the waits, but run the same checks')
     .option('--strict', 'exit with code 64 if Docker is missing, instead of using processes')
@@ -103,7 +107,9 @@ async function chaos(
   if (options.list === true) return listTests(options);
   const { minutes, short, profile, seed = drawSeed(), shard, out, members, point } = options;
   const names = operands.filter((word) => !isTarget(word)).flatMap((word) => word.split(','));
+  if (options.plan !== undefined && names.length === 0) names.push(EXPLORE);
   const selected = shardOf(selectScenarios(names, options.all === true), shard);
+  checkPlan(options.plan, selected);
   checkPoint(point, selected);
   const progress = new ProgressLine(process.stderr);
   const target = targetFromOptions(options, (line) => progress.line(line));
@@ -117,6 +123,7 @@ async function chaos(
     target,
     memberCount: members,
     point,
+    planFile: options.plan,
     seconds: minutes === undefined ? TIMED_MINUTES * 60 : 0,
     deadlineSeconds: minutes === undefined ? undefined : minutes * 60,
     isShort: short === true,
@@ -136,6 +143,17 @@ async function chaos(
   });
   progress.clear();
   finishRun(report, directory, options, interrupt.signal.aborted);
+}
+
+function checkPlan(file: string | undefined, selected: readonly Scenario[]): void {
+  if (file === undefined) return;
+  if (selected.some(({ name }) => name !== EXPLORE))
+    throw new UsageError(`--plan applies only to the scenario ${EXPLORE}`);
+  try {
+    readPlan(file);
+  } catch (error) {
+    throw error instanceof PlanFileError ? new UsageError(error.message) : error;
+  }
 }
 
 function checkPoint(point: string | undefined, selected: readonly Scenario[]): void {

@@ -1,8 +1,9 @@
-/** `crucible verify`: runs the simulator, random requests, scripted situations and workloads. */
+/** `crucible verify`: runs generated tests, scripted situations, workloads and the simulator. */
 import { Command, Option } from 'commander';
 import {
   API_SERVER_TEST_NAME,
   defaultAmounts,
+  EXPLORE,
   nothing,
   profiles,
   scenarios,
@@ -40,12 +41,13 @@ interface VerifyOptions extends ApiServerFlags, RunFlags {
   readonly situation?: readonly string[];
   readonly only?: readonly string[];
   readonly seeds?: number;
+  readonly cases?: number;
   readonly clients: number;
   readonly members?: number;
 }
 
 const CLIENTS_DEFAULT = 10;
-const partNames = ['simulation', 'requests', 'situations', 'workloads'];
+const partNames = ['simulation', EXPLORE, 'requests', 'situations', 'workloads'];
 const situationNames = situations.map(({ name }) => name);
 
 const helpSections = [
@@ -74,7 +76,7 @@ const optionGroups = {
     '--target --endpoints --quick --minutes --profile --known --update-known --seed --out',
   'What to run': '--list --only --workload --situation --clients --apiserver',
   'Work of each part':
-    '--simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
+    '--cases --simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
 };
 
 export function verifyCommand(): Command {
@@ -123,15 +125,20 @@ export function verifyCommand(): Command {
 function quickOption(): Option {
   const help =
     'run only four steps: fast-check against the model, kills, a lagging follower and memory';
-  const selections = ['only', 'workload', 'situation', 'apiserver'];
+  const selections = ['only', 'workload', 'situation', 'apiserver', 'cases'];
   const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
   return new Option('--quick', help).conflicts([...selections, ...amounts]);
 }
 
 function addTimeOptions(command: Command): Command {
   const secondsOrZero = duration('seconds', { allowsZero: true });
-  const { simulation, requests, workloads } = defaultAmounts;
+  const { cases, simulation, requests, workloads } = defaultAmounts;
   return command
+    .option(
+      '--cases <n>',
+      `number of generated cases of ${EXPLORE} (default: ${cases}, or none with --request-seconds)`,
+      positiveInteger,
+    )
     .option(
       '--simulation-seconds <time>',
       'time for the simulator, instead of --seeds; 0 skips it',
@@ -236,7 +243,11 @@ function amountsOf(options: VerifyOptions): Amounts {
   const simulation: Amount = isCounted
     ? { count: seeds }
     : amountOf('simulation', simulationSeconds);
+  // Commands from before `explore` limit all generated requests with this time, and stay as short.
+  const isLimited = requestSeconds !== undefined && options.only?.includes(EXPLORE) !== true;
+  const cases = options.cases ?? (isLimited ? 0 : defaultAmounts.cases);
   return {
+    cases: isSelected(options, EXPLORE) ? cases : 0,
     simulation,
     requests: amountOf('requests', requestSeconds),
     situations: amountOf('situations', situationSeconds),

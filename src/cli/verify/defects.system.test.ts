@@ -32,6 +32,7 @@ async function verify(
       amounts: {
         simulation: nothing,
         requests: nothing,
+        cases: 0,
         situations: nothing,
         workloads: { count },
       },

@@ -43,6 +43,7 @@ it('verify is inconclusive when the checker throws, and runs the next workload',
     amounts: {
       simulation: nothing,
       requests: nothing,
+      cases: 0,
       situations: nothing,
       workloads: { count: 20 },
     },

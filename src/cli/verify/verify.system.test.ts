@@ -25,6 +25,7 @@ async function interruptedRun(): Promise<FinishedRun> {
       ...defaultAmounts,
       simulation: { count: 1 },
       requests: nothing,
+      cases: 0,
       situations: nothing,
     },
     workloads: ['register'],

@@ -10,7 +10,12 @@ import type { PermissionRequirement } from '../../../models/etcd/permissions';
 import { KvError, NO_LEASE, type Applied } from '../../reference/kv';
 import type { Index } from '../../reference/raft/types';
 import { describeUserRequest, type UserRequest } from '../plan/userRequests';
-import { noRules, permissionsOf, rulesAfter, type AccessRules } from './accessRules';
+import {
+  noRules,
+  permissionsOf,
+  rulesAfter,
+  type AccessRules,
+} from '../../../models/etcd/accessRules';
 
 /** A request, and the state in which its member authenticated it. */
 export interface UserCall<Request = UserRequest> {

@@ -66,6 +66,7 @@ function requestChecks(): readonly TitledCheck[] {
 /** Returns the ids of the checks of `crucible verify` and of the searches of `crucible chaos`. */
 export function builtInCheckIds(): readonly string[] {
   const searches = checksDeclaredIn(
+    'chaos/suite/explore/search/results.ts',
     'chaos/suite/messages/messages.ts',
     'chaos/suite/durability/corruption.ts',
   );

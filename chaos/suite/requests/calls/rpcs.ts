@@ -4,7 +4,6 @@
  * creating a root user (which could enable authentication), and changing the version.
  */
 import fc from 'fast-check';
-import type { WatchService } from '../../../../src/api';
 import {
   AuthService,
   ClusterService,
@@ -13,6 +12,7 @@ import {
   LeaseService,
   LockService,
   MaintenanceService,
+  WatchService,
   type ResponseHeader,
   type WatchRequest,
 } from '../../../../src/api';
@@ -23,6 +23,8 @@ import * as drawn from './messages';
 /** An RPC and a generator for its requests. */
 export interface FuzzedRpc {
   readonly requests: fc.Arbitrary<object>;
+  /** Throws if a request lacks a field of its message, or has one of another type. */
+  readonly encode: (request: never) => unknown;
   send(
     client: EtcdClient,
     request: object,
@@ -36,6 +38,7 @@ function unary<Request extends object, Response extends { header: ResponseHeader
 ): FuzzedRpc {
   return {
     requests,
+    encode: method.requestSerialize,
     send: (client, request, options) => client.call(method, request as Request, options),
   };
 }
@@ -50,6 +53,7 @@ function blockingRpc<
 >(method: Method<Request, Response>, requests: fc.Arbitrary<Request>): FuzzedRpc {
   return {
     requests,
+    encode: method.requestSerialize,
     send: async (client, request, options) => {
       const timedOptions = { ...options, timeoutMs: BLOCK_LIMIT_MS };
       const outcome = await client.call(method, request as Request, timedOptions);
@@ -72,6 +76,7 @@ const kv = {
   range: unary(KVService.range, drawn.range),
   rangeStream: {
     requests: fc.record({ key: bytes, rangeEnd: bytes, limit: fc.nat(3), revision: fc.nat(9) }),
+    encode: ({ key }: { key: Buffer }) => Buffer.concat([key]),
     send: (client, request, options) =>
       client.rangeStream(request as Parameters<EtcdClient['rangeStream']>[0], options),
   },
@@ -92,6 +97,8 @@ const watches = {
     requests: fc
       .array(drawn.watch, { minLength: 1, maxLength: 3 })
       .map((requests) => ({ requests })),
+    encode: ({ requests }: { requests: WatchRequest[] }) =>
+      requests.map(WatchService.watch.requestSerialize),
     send: async (client, request, options) => {
       const { requests } = request as { requests: WatchRequest[] };
       const stream = client.watch({ onResponse: () => undefined, onEnd: () => undefined }, options);
@@ -111,6 +118,7 @@ const leases = {
   leaseRevoke: unary(LeaseService.leaseRevoke, fc.record({ ID: leaseIds })),
   leaseKeepAlive: {
     requests: fc.record({ ID: leaseIds }),
+    encode: LeaseService.leaseKeepAlive.requestSerialize,
     send: (client, request, options) =>
       client.leaseKeepAlive(String((request as { ID: bigint }).ID), options),
   },
@@ -151,7 +159,11 @@ const maintenance = {
   defragment: unary(MaintenanceService.defragment, emptyRequest),
   hash: unary(MaintenanceService.hash, emptyRequest),
   hashKv: unary(MaintenanceService.hashKv, fc.record({ revision: drawn.revision })),
-  snapshot: { requests: emptyRequest, send: (client, _, options) => client.snapshot(options) },
+  snapshot: {
+    requests: emptyRequest,
+    encode: MaintenanceService.snapshot.requestSerialize,
+    send: (client, _, options) => client.snapshot(options),
+  },
   moveLeader: unary(MaintenanceService.moveLeader, fc.record({ targetID: memberIds })),
   downgrade: unary(
     MaintenanceService.downgrade,

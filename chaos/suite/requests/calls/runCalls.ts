@@ -3,7 +3,6 @@
  * not compared with a model. The state just before the kill is compared with the state after the
  * restart, except for keys with a lease, which may expire in between.
  */
-import fc from 'fast-check';
 import { quoted } from '../../../../models/etcd/etcdDescribe';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import { AlarmRequest_AlarmAction, MaintenanceService } from '../../../../src/api';
@@ -20,21 +19,8 @@ import { abbreviateHuge } from './text';
 export type Call = Extract<SequenceStep, { readonly f: 'call' }>;
 
 const TIMEOUT_MS = 3_000;
-const CALLS_MAX = 25;
 /** A sequence is abandoned after this many timeouts, since the rest would take minutes. */
 const TIMEOUTS_MAX = 3;
-
-/** Generates one call. KV calls are the most frequent, since most others need keys to exist. */
-const call = fc
-  .oneof(
-    { weight: 1, arbitrary: fc.constantFrom('put', 'txn', 'range', 'deleteRange', 'compact') },
-    { weight: 1, arbitrary: fc.constantFrom(...Object.keys(rpcs)) },
-  )
-  .chain((rpc) => rpcs[rpc]!.requests.map((request): Call => ({ f: 'call', rpc, request })));
-
-export const calls: fc.Arbitrary<readonly SequenceStep[]> = fc
-  .array(call, { minLength: 5, maxLength: CALLS_MAX, size: 'max' })
-  .map((steps) => [...steps, { f: 'restart' }]);
 
 export async function runCalls(
   store: SearchedStore,

@@ -11,13 +11,20 @@ interface ResultRow {
   readonly id: string;
   readonly verdict: string;
   readonly reason?: string;
+  readonly finding?: { readonly kind: string };
 }
 
-/** Checks that can fail without faults, depending on timing, because of etcd-io/etcd#15220. */
-const progressBugChecks = ['watch-bookmarkable', 'watch-reliable', 'watch-prev-kv'];
+/** The checks and kinds of finding that etcd-io/etcd#15220 can cause without faults. */
+const progressBugNames = [
+  'watch-bookmarkable',
+  'watch-reliable',
+  'watch-prev-kv',
+  'progress',
+  'regress',
+];
 
 function knownDefects(version: string): readonly string[] {
-  return affects(issueWithId('etcd-io/etcd#15220')!, version) ? progressBugChecks : [];
+  return affects(issueWithId('etcd-io/etcd#15220')!, version) ? progressBugNames : [];
 }
 
 function verdictsOf(stdout: string): readonly ResultRow[] | undefined {
@@ -38,11 +45,13 @@ export function exitCheck(exit: CliExit, expected: number, version: string): Sid
   }
   const known = new Set(knownDefects(version));
   const nameOf = (id: string): string => id.replace(/^.*[/:] ?/, '');
+  const isKnown = ({ id, finding }: ResultRow): boolean =>
+    known.has(nameOf(id)) || known.has(finding?.kind ?? '');
   // Inconclusive checks are expected in an interrupted run.
   const isAcceptable = ({ verdict }: ResultRow): boolean =>
     ['ok', 'skipped', ...(expected === exitCodes.interrupted ? ['unknown'] : [])].includes(verdict);
   const alarms = verdicts
-    .filter((row) => !isAcceptable(row) && !(row.verdict === 'fail' && known.has(nameOf(row.id))))
+    .filter((row) => !isAcceptable(row) && !(row.verdict === 'fail' && isKnown(row)))
     .map(({ id, verdict, reason }) => `${id}: ${verdict}${reason ? `: ${reason}` : ''}`);
   const isKnownDefect = verdicts.some(({ verdict }) => verdict === 'fail') && alarms.length === 0;
   const isCodeOk = exit.code === expected || (exit.code === exitCodes.violated && isKnownDefect);

@@ -1,9 +1,34 @@
 /**
  * A model of users and roles, written from etcd's documentation. It shares no logic with the
- * reference store. `models/etcd/permissions.ts` says what each request requires.
+ * reference store. `permissions.ts` says what each request requires.
  */
-import { ROOT_ROLE, type Grant, type UserPermissions } from '../../../models/etcd/permissions';
-import type { AccessChange } from '../../reference/kv/access/accessChange';
+import { ROOT_ROLE, type Grant, type GrantAccess, type UserPermissions } from './permissions';
+
+export const ruleChanges = [
+  'enable',
+  'disable',
+  'addUser',
+  'deleteUser',
+  'changePassword',
+  'grantRole',
+  'revokeRole',
+  'addRole',
+  'deleteRole',
+  'grantPermission',
+  'revokePermission',
+] as const;
+
+/** A request that changes users, roles or permissions. Each kind needs only some of the fields. */
+export interface RuleChange {
+  readonly change: (typeof ruleChanges)[number];
+  readonly user?: string;
+  readonly role?: string;
+  readonly permission?: {
+    readonly access: GrantAccess;
+    readonly key: string;
+    readonly rangeEnd: string;
+  };
+}
 
 export interface AccessRules {
   readonly isEnabled: boolean;
@@ -28,8 +53,8 @@ export function permissionsOf(rules: AccessRules, name: string): UserPermissions
 }
 
 /** Returns the rules after a change; undefined if the store must reject the change. */
-export function rulesAfter(rules: AccessRules, request: AccessChange): AccessRules | undefined {
-  const { change, user, role } = request;
+export function rulesAfter(rules: AccessRules, request: RuleChange): AccessRules | undefined {
+  const { change, user = '', role = '' } = request;
   if (change === 'enable') {
     const hasRoot = rules.rolesByUser.get(ROOT_ROLE)?.includes(ROOT_ROLE) === true;
     return hasRoot ? { ...rules, isEnabled: true } : undefined;
@@ -52,13 +77,14 @@ interface Draft {
 }
 
 /** Makes the change, and returns whether it is valid. Plans never take anything from root. */
-function edit({ rolesByUser, grantsByRole }: Draft, request: AccessChange): boolean {
-  const { change, user, role, permission } = request;
+function edit({ rolesByUser, grantsByRole }: Draft, request: RuleChange): boolean {
+  const { change, user = '', role = '', permission } = request;
   const roles = rolesByUser.get(user);
   const grants = grantsByRole.get(role);
   const without = (names: readonly string[] = []) => names.filter((name) => name !== role);
-  const grant = { access: permission.access, key: permission.key, end: permission.rangeEnd };
-  const others = (grants ?? []).filter(({ key, end }) => key !== grant.key || end !== grant.end);
+  const { access = 'read', key = '', rangeEnd: end = '' } = permission ?? {};
+  const grant = { access, key, end };
+  const others = (grants ?? []).filter((other) => other.key !== key || other.end !== end);
   switch (change) {
     case 'addUser':
       rolesByUser.set(user, []);

@@ -1,0 +1,116 @@
+/** Runs plans on real members: each general check passes on the reference, and can fail. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { op } from '../../../src/history';
+import { storedBy, versionsWith } from '../../../properties/stored/testing/versions';
+import type { MakeCluster } from '../../stage';
+import { makeTarget } from '../../targets/makeTarget';
+import { clusterWithDefect, type PlantedDefect } from '../testing/plants';
+import type { Plan } from './plan/plan';
+import { readPlan } from './plan/planFile';
+import { access } from './plan/requests';
+import { Ground } from './run/ground';
+
+const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-explore-'));
+afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
+
+function run(plan: Plan, makeCluster: MakeCluster, patienceMs = 20_000) {
+  const directory = mkdtempSync(join(SCRATCH, 'run-'));
+  const { signal } = new AbortController();
+  const store = { live: undefined, hasOwnKeys: false, fixedFlags: [], isKubernetes: false };
+  return new Ground({ ...store, makeCluster, directory, signal }).run(plan, {
+    isKnown: () => false,
+    patienceMs,
+  });
+}
+
+const reference: MakeCluster = (directory, options) =>
+  makeTarget({ kind: 'reference', runtime: 'process' }, directory, options);
+
+it.each(versionsWith('plan.json'))(
+  'the reference passes the plan of %s, with every kind of step',
+  async (version) => {
+    const { failure, doubt, used, counts } = await run(
+      readPlan(storedBy(version, 'plan.json')),
+      reference,
+    );
+    expect({ failure, doubt }).toEqual({});
+    expect([...used]).toEqual(expect.arrayContaining(['snapshot', 'membership', 'auth', 'quota']));
+    expect(counts.denied).toBeGreaterThan(0);
+  },
+);
+
+const applying = (first: string): PlantedDefect => ({
+  module: 'kv/stateMachine',
+  className: 'StateMachine',
+  method: 'apply',
+  first: `const command = given[0].command ?? given[0]; ${first}`,
+});
+const ofBackend = (method: string, first: string) => ({
+  module: 'server/assembly/memberBackend',
+  className: 'MemberBackend',
+  method,
+  first,
+});
+const flag = (name: string) => `process.argv[process.argv.indexOf('${name}') + 1]`;
+const ifRestarted = `const [fs, file] = [require('node:fs'), ${flag('--data-dir')} + '.pid'];
+  if (!fs.existsSync(file)) fs.writeFileSync(file, String(process.pid));
+  if (fs.readFileSync(file, 'utf8') !== String(process.pid))`;
+const put = op.put('a', '1');
+const grant = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 600 } } as const;
+const permission = { access: 'read', key: 'a', rangeEnd: '' } as const;
+
+it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
+  [
+    /^crash:/,
+    1,
+    [put, { f: 'compact', value: { revision: -1 } }],
+    applying("if (command.kind === 'compact') process.exit(2);"),
+  ],
+  [
+    /^mod of range$/,
+    1,
+    [put, put],
+    { ...applying('given[0] = { ...given[0], revision: 0 };'), method: 'startRange' },
+  ],
+  [
+    /^diverged users and roles$/,
+    3,
+    [access({ change: 'grantPermission', role: 'u1', permission })],
+    applying(`if (${flag('--name')} === 'm2' && command.request?.change === 'grantPermission')
+      command.request.permission.key = 'b';`),
+  ],
+  [
+    /^changed leases$/,
+    1,
+    [grant, { f: 'kill' }],
+    { ...applying(`${ifRestarted} return [];`), method: 'leases' },
+  ],
+  [
+    /^no reads$/,
+    1,
+    [{ f: 'kill' }],
+    ofBackend('linearizableRead', `${ifRestarted} return new Promise(() => {});`),
+  ],
+  [
+    /^no expiry$/,
+    1,
+    [{ f: 'kill' }],
+    { module: 'member/leases/leases', className: 'Leases', method: 'tick', first: 'return;' },
+  ],
+  [
+    /^served despite permissions of put$/,
+    1,
+    [access({ change: 'enable' }), { ...put, user: 'u1' }],
+    applying("if (given[0].kind === 'as') given[0].login.user = 'root';"),
+  ],
+])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {
+  const planted: MakeCluster = (directory, { electionMs = 1_000 }) =>
+    Promise.resolve(
+      clusterWithDefect(defect, directory, members, { electionMs, heartbeatMs: electionMs / 10 }),
+    );
+  const { failure, doubt } = await run({ cluster: { members }, steps }, planted, 8_000);
+  expect(failure?.symptom ?? doubt).toMatch(symptom);
+});

@@ -1,0 +1,135 @@
+/** The fast-check arbitrary of plans: a cluster, some features, and their shuffled steps. */
+import fc from 'fast-check';
+import { mapFields } from '../../../../src/history';
+import { boundedKeys, forLiveCluster } from '../../requests/steps';
+import { features, type Episode, type FeatureName, type Setting } from './features';
+import { limitsOf, nameOfFlag, type OfferedFlags } from './flags';
+import { isEtcdRequest, isFault, isRequest } from './plan';
+import type { ClusterPlan, Plan, Step } from './plan';
+import * as drawn from './requests';
+
+/** What plans may use on one store. */
+export interface Scope {
+  /** The features for each number of members. */
+  readonly features: ReadonlyMap<number, readonly FeatureName[]>;
+  readonly flags: OfferedFlags;
+  readonly isKubernetes: boolean;
+  /** Whether other clients use the store, so that no step may harm it. */
+  readonly isLive: boolean;
+}
+
+const featureCounts = { min: 3, max: 10 };
+/** How many times a case draws from the generators of its features. */
+const drawCounts = { minLength: 8, maxLength: 22, size: 'max' } as const;
+/** A single member is the cheapest, and five are rarely needed to show a defect. */
+const weightsOfSizes: Readonly<Record<number, number>> = { 1: 28, 3: 21, 5: 1 };
+
+export function plans(scope: Scope): fc.Arbitrary<Plan> {
+  const sizes = [...scope.features.keys()].map(
+    (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
+  );
+  const plan = drawn.weighted(...sizes).chain((members) => {
+    const possible = [...scope.features.get(members)!];
+    // Even a store with few features gets cases that leave some of them out.
+    const maxLength = Math.min(featureCounts.max, possible.length);
+    const minLength = Math.min(featureCounts.min, Math.floor(possible.length / 2));
+    return fc.shuffledSubarray(possible, { minLength, maxLength }).chain((names) =>
+      clusters(members, names, scope.flags).chain((cluster) => {
+        const has = (name: FeatureName): boolean => names.includes(name);
+        const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
+        return stepLists(names, setting).map((steps) => ({
+          cluster,
+          steps: scope.isLive ? steps.flatMap(harmless) : steps,
+        }));
+      }),
+    );
+  });
+  // fast-check prefers small and extreme values, which would make some features rare.
+  return fc.noBias(plan);
+}
+
+function clusters(
+  members: number,
+  names: readonly FeatureName[],
+  offered: OfferedFlags,
+): fc.Arbitrary<ClusterPlan> {
+  const choices = names
+    .flatMap((name) => [...(features[name].flags ?? []), ...(features[name].usefulFlags ?? [])])
+    .flatMap((purpose) => (purpose === 'tuning' ? [purpose, purpose, purpose, purpose] : purpose))
+    .filter((purpose) => offered[purpose].length > 0)
+    .map((purpose) => fc.constantFrom(...offered[purpose]));
+  return fc.tuple(fc.tuple(...choices), fc.constantFrom(200, 2_000)).map(([all, keys]) => {
+    const flags = [...new Map(all.map((flag) => [nameOfFlag(flag), flag])).values()];
+    return {
+      members,
+      ...(names.includes('tls') && { tls: true }),
+      ...(flags.length > 0 && { flags }),
+      ...(names.includes('data') && { keys }),
+    };
+  });
+}
+
+function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrary<readonly Step[]> {
+  const basic = setting.isKubernetes ? drawn.objectRequests : drawn.keyRequests;
+  const own = names.flatMap((name) => features[name].steps?.(setting) ?? []);
+  const draws = drawn.weighted<readonly Step[]>(
+    [Math.max(1, Math.ceil(own.length / 2)), basic.map((step) => [step])],
+    ...own.map((steps) => [1, steps] as const),
+  );
+  const episodes = names
+    .flatMap((name) => features[name].episode?.(setting) ?? [])
+    .map((episode) => fc.tuple(episode, fc.array(fc.nat(99), { minLength: 5, maxLength: 5 })));
+  return fc
+    .tuple(fc.array(draws, drawCounts), fc.tuple(...episodes))
+    .map(([groups, placed]) => interleave(groups, placed))
+    .chain((steps) => fc.tuple(...steps.map((step) => withDelivery(step, setting))));
+}
+
+/** Puts the parts of each episode between the groups of steps, at percentages of their length. */
+function interleave(
+  groups: readonly (readonly Step[])[],
+  episodes: readonly (readonly [Episode, readonly number[]])[],
+): readonly Step[] {
+  const parts = episodes.flatMap(([episode, percentages]) => {
+    // The latest place stays unused, so that more steps follow an episode than precede it.
+    const places = percentages.slice(0, episode.length + 1).sort((a, b) => a - b);
+    return episode.map((steps, i) => ({ steps, place: places[i]! }));
+  });
+  const others = groups.map((steps, i) => ({ steps, place: (100 * i) / groups.length }));
+  return [...others, ...parts].sort((a, b) => a.place - b.place).flatMap(({ steps }) => steps);
+}
+
+/** Draws when a step starts and, for a request, who sends it where and whether it is cancelled. */
+function withDelivery(step: Step, { members, has }: Setting): fc.Arbitrary<Step> {
+  const sometimes = <T>(isOn: boolean, count: number, values: fc.Arbitrary<T>) =>
+    drawn.weighted<T | undefined>([count - 1, fc.constant(undefined)], [isOn ? 1 : 0, values]);
+  const canOverlap = has('concurrency') && (isRequest(step) || isFault(step) || step.f === 'lead');
+  const afterMs = sometimes(canOverlap, 3, fc.constantFrom(0, 0, 1, 3, 10));
+  if (!isRequest(step)) return afterMs.map((ms) => withoutGaps({ ...step, afterMs: ms }));
+  // Root makes most changes of the state that later steps meet, or they would mostly be denied.
+  const isAdministrative = ['access', 'alarmRaise', 'alarmDisarm', 'call'].includes(step.f);
+  const users = drawn.weighted([5, drawn.userNames], [1, fc.constant('')]);
+  const delivery = fc.record({
+    member: fc.nat(members - 1).map((member) => step.member ?? (member || undefined)),
+    user: sometimes(has('auth') && step.f !== 'scan', isAdministrative ? 10 : 2, users),
+    cancelMs: sometimes(has('cancellation'), step.f === 'scan' ? 2 : 8, cancelTimes),
+    afterMs,
+  });
+  return delivery.map((fields) => withoutGaps({ ...step, ...fields }));
+}
+
+const cancelTimes = fc.constantFrom(1, 2, 4, 8, 16, 32, 64);
+
+function withoutGaps(step: object): Step {
+  return Object.fromEntries(
+    Object.entries(step).filter(([, value]) => value !== undefined),
+  ) as Step;
+}
+
+/** Makes a step safe for a live cluster, or drops it. */
+export function harmless(step: Step): readonly Step[] {
+  // A list of leases would show those of other clients.
+  if (step.f === 'leaseLeases' || drawn.writesAndReadsThePast(step)) return [];
+  if (step.f === 'txn') return [{ ...step, ...(forLiveCluster(step) as Step) }];
+  return [isEtcdRequest(step) || step.f === 'watch' ? mapFields(step, boundedKeys) : step];
+}

@@ -1,0 +1,234 @@
+/**
+ * The features that a case can combine. Each case draws only some of them (swarm testing), so that
+ * their steps meet often and a defect of one feature does not hide those of the others.
+ *
+ * All features are equally likely. None is written for a particular defect.
+ */
+import fc from 'fast-check';
+import { op } from '../../../../src/history';
+import type { Capability } from '../../../target';
+import type { Limits, OfferedFlags } from './flags';
+import { FILLED_KEY, LONG_TTL_SECONDS } from './plan';
+import type { FaultName, MemberChoice, Request, Step } from './plan';
+import * as drawn from './requests';
+
+export const featureNames = [
+  'transactions',
+  'nesting',
+  'history',
+  'compaction',
+  'leases',
+  'expiry',
+  'watches',
+  'auth',
+  'users',
+  'maintenance',
+  'calls',
+  'concurrency',
+  'cancellation',
+  'limits',
+  'data',
+  'flags',
+  'tls',
+  'quota',
+  'alarms',
+  'kill',
+  'stop',
+  'pause',
+  'partition',
+  'power',
+  'load',
+  'snapshot',
+  'leadership',
+  'membership',
+] as const;
+
+export type FeatureName = (typeof featureNames)[number];
+
+/** What the generators of a feature know about the rest of the case. */
+export interface Setting {
+  readonly members: number;
+  readonly limits: Limits;
+  readonly isKubernetes: boolean;
+  readonly has: (name: FeatureName) => boolean;
+}
+
+/** Groups of steps that keep their order. The steps of other features come in between. */
+export type Episode = readonly (readonly Step[])[];
+
+export interface Feature {
+  readonly needs?: readonly Capability[];
+  /** The purposes of the flags that the feature cannot do without. */
+  readonly flags?: readonly (keyof OfferedFlags)[];
+  /** The purposes of flags that make it quicker. */
+  readonly usefulFlags?: readonly (keyof OfferedFlags)[];
+  /** A request that only a store with this feature serves. */
+  readonly sample?: Request;
+  /** Whether the feature cannot harm a live cluster. Default false. */
+  readonly isSafe?: boolean;
+  /** Whether a store for Kubernetes must have it. Default false. */
+  readonly isForKubernetes?: boolean;
+  readonly steps?: (setting: Setting) => fc.Arbitrary<readonly Step[]>;
+  readonly episode?: (setting: Setting) => fc.Arbitrary<Episode>;
+}
+
+const singly = (steps: fc.Arbitrary<Step>): fc.Arbitrary<readonly Step[]> => steps.map((s) => [s]);
+const some = (steps: fc.Arbitrary<Step>, maxLength: number): fc.Arbitrary<readonly Step[]> =>
+  fc.array(steps, { minLength: 1, maxLength, size: 'max' });
+const anyMember = ({ members }: Setting): fc.Arbitrary<MemberChoice> => fc.nat(members - 1);
+const leaseSample: Request = { f: 'leaseGrant', value: { ttlSeconds: LONG_TTL_SECONDS } };
+
+/** A fault and its end, at once or after other steps. The member may then take over as leader. */
+function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Arbitrary<Episode> {
+  const { members, has } = setting;
+  const canHitAll = !bySnapshot && f !== 'partition' && f !== 'pause';
+  const member = drawn.weighted<MemberChoice | 'all'>(
+    [3, anyMember(setting)],
+    [1, fc.constant('leader')],
+    [canHitAll ? 2 : 0, fc.constant('all')],
+  );
+  return fc
+    .tuple(member, drawn.oneIn(4), fc.boolean(), fc.boolean())
+    .map(([target, isBrief, isLoaded, leads]) => {
+      const fault: Step = {
+        f,
+        member: target,
+        ...(isLoaded && has('load') && { isUnderLoad: true }),
+      };
+      const end: readonly Step[] = [
+        { f: 'recover', ...(bySnapshot && { bySnapshot }) },
+        ...(leads && has('leadership') ? [{ f: 'lead', member: 'recovered' } as const] : []),
+      ];
+      return isBrief || target === 'all' || members === 1 ? [[fault, ...end]] : [[fault], end];
+    });
+}
+
+const faultFeature = (f: FaultName, ...needs: readonly Capability[]): Feature => ({
+  needs,
+  isForKubernetes: true,
+  episode: (setting) => faultEpisode(f, setting),
+});
+
+const membershipEpisode = (setting: Setting): fc.Arbitrary<Episode> =>
+  fc.tuple(anyMember(setting), fc.boolean()).chain(([member, isLearner]) => {
+    const changes = isLearner
+      ? (['remove', 'addLearner', 'update', 'promote'] as const)
+      : (['update', 'remove', 'addVoter'] as const);
+    const steps = changes.map((f): readonly Step[] => [{ f, member }]);
+    return fc.subarray(steps, { minLength: 1 });
+  });
+
+/** Exceeds the quota and later, as etcd's manual says, makes room and disarms the alarm. */
+function quotaEpisode({ members }: Setting): fc.Arbitrary<Episode> {
+  const remedy: readonly Step[] = [
+    op.delete(FILLED_KEY),
+    { f: 'compact', value: { revision: -1, physical: true } },
+    ...Array.from({ length: members }, (_, member): Step => ({ f: 'defragment', member })),
+    { f: 'alarmDisarm', value: { alarm: 'NOSPACE' } },
+  ];
+  return fc.constant([[{ f: 'fill' }], remedy]);
+}
+
+export const features: Readonly<Record<FeatureName, Feature>> = {
+  transactions: {
+    isSafe: true,
+    sample: op.txn({ success: [op.range('a')] }),
+    steps: () => singly(drawn.transactions),
+  },
+  nesting: {
+    isSafe: true,
+    sample: op.txn({ success: [op.txn({ success: [op.range('a')] })] }),
+    steps: () => singly(drawn.nestedTransactions),
+  },
+  history: {
+    isSafe: true,
+    steps: ({ has }) =>
+      singly(
+        drawn.weighted<Step>(
+          [1, drawn.pastReads],
+          [has('transactions') ? 1 : 0, drawn.pastReadsInTransactions],
+        ),
+      ),
+  },
+  compaction: { needs: ['compaction'], steps: () => singly(drawn.compactions) },
+  leases: { isSafe: true, sample: leaseSample, steps: () => some(drawn.leaseRequests, 2) },
+  expiry: {
+    sample: leaseSample,
+    episode: () =>
+      some(drawn.shortLeaseRequests, 3).map((uses) => [uses, [{ f: 'wait', ms: 1_600 }]]),
+  },
+  watches: {
+    isSafe: true,
+    isForKubernetes: true,
+    steps: ({ isKubernetes }) =>
+      singly(
+        drawn.weighted<Step>(
+          [3, isKubernetes ? drawn.objectWatches : drawn.watchRequests],
+          [1, fc.constantFrom({ f: 'progress' }, { f: 'progress' }, { f: 'unwatch' })],
+        ),
+      ),
+  },
+  auth: {
+    sample: { f: 'userList' },
+    episode: () =>
+      fc.tuple(fc.array(drawn.grants, { maxLength: 3 }), drawn.oneIn(5)).map(([grants, ends]) => {
+        const enable = drawn.access({ change: 'enable' });
+        return [[...grants, enable], ...(ends ? [[drawn.access({ change: 'disable' })]] : [])];
+      }),
+  },
+  users: {
+    sample: { f: 'userList' },
+    steps: () => some(fc.oneof(drawn.grants, drawn.accessRequests), 2),
+  },
+  maintenance: { needs: ['defragment', 'hash'], steps: () => singly(drawn.maintenanceRequests) },
+  // The calls are cheap, but end the work of the model, so there are many and they come late.
+  calls: { episode: () => some(drawn.rawCalls, 60).map((calls) => [[], calls]) },
+  // `drawPlan` applies these two features to the steps of the others.
+  concurrency: { isSafe: true, isForKubernetes: true },
+  cancellation: { isForKubernetes: true },
+  limits: {
+    flags: ['txnOps', 'requestBytes'],
+    steps: ({ limits }) => singly(drawn.requestsAtLimits(limits)),
+  },
+  data: {
+    sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
+    steps: () => singly(drawn.weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
+  },
+  flags: { isForKubernetes: true, flags: ['tuning'] },
+  tls: { isForKubernetes: true },
+  quota: { flags: ['quota'], episode: quotaEpisode },
+  alarms: {
+    sample: { f: 'alarmList' },
+    episode: () =>
+      drawn.alarms.map((alarm) =>
+        (['alarmRaise', 'alarmDisarm'] as const).map((f) => [{ f, value: { alarm } }]),
+      ),
+  },
+  kill: faultFeature('kill', 'kill'),
+  stop: faultFeature('stop', 'stop'),
+  pause: faultFeature('pause', 'pause'),
+  partition: faultFeature('partition', 'partition'),
+  power: faultFeature('power', 'disk', 'kill', 'pause'),
+  load: { needs: ['kill'], isForKubernetes: true },
+  snapshot: {
+    needs: ['kill', 'moveLeader'],
+    isForKubernetes: true,
+    flags: ['snapshots'],
+    usefulFlags: ['shortLog'],
+    episode: (setting) => {
+      const others = (['partition', 'stop'] as const).filter(setting.has);
+      return fc.constantFrom('kill', ...others).chain((f) => faultEpisode(f, setting, true));
+    },
+  },
+  leadership: {
+    needs: ['moveLeader'],
+    isForKubernetes: true,
+    episode: (setting) => anyMember(setting).map((member) => [[{ f: 'lead', member }]]),
+  },
+  membership: {
+    needs: ['kill', 'rejoin'],
+    isForKubernetes: true,
+    usefulFlags: ['quickChanges'],
+    episode: membershipEpisode,
+  },
+};

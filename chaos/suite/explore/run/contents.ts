@@ -1,0 +1,220 @@
+/** Reads all state of a member, to compare it with other members or with itself after a restart. */
+import { findingKinds } from '../../../../models';
+import { describeFields, describeKv } from '../../../../models/etcd/etcdDescribe';
+import { AuthService, LeaseService, MaintenanceService } from '../../../../src/api';
+import { plainMessage, type RequestOptions, type RequestOutcome } from '../../../../src/client';
+import { mapFields, type RequestOf } from '../../../../src/history';
+import { Undecided } from '../../../stage';
+import { abbreviateHuge } from '../../requests/calls/text';
+import { durabilityCheck } from '../../requests/checks';
+import { withoutPadding } from '../plan/traits';
+import { CaseFailure } from './failure';
+import type { Scene } from './scene';
+import { backgroundKeys } from './sender';
+
+/** The parts of a member's state as text, by name. A part that the store lacks is absent. */
+export type Contents = Readonly<Record<string, string>>;
+
+/** A lease with a shorter TTL may expire while a member restarts. */
+const LASTING_SECONDS = 60n;
+/** Members that differ for this long, each without a change, will not converge. */
+const DIVERGED_MS = 1_500;
+/** The parts that change without a request, when a lease expires or the quota raises an alarm. */
+const changingParts = ['leased keys', 'short leases', 'revision', 'raised alarms'];
+const HASH = 'hash';
+
+class NoContents extends Error {}
+
+export class ContentsReader {
+  /** `allKeys` reads the keys of the case, before they are given its prefix. */
+  constructor(
+    private readonly scene: Scene,
+    private readonly allKeys: RequestOf<'range'>,
+    private readonly isKubernetes: boolean,
+  ) {}
+
+  /** Ends the case if the members keep differing in any part of their state. */
+  async assertAgreement(members: readonly number[]): Promise<void> {
+    if (members.length < 2) return;
+    const { scene } = this;
+    let [part, previous, sinceMs] = ['', '', 0];
+    let hasDiverged = false;
+    const problem = await scene.problemAfterWait(async () => {
+      const all = await Promise.all(members.map((member) => this.read(member)));
+      if (all.includes(undefined)) return 'a member does not report its state';
+      const differs = (name: string): boolean =>
+        new Set(all.flatMap((one) => one![name] ?? [])).size > 1;
+      part = all.flatMap((one) => Object.keys(one!)).find(differs) ?? '';
+      const text = all
+        .map((one, i) => `${scene.names[members[i]!]} has ${one![part] ?? 'none'}`)
+        .join('; ');
+      if (text !== previous) [previous, sinceMs] = [text, performance.now()];
+      hasDiverged = part !== '' && performance.now() - sinceMs > DIVERGED_MS;
+      return part === '' || hasDiverged ? undefined : `the ${part} of the members keep changing`;
+    });
+    if (problem !== undefined) throw new Undecided(problem);
+    if (!hasDiverged) return;
+    const subject = part.startsWith(HASH) ? HASH : /keys$|revision/.test(part) ? 'keys' : part;
+    const expected = `the same ${part} on every member`;
+    const failure = { kind: findingKinds.diverged, symptom: `diverged ${subject}`, expected };
+    throw new CaseFailure({ ...failure, actual: previous, needsRepeat: false });
+  }
+
+  /** Ends the case if a member's lasting state is not what it was before a restart. */
+  async assertUnchanged(before: Contents, member: number): Promise<void> {
+    const after = (await this.read(member)) ?? before;
+    const isChanged = (name: string): boolean =>
+      !changingParts.includes(name) &&
+      !name.startsWith(HASH) &&
+      name in after &&
+      after[name] !== before[name];
+    const part = Object.keys(before).find(isChanged);
+    if (part === undefined) return;
+    throw new CaseFailure({
+      kind: durabilityCheck,
+      symptom: `changed ${part}`,
+      expected: `${part} as before: ${before[part]}`,
+      actual: `${this.scene.names[member]} has ${after[part]}`,
+      needsRepeat: false,
+    });
+  }
+
+  /** Returns the state of a member; undefined if one of the requests got no response. */
+  async read(member: number): Promise<Contents | undefined> {
+    const { scene } = this;
+    const has = (...names: Parameters<Scene['used']['has']>[0][]): boolean =>
+      !this.isKubernetes && [...names, 'calls' as const].some((name) => scene.used.has(name));
+    try {
+      return {
+        ...(await this.keys(member)),
+        ...(has('leases', 'expiry') && (await this.leases(member))),
+        ...(has('auth', 'users') && (await this.access(member))),
+        ...(has('alarms', 'quota') && (await this.alarms(member))),
+        ...(has('membership') && (await this.membership(member))),
+      };
+    } catch (error) {
+      if (error instanceof NoContents) return undefined;
+      throw error;
+    }
+  }
+
+  private async keys(member: number): Promise<Contents> {
+    const { cluster, sender, used } = this.scene;
+    const { client, namespace } = sender;
+    const request = mapFields(this.allKeys, namespace.toStore);
+    const reply = await this.scene.ask(member, (options) => client.send(request, options));
+    if (reply.type === 'rejected') return {};
+    if (reply.type !== 'served') throw new NoContents();
+    const textOf = (isLeased: boolean): string => {
+      const kvs = reply.value.kvs.filter(({ lease }) => (lease !== undefined) === isLeased);
+      return (
+        abbreviateHuge(withoutPadding(kvs.map((kv) => describeKv(kv, true)).join(', '))) ||
+        'no keys'
+      );
+    };
+    const keys = { keys: textOf(false), 'leased keys': textOf(true) };
+    if (this.isKubernetes) return keys;
+    const count = { ...backgroundKeys, countOnly: true };
+    const others =
+      (used.has('data') || used.has('load')) &&
+      (await this.get(member, (options) => client.range(count, options)));
+    // Two versions may hash the same data differently.
+    const hasHash = cluster.capabilities.has('hash') && cluster.versions === undefined;
+    const hash =
+      hasHash && (await this.get(member, (options) => client.hashKv(reply.revision, options)));
+    return {
+      ...keys,
+      revision: `revision ${reply.revision}`,
+      ...(others && { 'other keys': `${others.count} other keys` }),
+      // As in etcd's own check, two hashes are comparable only if they begin at the same revision.
+      ...(hash && { [`${HASH} from revision ${hash.compactRevision}`]: `the hash ${hash.hash}` }),
+    };
+  }
+
+  private async leases(member: number): Promise<Contents> {
+    const { client } = this.scene.sender;
+    const list = await this.get(member, (options) =>
+      client.call(LeaseService.leaseLeases, {}, options),
+    );
+    const texts: [string[], string[]] = [[], []];
+    for (const { ID } of list?.leases ?? []) {
+      const lease = await this.get(member, (options) =>
+        client.call(LeaseService.leaseTimeToLive, { ID, keys: true }, options),
+      );
+      const { grantedTTL = 0n, keys = [] } = lease ?? {};
+      texts[grantedTTL < LASTING_SECONDS ? 1 : 0].push(
+        `${ID} (${grantedTTL} s, ${keys.length} keys)`,
+      );
+    }
+    const [lasting, short] = texts.map((leases) => `the leases [${leases.sort().join(', ')}]`);
+    return { leases: lasting!, 'short leases': short! };
+  }
+
+  private async access(member: number): Promise<Contents> {
+    const { client } = this.scene.sender;
+    const { authStatus, userList, userGet, roleList, roleGet } = AuthService;
+    const status = await this.get(member, (options) => client.call(authStatus, {}, options));
+    const { users = [] } =
+      (await this.get(member, (options) => client.call(userList, {}, options))) ?? {};
+    const { roles = [] } =
+      (await this.get(member, (options) => client.call(roleList, {}, options))) ?? {};
+    const entries = await Promise.all([
+      ...users.map(async (name) => [
+        name,
+        await this.get(member, (options) => client.call(userGet, { name }, options)),
+      ]),
+      ...roles.map(async (role) => [
+        role,
+        await this.get(member, (options) => client.call(roleGet, { role }, options)),
+      ]),
+    ]);
+    return {
+      'users and roles': textOf(entries),
+      ...(status && { authentication: textOf(status) }),
+    };
+  }
+
+  private async alarms(member: number): Promise<Contents> {
+    const { alarms = [] } = (await this.alarmsAt(member)) ?? {};
+    const listOf = (isOwn: boolean): string =>
+      `the alarms [${alarms
+        .filter(({ memberID }) => (memberID === 0n) === isOwn)
+        .map(textOf)
+        .sort()
+        .join(', ')}]`;
+    return { alarms: listOf(true), 'raised alarms': listOf(false) };
+  }
+
+  private alarmsAt(member: number) {
+    const all = { action: 0, memberID: 0n, alarm: 0 };
+    return this.get(member, (options) =>
+      this.scene.sender.client.call(MaintenanceService.alarm, all, options),
+    );
+  }
+
+  private async membership(member: number): Promise<Contents> {
+    const list = await this.get(member, (options) =>
+      this.scene.sender.client.memberList({}, options),
+    );
+    const entries = list?.members.map(({ ID, peerURLs, isLearner }) =>
+      textOf({ ID, peerURLs, isLearner }),
+    );
+    return entries ? { members: entries.sort().join(', ') } : {};
+  }
+
+  /** Returns a response; undefined if the store rejects the request or does not support it. */
+  private async get<T extends object>(
+    member: number,
+    send: (options: RequestOptions) => Promise<RequestOutcome<T>>,
+  ): Promise<T | undefined> {
+    const reply = await this.scene.ask(member, send);
+    if (reply.type === 'served') return reply.value;
+    const isFinal = reply.type === 'rejected' ? reply.isCertain : 'isUnsupported' in reply;
+    if (isFinal) return undefined;
+    throw new NoContents();
+  }
+}
+
+function textOf(message: unknown): string {
+  return abbreviateHuge(describeFields(plainMessage(message, ['header']), true));
+}

@@ -1,0 +1,140 @@
+/** Gives each case its cluster: a new one, or its own keys and leases in a live cluster. */
+import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+
+import { clientOf } from '../../../storeClient';
+import type { MakeCluster } from '../../../stage';
+import { TargetError, type RunningCluster } from '../../../target';
+import type { TargetOptions } from '../../../targets/makeTarget';
+import { limitsOf, SECRET_FILE } from '../plan/flags';
+import type { Plan } from '../plan/plan';
+import { runCase, type CaseOptions, type CaseResult } from './runCase';
+import { Scene } from './scene';
+import { Sender } from './sender';
+
+export interface GroundOptions {
+  readonly makeCluster: MakeCluster;
+  /** The cluster that all cases share, if the run cannot start its own. */
+  readonly live: RunningCluster | undefined;
+  /** Whether a new cluster has keys of its own, which the reads of a case must not see. */
+  readonly hasOwnKeys: boolean;
+  /** The flags that every member has, whatever the plan says. */
+  readonly fixedFlags: readonly string[];
+  readonly isKubernetes: boolean;
+  /** Where the members keep their data and logs. */
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'> {
+  /** The responsive time after which something that should happen has failed. Default 20 s. */
+  readonly patienceMs?: number;
+  /** Where to keep the logs of the members if the case fails. Default: they are removed. */
+  readonly logDirectory?: string;
+}
+
+const PATIENCE_MS = 20_000;
+/** The keys of a case sort after all others, so that an open-ended range has only its own. */
+const PREFIX = 'test/';
+/** The random requests of `verify` use the lease ids below this one. */
+const FIRST_LEASE = 1n << 24n;
+
+/** Returns the options of the cheapest cluster that can run the plan. */
+export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
+  const has = (name: string): boolean => steps.some(({ f }) => f === name);
+  return {
+    memberCount: cluster.members,
+    electionMs: cluster.members === 1 ? 100 : 500,
+    cheapHashes: true,
+    partitions: has('partition'),
+    ...(has('power') && { disks: 'own' }),
+    ...(cluster.tls === true && { tls: true }),
+  };
+}
+
+export class Ground {
+  private caseCount = 0;
+
+  constructor(private readonly options: GroundOptions) {}
+
+  /** Runs a plan. Throws only if the run is stopped, or for a bug of ours. */
+  async run(plan: Plan, options: RunOptions): Promise<CaseResult> {
+    const { live, makeCluster, signal, hasOwnKeys } = this.options;
+    const number = ++this.caseCount;
+    if (live?.part !== undefined) {
+      const prefix = `${live.part.keyPrefix}explore/${number}/`;
+      return this.runOn(
+        live,
+        plan,
+        options,
+        prefix,
+        live.part.leaseRoot + FIRST_LEASE + 4n * BigInt(number),
+      );
+    }
+    const directory = join(this.options.directory, `case-${number}`);
+    const secretFile = resolve(directory, 'secret');
+    const flags = (plan.cluster.flags ?? []).map((flag) => flag.replace(SECRET_FILE, secretFile));
+    const hasOtherKeys =
+      plan.cluster.keys !== undefined || plan.steps.some((step) => 'isUnderLoad' in step);
+    try {
+      await mkdir(directory, { recursive: true });
+      await writeFile(secretFile, 'the key that signs tokens in this test');
+      const target = await makeCluster(directory, { ...clusterOptionsFor(plan), flags });
+      await using cluster = await target.start(signal);
+      const result = await this.runOn(
+        cluster,
+        plan,
+        options,
+        hasOwnKeys || hasOtherKeys ? PREFIX : '',
+      );
+      if (result.failure !== undefined && options.logDirectory)
+        await keepLogs(cluster, options.logDirectory);
+      return result;
+    } catch (error) {
+      if (!(error instanceof TargetError) || signal.aborted) throw error;
+      const counts = { answered: 0, compared: 0, denied: 0 };
+      const doubt = error.message.split('\n', 1)[0]!;
+      return { doubt, stepCount: 0, phase: 'steps', lines: [], used: new Set(), counts };
+    } finally {
+      await rm(directory, { recursive: true, force: true });
+    }
+  }
+
+  private async runOn(
+    cluster: RunningCluster,
+    plan: Plan,
+    options: RunOptions,
+    prefix: string,
+    leaseOffset = 0n,
+  ): Promise<CaseResult> {
+    const { live, isKubernetes, fixedFlags, signal } = this.options;
+    const isLive = live !== undefined;
+    const ownLimits = limitsOf([...fixedFlags, ...(plan.cluster.flags ?? [])]);
+    const limits = isLive ? { ...ownLimits, compactsItself: true, hasSmallQuota: true } : ownLimits;
+    const client = clientOf(cluster);
+    try {
+      const sender = new Sender(client, prefix, leaseOffset);
+      const scene = new Scene(cluster, sender, signal, options.patienceMs ?? PATIENCE_MS);
+      const hasGaps = isLive || isKubernetes;
+      const result = await runCase(plan, scene, {
+        ...options,
+        limits,
+        isLive,
+        isKubernetes,
+        hasGaps,
+      });
+      signal.throwIfAborted();
+      return result;
+    } finally {
+      client.close();
+    }
+  }
+}
+
+async function keepLogs(cluster: RunningCluster, directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true });
+  for (const { name } of cluster.members()) {
+    const log = cluster.log(name);
+    if (log !== undefined) await copyFile(log, join(directory, `${name}.log`));
+  }
+}

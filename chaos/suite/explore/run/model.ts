@@ -1,0 +1,191 @@
+/**
+ * Follows a case with the set of all states that explain the responses so far. A write without a
+ * response may take effect at any later time, concurrent requests take effect in any order that
+ * their times allow, and the short lease may expire at any time after its TTL.
+ *
+ * Invariant: a mismatch is reported only if no state explains it. If the set grows too large, the
+ * model gives up, and only the other checks remain.
+ */
+import { crc32 } from 'node:zlib';
+
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
+import { groupBy } from '../../../../src/basics/lists';
+import { isEtcdRequest, SHORT_LEASE, SHORT_TTL_SECONDS } from '../plan/plan';
+import { addsData, emptyState, mayWrite, outcomesOf } from './expected';
+import type { Call, Outcome, State } from './expected';
+import { differenceOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
+
+interface Candidate {
+  readonly state: State;
+  /** The writes without a response that have not taken effect yet. */
+  readonly pending: readonly Call[];
+}
+
+const PENDING_MAX = 4;
+const CANDIDATES_MAX = 300;
+/** Other clients cannot reach a revision this far ahead during a case. */
+const FAR_AHEAD = 1_000_000;
+
+const expiry: Call = {
+  request: { f: 'leaseRevoke', value: { lease: SHORT_LEASE } },
+  user: ROOT_ROLE,
+};
+
+export class Model {
+  /** Whether the model still follows the store. */
+  isOn = true;
+  hasGaps: boolean;
+  /** How many responses were compared. */
+  comparedCount = 0;
+  private candidates: readonly Candidate[] = [{ state: emptyState(), pending: [] }];
+  private newestRevision = 1;
+  private expiryMs = Infinity;
+
+  constructor(readonly options: ModelOptions) {
+    this.hasGaps = options.hasGaps;
+  }
+
+  get states(): readonly State[] {
+    return this.candidates.map(({ state }) => state);
+  }
+
+  /** Converts a revision of a plan, which may count back from the newest one. */
+  revisionFor(planned: number): number {
+    if (!this.hasGaps)
+      return planned > 0 ? planned : Math.max(1, this.newestRevision + 1 + planned);
+    const { events } = this.states[0]!.kv;
+    const own = [...events.keys()].filter((at) => at === 1 || events[at]!.length > 0);
+    return planned > 0 ? (own[planned - 1] ?? FAR_AHEAD + planned) : (own.at(planned) ?? 1);
+  }
+
+  /** Takes exchanges that overlap in time, and returns one that no order of them explains. */
+  observe(exchanges: readonly Exchange[]): Mismatch | undefined {
+    for (const exchange of exchanges) this.prepareFor(exchange, exchanges.length > 1);
+    if (!this.isOn) return undefined;
+    const answered = exchanges.filter(
+      ({ reply }) => reply.type !== 'lost' && reply.type !== 'void',
+    );
+    let orders = this.candidates.map((candidate) => ({ candidate, left: answered }));
+    for (let depth = 0; depth < answered.length; depth++) {
+      const next = orders.flatMap(({ candidate, left }) =>
+        firstAmong(left).flatMap((exchange) =>
+          this.after(candidate, exchange).map((after) => {
+            return { candidate: after, left: left.filter((other) => other !== exchange) };
+          }),
+        ),
+      );
+      if (next.length === 0) {
+        const { candidate, left } = orders[0]!;
+        const exchange = firstAmong(left)[0]!;
+        return { exchange, expected: this.outcomes(candidate.state, exchange)[0]! };
+      }
+      const keyOfOrder = ({ candidate, left }: (typeof next)[number]): string =>
+        keyOf(candidate) + String(left.map((one) => answered.indexOf(one)));
+      orders = distinct(next, keyOfOrder);
+      if (orders.length > CANDIDATES_MAX) return void (this.isOn = false);
+    }
+    this.candidates = orders.map(({ candidate }) => candidate);
+    this.comparedCount += answered.length;
+    return undefined;
+  }
+
+  private prepareFor(exchange: Exchange, isConcurrent: boolean): void {
+    const { request, user, reply, startMs } = exchange;
+    if (reply.type === 'served' && isEtcdRequest(request))
+      this.newestRevision = Math.max(this.newestRevision, reply.revision);
+    // A raw call, such as one for a lock, may write even if it fails.
+    if (request.f === 'call') this.isOn = false;
+    if (reply.type === 'void' || reply.type === 'rejected' || !mayWrite(request)) return;
+    if (request.f === 'leaseGrant' && request.value.lease === SHORT_LEASE)
+      this.expiryMs = Math.min(this.expiryMs, startMs + SHORT_TTL_SECONDS * 1_000);
+    if (reply.type === 'lost') {
+      this.candidates = this.candidates.map(({ state, pending }) => {
+        return { state, pending: [...pending, { request, user }] };
+      });
+    }
+    // With gaps, only its own response tells the revision of a write.
+    const hasRevision =
+      reply.type === 'served' &&
+      (request.f !== 'leaseRevoke' || (!isConcurrent && reply.revision > 0));
+    const hasManyPending = this.candidates.some(({ pending }) => pending.length > PENDING_MAX);
+    if (hasManyPending || (this.hasGaps && !hasRevision)) this.isOn = false;
+  }
+
+  /** Other clients are about to write. */
+  beginGaps(): void {
+    this.hasGaps = true;
+    if (!this.isSettled) this.isOn = false;
+  }
+
+  /** Whether the state can change only by a further request. */
+  get isSettled(): boolean {
+    return (
+      this.expiryMs === Infinity && this.candidates.every(({ pending }) => pending.length === 0)
+    );
+  }
+
+  /** Returns the candidates in which the exchange comes next, after any pending writes. */
+  private after(from: Candidate, exchange: Exchange): readonly Candidate[] {
+    const canExpire = exchange.endMs >= this.expiryMs;
+    if (canExpire && this.hasGaps) {
+      this.isOn = false;
+      return [from];
+    }
+    const reachable = [from];
+    for (const { state, pending } of reachable) {
+      const spontaneous = canExpire && state.kv.leases.has(SHORT_LEASE) ? [expiry] : [];
+      for (const call of [...pending, ...spontaneous]) {
+        const { state: changed } = outcomesOf(state, call, this.options.limits)[0]!;
+        const left = pending.filter((other) => other !== call);
+        if (changed !== state) reachable.push({ state: changed, pending: left });
+      }
+    }
+    return reachable.flatMap(({ state, pending }) =>
+      this.statesAfter(state, exchange).map((after) => ({ state: after, pending })),
+    );
+  }
+
+  private statesAfter(state: State, exchange: Exchange): readonly State[] {
+    const { request, reply } = exchange;
+    const outcomes = this.outcomes(state, exchange);
+    const { hasSmallQuota } = this.options.limits;
+    // The write that exceeds the quota gets this error too, although it takes effect.
+    if (reply.type === 'full' && addsData(request) && hasSmallQuota)
+      return [state, outcomes[0]!.state];
+    return outcomes
+      .filter((outcome) => differenceOf(exchange, outcome, this) === undefined)
+      .map((outcome) => outcome.state);
+  }
+
+  private outcomes(state: State, exchange: Exchange): readonly Outcome[] {
+    const { limits } = this.options;
+    const outcomes = outcomesOf(state, exchange, limits);
+    const isWrite = outcomes[0]!.state.kv.revision > state.kv.revision;
+    if (!this.hasGaps || !isWrite || exchange.reply.type !== 'served') return outcomes;
+    const skipped = Math.min(exchange.reply.revision - 1, FAR_AHEAD);
+    return outcomesOf({ ...state, kv: state.kv.copy(skipped) }, exchange, limits);
+  }
+}
+
+/** Returns the exchanges that began before any of the others had ended. */
+function firstAmong(exchanges: readonly Exchange[]): readonly Exchange[] {
+  return exchanges.filter(({ startMs }) => exchanges.every(({ endMs }) => startMs <= endMs));
+}
+
+/** The checksum of each revision's events, whose values may be large. */
+const checksums = new WeakMap<object, number>();
+
+function keyOf({ state: { kv, rules, passwords, alarms }, pending }: Candidate): string {
+  const checksumOf = (item: object): number => {
+    if (!checksums.has(item)) checksums.set(item, crc32(JSON.stringify(item)));
+    return checksums.get(item)!;
+  };
+  const keys = [kv.events.map(checksumOf), kv.compacted, [...kv.leases].sort()];
+  const access = [rules.isEnabled, [...rules.rolesByUser], [...rules.grantsByRole], passwords];
+  return JSON.stringify([keys, access, alarms, pending.map(checksumOf)]);
+}
+
+function distinct<T>(items: readonly T[], keyOfItem: (item: T) => string): T[] {
+  if (items.length === 1) return [...items];
+  return [...groupBy(items, keyOfItem).values()].map(([first]) => first!);
+}

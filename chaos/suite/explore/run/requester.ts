@@ -1,0 +1,202 @@
+/** Sends the requests of a case after their preconditions, and gives the replies to the model. */
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
+import { mapFields } from '../../../../src/history';
+import { FILLED_KEY, isEtcdRequest, requestOf } from '../plan/plan';
+import type { Request, RequestStep, Step } from '../plan/plan';
+import { preconditionsOf } from '../plan/preconditions';
+import { describePlanned } from '../plan/traits';
+import { mayWrite } from './expected';
+import { CaseFailure, kinds, type Failure } from './failure';
+import type { Members } from './members';
+import type { Model } from './model';
+import { describeReply, failureOfMismatch, type Exchange } from './responses';
+import { REQUEST_MS, type Scene } from './scene';
+import type { Reply } from './sender';
+import type { Watches } from './watches';
+
+/** A request with the member that gets it. */
+export interface Addressed {
+  readonly step: RequestStep & Pick<Step, 'afterMs'>;
+  readonly member: number;
+}
+
+interface Sent extends Exchange, Addressed {
+  /** The reply itself. `reply` is void in its place if it proves nothing. */
+  readonly actual: Reply;
+}
+
+/** The timeout at a member that cannot be expected to respond. */
+const DOUBTFUL_MS = 300;
+/** Only this many requests go to members under one fault, as each may take effect much later. */
+const DOUBTFUL_REQUESTS_MAX = 2;
+/** The timeouts of the attempts at a member that should respond. */
+const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, 4 * REQUEST_MS];
+const FILL_PUTS_MAX = 80;
+
+export class Requester {
+  /** The requests that got a response, and those of them that were denied. */
+  readonly counts = { answered: 0, denied: 0 };
+  /** Whether some write may still take effect. */
+  hasLostWrite = false;
+  /** The users and leases that have been created for a step. */
+  readonly created = new Set<string>();
+  private doubtfulCount = 0;
+  private hasUnsettledWrite = true;
+
+  /** `isKnown` says whether a failure is a known defect, which should not end the case. */
+  constructor(
+    private readonly scene: Scene,
+    private readonly members: Members,
+    private readonly model: Model,
+    private readonly watches: Watches,
+    private readonly isKnown: (failure: Failure) => boolean,
+  ) {}
+
+  /** Chooses the member for a step, and creates its users and leases if this is their first use. */
+  async prepare(step: RequestStep): Promise<Addressed> {
+    const { members } = this;
+    let member = await members.present(step.member);
+    if (members.faults.size === 0) this.doubtfulCount = 0;
+    else if (!members.serving.includes(member) && ++this.doubtfulCount > DOUBTFUL_REQUESTS_MAX) {
+      if (members.serving.length === 0) await members.recover();
+      else member = members.serving[0]!;
+    }
+    for (const [name, requests] of preconditionsOf(step)) {
+      if (this.created.has(name)) continue;
+      if (members.serving.length === 0) await members.recover();
+      this.created.add(name);
+      for (const request of requests)
+        await this.sendAlone({ step: request, member: members.serving[0]! });
+    }
+    return { step, member };
+  }
+
+  /** Sends a request, and repeats it if a healthy member gives no response. */
+  async sendAlone(addressed: Addressed, isQuiet = false): Promise<Reply> {
+    const { scene, members } = this;
+    const { step, member } = addressed;
+    // A raw call may wait for a lock, and a physical compaction lasts as long as the flags make it.
+    const mayBlock = step.f === 'call' || (step.f === 'compact' && step.value.physical === true);
+    const isDue = members.serving.includes(member) && step.cancelMs === undefined && !mayBlock;
+    for (const [attempt, timeoutMs] of attemptsMs.entries()) {
+      const isLocal = isAnsweredLocally(step);
+      if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
+        await this.settle();
+      const sent = await this.send(addressed, timeoutMs, true);
+      const { actual } = sent;
+      const hasResult =
+        !isDue || !['lost', 'void'].includes(actual.type) || 'isUnsupported' in actual;
+      this.check([sent], isQuiet && hasResult);
+      if (hasResult) return actual;
+      scene.assertAlive();
+    }
+    await this.settle();
+    const failure = {
+      kind: kinds.broken,
+      symptom: `no ${step.f}`,
+      expected: 'a response',
+      step,
+      sent: requestOf(step),
+    };
+    const actual = `${attemptsMs.length} attempts in a row got no result`;
+    throw new CaseFailure({ ...failure, actual, needsRepeat: true, dependsOnRequest: true });
+  }
+
+  /** Sends requests that overlap each other, or `beside`, which is any other work. */
+  async sendTogether(all: readonly Addressed[], beside: () => Promise<void>): Promise<void> {
+    const sending = all.map(async (addressed) => {
+      if (addressed.step.afterMs) await this.scene.sleep(addressed.step.afterMs);
+      return this.send(addressed, REQUEST_MS / 2, false);
+    });
+    const [work] = await Promise.allSettled([beside(), ...sending]);
+    this.check(await Promise.all(sending), false);
+    if (work.status === 'rejected') throw work.reason;
+  }
+
+  /** Overwrites one key with large values until the store is out of space. */
+  async fill(): Promise<void> {
+    const { scene, members } = this;
+    const { requestBytes, hasSmallQuota, quotaBytes } = this.model.options.limits;
+    if (!hasSmallQuota) return;
+    if (members.serving.length === 0) await members.recover();
+    const padding = Math.min(60_000, requestBytes - 1_000);
+    const step = { f: 'put', key: FILLED_KEY, value: { value: '' }, padding } as const;
+    for (let count = 1; count <= FILL_PUTS_MAX; count++) {
+      const reply = await this.sendAlone({ step, member: members.serving[0]! }, true);
+      if (reply.type !== 'served')
+        return void scene.lines.push(
+          `${count} puts of ${padding} bytes; the last -> ${describeReply(reply)}`,
+        );
+      // etcd measures its database only when it commits, every 100 ms.
+      if (count * padding > quotaBytes) await scene.sleep(60);
+    }
+    scene.lines.push(`${FILL_PUTS_MAX} puts of ${padding} bytes`);
+  }
+
+  private async settle(): Promise<void> {
+    await this.members.settle();
+    this.hasUnsettledWrite = false;
+  }
+
+  private async send(addressed: Addressed, usualMs: number, isAlone: boolean): Promise<Sent> {
+    const { scene, members, model } = this;
+    const { step, member } = addressed;
+    const { user = ROOT_ROLE } = step;
+    const planned = requestOf(step);
+    const hasRevisions = isEtcdRequest(planned) || planned.f === 'watch';
+    const request = hasRevisions
+      ? mapFields(planned, { revision: (at) => model.revisionFor(at) })
+      : planned;
+    const isServing = members.serving.includes(member);
+    const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
+    const startMs = performance.now();
+    const actual = await (request.f === 'watch'
+      ? this.watches.open(request, user, member, timeoutMs)
+      : scene.sender.send({ request, user }, member, timeoutMs));
+    const isCalm = isServing && isAlone;
+    let reply = actual;
+    if (actual.type === 'rejected' && !actual.isCertain && (!isCalm || step.cancelMs))
+      reply = { type: 'lost', error: actual.error };
+    // A member that is behind, or that others change meanwhile, judges by an outdated state.
+    else if (
+      !isCalm &&
+      (isAnsweredLocally(request) || (actual.type === 'rejected' && actual.isDenial))
+    )
+      reply = { type: 'void', error: '' };
+    if (actual.type !== 'lost' && actual.type !== 'void') this.counts.answered += 1;
+    if (actual.type === 'rejected' && actual.isDenial) this.counts.denied += 1;
+    this.hasUnsettledWrite ||= mayWrite(request);
+    this.hasLostWrite ||= mayWrite(request) && reply.type === 'lost';
+    return { ...addressed, request, user, reply, actual, startMs, endMs: performance.now() };
+  }
+
+  private check(all: readonly Sent[], isQuiet: boolean): void {
+    const { scene, model } = this;
+    const mismatch = model.observe(all);
+    if (!isQuiet || mismatch !== undefined)
+      scene.lines.push(...all.map((sent) => this.describe(sent, all[0]!)));
+    if (mismatch === undefined) return;
+    const { step, request } = mismatch.exchange as Sent;
+    const failure = { ...failureOfMismatch(mismatch, model), step, sent: request };
+    if (!this.isKnown(failure)) throw new CaseFailure(failure);
+    // After a wrong response to a read, the state is still known.
+    if (all.length > 1 || mayWrite(request) || failure.dependsOnRequest !== true)
+      model.isOn = false;
+  }
+
+  private describe({ step, member, request, actual, startMs }: Sent, first: Sent): string {
+    const { user, cancelMs, afterMs } = step;
+    const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
+    const start = afterMs === undefined && startMs === first.startMs ? '' : ', meanwhile';
+    const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
+    const where = `${this.scene.names[member]}${sender}${start}${end}`;
+    return `${where}: ${describePlanned(request)} -> ${describeReply(actual)}`;
+  }
+}
+
+/** Whether a member responds from its own state, without asking the others if that is current. */
+function isAnsweredLocally(request: Request): boolean {
+  if (request.f === 'range') return request.value.serializable === true;
+  if (request.f === 'login' || request.f === 'leaseKeepAlive') return true;
+  return !mayWrite(request) && !['rangeStream', 'txn', 'scan'].includes(request.f);
+}

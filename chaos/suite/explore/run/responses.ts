@@ -1,0 +1,129 @@
+/** Compares a reply with an outcome of the model, and says what kind of defect a difference is. */
+import { findingKinds, type FindingKind } from '../../../../models';
+import { describeOutput } from '../../../../models/etcd/etcdDescribe';
+import { canonicalJson } from '../../../../models/oracle/canonicalJson';
+import { kvsOf, type EtcdKeyValue, type EtcdOutput } from '../../../../src/history';
+import { responsesCheck } from '../../requests/checks';
+import { mismatchIn } from '../../requests/comparison';
+import { wronglyAccepted, wronglyRejected } from '../../requests/findings';
+import type { Limits } from '../plan/flags';
+import type { Request } from '../plan/plan';
+import { withoutPadding } from '../plan/traits';
+import type { Call, Outcome } from './expected';
+import { kinds, type Failure } from './failure';
+import type { Reply } from './sender';
+
+export interface Exchange extends Call {
+  readonly reply: Reply;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** An exchange that no state explains, with its usual outcome if no pending write took effect. */
+export interface Mismatch {
+  readonly exchange: Exchange;
+  readonly expected: Outcome;
+}
+
+export interface ModelOptions {
+  readonly limits: Limits;
+  readonly isKubernetes: boolean;
+  /** Whether revisions may be skipped, as they are when other clients write. */
+  readonly hasGaps: boolean;
+}
+
+interface Settings {
+  readonly hasGaps: boolean;
+  readonly options: ModelOptions;
+}
+
+const keyRequests: readonly Request['f'][] = ['range', 'rangeStream', 'put', 'delete', 'txn'];
+
+/** Returns a short name of the difference, or undefined if the outcome explains the reply. */
+export function differenceOf(
+  { request, reply }: Exchange,
+  { state, rejection, value }: Outcome,
+  { hasGaps, options }: Settings,
+): string | undefined {
+  if (reply.type === 'full') return rejection ? undefined : 'rejected for lack of space';
+  if (reply.type === 'rejected') {
+    if (rejection !== undefined) return undefined;
+    return reply.isDenial ? 'denied' : 'rejected';
+  }
+  if (reply.type !== 'served') return undefined;
+  if (rejection !== undefined) return `served despite ${rejection.ground}`;
+  if (value === undefined) return undefined;
+  if (!keyRequests.includes(request.f)) {
+    // A store may grant a longer TTL than was requested.
+    const [wanted, got] = [value, reply.value].map((one) =>
+      canonicalJson({ ...one, ttlSeconds: 0 }),
+    );
+    return wanted === got ? undefined : 'response';
+  }
+  const isHeaderRight = hasGaps
+    ? reply.revision >= state.kv.revision || (options.isKubernetes && request.f === 'range')
+    : reply.revision === state.kv.revision;
+  if (!isHeaderRight) return 'revision';
+  const [expected, actual] = [value, reply.value].map((output) =>
+    options.isKubernetes ? asKubernetesReads(output as EtcdOutput) : output,
+  );
+  const step = request.f === 'rangeStream' ? { ...request, f: 'range' } : request;
+  return mismatchIn(step as never, expected as never, actual as never, new Set());
+}
+
+export function objectOf({ key, value, mod }: EtcdKeyValue): EtcdKeyValue {
+  return { key, value, mod };
+}
+
+/** Keeps only the fields of a response that a Kubernetes API server reads. */
+function asKubernetesReads(output: EtcdOutput): object {
+  if ('kvs' in output) return { ...output, kvs: output.kvs.map(objectOf) };
+  if (!('results' in output)) return output;
+  const { succeeded, results } = output;
+  return { succeeded, kvs: succeeded ? [] : kvsOf(results[0]).map(objectOf) };
+}
+
+export function describeReply(reply: Reply): string {
+  if (reply.type === 'served') return withoutPadding(describeOutput(reply.value, true));
+  const outcome = reply.type === 'lost' || reply.type === 'void' ? 'no result' : 'rejected';
+  return `${outcome} (${reply.error})`;
+}
+
+function kindOf(difference: string, { reply }: Exchange, { state }: Outcome): FindingKind {
+  if (difference === 'served despite permissions') return kinds.unauthorized;
+  if (difference.startsWith('served')) return wronglyAccepted;
+  if (difference === 'denied') return kinds.denied;
+  if (difference.startsWith('rejected')) return wronglyRejected;
+  if (difference === 'version') return findingKinds.versions;
+  if (difference !== 'revision' || reply.type !== 'served') return responsesCheck;
+  return reply.revision < state.kv.revision - 1
+    ? findingKinds.revisionsBack
+    : findingKinds.counting;
+}
+
+/** Returns the name of a request as the store sees it. */
+export function nameOfRequest(request: Request): string {
+  if (request.f !== 'scan') return request.f;
+  return request.value.times === 1 ? 'range' : 'txn';
+}
+
+export function failureOfMismatch({ exchange, expected }: Mismatch, model: Settings): Failure {
+  const { request, reply } = exchange;
+  const difference = differenceOf(exchange, expected, model) ?? 'order';
+  const { rejection, value, state } = expected;
+  const isRevision = difference === 'revision' && reply.type === 'served';
+  const response = value === undefined ? 'a response' : describeOutput(value, true);
+  const kind = kindOf(difference, exchange, expected);
+  const isGeneral = isRevision || difference === 'version';
+  return {
+    kind,
+    symptom: isGeneral ? kind.kind : `${difference} of ${nameOfRequest(request)}`,
+    expected: isRevision
+      ? `revision ${state.kv.revision}`
+      : withoutPadding(rejection ? `rejected (${rejection.text})` : response),
+    actual: isRevision ? `revision ${reply.revision}` : describeReply(reply),
+    // An election can cause a rejection, or a wrong answer from a member's own memory of leases.
+    needsRepeat: reply.type !== 'served' || request.f.startsWith('lease'),
+    dependsOnRequest: !isGeneral,
+  };
+}

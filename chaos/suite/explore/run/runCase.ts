@@ -1,0 +1,389 @@
+/**
+ * Runs one plan on a cluster. After the steps, it heals all faults and checks the whole store: the
+ * model's state at every member, the watches, the agreement of the members, the history rules, and
+ * that every feature still works.
+ */
+import { findingKinds, judgeRules } from '../../../../models';
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
+import { canonicalJson } from '../../../../models/oracle/canonicalJson';
+import { rangeOfAllKeys } from '../../../../models/oracle/requests';
+import { isInternalError } from '../../../../src/basics/internalError';
+import { HistoryRecorder, op, type RangeOutput, type RequestOf } from '../../../../src/history';
+import { counterexampleOf } from '../../../checks/ruleCheckResult';
+import { scriptRules } from '../../../stage/recordings';
+import { RequestLog } from '../../../stage/requestLog';
+import { readOwnKeys } from '../../requests/steps';
+import type { FeatureName } from '../plan/features';
+import { nameOfFlag } from '../plan/flags';
+import { isFault, isRequest, membershipChanges } from '../plan/plan';
+import type {
+  ClusterStep,
+  FaultStep,
+  MembershipChange,
+  Plan,
+  RequestStep,
+  Step,
+} from '../plan/plan';
+import { objectList } from '../plan/requests';
+import {
+  describeCluster,
+  describePlanned,
+  featuresOfCluster,
+  featuresOfStep,
+} from '../plan/traits';
+import { Background } from './background';
+import { ContentsReader } from './contents';
+import { CaseFailure, isAboutPermissions, type Failure } from './failure';
+import { Members } from './members';
+import { Membership } from './membership';
+import { Model } from './model';
+import { Probes } from './probes';
+import { Requester, type Addressed } from './requester';
+import { describeReply, objectOf, type ModelOptions } from './responses';
+import { REQUEST_MS, type Scene } from './scene';
+import { failureOfWatch } from './watchEvents';
+import { Watches } from './watches';
+
+export type Phase = 'steps' | 'checks' | 'probes';
+
+export interface CaseOptions extends ModelOptions {
+  /** Whether other clients use the store. Only the model can then check it. */
+  readonly isLive: boolean;
+  /** Whether a failure is a known defect. The case then goes on, if it can. */
+  readonly isKnown: (failure: Failure, used: ReadonlySet<FeatureName>) => boolean;
+  /** The phase of the failure that is sought. Later ones are left out. Default: none is. */
+  readonly lastPhase?: Phase;
+}
+
+export interface CaseResult {
+  readonly failure?: Failure;
+  /** Why the case ended without a verdict. */
+  readonly doubt?: string;
+  /** How many steps were begun. */
+  readonly stepCount: number;
+  /** The phase in which the case ended. */
+  readonly phase: Phase;
+  readonly lines: readonly string[];
+  readonly used: ReadonlySet<FeatureName>;
+  readonly counts: {
+    readonly answered: number;
+    readonly compared: number;
+    readonly denied: number;
+  };
+}
+
+/** A member may respond just before it exits. */
+const EXIT_DELAY_MS = 150;
+const PAST_READS = 4;
+const GROUP_STEPS_MAX = 4;
+
+export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
+  using watches = new Watches(scene);
+  return await new Case(plan, scene, watches, options).run();
+}
+
+class Case {
+  private readonly model: Model;
+  private readonly members: Members;
+  private readonly membership: Membership;
+  private readonly requester: Requester;
+  private readonly contents: ContentsReader;
+  private readonly background: Background;
+  private readonly recorder = new HistoryRecorder({
+    clock: () => performance.now() * 1e6,
+    meta: { judge: { rules: scriptRules } },
+  });
+  private readonly allKeys: RequestOf<'range'>;
+  private stepCount = 0;
+  private phase: Phase = 'steps';
+
+  constructor(
+    private readonly plan: Plan,
+    private readonly scene: Scene,
+    private readonly watches: Watches,
+    private readonly options: CaseOptions,
+  ) {
+    this.allKeys = options.isKubernetes
+      ? objectList
+      : options.isLive
+        ? readOwnKeys
+        : rangeOfAllKeys;
+    this.model = new Model(options);
+    this.members = new Members(scene);
+    this.membership = new Membership(scene, this.members);
+    this.requester = new Requester(scene, this.members, this.model, watches, (one) =>
+      this.isKnown(one),
+    );
+    this.contents = new ContentsReader(scene, this.allKeys, options.isKubernetes);
+    this.background = new Background(scene);
+  }
+
+  async run(): Promise<CaseResult> {
+    const { scene, plan } = this;
+    let ending: Pick<CaseResult, 'failure' | 'doubt'> = {};
+    scene.lines.push(describeCluster(plan.cluster));
+    for (const name of featuresOfCluster(plan.cluster)) scene.used.add(name);
+    try {
+      await this.begin();
+      while (this.stepCount < plan.steps.length) await this.runGroup();
+      await this.checkAll();
+    } catch (error) {
+      ending = await this.endingOf(error as Error);
+    }
+    const counts = { ...this.requester.counts, compared: this.model.comparedCount };
+    const { stepCount, phase } = this;
+    return { ...ending, stepCount, phase, lines: scene.lines, used: scene.used, counts };
+  }
+
+  private isKnown(failure: Failure): boolean {
+    return this.options.isKnown(failure, this.scene.used);
+  }
+
+  private async begin(): Promise<void> {
+    const { scene } = this;
+    const { client } = scene.sender;
+    await this.members.begin();
+    await this.background.fill(this.plan.cluster.keys ?? 0, this.options.limits.txnOps);
+    const reply = await scene.ask(0, (options) =>
+      client.range({ key: client.healthKey }, { ...options, timeoutMs: scene.patienceMs }),
+    );
+    if (reply.type !== 'served') throw new Error(`the first read failed: ${reply.error}`);
+    scene.sender.startAt(reply.revision);
+    new RequestLog().observe(client, this.recorder, scene.names);
+  }
+
+  /** Runs the next step, and those that overlap it. At most one of them is not a request. */
+  private async runGroup(): Promise<void> {
+    const { requester, scene } = this;
+    const group: Step[] = [];
+    for (const step of this.plan.steps.slice(this.stepCount)) {
+      const canJoin =
+        canOverlap(step) &&
+        group.every((one) => canOverlap(one) && (isRequest(one) || isRequest(step)));
+      if (
+        group.length > 0 &&
+        (step.afterMs === undefined || !canJoin || group.length === GROUP_STEPS_MAX)
+      )
+        break;
+      group.push(step);
+    }
+    this.stepCount += group.length;
+    const features = group.flatMap(featuresOfStep);
+    for (const name of features)
+      if (name !== 'concurrency' || group.length > 1) scene.used.add(name);
+    const requests: Addressed[] = [];
+    for (const step of group) if (isRequest(step)) requests.push(await requester.prepare(step));
+    const other = group.find((step) => !isRequest(step)) as
+      | (ClusterStep & Pick<Step, 'afterMs'>)
+      | undefined;
+    if (group.length > 1) {
+      await requester.sendTogether(requests, async () => {
+        if (other !== undefined)
+          await scene.sleep(other.afterMs ?? 0).then(() => this.act(other, false));
+      });
+    } else if (other === undefined) await requester.sendAlone(requests[0]!);
+    else await this.act(other, true);
+    scene.assertAlive();
+  }
+
+  private async act(step: ClusterStep, isAlone: boolean): Promise<void> {
+    const { members, scene, watches } = this;
+    if (isFault(step)) return this.inject(step, isAlone);
+    switch (step.f) {
+      case 'recover':
+        return this.recover(step);
+      case 'lead':
+        return members.lead(await members.chosen(step.member));
+      case 'wait':
+        scene.lines.push(`wait ${step.ms} ms`);
+        return scene.sleep(step.ms);
+      case 'fill':
+        return this.requester.fill();
+      case 'progress':
+        if (watches.all.length > 0) scene.lines.push('request progress on every watch stream');
+        return watches.requestProgress();
+      case 'unwatch': {
+        const watch = watches.unwatch();
+        return void (watch && scene.lines.push(`cancel: ${describePlanned(watch.request)}`));
+      }
+      default:
+        return this.membership.change(
+          step.f satisfies MembershipChange,
+          await members.chosen(step.member),
+        );
+    }
+  }
+
+  /** Injects a fault. If the next step heals it, the members must come back with the same state. */
+  private async inject(step: FaultStep, isAlone: boolean): Promise<void> {
+    const { members, model, contents } = this;
+    const targets =
+      step.member === 'all'
+        ? members.withRole('voter', 'learner')
+        : [await members.present(step.member)];
+    const next = this.plan.steps[this.stepCount] ?? { f: 'recover' };
+    const isQuiet = isAlone && !step.isUnderLoad && !this.requester.hasLostWrite && !model.hasGaps;
+    const witness = targets.find((member) => members.serving.includes(member));
+    const isRestart = next.f === 'recover' && isQuiet && witness !== undefined;
+    const before = isRestart ? await contents.read(witness) : undefined;
+    if (step.isUnderLoad && members.serving.length > 0) {
+      model.beginGaps();
+      await this.background.underLoad(members.serving, () => members.inject(step.f, targets));
+    } else await members.inject(step.f, targets);
+    if (before === undefined) return next.f === 'recover' ? undefined : members.settle();
+    this.stepCount = Math.min(this.stepCount + 1, this.plan.steps.length);
+    await this.recover(next as { readonly f: 'recover' });
+    await contents.assertUnchanged(before, witness!);
+  }
+
+  private async recover({ bySnapshot }: Extract<ClusterStep, { f: 'recover' }>): Promise<void> {
+    const hasShortLog = (this.plan.cluster.flags ?? [])
+      .map(nameOfFlag)
+      .includes('--snapshot-catchup-entries');
+    if (bySnapshot) await this.members.settle();
+    await this.members.recover(bySnapshot ? { hasShortLog } : undefined);
+  }
+
+  private async checkAll(): Promise<void> {
+    const { members, membership, scene, options } = this;
+    await members.recover();
+    if (options.lastPhase === 'steps' && !options.isLive) return scene.sleep(EXIT_DELAY_MS);
+    this.phase = 'checks';
+    if (this.plan.steps.some(({ f }) => (membershipChanges as readonly string[]).includes(f))) {
+      await membership.expectRoles();
+      for (const learner of members.withRole('learner')) await membership.promote(learner);
+    }
+    for (const read of this.finalReads())
+      if (this.model.isOn) await this.requester.sendAlone(read, true);
+    if (this.model.isOn) await this.checkWatches();
+    if (options.isLive) return this.revokeLeases();
+    await this.contents.assertAgreement(members.serving);
+    await this.background.assertKept(members.serving[0]!);
+    if (!options.isKubernetes) this.checkRules();
+    if (options.lastPhase === 'checks') return scene.sleep(EXIT_DELAY_MS);
+    this.phase = 'probes';
+    await new Probes(scene, members, this.watches, options.limits.hasSmallQuota).run();
+    scene.assertAlive();
+  }
+
+  /** Returns the requests that show the whole state of the model, and each user's rights. */
+  private finalReads(): readonly Addressed[] {
+    const { allKeys, members } = this;
+    const names = [...this.requester.created];
+    const users = names.filter((name) => !/^\d+$/.test(name) && name !== ROOT_ROLE);
+    const leases = names.filter((name) => /^\d+$/.test(name));
+    const atEach: readonly RequestStep[] = [
+      allKeys,
+      ...(leases.length > 0 && !this.options.isLive
+        ? [{ f: 'leaseLeases', value: {} } as const]
+        : []),
+      ...(this.scene.used.has('auth') ? users : []).flatMap((user) =>
+        ['a', 'b', 'c'].map((key) => ({ ...op.range(key), user })),
+      ),
+    ];
+    const once: readonly RequestStep[] = [
+      ...Array.from({ length: PAST_READS }, (_, i) =>
+        op.range(allKeys.key, { ...allKeys.value, revision: -2 - i }),
+      ),
+      ...leases.map((lease) => ({ f: 'leaseTimeToLive', value: { lease, keys: true } }) as const),
+      ...users.flatMap((name) =>
+        (['userGet', 'roleGet'] as const).map((f) => ({ f, value: { name } })),
+      ),
+    ];
+    const last =
+      [...members.recovered].findLast((one) => members.serving.includes(one)) ??
+      members.serving[0]!;
+    return [
+      ...members.serving.flatMap((member) => atEach.map((step) => ({ step, member }))),
+      ...once.map((step) => ({ step, member: last })),
+    ];
+  }
+
+  private async checkWatches(): Promise<void> {
+    const { scene, model } = this;
+    for (const watch of this.watches.all) {
+      const isLate = (): string | undefined =>
+        failureOfWatch(watch, model)?.isTimeout ? 'late' : undefined;
+      await scene.problemAfterWait(isLate, scene.patienceMs / 2);
+      const failure = failureOfWatch(watch, model);
+      const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
+      if (failure !== undefined && !this.isKnown(failure))
+        throw new CaseFailure({ ...failure, actual });
+    }
+  }
+
+  private checkRules(): void {
+    for (const { check, rule, violation } of judgeRules(this.recorder.history(), {
+      findsCauses: false,
+    })) {
+      if (violation === undefined) continue;
+      const { kind = check, message: actual, expected = check.title } = violation;
+      const failure = { kind, symptom: `rule ${rule}`, actual, expected, needsRepeat: false };
+      if (this.isKnown(failure)) continue;
+      this.scene.lines.push(...counterexampleOf(violation, '').lines);
+      throw new CaseFailure(failure);
+    }
+  }
+
+  private async revokeLeases(): Promise<void> {
+    for (const lease of this.requester.created) {
+      const request = { f: 'leaseRevoke', value: { lease } } as const;
+      await this.scene.sender.send({ request, user: ROOT_ROLE }, 0, REQUEST_MS);
+    }
+  }
+
+  /** Looks for the cause of an error: a crash explains any other, and a divergence most. */
+  private async endingOf(error: Error): Promise<Pick<CaseResult, 'failure' | 'doubt'>> {
+    const { scene, members } = this;
+    if (isInternalError(error)) throw error;
+    const first = error instanceof CaseFailure ? error.failure : undefined;
+    // Members that judge permissions differently also diverge, but that is the effect.
+    const isFromModel = first?.step !== undefined && !isAboutPermissions(first);
+    try {
+      if (first?.crash === undefined) await scene.sleep(EXIT_DELAY_MS);
+      if (isFromModel && !this.options.isLive && this.model.isOn) {
+        await this.contents.assertAgreement(members.serving);
+        await this.assertNoWriteMissing();
+      }
+    } catch (cause) {
+      if (cause instanceof CaseFailure) {
+        // A shorter plan may show this cause only in the checks.
+        if (this.phase === 'steps' && cause.failure.crash === undefined) this.phase = 'checks';
+        return { failure: cause.failure };
+      }
+    }
+    return first === undefined ? { doubt: error.message } : { failure: first };
+  }
+
+  /** Ends the case if a fault has taken the store back to one of its earlier states. */
+  private async assertNoWriteMissing(): Promise<void> {
+    const { scene, members, model, allKeys } = this;
+    const [member] = members.serving;
+    if (member === undefined || members.recovered.size === 0) return;
+    const reply = await scene.sender.send(
+      { request: allKeys, user: ROOT_ROLE },
+      member,
+      REQUEST_MS,
+    );
+    if (reply.type !== 'served') return;
+    const textOf = (kvs: RangeOutput['kvs']): string => canonicalJson(kvs.map(objectOf));
+    const actual = textOf((reply.value as RangeOutput).kvs);
+    const isBehind = model.states.every(({ kv }) => {
+      const states = [...new Set(kv.states)].map(textOf);
+      const hasNoNewerWrite = reply.revision < kv.revision || model.hasGaps;
+      return hasNoNewerWrite && actual !== textOf(kv.current) && states.includes(actual);
+    });
+    if (!isBehind) return;
+    throw new CaseFailure({
+      kind: findingKinds.missing,
+      symptom: 'missing writes',
+      expected: `the keys at revision ${model.states[0]!.kv.revision}`,
+      actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
+      needsRepeat: false,
+    });
+  }
+}
+
+function canOverlap(step: Step): boolean {
+  return isRequest(step) || (isFault(step) && !step.isUnderLoad) || step.f === 'lead';
+}

@@ -1,0 +1,114 @@
+/** What all parts of a running case share: its cluster, its sender, its trace and its waits. */
+import { findingKinds } from '../../../../models';
+import type { RequestOptions, RequestOutcome } from '../../../../src/client';
+import { crashOf, crashSignature, describeCrash } from '../../../checks/crash';
+import { PATIENCE, ResponsiveTime, touchDisk } from '../../../machine';
+import { Undecided } from '../../../stage';
+import type { RunningCluster } from '../../../target';
+import { hasLostPort, REASON_BYTES } from '../../../targets/exitReason';
+import { fileTail } from '../../../targets/memberProcess';
+import { pause } from '../../../wait';
+import type { FeatureName } from '../plan/features';
+import { CaseFailure, type Failure } from './failure';
+import type { Reply, Sender } from './sender';
+
+export const REQUEST_MS = 2_000;
+const POLL_MS = 25;
+const LAP_MS = 250;
+/** The disk is probed only once in this many laps, so that a healthy store is not slowed down. */
+const DISK_PROBE_LAPS = 8;
+
+export class Scene {
+  /** The steps that were taken and their results, for people. */
+  readonly lines: string[] = [];
+  /** The features that the case has really used so far. */
+  readonly used = new Set<FeatureName>();
+  readonly names: readonly string[];
+
+  /** `patienceMs` is the responsive time after which something that should happen has failed. */
+  constructor(
+    readonly cluster: RunningCluster,
+    readonly sender: Sender,
+    private readonly signal: AbortSignal,
+    readonly patienceMs: number,
+  ) {
+    this.names = cluster.members().map(({ name }) => name);
+  }
+
+  /** Ends the case if a member has crashed, or if the run was stopped. */
+  assertAlive(): void {
+    this.signal.throwIfAborted();
+    const [exit] = this.cluster.unexpectedExits();
+    if (exit === undefined) return;
+    if (hasLostPort(exit)) throw new Undecided(`another process took a port of ${exit.member}`);
+    const log = this.cluster.log(exit.member);
+    const crash = crashOf(exit, log === undefined ? exit.logTail : fileTail(log, REASON_BYTES));
+    throw new CaseFailure({
+      kind: findingKinds.crash,
+      symptom: crashSignature(crash, 'explore'),
+      expected: 'no member exits',
+      actual: describeCrash(crash),
+      // A member may give up on purpose when its peers respond too late.
+      needsRepeat: !/^(?:panic|fatal error|SIG)/.test(crash.reason ?? '') && !crash.function,
+      crash,
+    });
+  }
+
+  async sleep(ms: number): Promise<void> {
+    await pause(ms, this.signal);
+    this.assertAlive();
+  }
+
+  /**
+   * Polls until `problemOf` returns nothing. Returns its last text if that takes too long, counting
+   * only the time in which this machine and its disk respond.
+   */
+  async problemAfterWait(
+    problemOf: () => Promise<string | undefined> | string | undefined,
+    limitMs = this.patienceMs,
+  ): Promise<string | undefined> {
+    const time = new ResponsiveTime();
+    const endMs = performance.now() + PATIENCE * limitMs;
+    const done = new AbortController();
+    const keepTime = async (): Promise<void> => {
+      for (let laps = 1; !done.signal.aborted; laps++) {
+        await pause(LAP_MS, done.signal);
+        if (laps % DISK_PROBE_LAPS === 0) await touchDisk();
+        time.lap(LAP_MS);
+      }
+    };
+    void keepTime();
+    try {
+      for (let polls = 1; ; polls++) {
+        const isLast = time.elapsedMs >= limitMs;
+        const problem = await problemOf();
+        this.assertAlive();
+        if (problem === undefined || isLast) return problem;
+        if (performance.now() > endMs) throw new Undecided(`the machine is too busy: ${problem}`);
+        await this.sleep(Math.min(LAP_MS, polls * POLL_MS));
+      }
+    } finally {
+      done.abort();
+    }
+  }
+
+  /** Like `problemAfterWait`, but a problem that remains is a failure. */
+  async expect(
+    failure: Pick<Failure, 'kind' | 'symptom' | 'expected'>,
+    problemOf: () => Promise<string | undefined> | string | undefined,
+    limitMs = this.patienceMs,
+  ): Promise<void> {
+    const problem = await this.problemAfterWait(problemOf, limitMs);
+    if (problem === undefined) return;
+    const actual = `${problem}, after ${limitMs / 1_000} s`;
+    throw new CaseFailure({ ...failure, actual, needsRepeat: true, isTimeout: true });
+  }
+
+  /** Sends a request as root, and returns its response or the reply that says why there is none. */
+  async ask<T extends object>(
+    member: number,
+    send: (options: RequestOptions) => Promise<RequestOutcome<T>>,
+  ): Promise<{ value: T; revision: number; type: 'served' } | Exclude<Reply, { type: 'served' }>> {
+    return (await this.sender.asRoot(send, member, REQUEST_MS)) as never;
+  }
+}

@@ -1,0 +1,263 @@
+/** Sends the requests of a plan as their users, and sorts the outcomes by what they prove. */
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
+import { AlarmRequest_AlarmAction, AlarmType, AuthService } from '../../../../src/api';
+import { MaintenanceService, type ResponseHeader } from '../../../../src/api';
+import { FROM_KEY, toBuffer, toText, type EtcdClient, type Failure } from '../../../../src/client';
+import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../../src/client';
+import { isStale } from '../../../../src/client/login';
+import { mapOutcome } from '../../../../src/client/outcome';
+import { op, type EtcdRequest, type OutputOf } from '../../../../src/history';
+import { hasResponse } from '../../../stage';
+import { rpcs } from '../../requests/calls/rpcs';
+import { isUnsupported } from '../../validation/probeContext';
+import { passwords, type Request } from '../plan/plan';
+import { nameOfGrant, type Call } from './expected';
+
+export type Reply =
+  | { readonly type: 'served'; readonly value: object; readonly revision: number }
+  /** `isCertain` is false for an error that etcd's client would not recognize. */
+  | { type: 'rejected'; error: string; isDenial: boolean; isCertain: boolean }
+  /** The store is out of space. The write may have taken effect, but cannot do so later. */
+  | { readonly type: 'full'; readonly error: string }
+  /** The request may take effect at any time. */
+  | { readonly type: 'lost'; readonly error: string }
+  /** The request had no effect, for a reason that says nothing about it. */
+  | { readonly type: 'void'; readonly error: string; readonly isUnsupported?: boolean };
+
+/** Sends a request that has been given its member, timeout and token. */
+export type Send = (options: RequestOptions) => Promise<RequestOutcome<object>>;
+
+/** The keys that a cluster starts with, and those that other clients write under load. */
+export const backgroundKeys = { key: '!', end: '"' } as const;
+
+const LOGINS_MAX = 3;
+const DENIALS = /permission denied|user name is empty|authentication failed/;
+const PASSING_ERRORS = /too many requests|not supported for learner/;
+const grantKinds = ['read', 'write', 'readwrite'] as const;
+
+export class Sender {
+  /** Whether authentication may be on, so that a user logs in before its first request. */
+  logsIn = false;
+  /** Old tokens are kept on purpose: they must not outlive the rights of their users. */
+  private readonly tokens = new Map<string, string>();
+
+  /** Makes the store look empty to a plan, by mapping its keys, leases and revisions. */
+  readonly namespace: Namespace;
+  private revisionOffset = 0;
+
+  constructor(
+    readonly client: EtcdClient,
+    prefix: string,
+    leaseOffset: bigint,
+  ) {
+    this.namespace = {
+      toStore: {
+        // An empty key and an open range end have special meanings, so they get no prefix.
+        key: (key) => key && prefix + key,
+        end: (end) => (end === FROM_KEY ? end : prefix + end),
+        lease: (id) => String(BigInt(id) + leaseOffset),
+        revision: (revision) => revision + this.revisionOffset,
+      },
+      fromStore: {
+        key: (key) => (key.startsWith(prefix) ? key.slice(prefix.length) : key),
+        lease: (id) => String(BigInt(id) - leaseOffset),
+        revision: (revision) => revision - this.revisionOffset,
+      },
+    };
+  }
+
+  /** Makes this revision of the store the first one of the plan. */
+  startAt(revision: number): void {
+    this.revisionOffset = revision - 1;
+  }
+
+  send({ request, user }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
+    const sender = request.f === 'login' ? '' : user;
+    return this.sendAs(sender, (options) => this.dispatch(request, options), endpoint, timeoutMs);
+  }
+
+  /** Sends any request as root. Its keys and revisions are the store's own. */
+  asRoot(send: Send, endpoint: number, timeoutMs: number): Promise<Reply> {
+    return this.sendAs(ROOT_ROLE, send, endpoint, timeoutMs);
+  }
+
+  async sendAs(user: string, send: Send, endpoint: number, timeoutMs: number): Promise<Reply> {
+    for (let logins = 0; ; logins++) {
+      const needsToken = user !== '' && (this.logsIn || logins > 0) && !this.tokens.has(user);
+      const failure = needsToken ? await this.logIn(user, endpoint, timeoutMs) : undefined;
+      if (failure !== undefined) return failure;
+      const token = this.tokens.get(user);
+      const outcome = await send({ endpoint, timeoutMs, ...(token !== undefined && { token }) });
+      if (outcome.type === 'ok')
+        return { type: 'served', value: outcome.value, revision: outcome.revision };
+      if (user === '' || !needsLogin(outcome)) return replyOf(outcome);
+      if (logins === LOGINS_MAX) return { type: 'void', error: outcome.error };
+      this.tokens.delete(user);
+    }
+  }
+
+  /** Logs in, and returns the reply for a request that therefore cannot be sent. */
+  private async logIn(
+    name: string,
+    endpoint: number,
+    timeoutMs: number,
+  ): Promise<Reply | undefined> {
+    let reply: Reply | undefined;
+    // The password may change between two attempts.
+    for (const password of [...passwords, passwords[0]]) {
+      const outcome = await this.client.authenticate({ name, password }, { endpoint, timeoutMs });
+      if (outcome.type === 'ok') return void this.tokens.set(name, outcome.value);
+      if (outcome.error.includes('authentication is not enabled')) return undefined;
+      reply = replyOf(outcome);
+      if (reply.type !== 'rejected') return { type: 'void', error: `login: ${outcome.error}` };
+    }
+    return reply;
+  }
+
+  private async dispatch(
+    request: Request,
+    options: RequestOptions,
+  ): Promise<RequestOutcome<object>> {
+    const { client, namespace } = this;
+    const call = callerOf(client, options);
+    const { ACTIVATE, DEACTIVATE, GET } = AlarmRequest_AlarmAction;
+    switch (request.f) {
+      case 'watch':
+        throw new Error('a watch needs a stream');
+      case 'call':
+        return mapOutcome(
+          await rpcs[request.rpc]!.send(client, request.request, options),
+          () => ({}),
+        );
+      case 'access':
+        return this.changeAccess(request.value, call);
+      case 'login':
+        return call(AuthService.authenticate, request.value);
+      case 'userList':
+        return call(AuthService.userList, {}, ({ users }) => users);
+      case 'roleList':
+        return call(AuthService.roleList, {}, ({ roles }) => roles);
+      case 'userGet':
+        return call(AuthService.userGet, request.value, ({ roles }) => roles);
+      case 'roleGet':
+        return call(AuthService.roleGet, { role: request.value.name }, ({ perm }) =>
+          perm.map(({ permType, key, rangeEnd }) => {
+            const [from, end] = [key, rangeEnd].map((bytes) =>
+              namespace.fromStore.key!(toText(bytes)),
+            );
+            return nameOfGrant({ access: grantKinds[permType as 0], key: from!, end: end! });
+          }),
+        );
+      case 'alarmRaise':
+      case 'alarmDisarm': {
+        const action = request.f === 'alarmRaise' ? ACTIVATE : DEACTIVATE;
+        const alarm = AlarmType[request.value.alarm];
+        if (action === DEACTIVATE) await this.disarmMembers(alarm, options);
+        return call(MaintenanceService.alarm, { action, memberID: 0n, alarm });
+      }
+      case 'alarmList':
+        return call(MaintenanceService.alarm, { action: GET, memberID: 0n, alarm: 0 });
+      case 'status':
+      case 'defragment':
+        return mapOutcome<object, object>(await client[request.f](options), () => ({}));
+      case 'hashKv':
+        return call(MaintenanceService.hashKv, { revision: 0n });
+      case 'snapshot':
+        return mapOutcome(await client.snapshot(options), () => ({}));
+      case 'memberList':
+        return mapOutcome(await client.memberList({}, options), () => ({}));
+      case 'scan':
+        return mapOutcome(await client.send(scanOf(request.value.times), options), () => ({}));
+      default: {
+        const outcome = await client.send(request, { ...options, namespace });
+        return mapOutcome(outcome, (output) => comparable(request, output));
+      }
+    }
+  }
+
+  /** Disarms the alarms that members have raised. Those that a plan raises have no member. */
+  private async disarmMembers(alarm: AlarmType, options: RequestOptions): Promise<void> {
+    const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;
+    const send = (action: AlarmRequest_AlarmAction, memberID: bigint) =>
+      this.client.call(MaintenanceService.alarm, { action, memberID, alarm }, options);
+    const list = await send(GET, 0n);
+    for (const { memberID } of list.type === 'ok' ? list.value.alarms : [])
+      if (memberID !== 0n) await send(DEACTIVATE, memberID);
+  }
+
+  private changeAccess(
+    {
+      change,
+      user = '',
+      role = '',
+      password,
+      permission,
+    }: Extract<Request, { f: 'access' }>['value'],
+    call: ReturnType<typeof callerOf>,
+  ): Promise<RequestOutcome<object>> {
+    const { toStore } = this.namespace;
+    const { access = 'read', key = '', rangeEnd: end = '' } = permission ?? {};
+    const range = {
+      key: toBuffer(toStore.key!(key)),
+      rangeEnd: toBuffer(end && toStore.end!(end)),
+    };
+    const login = { name: user, password: password ?? passwords[0], hashedPassword: '' };
+    const perm = { ...range, permType: grantKinds.indexOf(access) };
+    this.logsIn ||= change === 'enable';
+    return {
+      enable: () => call(AuthService.authEnable, {}),
+      disable: () => call(AuthService.authDisable, {}),
+      addUser: () => call(AuthService.userAdd, { ...login, options: { noPassword: false } }),
+      deleteUser: () => call(AuthService.userDelete, { name: user }),
+      changePassword: () => call(AuthService.userChangePassword, login),
+      grantRole: () => call(AuthService.userGrantRole, { user, role }),
+      revokeRole: () => call(AuthService.userRevokeRole, { name: user, role }),
+      addRole: () => call(AuthService.roleAdd, { name: role }),
+      deleteRole: () => call(AuthService.roleDelete, { role }),
+      grantPermission: () => call(AuthService.roleGrantPermission, { name: role, perm }),
+      revokePermission: () => call(AuthService.roleRevokePermission, { role, ...range }),
+    }[change]();
+  }
+}
+
+/** Returns a function that sends a message, and keeps only a list of names from its response. */
+function callerOf(client: EtcdClient, options: RequestOptions) {
+  return async <Message, Response extends { header: ResponseHeader | undefined }>(
+    method: Method<Message, Response>,
+    message: Message,
+    namesIn?: (response: Response) => readonly string[],
+  ): Promise<RequestOutcome<object>> =>
+    mapOutcome(await client.call(method, message, options), (response) =>
+      namesIn ? { names: namesIn(response).toSorted() } : {},
+    );
+}
+
+function scanOf(times: number): EtcdRequest {
+  const { key, end } = backgroundKeys;
+  const read = op.range(key, { end, limit: 1, sortTarget: 'value', sortOrder: 'descend' });
+  return times === 1 ? read : op.txn({ success: Array.from({ length: times }, () => read) });
+}
+
+/** Reduces the response of a lease request to what the model predicts. */
+function comparable({ f }: EtcdRequest, output: OutputOf): object {
+  if ('leases' in output) return { names: output.leases.toSorted() };
+  if (f !== 'leaseKeepAlive' && f !== 'leaseTimeToLive') return output;
+  const { ttlSeconds, grantedTtlSeconds = 0, keys } = output as OutputOf<'leaseTimeToLive'>;
+  const exists = ttlSeconds > 0 || grantedTtlSeconds > 0;
+  return { exists, ...(exists && keys && { keys: keys.toSorted() }) };
+}
+
+function needsLogin({ error }: Failure): boolean {
+  return isStale(error, { token: '' }) || /user name is empty|invalid auth token/.test(error);
+}
+
+function replyOf(failure: Failure): Reply {
+  const { type, code, error } = failure;
+  if (error.includes('database space exceeded')) return { type: 'full', error };
+  if (PASSING_ERRORS.test(error)) return { type: 'void', error };
+  if (isUnsupported(failure)) return { type: 'void', error, isUnsupported: true };
+  if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
+  const isDenial = DENIALS.test(error);
+  const isCertain = type === 'fail' || isDenial || code === 'dataLoss';
+  return { type: 'rejected', error, isDenial, isCertain };
+}

@@ -1,0 +1,98 @@
+/**
+ * The defects that a search has found. They decide whether another failure is worth shrinking, and
+ * which steps later cases leave out, so that a frequent defect does not hide the rare ones.
+ */
+import { featuresOf } from '../../requests/features';
+import type { FeatureName } from '../plan/features';
+import { isEtcdRequest, type Plan, type Step } from '../plan/plan';
+import { traitsOfCluster, traitsOfStep } from '../plan/traits';
+import type { Failure } from '../run/failure';
+
+/** A plan with what happened in one of its failing runs. */
+export interface Counterexample {
+  readonly plan: Plan;
+  readonly failure: Failure;
+  readonly used: ReadonlySet<FeatureName>;
+  readonly lines: readonly string[];
+}
+
+export interface Defect extends Counterexample {
+  /** How often the shrunk plan was run again, and how many of those runs failed in the same way. */
+  readonly replays: { readonly runs: number; readonly failures: number };
+  /** The number of the case that showed it first, from 1. */
+  readonly caseNumber: number;
+  readonly seconds: number;
+  /** Where the plan is stored. */
+  readonly planFile: string;
+}
+
+/** These features only change timing or appear in most plans, so they tell no defects apart. */
+const incidental: readonly FeatureName[] = ['concurrency', 'data', 'flags', 'load', 'transactions'];
+
+/** Returns the features that a defect needs. A stop and a kill are both a restart. */
+export function ingredientsOf(used: ReadonlySet<FeatureName>): readonly string[] {
+  const needed = [...used].filter((name) => !incidental.includes(name));
+  const names = needed.map((name) => (name === 'kill' || name === 'stop' ? 'restart' : name));
+  const isImplied = (name: string): boolean =>
+    (name === 'users' && used.has('auth')) || (name === 'restart' && used.has('snapshot'));
+  return [...new Set(names)].filter((name) => !isImplied(name)).sort();
+}
+
+/** Returns the options of the failing request, if they tell its defect from others. */
+export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[] {
+  if (step === undefined || dependsOnRequest !== true) return [];
+  if (step.f === 'watch') return traitsOfStep(step).filter((trait) => trait.startsWith('watch '));
+  const isKeyRequest = isEtcdRequest(step) && ['range', 'put', 'delete', 'txn'].includes(step.f);
+  const options = isKeyRequest ? featuresOf([step as never])[0]! : [];
+  return options.filter(
+    (option) => !/^(?:nested )?txn$|with (?:member|padding|cancelMs)/.test(option),
+  );
+}
+
+/** Whether the defect can be the cause of a failure in a case that used these features. */
+export function explains(
+  defect: Pick<Counterexample, 'failure' | 'used'>,
+  failure: Failure,
+  used: ReadonlySet<FeatureName>,
+): boolean {
+  if (defect.failure.symptom !== failure.symptom) return false;
+  if (failure.crash !== undefined) return true;
+  const traits = failure.step === undefined ? [] : traitsOfStep(failure.step);
+  const present = [...ingredientsOf(used), ...used, ...(used.has('snapshot') ? ['restart'] : [])];
+  // Only the failing request itself can have a defect of nested transactions.
+  const isNested = (step: Step | undefined): boolean =>
+    step !== undefined && traitsOfStep(step).includes('txn: nested');
+  return (
+    ingredientsOf(defect.used).every((name) => present.includes(name)) &&
+    optionsOf(defect.failure).every((option) => traits.includes(option)) &&
+    (!isNested(defect.failure.step) || isNested(failure.step))
+  );
+}
+
+/** Removes the steps that would complete the plan of a defect which always recurs. */
+export function avoiding(defects: readonly Defect[], plan: Plan): Plan {
+  const clusterTraits = traitsOfCluster(plan.cluster);
+  const patterns = defects
+    .filter(({ replays }) => replays.runs > 0 && replays.failures === replays.runs)
+    .filter((defect) =>
+      traitsOfCluster(defect.plan.cluster).every((one) => clusterTraits.includes(one)),
+    )
+    .map((defect) => defect.plan.steps.map(patternOf));
+  const matched = patterns.map(() => 0);
+  const steps = plan.steps.filter((step) => {
+    const traits = traitsOfStep(step);
+    const continues = patterns.map((pattern, i) =>
+      pattern[matched[i]!]?.every((one) => traits.includes(one)),
+    );
+    if (continues.some((isNext, i) => isNext && matched[i] === patterns[i]!.length - 1))
+      return false;
+    for (const [i, isNext] of continues.entries()) if (isNext) matched[i]! += 1;
+    return true;
+  });
+  return { ...plan, steps };
+}
+
+/** Shrinking cannot turn one kind of operation into another, so the kind may be incidental. */
+function patternOf(step: Step): readonly string[] {
+  return traitsOfStep(step).filter((trait) => !/^txn: (?:put|range|delete|txn)$/.test(trait));
+}

@@ -1,0 +1,194 @@
+/** Turns the defects and counts of a search into check results and notes. */
+import { defineCheck, findingOf, type Finding, type FindingDetails } from '../../../../models';
+import type { Trigger } from '../../../../models/check';
+import {
+  comparisonLines,
+  failed,
+  groupDigits,
+  inconclusive,
+  needing,
+  passed,
+} from '../../../../reports';
+import type { CheckResult } from '../../../../reports';
+import { counted, listed } from '../../../../src/basics/words';
+import { crashFinding } from '../../../checks/crash';
+import { triggerOfStep } from '../../requests/features';
+import type { Scope } from '../plan/drawPlan';
+import { featureNames } from '../plan/features';
+import { isEtcdRequest, isFault, type Step } from '../plan/plan';
+import { describePlanned, traitsOfCluster, traitsOfStep } from '../plan/traits';
+import { nameOfRequest } from '../run/responses';
+import { ingredientsOf, optionsOf, type Defect } from './defects';
+import type { Search } from './search';
+
+export const casesCheck = defineCheck({
+  id: 'generated-cases',
+  title: 'In generated cases with any requests and faults, the store behaves as etcd should',
+  failureTitle: 'A generated case failed',
+  category: 'other',
+  evidence: { operations: 1, 'compared responses': 1 },
+});
+
+const LINES_MAX = 40;
+
+function triggerOf(steps: readonly Step[]): Trigger {
+  if (steps.some(isFault)) return 'fault';
+  const isOrdinary = (step: Step): boolean =>
+    step.f === 'call'
+      ? triggerOfStep(step) === 'client'
+      : isEtcdRequest(step) ||
+        ['watch', 'scan', 'wait', 'fill', 'progress', 'unwatch'].includes(step.f);
+  return steps.every(isOrdinary) ? 'client' : 'administrator';
+}
+
+/** Returns the lines of a counterexample. The first describes the cluster, and always stays. */
+export function storyOf({
+  lines,
+  failure,
+  replays: { runs, failures },
+}: Defect): readonly string[] {
+  const shown = lines.length > LINES_MAX ? [lines[0]!, '...', ...lines.slice(-LINES_MAX)] : lines;
+  const replays =
+    runs === 0
+      ? 'The run ended before this plan was fully shrunk and replayed.'
+      : `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
+  return [replays, ...shown, ...comparisonLines(failure.actual, failure.expected)];
+}
+
+export function detailsOf(defect: Defect): FindingDetails {
+  const { plan, failure, used, replays, planFile } = defect;
+  const { symptom, sent, crash, actual, expected } = failure;
+  const text = sent && describePlanned(sent);
+  // A plan that could not be shrunk has traits that have nothing to do with its failure.
+  const traits = [...used, ...traitsOfCluster(plan.cluster), ...plan.steps.flatMap(traitsOfStep)];
+  return {
+    observed: crash
+      ? actual
+      : `${text === undefined ? '' : `${text}: `}${actual}; expected: ${expected}`,
+    actual,
+    expected,
+    traits: [...new Set([symptom, ...(replays.failures === 0 ? [] : traits)])],
+    trigger: triggerOf(plan.steps),
+    counts: {
+      steps: plan.steps.length,
+      clusterSize: plan.cluster.members,
+      replays: replays.runs,
+      reproduced: replays.failures,
+    },
+    planFile,
+    ...(text !== undefined && { step: { text } }),
+  };
+}
+
+export function findingOfDefect(defect: Defect): Finding {
+  const { failure, used, replays } = defect;
+  const { kind, symptom, sent, crash } = failure;
+  const details = detailsOf(defect);
+  if (crash !== undefined) return crashFinding(crash, 'explore', details);
+  const needs = replays.failures === 0 ? [] : [...ingredientsOf(used), ...optionsOf(failure)];
+  const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
+  const words = [...subject, ...needs];
+  return findingOf(kind, {
+    ...details,
+    signature: ['explore', symptom, needs.join('+')]
+      .filter(Boolean)
+      .join(':')
+      .replaceAll(/:? /g, '-'),
+    title: words.length === 0 ? kind.failureTitle : `${kind.failureTitle} (${words.join(', ')})`,
+  });
+}
+
+/** Returns the pairs of features that a case could have combined, and those that none did. */
+function pairsOf(
+  { coverage }: Search,
+  scope: Scope,
+): { readonly count: number; readonly missing: readonly string[] } {
+  const together = [...scope.features.values()];
+  const pairs = featureNames.flatMap((a, i) =>
+    featureNames
+      .slice(i + 1)
+      .filter((b) => together.some((names) => names.includes(a) && names.includes(b)))
+      .map((b) => [a, b] as const),
+  );
+  const missing = pairs.filter(([a, b]) => !coverage.some((used) => used.has(a) && used.has(b)));
+  return { count: pairs.length, missing: missing.map((pair) => pair.join(' with ')) };
+}
+
+/** Returns one result for each defect or, without any, the verdict on the whole search. */
+export function resultsOf(
+  search: Search,
+  scope: Scope,
+  casesMin: number,
+  stopReason?: string,
+): readonly CheckResult[] {
+  const { totals, doubts, defects, sightings } = search;
+  const { count, missing } = pairsOf(search, scope);
+  const counts = {
+    cases: totals.cases,
+    'compared responses': totals.compared,
+    ...(count > 0 && { 'pairs of features': count - missing.length }),
+    ...(doubts.length > 0 && { 'inconclusive cases': doubts.length }),
+  };
+  const evidence = { operations: totals.answered, counts };
+  if (defects.length === 0) {
+    if (totals.cases >= casesMin)
+      return [passed(needing(casesCheck, { cases: casesMin }), evidence)];
+    const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
+    return [
+      inconclusive(
+        casesCheck,
+        evidence,
+        [reason, stopReason ?? doubts[0]?.reason].filter(Boolean).join('; '),
+      ),
+    ];
+  }
+  return defects.map((defect, i) => {
+    const { id, title } = casesCheck;
+    const name = i === 0 ? casesCheck : { id: `${id}-${i + 1}`, title: `${title} (${i + 1})` };
+    const { seconds, caseNumber } = defect;
+    const finding = findingOfDefect(defect);
+    const own = {
+      ...counts,
+      'first failed case': caseNumber,
+      'failed cases': sightings.get(defect)!,
+    };
+    return failed(name, { ...evidence, seconds, counts: own }, finding, {
+      title: finding.title,
+      lines: storyOf(defect),
+    });
+  });
+}
+
+/** Says which pairs of features and faults were covered, and which features the target lacks. */
+export function notesOf(search: Search, scope: Scope): readonly string[] {
+  const { count, missing } = pairsOf(search, scope);
+  const possible = new Set([...scope.features.values()].flat());
+  const absent = featureNames.filter((name) => !possible.has(name));
+  const pairs = `${count} pairs of ${possible.size} features and faults`;
+  const covered = `${count - missing.length} of the ${pairs}`;
+  const rest = missing.length === 0 ? '' : `; more --minutes would add ${listed(missing, 3)}`;
+  const { doubts, totals } = search;
+  return [
+    `explore: ${groupDigits(totals.cases)} cases covered ${covered}${rest}`,
+    ...(absent.length > 0 ? [`explore: not drawn on this target: ${listed(absent)}`] : []),
+    ...(doubts.length > 0
+      ? [`explore: ${counted(doubts.length, 'case')} had no verdict; see explore/inconclusive.txt`]
+      : []),
+  ];
+}
+
+/** Returns how many cases combined each two features, as a table with tabs. */
+export function coverageTable({ coverage }: Search): string {
+  const rows = featureNames.map((a) => [
+    a,
+    ...featureNames.map((b) => coverage.filter((used) => used.has(a) && used.has(b)).length),
+  ]);
+  return [['cases', ...featureNames], ...rows].map((row) => `${row.join('\t')}\n`).join('');
+}
+
+/** Returns the steps of each case that had no verdict, and the reason. */
+export function doubtsText({ doubts }: Search): string {
+  return doubts
+    .map(({ reason, lines }) => [...lines, `no verdict: ${reason}`, ''].join('\n'))
+    .join('\n');
+}

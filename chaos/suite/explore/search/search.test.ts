@@ -1,0 +1,144 @@
+/** Tests the search and the shrinker on a stub of the store, which fails for some kinds of plan. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { Random } from '../../../random';
+import { plans, type Scope } from '../plan/drawPlan';
+import { offeredFlags } from '../plan/flags';
+import type { Plan, Step } from '../plan/plan';
+import { readPlan } from '../plan/planFile';
+import { featuresOfStep } from '../plan/traits';
+import { kinds, type Failure } from '../run/failure';
+import type { Ground, RunOptions } from '../run/ground';
+import type { CaseResult } from '../run/runCase';
+import { resultsOf } from './results';
+import { Search } from './search';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-search-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const names = ['leases', 'compaction', 'watches', 'kill', 'pause', 'flags', 'maintenance'] as const;
+const scope: Scope = {
+  features: new Map([1, 3].map((size) => [size, names])),
+  flags: offeredFlags({ helpTexts: [], listed: ['--a', '--b', '--c'], fixed: [] }),
+  isKubernetes: false,
+  isLive: false,
+};
+
+/** Returns the symptom of the last step, given those before it. */
+type Defect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;
+
+async function searchWith(defect: Defect, changes: Partial<Failure> = {}, doubt?: string) {
+  const run = (plan: Plan, { isKnown }: RunOptions): Promise<CaseResult> => {
+    const used = new Set<ReturnType<typeof featuresOfStep>[number]>();
+    const counts = { answered: 1, compared: 1, denied: 0 };
+    const result = {
+      used,
+      counts,
+      lines: ['cluster'],
+      phase: 'steps' as const,
+      stepCount: plan.steps.length,
+    };
+    for (const [i, step] of plan.steps.entries()) {
+      for (const name of featuresOfStep(step)) used.add(name);
+      const symptom = defect(step, plan.steps.slice(0, i), plan);
+      if (symptom === undefined) continue;
+      const failure = {
+        kind: kinds.broken,
+        symptom,
+        actual: 'x',
+        expected: 'y',
+        needsRepeat: false,
+        ...changes,
+      };
+      if (!isKnown(failure, used)) return Promise.resolve({ ...result, failure, stepCount: i + 1 });
+    }
+    return Promise.resolve({ ...result, ...(doubt !== undefined && { doubt }) });
+  };
+  const { signal } = new AbortController();
+  const ground = { run } as Ground;
+  const search = new Search({
+    ground,
+    plans: plans(scope),
+    sizes: [1, 3],
+    random: new Random('1'),
+    cases: 60,
+    directory,
+    signal,
+  });
+  await search.run();
+  return { search, results: resultsOf(search, scope, 60) };
+}
+
+const after =
+  (first: Step['f'], then: Step['f']): Defect =>
+  (step, before) =>
+    step.f === then && before.some(({ f }) => f === first) ? `${then} after ${first}` : undefined;
+
+it('a search without a failure passes, with its cases and pairs as evidence', async () => {
+  const { results } = await searchWith(() => undefined);
+  expect(results).toMatchObject([
+    { verdict: 'ok', evidence: { counts: { cases: 60, 'pairs of features': 15 } } },
+  ]);
+});
+
+it('a search whose cases have no verdict gives up, and is inconclusive', async () => {
+  const { results } = await searchWith(() => undefined, {}, 'no start');
+  expect(results).toMatchObject([
+    { verdict: 'unknown', reason: expect.stringMatching(/only 0 of.*no start/) as string },
+  ]);
+});
+
+it('a failure shrinks to the members, flags and steps that it needs', async () => {
+  const { search, results } = await searchWith((step, before, plan) =>
+    plan.cluster.flags?.includes('--b') ? after('kill', 'compact')(step, before, plan) : undefined,
+  );
+  expect(results).toMatchObject([
+    { finding: { signature: 'explore:compact-after-kill:compaction+restart' } },
+  ]);
+  expect(results[0]!.counterexample!.lines[0]).toBe('This plan failed again in 3 of 3 replays.');
+  expect(readPlan(search.defects[0]!.planFile)).toMatchObject({
+    cluster: { members: 1, flags: ['--b'] },
+    steps: [{ f: 'kill' }, { f: 'compact' }],
+  });
+});
+
+it('a frequent defect is shrunk once, and hides no other', async () => {
+  const { search } = await searchWith(
+    (...given) => after('put', 'put')(...given) ?? after('pause', 'watch')(...given),
+  );
+  expect(search.defects.map(({ failure }) => failure.symptom).sort()).toEqual([
+    'put after put',
+    'watch after pause',
+  ]);
+  expect(search.totals.attempts).toBeLessThan(80);
+});
+
+it('a race is retried while it shrinks, and its finding says how often it recurred', async () => {
+  let count = 0;
+  const { search } = await searchWith((...given) => {
+    const symptom = after('kill', 'compact')(...given);
+    const isFirst =
+      symptom !== undefined &&
+      !given[1].some((step, i) => after('kill', 'compact')(step, given[1].slice(0, i), given[2]));
+    return isFirst && count++ % 2 === 0 ? symptom : undefined;
+  });
+  expect(search.defects).toMatchObject([
+    { plan: { steps: { length: 2 } }, replays: { runs: 10, failures: 5 } },
+  ]);
+});
+
+it.each([
+  [true, 'ok'],
+  [false, 'fail'],
+])(
+  'a failure that is seen once, if a busy machine can explain it: %s, gives %s',
+  async (needsRepeat, verdict) => {
+    let count = 0;
+    const { results } = await searchWith(() => (++count === 100 ? 'once' : undefined), {
+      needsRepeat,
+    });
+    expect(results).toMatchObject([{ verdict, evidence: { counts: { cases: 60 } } }]);
+  },
+);

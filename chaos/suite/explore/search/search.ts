@@ -1,0 +1,254 @@
+/**
+ * Runs generated cases side by side, shrinks each new failure, and goes on.
+ *
+ * Invariant: case number n has the same plan for a seed on any machine, except for steps that are
+ * left out because of a defect that was found before.
+ */
+import { join } from 'node:path';
+
+import fc from 'fast-check';
+import { sum } from '../../../../src/basics/lists';
+import type { Random } from '../../../random';
+import type { FeatureName } from '../plan/features';
+import type { Plan } from '../plan/plan';
+import { writePlan } from '../plan/planFile';
+import type { Failure } from '../run/failure';
+import type { Ground, RunOptions } from '../run/ground';
+import type { CaseResult, Phase } from '../run/runCase';
+import { avoiding, explains, type Counterexample, type Defect } from './defects';
+import { shrinkPlan, type ShrinkLimits } from './shrink';
+
+export interface SearchOptions extends ShrinkLimits {
+  readonly ground: Ground;
+  readonly plans: fc.Arbitrary<Plan>;
+  readonly random: Random;
+  /** How many cases must reach a verdict. */
+  readonly cases: number;
+  /** Whether there is time for more cases than that. Default: there is none. */
+  readonly hasTime?: () => boolean;
+  /** How many cases run at a time. Default 1. */
+  readonly workers?: number;
+  /** If set, the search ignores all other failures, and ends at the first of these. */
+  readonly isSought?: (failure: Failure) => boolean;
+  /** How many members the shrinking of one failure may start in all. Default 240. */
+  readonly shrinkMembersMax?: number;
+  /** Where the plans and logs of defects are kept. */
+  readonly directory: string;
+  readonly signal: AbortSignal;
+  readonly onProgress?: () => void;
+  readonly onDefect?: (defect: Defect) => void;
+}
+
+const SHRINK_MEMBERS_MAX = 240;
+/** While a plan is shrunk, a wait fails sooner. The result is confirmed with the whole time. */
+const SHRINK_PATIENCE_MS = 6_000;
+/** A failure is given up as a rare race if it does not recur in this many runs. */
+const FIRST_TRIES = 5;
+/** A shrunk plan is replayed this often, and more often if it does not always fail. */
+const replayCounts = { usual: 3, race: 10, expensive: 2 };
+/** One case in this many keeps the steps of known defects, which may hide other ones. */
+const UNFILTERED_EVERY = 8;
+/** The search gives up once this many cases, and half of all, have had no verdict. */
+const DOUBTS_MAX = 12;
+
+export class Search {
+  readonly defects: Defect[] = [];
+  /** The cases that ended without a verdict. */
+  readonly doubts: { readonly reason: string; readonly lines: readonly string[] }[] = [];
+  readonly totals = { cases: 0, answered: 0, compared: 0, denied: 0, attempts: 0 };
+  /** The features of each case that reached a verdict. */
+  readonly coverage: ReadonlySet<FeatureName>[] = [];
+  /** How many cases showed each defect. */
+  readonly sightings = new Map<Defect, number>();
+  private readonly startMs = performance.now();
+  /** The failures that are being shrunk. */
+  private readonly suspects = new Set<Counterexample>();
+  private startedCount = 0;
+  private fileCount = 0;
+
+  constructor(private readonly options: SearchOptions) {}
+
+  /** Searches until the work is done. After an abort, the results so far remain. */
+  async run(): Promise<void> {
+    const { workers = 1, signal } = this.options;
+    const stopped = await Promise.allSettled(Array.from({ length: workers }, () => this.work()));
+    const error = stopped.find((one) => one.status === 'rejected');
+    if (error !== undefined && !signal.aborted) throw error.reason;
+  }
+
+  /** Runs one plan as often as a shrunk one is replayed, and records its failure. */
+  async replay(plan: Plan, planFile: string): Promise<void> {
+    const run = () => this.options.ground.run(plan, { isKnown: () => false });
+    for (let count = 0; count < replayCounts.race && this.defects.length === 0; count++) {
+      const result = await run();
+      this.count(result);
+      const { failure } = result;
+      if (failure !== undefined) await this.confirm({ ...result, failure, plan }, 1, planFile);
+    }
+  }
+
+  private get needsCase(): boolean {
+    const { cases, hasTime, signal, isSought } = this.options;
+    const isHopeless =
+      this.doubts.length >= Math.max(Math.min(DOUBTS_MAX, cases), this.totals.cases);
+    if (signal.aborted || isHopeless || (isSought && this.defects.length > 0)) return false;
+    return this.startedCount - this.doubts.length < cases || hasTime?.() === true;
+  }
+
+  private async work(): Promise<void> {
+    const { plans, random, ground } = this.options;
+    while (this.needsCase) {
+      const number = ++this.startedCount;
+      const [drawn] = fc.sample(plans, {
+        seed: random.stream(String(number)).integer(2 ** 31),
+        numRuns: 1,
+      });
+      const plan = number % UNFILTERED_EVERY === 0 ? drawn! : avoiding(this.defects, drawn!);
+      const result = await ground.run(plan, {
+        isKnown: (failure, used) => this.isKnown(failure, used),
+      });
+      const { failure, used, stepCount } = result;
+      this.count(result);
+      if (failure === undefined || this.isKnown(failure, used)) continue;
+      const first = {
+        ...result,
+        failure,
+        plan: { ...plan, steps: plan.steps.slice(0, stepCount) },
+      };
+      await this.investigate(first, result.phase, number);
+    }
+  }
+
+  private count({ doubt, counts, used, lines }: CaseResult): void {
+    this.totals.answered += counts.answered;
+    this.totals.compared += counts.compared;
+    this.totals.denied += counts.denied;
+    if (doubt !== undefined) this.doubts.push({ reason: doubt, lines });
+    else {
+      this.totals.cases += 1;
+      this.coverage.push(used);
+    }
+    this.options.onProgress?.();
+  }
+
+  /** Whether a failure needs no further work. If so, it counts as a sighting of its defect. */
+  private isKnown(failure: Failure, used: ReadonlySet<FeatureName>): boolean {
+    if (this.options.isSought?.(failure) === false || this.isRepeat({ failure, used })) return true;
+    return [...this.suspects].some((one) => one.failure.symptom === failure.symptom);
+  }
+
+  /** Runs a plan, and returns its failure if it has this symptom. Ignores other known ones. */
+  private async recurrence(
+    plan: Plan,
+    symptom: string,
+    options: Omit<RunOptions, 'isKnown'>,
+  ): Promise<Counterexample | undefined> {
+    const isKnown: RunOptions['isKnown'] = (failure) =>
+      failure.symptom !== symptom &&
+      (this.options.isSought?.(failure) === false ||
+        this.defects.some((one) => one.failure.symptom === failure.symptom));
+    this.totals.attempts += 1;
+    this.options.onProgress?.();
+    const result = await this.options.ground.run(plan, { ...options, isKnown });
+    const { failure, stepCount } = result;
+    if (failure?.symptom !== symptom) return undefined;
+    return { ...result, failure, plan: { ...plan, steps: plan.steps.slice(0, stepCount) } };
+  }
+
+  /** Shrinks and replays a failure. If the run is stopped meanwhile, it is recorded as it is. */
+  private async investigate(
+    first: Counterexample,
+    lastPhase: Phase,
+    caseNumber: number,
+  ): Promise<void> {
+    const { signal } = this.options;
+    const { symptom } = first.failure;
+    const options = { lastPhase, patienceMs: SHRINK_PATIENCE_MS };
+    let best = first;
+    let budget = this.options.shrinkMembersMax ?? SHRINK_MEMBERS_MAX;
+    /** Returns the number of the run in which the plan failed again; 0 if it did not. */
+    const failingRun = async (plan: Plan, tries: number): Promise<number> => {
+      for (let run = 1; run <= tries && budget > 0; run++) {
+        budget -= plan.cluster.members;
+        const again = await this.recurrence(plan, symptom, options);
+        if (again !== undefined) return ((best = again), run);
+      }
+      return 0;
+    };
+    this.suspects.add(first);
+    try {
+      const needed = await failingRun(first.plan, FIRST_TRIES);
+      const isRacy = (): boolean =>
+        needed > 1 ||
+        ['concurrency', 'cancellation', 'load'].some((name) => best.used.has(name as 'load'));
+      const attempt = async (plan: Plan): Promise<Plan | undefined> =>
+        (await failingRun(plan, needed > 1 ? 3 : isRacy() && plan.steps.length <= 4 ? 2 : 1)) > 0
+          ? best.plan
+          : undefined;
+      if (needed > 0) await shrinkPlan(best.plan, attempt, this.options);
+      if (needed > 0) await this.confirm(best, caseNumber);
+      else await this.record(first, { runs: FIRST_TRIES, failures: 0 }, caseNumber);
+    } catch (error) {
+      if (signal.aborted) await this.record(best, { runs: 0, failures: 0 }, caseNumber);
+      throw error;
+    } finally {
+      this.suspects.delete(first);
+    }
+  }
+
+  /** Replays a plan with all checks and the whole time limits, and records how often it fails. */
+  private async confirm(
+    found: Counterexample,
+    caseNumber: number,
+    planFile?: string,
+  ): Promise<void> {
+    const { plan, failure } = found;
+    if (this.isRepeat(found)) return;
+    const name = `plan-${++this.fileCount}`;
+    const logDirectory = join(this.options.directory, `${name}-logs`);
+    const replays = { runs: 0, failures: 0 };
+    const usual = failure.isTimeout ? replayCounts.expensive : replayCounts.usual;
+    let latest = found;
+    while (replays.runs < (replays.failures === replays.runs ? usual : replayCounts.race)) {
+      const again = await this.recurrence(plan, failure.symptom, { logDirectory });
+      replays.runs += 1;
+      replays.failures += Number(again !== undefined);
+      latest = again ?? latest;
+    }
+    await this.record({ ...latest, plan }, replays, caseNumber, { name, planFile });
+  }
+
+  private isRepeat({ failure, used }: Pick<Counterexample, 'failure' | 'used'>): boolean {
+    const defect = this.defects.find((one) => explains(one, failure, used));
+    if (defect !== undefined) this.sightings.set(defect, this.sightings.get(defect)! + 1);
+    return defect !== undefined;
+  }
+
+  private async record(
+    found: Counterexample,
+    replays: Defect['replays'],
+    caseNumber: number,
+    file: { readonly name: string; readonly planFile?: string | undefined } = {
+      name: `plan-${++this.fileCount}`,
+    },
+  ): Promise<void> {
+    const { directory, onDefect } = this.options;
+    const { failure } = found;
+    if (failure.needsRepeat && replays.failures < 2) {
+      this.totals.cases -= 1;
+      const reason = `a failure did not recur: ${failure.actual}; expected: ${failure.expected}`;
+      return void this.doubts.push({ reason, lines: found.lines });
+    }
+    if (this.isRepeat(found)) return;
+    const { planFile = join(directory, `${file.name}.json`) } = file;
+    const seconds = (performance.now() - this.startMs) / 1_000;
+    const defect = { ...found, replays, caseNumber, seconds, planFile };
+    // A defect that needs fewer features replaces the special cases of itself.
+    const special = this.defects.filter((one) => explains(defect, one.failure, one.used));
+    for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
+    this.defects.push(defect);
+    this.sightings.set(defect, 1 + sum(special.map((one) => this.sightings.get(one)!)));
+    if (file.planFile === undefined) await writePlan(planFile, found.plan);
+    onDefect?.(defect);
+  }
+}

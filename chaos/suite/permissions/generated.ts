@@ -1,0 +1,99 @@
+/** Situations that run a few generated cases of `explore`, and judge only their access control. */
+import type fc from 'fast-check';
+import { findingOf, type Finding } from '../../../models';
+import { AuthService } from '../../../src/api';
+import { noVerdict, pass, type Stage, type TestContext, type TestVerdict } from '../../stage';
+import { checkOf, type Situation } from '../situation';
+import type { Plan } from '../explore/plan/plan';
+import { isAboutPermissions, kinds } from '../explore/run/failure';
+import { Ground } from '../explore/run/ground';
+import { detailsOf, findingOfDefect, storyOf } from '../explore/search/results';
+import { Search } from '../explore/search/search';
+
+interface Focus {
+  readonly plans: fc.Arbitrary<Plan>;
+  readonly cases: number;
+}
+
+/** Faults make a run of several members slow, so a situation hardly shrinks such a plan. */
+const SHRINK_MEMBERS_WITH_FAULTS = 18;
+
+/** Builds a situation from its plans. Each case gets a new cluster with the situation's options. */
+export function generated({
+  focus,
+  ...rest
+}: Omit<Situation, 'run'> & { readonly focus: Focus }): Situation {
+  const situation: Situation = {
+    ...rest,
+    run: (stage, context) => searchOn(situation, focus, stage, context),
+  };
+  return situation;
+}
+
+async function searchOn(
+  situation: Situation,
+  { plans, cases }: Focus,
+  stage: Stage,
+  context: TestContext,
+): Promise<TestVerdict> {
+  const { directory = '', signal = new AbortController().signal } = stage.options;
+  // A store without users is skipped here.
+  await stage.done(stage.client.call(AuthService.userList, {}));
+  await stage.close();
+  const ground = new Ground({
+    makeCluster: (place, options) =>
+      context.makeCluster(place, { ...options, ...situation.clusterOptions }),
+    live: undefined,
+    hasOwnKeys: true,
+    fixedFlags: [],
+    isKubernetes: false,
+    directory,
+    signal,
+  });
+  const { random, names } = stage;
+  const search = new Search({
+    ground,
+    plans,
+    sizes: [names.length],
+    random,
+    cases,
+    directory,
+    signal,
+    // Another test reports every other failure, under a better name.
+    isSought: (failure) => isAboutPermissions(failure) || failure.crash !== undefined,
+    ...(names.length > 1 && { shrinkMembersMax: SHRINK_MEMBERS_WITH_FAULTS }),
+  });
+  await search.run();
+  const {
+    defects: [defect],
+    doubts,
+    totals,
+  } = search;
+  if (defect === undefined) {
+    if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
+    if (totals.compared < totals.answered / 2)
+      return noVerdict(
+        'the store differs from the model in other ways, so few requests were judged',
+      );
+    return pass({ requests: totals.compared, denied: totals.denied });
+  }
+  const { kind, crash, actual, expected } = defect.failure;
+  const failure = (finding: Finding): TestVerdict => ({
+    verdict: 'fail',
+    actual,
+    expected,
+    findings: [{ finding, lines: storyOf(defect) }],
+  });
+  const { name, trigger, isSentByKubernetes } = situation;
+  if (crash !== undefined) return failure(findingOfDefect(defect));
+  const isOwnKind = kind === kinds.unauthorized;
+  const finding = findingOf(isOwnKind ? checkOf(situation) : kind, {
+    ...detailsOf(defect),
+    // Any example shows the situation's one defect, so two runs must not differ in their traits.
+    traits: [],
+    signature: isOwnKind ? name : `${name}:${kind.kind}`,
+    trigger,
+    isSentByKubernetes,
+  });
+  return failure(finding);
+}

@@ -1,0 +1,68 @@
+/** The generated cases of `verify`, as a job for the scheduler. It gets all spare time. */
+import { join } from 'node:path';
+
+import { skipped, type CheckResult } from '../../reports';
+import type { Scheduler, Job, Slot } from '../schedule/scheduler';
+import { runTest, stoppedResult } from '../stage';
+import { EXPLORE, exploreTest } from '../suite/explore/explore';
+import { casesCheck } from '../suite/explore/search/results';
+import { makeTarget, withoutUsers } from '../targets/makeTarget';
+import type { PartOptions } from './options';
+
+/** The usual time of a case, with several of them side by side. */
+const CASE_SECONDS = 1.5;
+/** The cases that have begun, and their shrinking, should end before the deadline. */
+const FINISH_SECONDS = 15;
+
+export class ExploreJob {
+  readonly notes: string[] = [];
+  private finished: readonly CheckResult[] | undefined;
+
+  constructor(
+    private readonly scheduler: Scheduler,
+    private readonly options: PartOptions,
+    after: Job | undefined,
+  ) {
+    const { cases } = options.amounts;
+    const run = (slot: Slot): Promise<void> => this.run(slot);
+    if (cases === 0) this.finished = [skipped(casesCheck, 'this part was not requested')];
+    else
+      scheduler.add({
+        name: EXPLORE,
+        kind: 'generated',
+        seconds: cases * CASE_SECONDS,
+        isElastic: true,
+        after,
+        run,
+      });
+  }
+
+  get results(): readonly CheckResult[] {
+    const results = this.finished ?? [this.scheduler.leftOutResult(casesCheck)];
+    return results.map((result) => ({ ...result, id: `${EXPLORE}/${result.id}` }));
+  }
+
+  private async run({ signal, report, secondsLeft }: Slot): Promise<void> {
+    const { amounts, progress, seed, profile = 'etcd', memberCount, onTarget } = this.options;
+    const target = withoutUsers(this.options.target);
+    const test = exploreTest({
+      cases: amounts.cases,
+      hasTime: () => secondsLeft() > FINISH_SECONDS,
+    });
+    const run = await runTest(test, {
+      makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
+      directory: join(this.options.directory, EXPLORE),
+      seed,
+      profile,
+      memberCount,
+      signal,
+      onTarget,
+      onProgress: report,
+      onNotice: (text) => progress.line(`${EXPLORE}: ${text}`),
+    });
+    this.notes.push(...(run.stage?.notes ?? []));
+    this.finished = run.stop
+      ? [{ ...stoppedResult(run.stop, casesCheck.title), id: casesCheck.id }]
+      : run.result;
+  }
+}
