@@ -7,6 +7,7 @@ const benches = {
   checker: 'the checker compared with Porcupine',
   diagnosis: 'how often a finding names the defect that was injected',
   explain: 'the time to build counterexamples',
+  explore: 'the defects that generated cases find, with all scripts turned off',
   fleet: 'the overhead of the queue, workers and page of a fleet',
   footprint: "a member's cost under Kubernetes load, and its restart time, compared with etcd",
   keys: 'a member with a million keys',
