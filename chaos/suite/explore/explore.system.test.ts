@@ -86,7 +86,7 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     /^changed leases$/,
     1,
     [grant, { f: 'kill' }],
-    { ...applying(`${ifRestarted} return [];`), method: 'leases' },
+    ofBackend('leaseBackend', `${ifRestarted} return { ...right.call(this), all: () => [] };`),
   ],
   [
     /^no reads$/,

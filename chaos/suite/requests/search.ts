@@ -109,6 +109,8 @@ export class RequestSearch {
       } else if (fixedSteps === undefined || trials.stepsSent === undefined) queue.shift();
       else queue[0] = this.known.without(fixedSteps).slice(trials.stepsSent);
     }
+    // Fixed sequences that were left out must prevent a pass, even if no random one is needed.
+    if (queue.length > 0) compared.min = Math.max(compared.min, 1);
     if (trials.isUnanswered && !trials.isSilent && !signal.aborted) await trials.retryOnce();
   }
 

@@ -8,6 +8,7 @@ import type { CheckResult } from '../../../reports';
 import type { ClusterTest } from '../../stage';
 import { runChaos, runUnderFaults } from '../../suite/underFaults';
 import { scenarios } from '../../suite';
+import { exploreTest } from '../../suite/explore/explore';
 import { runScenarioList } from '../../suite/runScenarios';
 import { endpoints } from '../endpoints';
 import { workloads } from '../../workloads';
@@ -86,9 +87,21 @@ it('on a live cluster, a workload that needs compaction is skipped without --all
   ]);
 });
 
-it('a live cluster runs only the leases scenario and skips all others', async () => {
+it('on a live cluster, explore passes and leaves no key', async () => {
+  const allowance = new Allowance({ intrusions: [] });
+  const { properties } = await runUnderFaults(
+    exploreTest({ cases: 6, hasTime: () => false }),
+    endpoints({ urls: store.urls, allowance }),
+    { seed: 'own keys', directory: join(directory, 'explore') },
+  );
+  expect(properties).toMatchObject([{ verdict: 'ok', evidence: { counts: { cases: 6 } } }]);
+  expect(allowance.notSent).toEqual([]);
+  expect([...(await allKeys())].sort()).toEqual([...applicationKeys].sort());
+});
+
+it('a live cluster skips all scenarios except explore and leases', async () => {
   const results = await runScenarioList({
-    scenarios: scenarios.filter(({ name }) => name !== 'leases'),
+    scenarios: scenarios.filter(({ name }) => !['explore', 'leases'].includes(name)),
     makeCluster: () => Promise.resolve(endpoints({ urls: store.urls })),
     seed: 's',
     directory,
@@ -96,7 +109,7 @@ it('a live cluster runs only the leases scenario and skips all others', async ()
     signal,
     onProgress: () => undefined,
   });
-  expect(results).toHaveLength(scenarios.length - 1);
+  expect(results).toHaveLength(scenarios.length - 2);
   for (const { properties } of results) {
     expect(properties).toHaveLength(1);
     expect(properties[0]).toMatchObject({ verdict: 'skipped' });

@@ -46,6 +46,7 @@ it.concurrent('a store that responds 1.2 s late gets its minimum of work, and pa
   const words = '--only workloads --workload register --seconds 5';
   const { status, properties } = await verify('slow', '1200 Infinity', words);
   const { verdict, evidence } = properties.find(({ id }) => id === 'linearizable')!;
+  expect(properties.flatMap(({ finding }) => finding ?? [])).toEqual([]);
   expect([status, verdict]).toEqual([exitCodes.ok, 'ok']);
   expect(evidence.operations).toBeGreaterThanOrEqual(200);
 });
@@ -54,7 +55,9 @@ it.concurrent('a deadline stops a slow store, and no unfinished check passes', a
   const words = '--only requests,workloads --workload register --minutes 20s';
   const { status, properties } = await verify('deadline', '200 Infinity', words);
   expect(status).toBe(exitCodes.undecided);
-  expect(properties.filter(({ verdict }) => verdict === 'ok')).toEqual([]);
+  // Only this check has so few requests that it may finish.
+  const others = properties.filter(({ id }) => id !== 'requests-lasting');
+  expect(others.filter(({ verdict }) => verdict === 'ok')).toEqual([]);
   expect(properties.map(({ reason }) => reason).join()).toContain('more time is needed');
 });
 

@@ -41,7 +41,9 @@ export class Members {
   /** Numbers the members from the leader on, so that a plan means the same in every run. */
   async begin(): Promise<void> {
     await this.settle();
-    if (this.roles.length === 1 || !this.scene.cluster.capabilities.has('leader')) return;
+    const { capabilities, part } = this.scene.cluster;
+    // The endpoints of a live cluster may be proxies, or only some of its members.
+    if (this.roles.length === 1 || !capabilities.has('leader') || part !== undefined) return;
     this.firstLeader = await this.leader();
     this.scene.lines.push(`${this.scene.names[this.firstLeader]} leads`);
   }
