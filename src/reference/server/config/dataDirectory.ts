@@ -137,16 +137,21 @@ function isAlive(pid: number, lockStart: string | undefined): boolean {
     // EPERM means that another user's process has the pid, possibly through pid reuse.
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
+  // A killed process keeps its pid until it is reaped, which can take long if it is an orphan.
+  if (statFields(pid)?.[0] === 'Z') return false;
   const now = startTime(pid);
   return now === undefined || lockStart === undefined || lockStart === '' || now === lockStart;
 }
 
+/** Returns the fields of a process's `stat` file from its state on; undefined without /proc. */
+function statFields(pid: number): readonly string[] | undefined {
+  const stat = readIfExists(`/proc/${pid}/stat`);
+  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
 /** Returns a process's start time as one word, to distinguish the lock owner from a reused pid. */
 export function startTime(pid: number): string | undefined {
-  if (process.platform === 'linux') {
-    const stat = readIfExists(`/proc/${pid}/stat`);
-    return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
-  }
+  if (process.platform === 'linux') return statFields(pid)?.[19];
   // Fix the locale and time zone, so that `ps` prints the same start time for every caller.
   const options = { encoding: 'utf8', env: { ...process.env, LC_ALL: 'C', TZ: 'UTC' } } as const;
   const { stdout, status } = spawnSync('ps', ['-o', 'lstart=', '-p', String(pid)], options);
