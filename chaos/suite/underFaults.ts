@@ -34,6 +34,8 @@ const HOLD_MS = 2_000;
 const EXTRA_HOLD_MS_MAX = 3_000;
 /** Bounds a store that responds just often enough not to count as hung. */
 const COUNTED_WORK_MS_MAX = 900_000;
+/** How long after its time a timed run waits for its first fault. */
+const OVERTIME_MS = 60_000;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 type Work = Omit<ChaosOptions, 'target' | 'seed' | 'directory'>;
@@ -184,9 +186,11 @@ async function injectFaults(
   // The last share follows the last fault.
   const share = Math.floor((operations ?? 0) / (faults.length + 1));
   let fault: string | undefined;
+  // A verdict also needs a fault, which may not have begun when a short time is up.
+  let overtimeMs = operations === undefined && required > 0 && faults.length > 0 ? OVERTIME_MS : 0;
   const checkTime = (): void => {
     const elapsedMs = performance.now() - startMs;
-    if (elapsedMs >= (seconds ?? 0) * 1_000 && spareSeconds() <= 0) timeIsUp.abort();
+    if (elapsedMs >= (seconds ?? 0) * 1_000 + overtimeMs && spareSeconds() <= 0) timeIsUp.abort();
     if (elapsedMs > COUNTED_WORK_MS_MAX && quota.answered < required) tooLong.abort();
   };
   const progress = setInterval(() => {
@@ -218,6 +222,7 @@ async function injectFaults(
       },
       onFault: ({ name }, members, phase) => {
         fault = phase === 'inject' ? `${name} (${members.join(', ')})` : undefined;
+        overtimeMs = 0;
         liveness.fault(phase === 'inject');
       },
     });

@@ -43,7 +43,7 @@ function verify(name: string, proxyArgs: string, words: string) {
 }
 
 it.concurrent('a store that responds 1.2 s late gets its minimum of work, and passes', async () => {
-  const words = '--only workloads --workload register --seconds 5';
+  const words = '--only workloads --workload register --seconds 5 --seed slow';
   const { status, properties } = await verify('slow', '1200 Infinity', words);
   const { verdict, evidence } = properties.find(({ id }) => id === 'linearizable')!;
   expect(properties.flatMap(({ finding }) => finding ?? [])).toEqual([]);
