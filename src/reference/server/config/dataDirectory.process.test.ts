@@ -6,11 +6,10 @@ import { join } from 'node:path';
 
 import { openDataDirectory, startTime } from './dataDirectory';
 
-const onLinux = process.platform === 'linux' ? it : it.skip;
 const directory = mkdtempSync(join(tmpdir(), 'crucible-zombie-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-onLinux('a data directory takes over the lock of a zombie', () => {
+function takesOverLock(): void {
   const config = { name: 'n1', token: 'token' };
   openDataDirectory(directory, config);
   const child = spawn('sleep', ['600']);
@@ -19,4 +18,7 @@ onLinux('a data directory takes over the lock of a zombie', () => {
   // Node reaps its children in the event loop, which does not run during this test.
   while (!readFileSync(`/proc/${child.pid}/stat`, 'utf8').includes(') Z ')) continue;
   expect(() => openDataDirectory(directory, config).release()).not.toThrow();
-});
+}
+
+if (process.platform === 'linux') it('a new member takes over the lock of a zombie', takesOverLock);
+else it.todo('skipped: zombies are recognised through /proc');
