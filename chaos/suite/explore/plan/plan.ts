@@ -96,7 +96,7 @@ export type Step = (RequestStep | ClusterStep) & {
   readonly afterMs?: number;
 };
 
-export const clusterStepNames: readonly ClusterStep['f'][] = [
+const clusterStepNames: readonly ClusterStep['f'][] = [
   ...faultNames,
   ...membershipChanges,
   'recover',

@@ -40,7 +40,7 @@ const PREFIX = 'test/';
 const FIRST_LEASE = 1n << 24n;
 
 /** Returns the options of the cheapest cluster that can run the plan. */
-export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
+function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
   const has = (name: string): boolean => steps.some(({ f }) => f === name);
   return {
     memberCount: cluster.members,
