@@ -64,6 +64,7 @@ export class LoopDisk implements MemberDisk {
   private readonly mountPoint: string;
   private readonly fillerFile: string;
   private isBroken = false;
+  private wasFrozen = false;
 
   private constructor(private readonly options: LoopDiskOptions) {
     const { directory } = options;
@@ -118,10 +119,12 @@ export class LoopDisk implements MemberDisk {
   }
 
   async freeze(): Promise<void> {
+    this.wasFrozen = true;
     await run('fsfreeze', ['--freeze', this.mountPoint]);
   }
 
   async thaw(): Promise<void> {
+    if (!this.wasFrozen) return;
     // An error means that the file system is not frozen, which is the goal.
     await run('fsfreeze', ['--unfreeze', this.mountPoint]).catch(() => undefined);
   }

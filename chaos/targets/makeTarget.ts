@@ -76,6 +76,8 @@ export interface TargetOptions extends VersionedOptions {
   readonly tls?: boolean;
   /** Whether to hash passwords in about 1 ms instead of 60 ms. */
   readonly cheapHashes?: boolean;
+  /** Whether a store written in Go may use more memory, to start with less CPU. Default false. */
+  readonly cheapStarts?: boolean;
   /** With two versions, how many members start as the newer one. Default half of them. */
   readonly upgraded?: number;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
@@ -118,13 +120,16 @@ async function buildTarget(
 ): Promise<Cluster> {
   const { memberCount = 3, electionMs, snapshotCount, catchUpEntries, ...otherOptions } = options;
   const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...rest } = otherOptions;
-  const { flags: drawn = [], ...own } = rest;
+  const { flags: drawn = [], cheapStarts, ...own } = rest;
   const hasTls = 'tls' in choice && choice.tls === true;
   const processOptions = hasTls ? { ...own, tls: true } : own;
   const flags = (...names: readonly (readonly [string, number | undefined])[]): string[] =>
     names.flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)]));
   const timings = electionMs === undefined ? {} : { electionMs, heartbeatMs: electionMs / 10 };
-  const environment = ('environment' in choice && choice.environment) || {};
+  const environment = {
+    ...(cheapStarts && { GOGC: process.env['GOGC'] ?? '400' }),
+    ...('environment' in choice && choice.environment),
+  };
   const common = { directory: join(directory, 'cluster'), memberCount, environment, ...timings };
   // Do not pass `catchUpEntries` to etcd: it keeps 5,000, and had no flag for it up to 3.5.13.
   const quotaFlag = ['--quota-backend-bytes', quotaBytes] as const;

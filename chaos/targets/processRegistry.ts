@@ -9,7 +9,7 @@
  */
 import { execFileSync, type StdioOptions } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
@@ -99,7 +99,11 @@ function saveRegistry(): void {
     return;
   }
   mkdirSync(registryDirectory(), { recursive: true, mode: 0o700 });
-  writeFileSync(file, JSON.stringify(resources), { mode: 0o600 });
+  // The text is padded to cover the old one, because ext4 flushes a file that was truncated.
+  const old = statSync(file, { throwIfNoEntry: false });
+  const text = JSON.stringify(resources);
+  const padding = ' '.repeat(Math.max(0, (old?.size ?? 0) - Buffer.byteLength(text)));
+  writeFileSync(file, text + padding, { mode: 0o600, flag: old ? 'r+' : 'w' });
 }
 
 /** Removes an empty cgroup. Returns false if it still exists. */

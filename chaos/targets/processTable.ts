@@ -42,8 +42,10 @@ export function processEntry(pid: number): ProcessEntry | undefined {
 /** Lists all processes. The list is empty only if the system does not expose them. */
 export function allProcesses(): readonly ProcessEntry[] {
   if (!hasProc()) return entriesFromPs('-A');
-  const pids = tryListDirectory('/proc').filter((name) => /^\d+$/.test(name));
-  return pids.flatMap((pid) => entryFromProc(Number(pid)) ?? []);
+  // Every kill lists the processes, and on a test machine most of them are kernel threads.
+  const ofKernel = new Set(tryReadFile('/proc/2/comm') === 'kthreadd\n' ? childrenOf(2) : []);
+  const pids = tryListDirectory('/proc').map(Number);
+  return pids.flatMap((pid) => (pid > 0 && !ofKernel.has(pid) && entryFromProc(pid)) || []);
 }
 
 export function canSeeProcesses(): boolean {

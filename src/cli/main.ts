@@ -7,7 +7,7 @@ import { exitCodes } from '../runtime/command/exitCodes';
 import { watchOutput } from '../runtime/command/brokenPipe';
 import { UsageError } from '../runtime/command/usageError';
 import { buildProgram } from './program';
-import { usageErrorText } from './usage/errorText';
+import type * as ErrorText from './usage/errorText';
 
 function reportUnexpected(error: unknown): void {
   if (isInternalError(error)) process.stderr.write(`error: ${describeInternalError(error)}\n`);
@@ -27,6 +27,8 @@ async function main(words: readonly string[]): Promise<void> {
     if (error instanceof CommanderError && /^commander\.(?:help|version)/.test(error.code)) {
       process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     } else if (error instanceof CommanderError || error instanceof UsageError) {
+      // oxlint-disable-next-line typescript/no-require-imports -- members start faster without it
+      const { usageErrorText } = require('./usage/errorText') as typeof ErrorText;
       process.stderr.write(usageErrorText(error, program, words, columnsOf(process.stderr)));
       process.exitCode = exitCodes.usage;
     } else {

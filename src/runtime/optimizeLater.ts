@@ -1,5 +1,5 @@
 /**
- * Delays V8's optimizing compiler, for processes that usually run for less than a second.
+ * Delays V8's optimizing compiler, for processes that often use under a second of CPU time.
  *
  * Checking a hundred small histories makes dozens of functions just hot enough to be optimized,
  * which takes longer than the work itself: 230 ms in all, against 123 ms. Long runs are optimized

@@ -90,6 +90,11 @@ export const commands: readonly CommandEntry[] = [
     summary: 'run a member of the reference store',
     load: () => {
       for (const name of ['@grpc/grpc-js', './serveBundle']) preloadCached(require.resolve(name));
+      try {
+        preloadCached(require.resolve('lmdb'));
+      } catch {
+        // A member that needs LMDB loads it again, and then explains why it has no binary.
+      }
       return notOnWindows((require('./serveBundle') as Loader<'serveCommand'>).serveCommand());
     },
   },

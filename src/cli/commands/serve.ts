@@ -7,6 +7,7 @@ import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import { Command, Option } from 'commander';
 import { paceCollector } from '../../runtime/collectorPace';
 import { inlineLess } from '../../runtime/inlining';
+import { optimizeLater } from '../../runtime/optimizeLater';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
 import {
   parseAutoCompaction,
@@ -306,6 +307,7 @@ async function serve(options: ServeOptions): Promise<void> {
   saveCompileCache();
   // Set V8 flags only now: once one is set, Node stops using its cached compiled modules.
   inlineLess();
+  optimizeLater();
   const stopPacing = paceCollector(() => member.garbageAllowanceBytes);
   const reason = await untilStopped(member);
   if (reason === 'signal') await member.transferLeadership();

@@ -46,6 +46,7 @@ function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
     memberCount: cluster.members,
     electionMs: cluster.members === 1 ? 100 : 500,
     cheapHashes: true,
+    cheapStarts: true,
     partitions: has('partition'),
     ...(has('power') && { disks: 'own' }),
     ...(cluster.tls === true && { tls: true }),
