@@ -4,7 +4,7 @@
 set -eu
 name=prod
 version=v3.6.17
-flags='--snapshot-count=10000 --auto-compaction-retention=1h'
+flags='--snapshot-count=10000 --auto-compaction-mode=periodic --auto-compaction-retention=1h'
 # The SHA-256 of the release's archive. If this is empty, the release's SHA256SUMS provides it.
 sha256=
 

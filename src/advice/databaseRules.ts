@@ -1,11 +1,12 @@
 /** Advice rules about the database file of a member: its quota, free pages and old revisions. */
 import { MIB } from '../basics/sizes';
+import { autoCompaction, compactionCommands, defragmentation } from './maintenance';
 import { revisionsKept } from './memory';
 import { commandRemedy, smallerWrites, VIA_RESTART, type Remedy } from './remedies';
 import { culpritText, liveDataText, severityOf, share } from './ruleInput';
 import type { AdviceInput, Rule } from './ruleInput';
 import { numberIn } from './scrape';
-import { amountText, bytesText, countText, durationText, etcdctl, LONG_TIMEOUT } from './text';
+import { amountText, bytesText, countText, durationText } from './text';
 
 const HOUR = 3_600;
 /** A quota that fills sooner than this is reported as an exceeded limit, not as a warning. */
@@ -14,22 +15,17 @@ const QUOTA_URGENT_SECONDS = 900;
 const RETENTION_SECONDS = 300;
 
 const higherQuota = { what: 'raise --quota-backend-bytes', how: VIA_RESTART };
-const autoCompaction = {
-  what: `keep less history with --auto-compaction-retention=${RETENTION_SECONDS / 60}m`,
-  how: VIA_RESTART,
-};
+const lessHistory = autoCompaction('to keep less history', `${RETENTION_SECONDS / 60}m`);
 
-/** Returns the step that compacts, unless there is nothing to compact, which etcd rejects. */
-function compaction({ urls, access, last }: AdviceInput): readonly Remedy[] {
-  const revision = numberIn(last, 'etcd_debugging_mvcc_current_revision');
-  if (revision === undefined || revisionsKept(last) === 0) return [];
-  const how = etcdctl(urls.slice(0, 1), `compact --physical ${revision} ${LONG_TIMEOUT}`, access);
-  return [commandRemedy(how, 'discard the old revisions; watches that still need them will fail')];
-}
-
-function defragmentation({ urls, access }: AdviceInput): Remedy {
-  const what = 'defragment to shrink the file; each member in turn stops serving meanwhile';
-  return commandRemedy(etcdctl(urls, `defrag ${LONG_TIMEOUT}`, access), what);
+/** Returns the steps that compact, unless there is nothing to compact, which etcd rejects. */
+function compaction(input: AdviceInput): readonly Remedy[] {
+  const revision = numberIn(input.last, 'etcd_debugging_mvcc_current_revision');
+  if (revision === undefined || revisionsKept(input.last) === 0) return [];
+  const [backup, compact] = compactionCommands(input, String(revision));
+  return [
+    commandRemedy(backup, 'take a backup'),
+    commandRemedy(compact, 'discard the old revisions; watches that still need them will fail'),
+  ];
 }
 
 export const quota: Rule = (input) => {
@@ -45,7 +41,7 @@ export const quota: Rule = (input) => {
   if (level === undefined) return undefined;
   const usageText = `the database is ${bytesText(size)}, ${share(size, quotaBytes)} of its quota`;
   if (forecast === undefined) {
-    const remedies = [...compaction(input), defragmentation(input), higherQuota];
+    const remedies = [...compaction(input), ...defragmentation(input), higherQuota];
     return {
       level,
       what: `${usageText}; at 100% all writes are rejected`,
@@ -58,10 +54,10 @@ export const quota: Rule = (input) => {
   const quotaSeconds = quotaBytes / forecast.bytesPerSecond;
   const lastingRemedy =
     quotaSeconds > 2 * RETENTION_SECONDS
-      ? autoCompaction
+      ? lessHistory
       : { what: `write less: writes fill an empty quota in ${durationText(quotaSeconds)}` };
   const remedies = [...compaction(input), lastingRemedy, higherQuota];
-  return { level, what: `${usageText}, and ${growthText}: ${endText}`, remedies };
+  return { level, what: `${usageText}, and ${growthText}: ${endText}`, remedies, inOrder: true };
 };
 
 export const freePages: Rule = (input) => {
@@ -69,7 +65,7 @@ export const freePages: Rule = (input) => {
   const used = numberIn(input.last, 'etcd_mvcc_db_total_size_in_use_in_bytes') ?? size;
   if (size <= 100 * MIB || used >= size / 2) return undefined;
   const what = `${bytesText(size - used)} of the ${bytesText(size)} database are free pages`;
-  return { level: 'warning', what, remedies: [defragmentation(input)] };
+  return { level: 'warning', what, remedies: defragmentation(input) };
 };
 
 /** Describes a database that is large for its live data, and where further growth ends. */
@@ -109,6 +105,6 @@ export const history: Rule = (input) => {
   const { culprit, log } = input.retention;
   // The warning about an excessive log already says what to ask of the application.
   const request = culprit === undefined || log === 'excessive' ? [] : [smallerWrites(culprit.key)];
-  const remedies = [...compaction(input), defragmentation(input), autoCompaction, ...request];
+  const remedies = [...compaction(input), ...defragmentation(input), lessHistory, ...request];
   return { level: 'warning', what, remedies, inOrder: true };
 };

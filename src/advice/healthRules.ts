@@ -2,6 +2,7 @@
 import { countsBetween, countsOf, type Counts } from './counters';
 import { SLOW_COMMIT_SECONDS, SLOW_SYNC_SECONDS } from './counters';
 import { recentCounts, type DatabaseUsage, type SampleHistory } from './sampleHistory';
+import { autoCompaction } from './maintenance';
 import { commandRemedy, VIA_RESTART } from './remedies';
 import type { SharedAdvice } from './ruleInput';
 import { numberIn, type Scrape } from './scrape';
@@ -135,8 +136,8 @@ const quotaTrend: HealthRule = ({ database }) => {
     urls: [],
     what: `${growthText}: ${quotaText} in ${durationText(fullSeconds)}`,
     remedies: [
-      { what: 'if nothing compacts, set --auto-compaction-retention 1h', how: VIA_RESTART },
-      { what: 'delete unneeded keys, or raise --quota-backend-bytes' },
+      autoCompaction('if nothing compacts', '1h'),
+      { what: 'take a backup and delete unneeded keys, or raise --quota-backend-bytes' },
     ],
   };
 };

@@ -11,6 +11,8 @@ export type { KeyFacts, StoredKey } from './keys';
 export { memoryOf } from './memory';
 export type { Estimate, MemoryParts } from './memory';
 export { remedyText } from './remedies';
+export { agreementOf } from './replicas';
+export type { ListedMember, Replica, Replicas } from './replicas';
 export { needsMoreKeys, retentionOf } from './retention';
 export type { Retention } from './retention';
 export type { SharedAdvice } from './ruleInput';

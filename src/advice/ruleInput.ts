@@ -1,9 +1,10 @@
 /** The input and the result of the advice rules for one member, and the phrases that they share. */
+import type { Reach } from './maintenance';
 import type { MemoryEstimate } from './memory';
 import type { Remedy } from './remedies';
 import type { Retention } from './retention';
 import type { Scrape } from './scrape';
-import { amountText, bytesText, keyText, type EtcdctlAccess } from './text';
+import { amountText, bytesText, keyText } from './text';
 import type { WriteSummary } from './writes';
 
 /** The severity of advice. `limit` means that a limit is exceeded: `advise` exits with code 1. */
@@ -27,10 +28,7 @@ export interface SharedAdvice extends Advice {
   readonly known?: string | undefined;
 }
 
-export interface AdviceInput {
-  /** The client URLs of all members that responded, for suggested commands. */
-  readonly urls: readonly string[];
-  readonly access?: EtcdctlAccess | undefined;
+export interface AdviceInput extends Reach {
   readonly first: Scrape;
   readonly last: Scrape;
   readonly memory: MemoryEstimate;

@@ -156,7 +156,8 @@ it.each(Object.keys(rules))('rule %s has a remedy, and its commands can be paste
   expect(texts).not.toEqual([]);
   for (const text of texts.filter((one) => one.includes('etcdctl'))) {
     expect(text).toContain("etcdctl --endpoints='https://[::1]:2379' --cacert=ca.pem ");
-    expect(text).toContain('--command-timeout=5m');
+    // Only a backup has no timeout by default.
+    expect(text).toMatch(/--command-timeout=5m|snapshot save/);
   }
 });
 

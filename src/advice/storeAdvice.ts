@@ -51,6 +51,7 @@ export interface StoreAdvice {
 /** The names of all advice rules. */
 export const ruleNames: readonly string[] = [
   'alarm',
+  'diverged',
   'missing-members',
   'no-leader',
   ...Object.keys(rules),

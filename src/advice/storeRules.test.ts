@@ -38,6 +38,7 @@ it('the NOSPACE advice lists the steps to clear the alarm, with a down member la
     { kind: 'NOSPACE', member: '2' },
   ];
   expect(stepsOf({ alarms })).toEqual([
+    'etcdctl --endpoints=http://a:2379 snapshot save etcd-backup-77.db',
     'etcdctl --endpoints=http://a:2379 compact --physical 77 --command-timeout=5m',
     'etcdctl --endpoints=http://a:2379 defrag --command-timeout=5m',
     'etcdctl --endpoints=http://b:2379 defrag --command-timeout=5m',
@@ -50,13 +51,11 @@ it('the NOSPACE advice lists the steps to clear the alarm, with a down member la
   ]);
 });
 
-it('CORRUPT advice names the corrupt member, and disarms the alarm in the last step', () => {
-  const [advice] = storeAdviceFor({ ...healthy, alarms: [{ kind: 'CORRUPT', member: '2' }] });
-  expect(advice).toMatchObject({ level: 'limit', inOrder: true });
-  expect(advice?.what).toContain('http://b:2379 has different data');
-  expect(advice?.remedies.at(-1)?.what).toBe('etcdctl --endpoints=http://a:2379 alarm disarm');
-  const unknown = storeAdviceFor({ ...healthy, alarms: [{ kind: 'CORRUPT', member: '0' }] });
-  expect(unknown[0]?.what).toContain('one member has different data');
+it('the member of a CORRUPT alarm is not blamed, and no other step disarms that alarm', () => {
+  const alarms = ['NOSPACE', 'CORRUPT'].map((kind) => ({ kind, member: '2' }));
+  const advice = storeAdviceFor({ ...healthy, alarms });
+  expect(advice[0]?.what).toContain('it is not known which member is wrong');
+  expect(JSON.stringify(advice)).not.toMatch(/member remove|alarm disarm/);
 });
 
 it('the advice reports down members, and lists them before alarms if there is no leader', () => {

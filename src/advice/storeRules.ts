@@ -1,15 +1,24 @@
-/** Cluster-wide advice: raised alarms, unreachable members and a missing leader. */
+/** Cluster-wide advice: raised alarms, diverged or unreachable members and a missing leader. */
+import { divergenceAdvice } from './divergenceRules';
+import {
+  atVoter,
+  compactionCommands,
+  learnerDefragmentation,
+  votersOf,
+  type Reach,
+} from './maintenance';
 import { commandRemedy } from './remedies';
+import type { Replicas } from './replicas';
 import type { Advice } from './ruleInput';
 import type { Alarm } from './scrape';
-import { bytesText, etcdctl, LONG_TIMEOUT, type EtcdctlAccess } from './text';
+import { bytesText, etcdctl, LONG_TIMEOUT } from './text';
 
 export interface MissingMember {
   readonly url: string;
   readonly why: string;
 }
 
-export interface StoreStatus {
+export interface StoreStatus extends Omit<Reach, 'urls'> {
   /** The client URLs of the members that responded, by decimal member id. */
   readonly members: ReadonlyMap<string, string>;
   readonly missing: readonly MissingMember[];
@@ -18,7 +27,9 @@ export interface StoreStatus {
   readonly hasLeader: boolean | undefined;
   readonly revision: bigint | undefined;
   readonly quotaBytes: number | undefined;
-  readonly access?: EtcdctlAccess | undefined;
+  /** Whether `revision` is compacted already, so that etcd would reject a compaction. */
+  readonly isCompacted?: boolean;
+  readonly replicas?: Replicas;
 }
 
 const ALARM_TEXT = /\bmemberID:(\d+).*\balarm:(\w+)|\balarm:(\w+)/;
@@ -32,19 +43,18 @@ export function alarmsIn(errors: readonly string[]): readonly Alarm[] {
   });
 }
 
+function reachOf({ members, learners, access }: StoreStatus): Reach {
+  return { urls: [...members.values()], learners, access };
+}
+
 function noSpaceAdvice(status: StoreStatus): Advice {
-  const { members, missing, revision, quotaBytes = 0, access } = status;
-  const urls = [...members.values()];
+  const { missing, revision = 'REVISION', isCompacted, quotaBytes = 0, access } = status;
+  const reach = reachOf(status);
   const quota = quotaBytes > 0 ? ` of ${bytesText(quotaBytes)}` : '';
   const effect = 'even with free space, writes are rejected until you take these steps';
   const steps = [
-    etcdctl(
-      urls.slice(0, 1),
-      `compact --physical ${revision ?? 'REVISION'} ${LONG_TIMEOUT}`,
-      access,
-    ),
-    ...urls.map((url) => etcdctl([url], `defrag ${LONG_TIMEOUT}`, access)),
-    etcdctl(urls.slice(0, 1), 'alarm disarm', access),
+    ...(isCompacted ? [] : compactionCommands(reach, String(revision))),
+    ...votersOf(reach).map((url) => etcdctl([url], `defrag ${LONG_TIMEOUT}`, access)),
   ];
   const laterSteps = missing.map(({ url }) =>
     commandRemedy(etcdctl([url], `defrag ${LONG_TIMEOUT}`, access), 'once that member is back up'),
@@ -54,31 +64,18 @@ function noSpaceAdvice(status: StoreStatus): Advice {
     level: 'limit',
     inOrder: true,
     what: `the NOSPACE alarm is raised: the database reached its quota${quota}; ${effect}`,
-    remedies: [...steps.map((step) => commandRemedy(step)), ...laterSteps],
+    remedies: [
+      ...steps.map((step) => commandRemedy(step)),
+      // A learner that is still full would raise the alarm again.
+      ...learnerDefragmentation(reach),
+      commandRemedy(atVoter(reach, 'alarm disarm')),
+      ...laterSteps,
+    ],
   };
 }
 
-function corruptAdvice({ members, missing, alarms, access }: StoreStatus): Advice {
-  const urls = [...members.values(), ...missing.map(({ url }) => url)];
-  const corruptIds = alarms.filter(({ kind }) => kind === 'CORRUPT').map(({ member }) => member);
-  const who = corruptIds.filter((id) => id !== '0').map((id) => members.get(id) ?? `member ${id}`);
-  const memberText = who.length === 0 ? 'one member' : who.join(' and ');
-  const remedies = [
-    commandRemedy(etcdctl(urls, 'endpoint hashkv', access), 'find the member whose hash differs'),
-    { what: 'replace that member: remove it from the cluster, delete its data, and add it again' },
-    commandRemedy(etcdctl(urls.slice(0, 1), 'alarm disarm', access)),
-  ];
-  return {
-    rule: 'alarm',
-    level: 'limit',
-    inOrder: true,
-    what: `the CORRUPT alarm is raised: ${memberText} has different data; keys are not served`,
-    remedies,
-  };
-}
-
-function otherAlarm(kind: string, { members, access }: StoreStatus): Advice {
-  const disarm = etcdctl([...members.values()].slice(0, 1), 'alarm disarm', access);
+function otherAlarm(kind: string, status: StoreStatus): Advice {
+  const disarm = atVoter(reachOf(status), 'alarm disarm');
   const remedies = [commandRemedy(disarm, 'once its cause is gone, clear the alarm')];
   return { rule: 'alarm', level: 'limit', what: `the ${kind} alarm is raised`, remedies };
 }
@@ -112,10 +109,19 @@ const noLeader: Advice = {
 
 export function storeAdviceFor(status: StoreStatus): readonly Advice[] {
   const kinds = [...new Set(status.alarms.map(({ kind }) => kind))];
-  const alarms = kinds.map((kind) => {
-    if (kind === 'NOSPACE') return noSpaceAdvice(status);
-    return kind === 'CORRUPT' ? corruptAdvice(status) : otherAlarm(kind, status);
-  });
+  const { replicas = { all: [], listed: [] } } = status;
+  // `alarm disarm` clears all alarms, and a compaction erases the evidence of a divergence.
+  const divergence = divergenceAdvice(reachOf(status), replicas, kinds.includes('CORRUPT'));
+  const postponed = divergence && {
+    remedies: [{ what: 'repair the members first, and then run advise again' }],
+  };
+  const alarms = kinds
+    .filter((kind) => kind !== 'CORRUPT')
+    .map((kind): Advice => ({
+      ...(kind === 'NOSPACE' ? noSpaceAdvice(status) : otherAlarm(kind, status)),
+      ...postponed,
+    }));
+  if (divergence !== undefined) alarms.unshift(divergence);
   const others = status.missing.length > 0 ? [missingAdvice(status)] : [];
   // An alarm cannot be cleared without a leader, so the missing leader comes first.
   if (status.hasLeader === false) return [...(others.length > 0 ? others : [noLeader]), ...alarms];

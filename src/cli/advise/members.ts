@@ -75,6 +75,7 @@ export async function readClusterStatus(
 ): Promise<ClusterStatus> {
   const members = new Map<string, string>();
   const missing: MissingMember[] = [];
+  const learners: string[] = [];
   const errors: string[] = [];
   const leaders: boolean[] = [];
   const revisions: number[] = [];
@@ -92,6 +93,7 @@ export async function readClusterStatus(
       // A store without Raft, such as kine, reports neither a term nor a leader.
       const { leader, raftTerm } = outcome.value;
       if (leader !== 0n || raftTerm !== 0n) leaders.push(leader !== 0n);
+      if (outcome.value.isLearner) learners.push(url);
       errors.push(...outcome.value.errors);
     } else if (/^(?:unavailable|deadlineExceeded)$/.test(outcome.code)) {
       missing.push({ url, why: rootError(outcome.error) });
@@ -105,6 +107,7 @@ export async function readClusterStatus(
   leaders.push(...gauges.filter((value) => value !== undefined).map((value) => value === 1));
   return {
     members,
+    learners,
     missing,
     rejection,
     clusterId,

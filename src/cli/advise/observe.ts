@@ -9,11 +9,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { memberAdviceFor, memoryOf, numberIn, retentionOf, WriteSample } from '../../advice';
 import { databaseOf, healthWarnings, storeAdviceFor, withSample } from '../../advice';
 import type { EtcdctlAccess, KeyFacts, MemberAdvice, SampleHistory } from '../../advice';
-import type { StoreAdvice, WriteSummary } from '../../advice';
+import type { Scrape, StoreAdvice, WriteSummary } from '../../advice';
 import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
 import { FROM_KEY, type EtcdClient } from '../../client';
 import { KeySearch, type SearchResult } from './keySearch';
+import { readReplicas } from './readReplicas';
 import { SearchGate } from './searchGate';
 import { certificatesOf } from './certificates';
 import {
@@ -53,11 +54,13 @@ export interface ObserveOptions extends MetricsEndpoints {
 export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
   const { urls, seconds, signal } = options;
   const before = await sampleMetrics(options);
-  const [firstUrl, first] = [...before.scrapes][0]!;
-  // Put a reachable member first, because the key scan and the watch use the first endpoint.
+  const reachable = [...before.scrapes];
+  const [firstUrl, first] = reachable.find(([, scrape]) => !isLearner(scrape)) ?? reachable[0]!;
+  // Put a reachable voter first, because the key scan and the watch use the first endpoint.
   const endpoints = [firstUrl, ...urls.filter((url) => url !== firstUrl)];
   const { access, error } = await accessTo(options, firstUrl);
-  const client = storeClient(endpoints, { ...access, gate: new SearchGate() });
+  const gate = new SearchGate();
+  const client = storeClient(endpoints, { ...access, gate });
   try {
     const retentionsOf = (facts: KeyFacts) =>
       [...before.scrapes.values()].map((one) =>
@@ -73,8 +76,18 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
     const writes = bestSummary(written.summary, stored);
     const { after, scrapes, store } = await finalSample(client, endpoints, options);
     const isFull = store.alarms.some(({ kind }) => kind === 'NOSPACE');
-    const { members, doubt } = membersOf(options, { before, after, writes, isFull }, stored.facts);
+    const { learners } = store;
+    const { members, doubt } = membersOf(
+      options,
+      { before, after, writes, isFull, learners },
+      stored.facts,
+    );
+    gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
+    const compared = signal.aborted ? [] : [...store.members.values()];
+    const replicas = await readReplicas(client, compared, after.scrapes, gate.admitsHashes);
     const [last] = scrapes;
+    const compacted = numberIn(last!, 'etcd_debugging_mvcc_compact_revision');
+    const isCompacted = compacted === Number(store.revision);
     const downUrls = store.missing.map(({ url }) => url);
     const gaps = [...after.errors].filter(([url]) => !downUrls.includes(url)).map(([, why]) => why);
     const { rejection } = store;
@@ -88,7 +101,13 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
       keysSeen: stored.facts.keysRead,
       fullScanSeconds: stored.fullScanSeconds,
       missing: store.missing,
-      advice: storeAdviceFor({ ...store, quotaBytes, access: options.etcdctlAccess }),
+      advice: storeAdviceFor({
+        ...store,
+        quotaBytes,
+        replicas,
+        isCompacted,
+        access: options.etcdctlAccess,
+      }),
       memoryLimitBytes: options.memoryLimitBytes,
       isLimitAssumed: options.isLimitAssumed,
       keys: numberIn(last!, 'etcd_debugging_mvcc_keys_total') ?? stored.total,
@@ -131,12 +150,23 @@ async function finalSample(client: EtcdClient, endpoints: readonly string[], opt
   const sample = async () => {
     const after = await sampleMetrics(opts);
     const scrapes = [...after.scrapes.values()];
-    return { after, scrapes, store: await readClusterStatus(client, endpoints, scrapes) };
+    const status = await readClusterStatus(client, endpoints, scrapes);
+    // A learner may reject the login that its status needs.
+    const learners = [...after.scrapes].flatMap(([url, scrape]) => (isLearner(scrape) ? url : []));
+    return {
+      after,
+      scrapes,
+      store: { ...status, learners: [...new Set([...learners, ...(status.learners ?? [])])] },
+    };
   };
   const firstAttempt = await sample();
   if (firstAttempt.store.hasLeader !== false || opts.signal.aborted) return firstAttempt;
   await pause(ELECTION_MS, undefined, { signal: opts.signal }).catch(() => undefined);
   return sample();
+}
+
+function isLearner(scrape: Scrape): boolean {
+  return numberIn(scrape, 'etcd_server_is_learner') === 1;
 }
 
 /** Logs in if possible. Without a leader the login fails, but the metrics are still useful. */
@@ -156,6 +186,7 @@ interface Samples {
   readonly after: MetricsSample;
   readonly writes: WriteSummary | undefined;
   readonly isFull: boolean;
+  readonly learners: readonly string[];
 }
 
 const DOUBT = 'too few keys were read to tell whether live data explains the size of the';
@@ -163,7 +194,7 @@ const DOUBT = 'too few keys were read to tell whether live data explains the siz
 /** Computes the advice for the members that responded to both scrapes, and what stays unknown. */
 function membersOf(
   options: ObserveOptions,
-  { before, after, writes, isFull }: Samples,
+  { before, after, writes, isFull, learners }: Samples,
   keys: KeyFacts,
 ): { readonly members: readonly MemberAdvice[]; readonly doubt: string | undefined } {
   const { memoryLimitBytes, isLimitAssumed, etcdctlAccess: access } = options;
@@ -171,7 +202,7 @@ function membersOf(
     (scrape) => numberIn(scrape, 'etcd_server_proposals_applied_total') ?? 0,
   );
   const urls = [...after.scrapes.keys()];
-  const common = { urls, access, writes, memoryLimitBytes, isLimitAssumed, isFull };
+  const common = { urls, learners, access, writes, memoryLimitBytes, isLimitAssumed, isFull };
   const unknownParts = new Set<string>();
   const members = [...after.scrapes].flatMap(([url, last]) => {
     const first = before.scrapes.get(url);

@@ -1,9 +1,10 @@
 /**
  * The request filter of `advise`. Beyond what `ReadOnlyGate` admits, it admits two reads of history
- * whose cost is bounded: one key at an old revision, and a watch of the last few revisions.
+ * whose cost is bounded: one key at an old revision, and a watch of the last few revisions. It also
+ * admits the member list, and hashes once it is told to.
  */
 import { ReadOnlyGate } from '../../../chaos';
-import { KVService, WatchService } from '../../api';
+import { ClusterService, KVService, MaintenanceService, WatchService } from '../../api';
 import type { RangeRequest, RangeResponse, WatchRequest } from '../../api';
 import type { Admission, RequestGate } from '../../client';
 
@@ -11,10 +12,14 @@ import type { Admission, RequestGate } from '../../client';
 export const RECENT_REVISIONS_MAX = 48;
 
 export class SearchGate implements RequestGate {
+  /** A hash blocks the writes of its member, so it is only for a cluster that rejects them. */
+  admitsHashes = false;
   private readonly readOnly = new ReadOnlyGate();
   private newestRevision: bigint | undefined;
 
   admit<Request>(path: string, request: Request): Admission<Request> {
+    if (path === ClusterService.memberList.path) return { request };
+    if (path === MaintenanceService.hashKv.path && this.admitsHashes) return { request };
     return this.isBoundedHistory(path, request) ? { request } : this.readOnly.admit(path, request);
   }
 

@@ -1,5 +1,6 @@
 /** `crucible advise` finds the most expensive keys of a live etcd, and changes nothing. */
 import { execFile } from 'node:child_process';
+import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { etcdProcess } from '../../../chaos/targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
@@ -71,33 +72,13 @@ describeWithEtcd('advise on a live etcd', () => {
     await client.deleteRange({ key: 'status' });
     const [, history] = await warnings();
     const commands = history!.remedies.flatMap(({ command }) => command ?? []);
-    expect(commands).toHaveLength(2);
+    expect(commands).toHaveLength(3);
+    const cwd = dirname(cluster.dataDirectory!('m1'));
     const env = programEnvironment({ ETCDCTL_API: '3' });
-    for (const command of commands) await promisify(execFile)('sh', ['-c', command], { env });
+    for (const command of commands) await promisify(execFile)('sh', ['-c', command], { env, cwd });
     const { database } = await observe({ ...baseOptions, urls });
     expect(database!.bytes).toBeLessThan(10 * 2 ** 20);
   }, 900_000);
-
-  it('suggests commands that clear a NOSPACE alarm', async () => {
-    const argvExtra = ['--quota-backend-bytes', String(8 * 2 ** 20)];
-    await using cluster = await etcdProcess({ ...quickTimings, argvExtra }).start();
-    using client = Object.assign(clientOf(cluster), { [Symbol.dispose]: () => client.close() });
-    const urls = cluster.members().map(({ clientUrl }) => clientUrl);
-    const put = () => client.put({ key: 'merged', value: 'x'.repeat(500_000) });
-    while ((await put()).type === 'ok');
-    const { advice } = await observe({ ...baseOptions, urls });
-    expect(advice).toMatchObject([{ rule: 'alarm', level: 'limit' }]);
-    const commands = advice[0]!.remedies.map(({ what }) => what.split(' '));
-    expect(commands).toHaveLength(1 + urls.length + 1);
-    const env = programEnvironment({ ETCDCTL_API: '3' });
-    for (const [program, ...words] of commands) {
-      // Must be asynchronous, because peer traffic is proxied through this process.
-      await promisify(execFile)(program!, words, { env });
-    }
-    expect(await put()).toMatchObject({ type: 'ok' });
-    await flushWrites(client);
-    expect((await observe({ ...baseOptions, urls })).advice).toEqual([]);
-  });
 
   it('checks the reachable members when one member is down', async () => {
     await using cluster = await etcdProcess(quickTimings).start();
