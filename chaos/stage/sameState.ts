@@ -1,11 +1,10 @@
 /** Checks that all members have the same data at every revision. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, passed, type CheckResult } from '../../reports';
-import { FROM_KEY } from '../../src/client';
-import { describeDivergence, DivergenceProbe } from '../checks/readBack/divergence';
-import { differingKeys, type MemberKeys } from '../checks/readBack/memberDifference';
+import { compareMembers } from '../checks/readBack/memberComparison';
+import { differingKeys } from '../checks/readBack/memberDifference';
 import { wholeStoreScope } from '../storeScope';
-import { waitFor } from '../wait';
+import { Undecided } from './errors';
 import type { Session } from './session';
 
 const check = defineCheck({
@@ -20,58 +19,30 @@ export async function checkSameState(session: Session, limitMs = 60_000): Promis
   await session.untilHealed(limitMs);
   const read = () => session.client.range({ key: session.storeKey('key'), countOnly: true });
   const { revision } = await session.retried(read, limitMs);
-  const { signal, names } = session;
-  const evidence = { counts: { members: names.length, revisions: revision } };
-  const hashes = await waitFor(hashesAt(session, revision, limitMs), {
-    what: `the hash of each member at revision ${revision}`,
-    limitMs,
-    signal,
-  });
-  if ('diverged' in hashes) {
-    const finding = findingOf(check, { observed: hashes.diverged, traits: ['revisions'] });
-    return failed(check, evidence, finding);
+  const { client, signal, names } = session;
+  const options = { client, signal, scope: wholeStoreScope, revision, limitMs };
+  const { members, revision: compared } = await compareMembers({ ...options, mayHash: true });
+  const evidence = { counts: { members: names.length, revisions: compared } };
+  const behind = members.findIndex(({ divergedAt }) => divergedAt !== undefined);
+  if (behind >= 0) {
+    const observed = `${names[behind]} ${members[behind]!.reason}`;
+    return failed(check, evidence, findingOf(check, { observed, traits: ['revisions'] }));
   }
-  if (new Set(hashes).size === 1) return passed(check, evidence);
-  const observed = `the members differ at revision ${revision}`;
-  const keys = differingKeys(await revisionsOfKeys(session, revision));
-  const lines = keys.length > 0 ? keys : hashes.map((hash, i) => `${names[i]}: ${hash}`);
-  return failed(check, evidence, findingOf(check, { observed }), { title: observed, lines });
-}
-
-/** Returns a function that fetches all members' hashes, if they have compacted equally far. */
-function hashesAt({ client, names }: Session, revision: number, limitMs: number) {
-  const probes = names.map(
-    (_, endpoint) =>
-      new DivergenceProbe({ client, scope: wholeStoreScope, endpoint, revision, limitMs }),
+  signal.throwIfAborted();
+  const unread = members.findIndex(({ fingerprint }) => fingerprint === undefined);
+  if (unread >= 0)
+    throw new Undecided(`${names[unread]} could not be compared: ${members[unread]!.reason}`);
+  if (new Set(members.map(({ compacted }) => compacted)).size > 1)
+    throw new Undecided('the members could not be compared, as their compact revisions differ');
+  if (new Set(members.map(({ fingerprint }) => fingerprint)).size === 1)
+    return passed(check, evidence);
+  const observed = `the members differ at revision ${compared}`;
+  const differences = differingKeys(
+    members.flatMap(({ keys }, i) => (keys ? { member: names[i]!, keys } : [])),
   );
-  return async (): Promise<readonly string[] | { readonly diverged: string } | undefined> => {
-    const outcomes = await Promise.all(
-      names.map((_, endpoint) => client.hashKv(revision, { endpoint })),
-    );
-    for (const [i, outcome] of outcomes.entries()) {
-      const divergence =
-        outcome.type === 'ok' ? undefined : await probes[i]!.afterRejection(outcome.error);
-      if (divergence !== undefined)
-        return { diverged: `${names[i]} ${describeDivergence(divergence, revision)}` };
-    }
-    const hashes = outcomes.flatMap((outcome) => (outcome.type === 'ok' ? outcome.value : []));
-    const compactRevisions = new Set(hashes.map(({ compactRevision }) => compactRevision));
-    const isComparable = hashes.length === names.length && compactRevisions.size === 1;
-    return isComparable ? hashes.map(({ hash }) => `hash ${hash}`) : undefined;
-  };
-}
-
-/** Reads each member's keys and mod revisions, without the values, which may be too large. */
-async function revisionsOfKeys(session: Session, revision: number): Promise<readonly MemberKeys[]> {
-  const members: MemberKeys[] = [];
-  const allKeys = { key: '\0', end: FROM_KEY, keysOnly: true, serializable: true, revision };
-  for (const [endpoint, member] of session.names.entries()) {
-    const response = await session.client.range(allKeys, { endpoint });
-    if (response.type !== 'ok') return [];
-    const kvs = response.value.kvs.map((kv) => {
-      return [kv.key, `revision ${kv.mod}`] as const;
-    });
-    members.push({ member, keys: new Map(kvs) });
-  }
-  return members;
+  const lines =
+    differences.length > 0
+      ? differences
+      : members.map((one, i) => `${names[i]}: ${one.fingerprint}`);
+  return failed(check, evidence, findingOf(check, { observed }), { title: observed, lines });
 }

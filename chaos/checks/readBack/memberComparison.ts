@@ -7,7 +7,7 @@
  * `batchTxBuffered.Unlock` in etcd 3.5 to 3.7).
  *
  * Hashes are comparable only if the members have the same compact revision. A client may compact
- * between two responses, so all members are then queried again, a few times.
+ * between two responses, so all members are then queried again, up to the time limit.
  *
  * At exactly the compacted revision, hashes are never comparable: etcd returns the hash of the data
  * before the compaction, or after a restart that of the remaining data, and 3.4 returns neither. In
@@ -70,7 +70,7 @@ interface MemberReading extends MemberData {
   readonly wasCompacted?: boolean;
 }
 
-const ROUNDS_MAX = 5;
+const ROUNDS_MIN = 5;
 const RETRY_DELAY_MS = 100;
 
 export async function compareMembers(options: ComparisonOptions): Promise<MemberComparison> {
@@ -105,12 +105,20 @@ async function compareBy(
   options: ComparisonOptions,
 ): Promise<MemberComparison> {
   const { client, signal } = options;
+  const endMs = performance.now() + options.limitMs;
   let { revision } = options;
   for (let round = 1; ; round += 1) {
     const members = await Promise.all(
       client.endpoints.map((_, endpoint) => readingOf(endpoint, by, { ...options, revision })),
     );
-    if (round === ROUNDS_MAX || signal.aborted || !racedWithCompaction(members)) {
+    // A member that is behind has not applied the last compaction yet, and needs more time.
+    const isWorthWaiting =
+      performance.now() < endMs && !isAtCompaction({ members, revision }, options);
+    if (
+      (round >= ROUNDS_MIN && !isWorthWaiting) ||
+      signal.aborted ||
+      !racedWithCompaction(members)
+    ) {
       return { by, revision, members };
     }
     await pause(RETRY_DELAY_MS, signal);
