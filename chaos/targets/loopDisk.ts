@@ -8,6 +8,7 @@
  * never flushed, so acknowledged writes must get lost. Needs root.
  */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,10 +16,18 @@ import { promisify } from 'node:util';
 
 import { MachineLimit, type MemberDisk } from '../target';
 import { waitFor } from '../wait';
+import { tryLaunch } from './launcher';
 import { forgetMount, rememberMount } from './processRegistry';
 import { tryReadFile } from './systemFiles';
 
-const run = promisify(execFile);
+/** Runs a program to its end, and returns its output. @throws with that output if it fails. */
+async function run(command: string, argv: readonly string[]): Promise<string> {
+  const child = tryLaunch({ command, argv, cwd: process.cwd(), env: process.env });
+  if (child === undefined) return (await promisify(execFile)(command, argv)).stdout;
+  await once(child, 'exit');
+  if (child.exitCode === 0) return child.output!;
+  throw new Error(`Command failed: ${[command, ...argv].join(' ')}\n${child.output}`);
+}
 
 export interface LoopDiskOptions {
   /** Directory for the image and the mount points. */
@@ -176,7 +185,7 @@ export class LoopDisk implements MemberDisk {
    * starting container's, can keep the broken file system alive, and a remount would reattach it.
    */
   private async leaveLoopDevice(): Promise<void> {
-    const { stdout: devices } = await run('losetup', ['--associated', this.image]);
+    const devices = await run('losetup', ['--associated', this.image]);
     if (devices === '') return;
     const copy = `${this.image}.new`;
     await run('cp', ['--sparse=always', this.image, copy]);

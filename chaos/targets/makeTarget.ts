@@ -61,8 +61,10 @@ export interface TargetOptions extends VersionedOptions {
   readonly catchUpEntries?: number;
   /** Storage quota. Default: the target's own, usually 2 GiB. */
   readonly quotaBytes?: number;
-  /** Election timeout. The heartbeat interval is a tenth of it. Default 1000 ms. */
+  /** Election timeout. Default 1000 ms. */
   readonly electionMs?: number;
+  /** How many heartbeats fit into `electionMs`; at least 5. Default 10. */
+  readonly electionTicks?: number;
   readonly disks?: DiskKind;
   /** Size of each member's own disk. Default 384 MiB. */
   readonly diskBytes?: number;
@@ -120,12 +122,13 @@ async function buildTarget(
 ): Promise<Cluster> {
   const { memberCount = 3, electionMs, snapshotCount, catchUpEntries, ...otherOptions } = options;
   const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...rest } = otherOptions;
-  const { flags: drawn = [], cheapStarts, ...own } = rest;
+  const { flags: drawn = [], cheapStarts, electionTicks = 10, ...own } = rest;
   const hasTls = 'tls' in choice && choice.tls === true;
   const processOptions = hasTls ? { ...own, tls: true } : own;
   const flags = (...names: readonly (readonly [string, number | undefined])[]): string[] =>
     names.flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)]));
-  const timings = electionMs === undefined ? {} : { electionMs, heartbeatMs: electionMs / 10 };
+  const timings =
+    electionMs === undefined ? {} : { electionMs, heartbeatMs: electionMs / electionTicks };
   const environment = {
     ...(cheapStarts && { GOGC: process.env['GOGC'] ?? '400' }),
     ...('environment' in choice && choice.environment),
@@ -152,7 +155,7 @@ async function buildTarget(
       // Repeat the timing flags after the user's flags, since the last value of a flag wins.
       const timingFlags = flags(
         ['--election-timeout', electionMs],
-        ['--heartbeat-interval', electionMs && electionMs / 10],
+        ['--heartbeat-interval', electionMs && electionMs / electionTicks],
       );
       const userFlags = choice.flags === undefined ? [] : [...choice.flags, ...timingFlags];
       const argvExtra = [...userFlags, ...etcd.argvExtra];

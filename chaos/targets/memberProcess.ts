@@ -6,8 +6,9 @@
  * group, so Ctrl-C reaches only the runner. Signals go to all of the member's processes, since the
  * child may be a wrapper script.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type StdioOptions } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
+import { resolve as resolvePath } from 'node:path';
 import type { Duplex } from 'node:stream';
 
 import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
@@ -15,6 +16,7 @@ import { waitFor } from '../wait';
 import { writeMissingFiles } from './configFiles';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
+import { tryLaunch, type Launched } from './launcher';
 import { chainFrom, familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { forgetChild, MARKER_VARIABLE, rememberChild } from './processRegistry';
 import type { FileContents } from './memberSetup';
@@ -53,7 +55,8 @@ const KILL_AGAIN_MS = 50;
 const EXIT_POLL_MS = hasProc() ? 50 : 500;
 
 export class MemberProcess implements MemberUnit {
-  private child: ChildProcess | undefined;
+  private child: Launched | undefined;
+  private starting: Promise<void> | undefined;
   private current: MemberState = 'down';
   private exitIsExpected = false;
   private readonly exits: UnexpectedExit[] = [];
@@ -106,28 +109,42 @@ export class MemberProcess implements MemberUnit {
 
   /** Starts the process. Resolves once it is running, which may be before it serves requests. */
   async start(): Promise<void> {
+    if (this.child || this.starting) throw this.wrongState('start');
+    this.starting = this.spawn().finally(() => (this.starting = undefined));
+    await this.starting;
+  }
+
+  /** Resolves once no start is under way, so that `state` tells whether there is a process. */
+  async untilStarted(): Promise<void> {
+    await this.starting?.catch(() => undefined);
+  }
+
+  private async spawn(): Promise<void> {
     const { name, environment, marker, logFile, gate } = this.options;
     const [command = '', ...argv] = [...(gate?.prefix() ?? []), this.command, ...this.argv];
-    if (this.child) throw this.wrongState('start');
     const { workingDirectory } = this.options;
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
     if (this.options.files) writeMissingFiles(this.options.files);
     const log = openSync(logFile, 'a');
     try {
-      const child = spawn(command, argv, {
-        stdio: gate ? ['ignore', log, log, 'pipe'] : ['ignore', log, log],
-        detached: true,
-        ...(workingDirectory === undefined ? {} : { cwd: workingDirectory }),
-        env: programEnvironment({
-          ...(gate && gateEnvironment),
-          ...environment,
-          [MARKER_VARIABLE]: marker,
-        }),
+      const cwd = resolvePath(workingDirectory ?? '');
+      const env = programEnvironment({
+        ...(gate && gateEnvironment),
+        ...environment,
+        [MARKER_VARIABLE]: marker,
       });
-      gate?.attach(child.stdio[3] as Duplex);
+      const startDirectly = (): Launched => {
+        const stdio: StdioOptions = gate ? ['ignore', log, log, 'pipe'] : ['ignore', log, log];
+        const own = spawn(command, argv, { stdio, detached: true, cwd, env });
+        gate?.attach(own.stdio[3] as Duplex);
+        return own;
+      };
+      // A gate needs a pipe to this process.
+      const launch = { command, argv, cwd, env, logFile: resolvePath(logFile) };
+      const child = (gate ? undefined : tryLaunch(launch)) ?? startDirectly();
       await new Promise<void>((resolve, reject) => {
         child.once('spawn', resolve);
-        child.once('error', (cause) => {
+        child.once('error', (cause: Error) => {
           reject(new TargetError('notFound', `${name}: cannot run ${command}: ${cause.message}`));
         });
       });
@@ -135,9 +152,10 @@ export class MemberProcess implements MemberUnit {
       this.current = 'running';
       this.exitIsExpected = false;
       rememberChild(child.pid!, marker);
-      child.once('exit', (exitCode, signal) => this.onExit(child, exitCode, signal));
+      const onExit = (): void => this.onExit(child, child.exitCode, child.signalCode);
+      child.once('exit', onExit);
       // If the process exited before the listener was added, 'exit' is never emitted.
-      if (child.exitCode !== null) this.onExit(child, child.exitCode, child.signalCode);
+      if ((child.exitCode ?? child.signalCode) !== null) onExit();
     } finally {
       closeSync(log);
     }
@@ -235,7 +253,7 @@ export class MemberProcess implements MemberUnit {
     ).finally(() => clearInterval(repetition));
   }
 
-  private requireChild(action: string): ChildProcess {
+  private requireChild(action: string): Launched {
     if (!this.child) throw this.wrongState(action);
     return this.child;
   }
@@ -244,7 +262,7 @@ export class MemberProcess implements MemberUnit {
     return new TargetError('wrongState', `cannot ${action} ${this.options.name}: ${this.current}`);
   }
 
-  private onExit(child: ChildProcess, exitCode: number | null, signal: string | null): void {
+  private onExit(child: Launched, exitCode: number | null, signal: string | null): void {
     if (this.child !== child) return;
     // A wrapper script may exit before the store that it started.
     if (familyOf(child.pid!).length > 0) {

@@ -165,6 +165,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     await Promise.all(
       this.placed.map(async ({ unit, disk, name }) => {
         await disk?.thaw();
+        await unit.untilStarted();
         if (unit.state !== 'down') await unit.kill();
         this.limits.get(name)?.clear(undefined);
         await disk?.remove();
