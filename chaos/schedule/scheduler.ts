@@ -24,6 +24,8 @@ export interface Job {
   readonly kind: (typeof jobKinds)[number];
   /** The usual duration. It affects only the estimate of the time left, and time limits. */
   readonly seconds: number;
+  /** Among the jobs of one kind, those with a higher priority start first. Default 0. */
+  readonly priority?: number;
   /** Whether no other job may run at the same time. Default false. */
   readonly isAlone?: boolean;
   /** Whether the job goes on after its work while its slot has time left. Default false. */
@@ -122,10 +124,12 @@ export class Scheduler {
     return this.options.signal?.aborted ? skipped(check, reason) : inconclusive(check, {}, reason);
   }
 
-  /** Queues jobs behind the others of their kind. A running job may call this. */
+  /** Queues jobs behind the others of their kind and priority. A running job may call this. */
   add(...jobs: readonly Job[]): void {
     const rankOf = ({ kind }: Job): number => jobKinds.indexOf(kind);
-    this.queue = [...this.queue, ...jobs].sort((a, b) => rankOf(a) - rankOf(b));
+    this.queue = [...this.queue, ...jobs].sort(
+      (a, b) => rankOf(a) - rankOf(b) || (b.priority ?? 0) - (a.priority ?? 0),
+    );
   }
 
   /** Removes queued jobs, because running them has become pointless. */

@@ -115,6 +115,8 @@ export class SituationJobs {
       name: test.name,
       kind,
       seconds: test.seconds,
+      // A long test that ran again only after all others would leave the machine idle at the end.
+      ...(!this.hasTimeLimit && kind === 'script' && { priority: test.seconds }),
       isAlone: hasTag(test, 'measured'),
       isOptional: kind !== 'generated' || this.budget !== undefined,
       // A search starts long before the scripts, so it must not start the clock of their budget.
@@ -162,8 +164,8 @@ export class SituationJobs {
 
 function needsAnotherRun(test: Situation, runs: readonly SituationRun[]): boolean {
   // A script's first failure is reproduced once. A search has repeated its attempts by itself.
-  if (runs.some(hasFailed))
-    return runs.findIndex(hasFailed) === runs.length - 1 && !hasTag(test, 'search');
+  const isReplayed = hasTag(test, 'search') || test.replaysFailures === true;
+  if (runs.some(hasFailed)) return runs.findIndex(hasFailed) === runs.length - 1 && !isReplayed;
   if (runs.every(isInconclusive)) return runs.length < INCONCLUSIVE_TRIES;
   return runs.some(hasPassed) && runs.length < (test.runs ?? 1);
 }

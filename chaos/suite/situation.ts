@@ -15,6 +15,8 @@ export interface FailureMeaning extends Pick<
 export interface Situation extends ClusterTest, FailureMeaning {
   /** How often a test that passes is run, because its steps race with the store. Default 1. */
   readonly runs?: number;
+  /** Whether a run reproduces its own failure, so that no second one is needed. Default false. */
+  readonly replaysFailures?: boolean;
 }
 
 /** A situation that takes this long runs only if it is named, or if a time limit covers it. */

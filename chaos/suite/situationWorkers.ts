@@ -43,6 +43,8 @@ interface Worker {
 
 /** Each worker costs memory and warm-up time, and this many keep any disk busy. */
 const WORKERS_MAX = 8;
+/** With V8's 16 MiB, the requests in flight survive two collections and fill the old heap. */
+const YOUNG_HEAP_FLAG = '--max-semi-space-size=48';
 
 export class SituationWorkers implements AsyncDisposable {
   private readonly workers = new Set<Worker>();
@@ -87,7 +89,8 @@ export class SituationWorkers implements AsyncDisposable {
   }
 
   private startWorker(): Worker {
-    const child = spawn(process.execPath, nodeArgs(join(__dirname, 'situationWorkerMain')), {
+    const argv = [YOUNG_HEAP_FLAG, ...nodeArgs(join(__dirname, 'situationWorkerMain'))];
+    const child = spawn(process.execPath, argv, {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       serialization: 'advanced',
       // Ctrl-C must reach only this process, which then stops the tests in an orderly way.

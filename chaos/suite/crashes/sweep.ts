@@ -70,7 +70,8 @@ const shortScope: Scope = {
 function clustersOf({ cluster }: Scope, { memberCount }: RunSettings): readonly TargetOptions[] {
   return [memberCount ?? 3, memberCount ?? 1].map((count) => {
     const electionMs = count === 1 ? 100 : 500;
-    return { ...shortLog, ...cluster, memberCount: count, electionMs, fileCalls: true };
+    const own = { memberCount: count, electionMs, fileCalls: true, cheapStarts: true };
+    return { ...shortLog, ...cluster, ...own };
   });
 }
 

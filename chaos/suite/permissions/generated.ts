@@ -25,6 +25,7 @@ export function generated({
 }: Omit<Situation, 'run'> & { readonly focus: Focus }): Situation {
   const situation: Situation = {
     ...rest,
+    replaysFailures: true,
     run: (stage, context) => searchOn(situation, focus, stage, context),
   };
   return situation;
