@@ -23,6 +23,13 @@ const GENERATED_MIN = 2;
 /** Clients and proxies share this process. Beyond this load, they delay each other's requests. */
 const OWN_SHARE_MAX = 0.6;
 
+/** A generated case waits for most of its time, and for all of it while a timeout is shrunk. */
+const casesPerCore = { min: 4, max: 8 };
+/** One process drives all cases, so more cores guarantee no more than this many. */
+const GUARANTEED_CASES_MAX = 12;
+/** A case sends one request at a time, so a busy client delays it but takes no work from it. */
+const CASES_OWN_SHARE_MAX = 0.85;
+
 export interface RunningCounts {
   readonly all: number;
   readonly generated: number;
@@ -41,14 +48,14 @@ class IdleMeter {
   }
 
   /** Returns the idle cores after each period; 0 if this process itself is saturated. */
-  read(): number | undefined {
+  read(ownShareMax = OWN_SHARE_MAX): number | undefined {
     const tookMs = performance.now() - this.sampledMs;
     if (tookMs < this.periodMs) return undefined;
     const before = this.sample;
     this.restart();
     const { idleMs, totalMs, ownMs } = this.sample;
     const idleShare = (idleMs - before.idleMs) / (totalMs - before.totalMs);
-    const isSaturated = (ownMs - before.ownMs) / tookMs > OWN_SHARE_MAX;
+    const isSaturated = (ownMs - before.ownMs) / tookMs > ownShareMax;
     return isSaturated ? 0 : idleShare * this.machine.cores;
   }
 
@@ -67,6 +74,15 @@ export class Admission {
   constructor(private readonly machine: Machine) {
     this.recent = new IdleMeter(machine, SAMPLE_MS);
     this.sustained = new IdleMeter(machine, GENERATED_SAMPLE_MS);
+  }
+
+  /** Returns whether a case of `explore` may start beside this many others. */
+  admitsCase(runningCount: number): boolean {
+    const { cores } = this.machine;
+    if (runningCount >= Math.min(RUNNING_MAX, casesPerCore.max * cores)) return false;
+    if (this.machine.freeBytes() < FREE_BYTES_MIN) return false;
+    if (runningCount < Math.min(GUARANTEED_CASES_MAX, casesPerCore.min * cores)) return true;
+    return (this.recent.read(CASES_OWN_SHARE_MAX) ?? 0) >= IDLE_CORES_MIN;
   }
 
   /** Returns whether a test may start beside the running ones. The caller must then start it. */

@@ -74,7 +74,8 @@ export function queueScenarios(
     const fixedSeconds = usualSeconds * (isShort ? SHORT_RUN_SHARE : 1);
     const run = async ({ signal: stop, secondsLeft, report, deadlineMs }: Slot): Promise<void> => {
       if (deadReason !== undefined) return;
-      const spare = Math.max(0, (1 - CHECK_SHARE) * secondsLeft() - usualSeconds);
+      const checkShare = hasTag(scenario.tests[0]!, 'search') ? 0 : CHECK_SHARE;
+      const spare = Math.max(0, (1 - checkShare) * secondsLeft() - usualSeconds);
       const seconds = hasDeadline ? spare : timedSeconds;
       const settings = { ...options, seconds, signal: stop, deadlineMs, onProgress: report };
       results.set(scenario, await runScenario(scenario, settings, (text) => (deadReason = text)));

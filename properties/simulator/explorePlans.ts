@@ -24,6 +24,7 @@ const needServer = [
   'alarms',
   'cancellation',
   'load',
+  'contention',
 ];
 const needPeers = ['partition', 'snapshot', 'leadership', 'membership'];
 const simulated = featureNames.filter((name) => !needServer.includes(name));
@@ -66,11 +67,12 @@ export function simulationOf({ cluster: { members }, steps }: Plan, seed: string
         }
         created.add(name);
       }
-      send(
-        requestOf(step),
-        step.user ?? 'root',
-        typeof step.member === 'number' ? step.member + 1 : 1,
-      );
+      for (let count = 0; count < (step.times ?? 1); count++)
+        send(
+          requestOf(step),
+          step.user ?? 'root',
+          typeof step.member === 'number' ? step.member + 1 : 1,
+        );
       continue;
     }
     const startMs = atMs;

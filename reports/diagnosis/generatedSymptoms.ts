@@ -45,7 +45,7 @@ export const generatedSymptoms: Readonly<Record<string, readonly Symptom[]>> = {
   'etcd-io/etcd#22445': [crash],
   'etcd-io/etcd#13554': [crash],
   'etcd-io/etcd#14110': [crash],
-  'etcd-io/etcd#13205': [having('no expiry', 'auth')],
+  'etcd-io/etcd#13205': [having('no expiry', 'auth'), having('no valid token', 'snapshot')],
   'etcd-io/etcd#14884': [having('rejected for lack of space of txn', 'quota')],
   'etcd-io/etcd#15220': [ofKind(['progress', 'regress'])],
   'etcd-io/etcd#15271': [ofKind(['duplicates'], 'snapshot')],

@@ -10,7 +10,8 @@ import { join } from 'node:path';
 
 import { groupDigits, type CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
-import { usableCores } from '../../machine';
+import { thisMachine } from '../../machine';
+import { Admission } from '../../schedule/admission';
 import { stopReasonOf, Unsupported, type Stage, type TestContext } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
 import { harmless, plans, type Scope } from './plan/drawPlan';
@@ -26,9 +27,6 @@ import { survey } from './survey';
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
 const SHORT_CASES = 20;
-/** A case waits for most of its time, for elections and for leases to expire. */
-const WORKERS_PER_CORE = 4;
-const WORKERS_MAX = 24;
 
 export interface ExploreWork {
   /** How many cases must reach a verdict. Default 60, or 20 in a short run. */
@@ -68,6 +66,7 @@ async function explore(
   if (live === undefined) await stage.close();
   const stop = AbortSignal.any([signal, ...(live?.part ? [live.part.spent] : [])]);
   const { makeCluster, planFile } = context;
+  const admission = new Admission(thisMachine());
   const search: Search = new Search({
     ground: new Ground({ ...store, ...scope, makeCluster, live, directory, signal: stop }),
     plans: plans(scope),
@@ -76,7 +75,7 @@ async function explore(
     random: stage.random,
     cases,
     hasTime,
-    workers: live ? 1 : Math.min(WORKERS_MAX, WORKERS_PER_CORE * usableCores()),
+    hasRoom: (runningCount) => live === undefined && admission.admitsCase(runningCount),
     directory,
     signal: stop,
     onProgress: () => stage.progress(describeProgress(search)),

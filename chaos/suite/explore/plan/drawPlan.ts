@@ -1,6 +1,6 @@
 /** The fast-check arbitrary of plans: a cluster, some features, and their shuffled steps. */
 import fc from 'fast-check';
-import { mapFields } from '../../../../src/history';
+import { leavesOf, mapFields } from '../../../../src/history';
 import { boundedKeys, forLiveCluster } from '../../requests/steps';
 import { features, type Episode, type FeatureName, type Setting } from './features';
 import { limitsOf, nameOfFlag, type OfferedFlags } from './flags';
@@ -18,22 +18,23 @@ export interface Scope {
   readonly isLive: boolean;
 }
 
-const featureCounts = { min: 3, max: 10 };
+/** The most features that a case has of the cheap ones, and of the others. */
+const featuresMax = { cheap: 8, other: 5 };
+/** How many tuning flags a case draws. Some are drawn twice. */
+const TUNING_DRAWS = 12;
+const QUICK_OPERATIONS_MAX = 20;
+const contender = { clients: 3, times: 12 };
 /** How many times a case draws from the generators of its features. */
-const drawCounts = { minLength: 8, maxLength: 22, size: 'max' } as const;
-/** A single member is the cheapest, and five are rarely needed to show a defect. */
-const weightsOfSizes: Readonly<Record<number, number>> = { 1: 28, 3: 21, 5: 1 };
+const drawCounts = { minLength: 8, maxLength: 26, size: 'max' } as const;
+/** A case on three members costs five times as much as on one, so they get most of the time. */
+const weightsOfSizes: Readonly<Record<number, number>> = { 1: 32, 3: 17, 5: 1 };
 
 export function plans(scope: Scope): fc.Arbitrary<Plan> {
   const sizes = [...scope.features.keys()].map(
     (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
   );
   const plan = drawn.weighted(...sizes).chain((members) => {
-    const possible = [...scope.features.get(members)!];
-    // Even a store with few features gets cases that leave some of them out.
-    const maxLength = Math.min(featureCounts.max, possible.length);
-    const minLength = Math.min(featureCounts.min, Math.floor(possible.length / 2));
-    return fc.shuffledSubarray(possible, { minLength, maxLength }).chain((names) =>
+    return someOf(scope.features.get(members)!).chain((names) =>
       clusters(members, names, scope.flags).chain((cluster) => {
         const has = (name: FeatureName): boolean => names.includes(name);
         const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
@@ -48,14 +49,29 @@ export function plans(scope: Scope): fc.Arbitrary<Plan> {
   return fc.noBias(plan);
 }
 
+function someOf(names: readonly FeatureName[]): fc.Arbitrary<readonly FeatureName[]> {
+  const subset = (isCheap: boolean, max: number): fc.Arbitrary<FeatureName[]> => {
+    const all = names.filter((name) => (features[name].isCheap ?? false) === isCheap);
+    // Even a store with few features gets cases that leave some of them out.
+    const minLength = all.length > 1 ? 1 : 0;
+    return fc.shuffledSubarray(all, { minLength, maxLength: Math.min(max, all.length) });
+  };
+  return fc
+    .tuple(subset(true, featuresMax.cheap), subset(false, featuresMax.other))
+    .map((subsets) => subsets.flat());
+}
+
 function clusters(
   members: number,
   names: readonly FeatureName[],
   offered: OfferedFlags,
 ): fc.Arbitrary<ClusterPlan> {
+  const tuningDraws = Math.min(TUNING_DRAWS, Math.ceil(offered.tuning.length / 2));
   const choices = names
     .flatMap((name) => [...(features[name].flags ?? []), ...(features[name].usefulFlags ?? [])])
-    .flatMap((purpose) => (purpose === 'tuning' ? [purpose, purpose, purpose, purpose] : purpose))
+    .flatMap((purpose) =>
+      Array<typeof purpose>(purpose === 'tuning' ? tuningDraws : 1).fill(purpose),
+    )
     .filter((purpose) => offered[purpose].length > 0)
     .map((purpose) => fc.constantFrom(...offered[purpose]));
   return fc.tuple(fc.tuple(...choices), fc.constantFrom(200, 2_000)).map(([all, keys]) => {
@@ -76,13 +92,32 @@ function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrar
     [Math.max(1, Math.ceil(own.length / 2)), basic.map((step) => [step])],
     ...own.map((steps) => [1, steps] as const),
   );
-  const episodes = names
-    .flatMap((name) => features[name].episode?.(setting) ?? [])
-    .map((episode) => fc.tuple(episode, fc.array(fc.nat(99), { minLength: 5, maxLength: 5 })));
+  const places = fc.array(fc.nat(99), { minLength: 5, maxLength: 5 });
+  const episodes = [
+    ...names.flatMap((name) => features[name].episode?.(setting) ?? []),
+    ...(setting.has('contention') ? [contentionOf(draws)] : []),
+  ]
+    // An episode sometimes happens twice, since the first may leave something behind.
+    .flatMap((episode) => [episode, drawn.weighted<Episode>([4, fc.constant([])], [1, episode])])
+    .map((episode) => fc.tuple(episode, places));
   return fc
     .tuple(fc.array(draws, drawCounts), fc.tuple(...episodes))
     .map(([groups, placed]) => interleave(groups, placed))
     .chain((steps) => fc.tuple(...steps.map((step) => withDelivery(step, setting))));
+}
+
+/** Gives some requests to other clients. They start late, since their writes end the model. */
+function contentionOf(draws: fc.Arbitrary<readonly Step[]>): fc.Arbitrary<Episode> {
+  return fc.array(draws, { minLength: 2, maxLength: 5, size: 'max' }).map((groups) => {
+    const requests = groups.flat().filter(isQuick);
+    return [[], requests.map((step) => ({ ...step, ...contender }))];
+  });
+}
+
+/** Whether a step is a request that is cheap enough to send many times. */
+function isQuick(step: Step): boolean {
+  if (step.f === 'txn' && leavesOf(step).length > QUICK_OPERATIONS_MAX) return false;
+  return isRequest(step) && !['scan', 'call'].includes(step.f) && step.padding === undefined;
 }
 
 /** Puts the parts of each episode between the groups of steps, at percentages of their length. */
@@ -114,6 +149,9 @@ function withDelivery(step: Step, { members, has }: Setting): fc.Arbitrary<Step>
     user: sometimes(has('auth') && step.f !== 'scan', isAdministrative ? 10 : 2, users),
     cancelMs: sometimes(has('cancellation'), step.f === 'scan' ? 2 : 8, cancelTimes),
     afterMs,
+    times: sometimes(has('repetition') && isQuick(step), 5, fc.constantFrom(2, 6, 12)).map(
+      (times) => step.times ?? times,
+    ),
   });
   return delivery.map((fields) => withoutGaps({ ...step, ...fields }));
 }

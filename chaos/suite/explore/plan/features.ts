@@ -2,7 +2,7 @@
  * The features that a case can combine. Each case draws only some of them (swarm testing), so that
  * their steps meet often and a defect of one feature does not hide those of the others.
  *
- * All features are equally likely. None is written for a particular defect.
+ * How likely a feature is depends only on its cost. None is written for a particular defect.
  */
 import fc from 'fast-check';
 import { op } from '../../../../src/history';
@@ -26,6 +26,8 @@ export const featureNames = [
   'calls',
   'concurrency',
   'cancellation',
+  'repetition',
+  'contention',
   'limits',
   'data',
   'flags',
@@ -68,6 +70,8 @@ export interface Feature {
   readonly isSafe?: boolean;
   /** Whether a store for Kubernetes must have it. Default false. */
   readonly isForKubernetes?: boolean;
+  /** Whether it costs little and hinders no other feature, so that more cases can have it. */
+  readonly isCheap?: boolean;
   readonly steps?: (setting: Setting) => fc.Arbitrary<readonly Step[]>;
   readonly episode?: (setting: Setting) => fc.Arbitrary<Episode>;
 }
@@ -99,7 +103,9 @@ function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Ar
         { f: 'recover', ...(bySnapshot && { bySnapshot }) },
         ...(leads && has('leadership') ? [{ f: 'lead', member: 'recovered' } as const] : []),
       ];
-      return isBrief || target === 'all' || members === 1 ? [[fault, ...end]] : [[fault], end];
+      // A snapshot should bring changes that the member has not seen.
+      const endsAtOnce = (isBrief && !bySnapshot) || target === 'all' || members === 1;
+      return endsAtOnce ? [[fault, ...end]] : [[fault], end];
     });
 }
 
@@ -110,13 +116,17 @@ const faultFeature = (f: FaultName, ...needs: readonly Capability[]): Feature =>
 });
 
 const membershipEpisode = (setting: Setting): fc.Arbitrary<Episode> =>
-  fc.tuple(anyMember(setting), fc.boolean()).chain(([member, isLearner]) => {
-    const changes = isLearner
-      ? (['remove', 'addLearner', 'update', 'promote'] as const)
-      : (['update', 'remove', 'addVoter'] as const);
-    const steps = changes.map((f): readonly Step[] => [{ f, member }]);
-    return fc.subarray(steps, { minLength: 1 });
-  });
+  fc
+    .tuple(anyMember(setting), fc.boolean(), fc.boolean())
+    .chain(([member, isLearner, atFollower]) => {
+      const changes = isLearner
+        ? (['remove', 'addLearner', 'update', 'promote'] as const)
+        : (['update', 'remove', 'addVoter'] as const);
+      const steps = changes.map((f): readonly Step[] => [
+        { f, member, ...(atFollower && { atFollower }) },
+      ]);
+      return fc.subarray(steps, { minLength: 1 });
+    });
 
 /** Exceeds the quota and later, as etcd's manual says, makes room and disarms the alarm. */
 function quotaEpisode({ members }: Setting): fc.Arbitrary<Episode> {
@@ -131,16 +141,19 @@ function quotaEpisode({ members }: Setting): fc.Arbitrary<Episode> {
 
 export const features: Readonly<Record<FeatureName, Feature>> = {
   transactions: {
+    isCheap: true,
     isSafe: true,
     sample: op.txn({ success: [op.range('a')] }),
     steps: () => singly(drawn.transactions),
   },
   nesting: {
+    isCheap: true,
     isSafe: true,
     sample: op.txn({ success: [op.txn({ success: [op.range('a')] })] }),
     steps: () => singly(drawn.nestedTransactions),
   },
   history: {
+    isCheap: true,
     isSafe: true,
     steps: ({ has }) =>
       singly(
@@ -150,14 +163,20 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
         ),
       ),
   },
-  compaction: { needs: ['compaction'], steps: () => singly(drawn.compactions) },
-  leases: { isSafe: true, sample: leaseSample, steps: () => some(drawn.leaseRequests, 2) },
+  compaction: { isCheap: true, needs: ['compaction'], steps: () => singly(drawn.compactions) },
+  leases: {
+    isCheap: true,
+    isSafe: true,
+    sample: leaseSample,
+    steps: () => some(drawn.leaseRequests, 2),
+  },
   expiry: {
     sample: leaseSample,
     episode: () =>
       some(drawn.shortLeaseRequests, 3).map((uses) => [uses, [{ f: 'wait', ms: 1_600 }]]),
   },
   watches: {
+    isCheap: true,
     isSafe: true,
     isForKubernetes: true,
     steps: ({ isKubernetes }) =>
@@ -169,6 +188,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
       ),
   },
   auth: {
+    isCheap: true,
     sample: { f: 'userList' },
     episode: () =>
       fc.tuple(fc.array(drawn.grants, { maxLength: 3 }), drawn.oneIn(5)).map(([grants, ends]) => {
@@ -177,24 +197,31 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
       }),
   },
   users: {
+    isCheap: true,
     sample: { f: 'userList' },
     steps: () => some(fc.oneof(drawn.grants, drawn.accessRequests), 2),
   },
-  maintenance: { needs: ['defragment', 'hash'], steps: () => singly(drawn.maintenanceRequests) },
+  maintenance: {
+    isCheap: true,
+    needs: ['defragment', 'hash'],
+    steps: () => singly(drawn.maintenanceRequests),
+  },
   // The calls are cheap, but end the work of the model, so there are many and they come late.
-  calls: { episode: () => some(drawn.rawCalls, 60).map((calls) => [[], calls]) },
-  // `drawPlan` applies these two features to the steps of the others.
-  concurrency: { isSafe: true, isForKubernetes: true },
+  calls: { episode: () => drawn.rawCalls.map((calls) => [[], calls]) },
+  // `drawPlan` applies these four features to the steps of the others.
+  concurrency: { isCheap: true, isSafe: true, isForKubernetes: true },
   cancellation: { isForKubernetes: true },
+  repetition: { isForKubernetes: true },
+  contention: {},
   limits: {
     flags: ['txnOps', 'requestBytes'],
-    steps: ({ limits }) => singly(drawn.requestsAtLimits(limits)),
+    steps: ({ limits }) => drawn.requestsAtLimits(limits),
   },
   data: {
     sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
     steps: () => singly(drawn.weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
   },
-  flags: { isForKubernetes: true, flags: ['tuning'] },
+  flags: { isCheap: true, isForKubernetes: true, flags: ['tuning'] },
   tls: { isForKubernetes: true },
   quota: { flags: ['quota'], episode: quotaEpisode },
   alarms: {

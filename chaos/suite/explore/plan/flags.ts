@@ -14,21 +14,31 @@ const tuningFlags = [
   '--max-snapshots=1',
   '--backend=memory',
   '--backend-batch-limit=1',
-  '--backend-batch-interval=1ms',
+  '--backend-batch-interval=10ms',
   '--backend-batch-interval=10s',
   '--backend-bbolt-freelist-type=array',
   '--bootstrap-defrag-threshold-megabytes=1',
   '--txn-mode-write-with-shared-buffer=false',
   '--compaction-batch-limit=1',
   '--compaction-batch-limit=2',
+  '--compaction-sleep-interval=1ms',
+  '--auto-compaction-retention=1s',
+  '--initial-election-tick-advance=false',
   '--pre-vote=false',
   '--pre-vote=true',
   '--initial-corrupt-check=true',
   '--corrupt-check-time=1s',
+  '--compact-hash-check-enabled=true',
+  '--compact-hash-check-time=200ms',
+  '--downgrade-check-time=200ms',
+  '--stop-grpc-service-on-defrag=true',
+  '--max-learners=2',
+  '--enable-grpc-gateway=false',
   '--enable-lease-checkpoint=true',
   '--watch-progress-notify-interval=100ms',
   '--auth-token-ttl=1',
   `--auth-token=jwt,sign-method=HS256,priv-key=${SECRET_FILE}`,
+  '--logger=zap',
   '--log-level=debug',
   '--metrics=extensive',
   '--warning-apply-duration=1ns',
@@ -38,8 +48,9 @@ const tuningFlags = [
 
 /** The flags that features set, by their purpose. */
 const featureFlags = {
-  txnOps: ['--max-txn-ops=4', '--max-txn-ops=12'],
-  requestBytes: ['--max-request-bytes=8192', '--max-request-bytes=65536'],
+  // Most limits are small, which makes them cheap to reach. One of each is far above its default.
+  txnOps: [4, 8, 12, 300].map((count) => `--max-txn-ops=${count}`),
+  requestBytes: [4, 8, 16, 32, 64, 12_288].map((kib) => `--max-request-bytes=${kib * 1_024}`),
   quota: ['--quota-backend-bytes=196608'],
   snapshots: ['--snapshot-count=10'],
   shortLog: ['--snapshot-catchup-entries=1'],
@@ -76,10 +87,10 @@ export function offeredFlags({ helpTexts, listed, fixed }: FlagChoices): Offered
 /** Returns a flag as this store spells it, if it is offered with this value or with any number. */
 export function respelled(flag: string, offered: OfferedFlags): string | undefined {
   const plain = (text: string): string => text.replace('--experimental-', '--');
-  const [, number] = /^[\w-]+=(\d+)$/.exec(flag) ?? [];
+  const [, number] = /^[\w-]+=(\d+)[mn]?s?$/.exec(flag) ?? [];
   const candidates = Object.values(offered)
     .flat()
-    .map((other) => (number === undefined ? other : other.replace(/=\d+$/, `=${number}`)));
+    .map((other) => (number === undefined ? other : other.replace(/=\d+/, `=${number}`)));
   return candidates.find((other) =>
     other.includes('=')
       ? plain(other) === plain(flag)

@@ -7,7 +7,7 @@
  * A negative revision in a request counts back from the newest one, which is -1.
  */
 import type { RuleChange } from '../../../../models/etcd/accessRules';
-import type { EtcdRequest, WatchRequest } from '../../../../src/history';
+import { mapFields, type EtcdRequest, type WatchRequest } from '../../../../src/history';
 
 export interface Plan {
   readonly cluster: ClusterPlan;
@@ -65,6 +65,10 @@ export type RequestStep = Request & {
   readonly cancelMs?: number;
   /** For a put: how many bytes are appended to its value. */
   readonly padding?: number;
+  /** How often the request is sent. Default 1. */
+  readonly times?: number;
+  /** If set, this many other clients send the request, and the later steps do not wait for them. */
+  readonly clients?: number;
 };
 
 export const faultNames = ['kill', 'stop', 'pause', 'partition', 'power'] as const;
@@ -80,11 +84,19 @@ export interface FaultStep {
 export const membershipChanges = ['remove', 'addVoter', 'addLearner', 'promote', 'update'] as const;
 export type MembershipChange = (typeof membershipChanges)[number];
 
+export interface MembershipStep {
+  readonly f: MembershipChange;
+  readonly member?: MemberChoice;
+  /** Whether a follower gets the request. Default: the leader, unless it is the changed member. */
+  readonly atFollower?: boolean;
+}
+
 export type ClusterStep =
   | FaultStep
+  | MembershipStep
   /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
   | { readonly f: 'recover'; readonly bySnapshot?: boolean }
-  | { readonly f: MembershipChange | 'lead'; readonly member?: MemberChoice }
+  | { readonly f: 'lead'; readonly member?: MemberChoice }
   | { readonly f: 'wait'; readonly ms: number }
   /** Writes until the store is over its quota. */
   | { readonly f: 'fill' }
@@ -115,7 +127,15 @@ export function isFault(step: Step): step is FaultStep {
   return (faultNames as readonly string[]).includes(step.f);
 }
 
-export const deliveryFields = ['afterMs', 'cancelMs', 'user', 'member', 'padding'];
+export const deliveryFields = [
+  'afterMs',
+  'cancelMs',
+  'user',
+  'member',
+  'padding',
+  'clients',
+  'times',
+];
 
 /** Returns the request of a step, without the fields that say how it is sent. */
 export function requestOf(step: RequestStep & Pick<Step, 'afterMs'>): Request {
@@ -143,6 +163,12 @@ const etcdRequestNames: readonly EtcdRequest['f'][] = [
 
 export function isEtcdRequest(request: { readonly f: string }): request is EtcdRequest {
   return (etcdRequestNames as readonly string[]).includes(request.f);
+}
+
+export function withRevisions(request: Request, revision: (planned: number) => number): Request {
+  return isEtcdRequest(request) || request.f === 'watch'
+    ? mapFields(request, { revision })
+    : request;
 }
 
 /** The key that `fill` overwrites. */

@@ -84,7 +84,8 @@ const isCount = (value: unknown, max = 2 ** 31): boolean =>
 const text = shape('a string', (value) => typeof value === 'string');
 const flag = shape('true or false', (value) => typeof value === 'boolean');
 const integer = shape('a whole number', Number.isSafeInteger);
-const count = shape('a whole number from 0 to 10,000,000', (value) => isCount(value, 1e7 + 1));
+const count = shape('a whole number from 0 to 20,000,000', (value) => isCount(value, 2e7 + 1));
+const few = shape('a number from 1 to 1,000', (value) => isCount(value, 1_001) && value !== 0);
 const lease = shape('a lease from "0" to "3"', (value) =>
   /^"[0-3]"$/.test(JSON.stringify(value) ?? ''),
 );
@@ -214,7 +215,7 @@ const watchOptions = record(
   },
 );
 const member = memberOr('leader', 'recovered');
-const delivery = { member, user: text, cancelMs: count, padding: count };
+const delivery = { member, user: text, cancelMs: count, padding: count, times: few, clients: few };
 
 const requests = {
   ...operations,
@@ -253,7 +254,8 @@ const stepShape = byName(
       {},
       { member: memberOr('leader', 'recovered', 'all'), isUnderLoad: flag },
     ] as const),
-    ...each([...membershipChanges, 'lead'], [{}, { member }] as const),
+    ...each(membershipChanges, [{}, { member, atFollower: flag }] as const),
+    lead: [{}, { member }],
     ...each(['fill', 'progress', 'unwatch'], [{}] as const),
     recover: [{}, { bySnapshot: flag }],
     wait: [{ ms: count }],

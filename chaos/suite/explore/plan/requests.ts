@@ -2,8 +2,9 @@
 import fc from 'fast-check';
 import type { RuleChange } from '../../../../models/etcd/accessRules';
 import * as oracle from '../../../../models/oracle/requests';
+import { MIB } from '../../../../src/basics/sizes';
 import { leavesOf, mapFields, op, type TxnOperation } from '../../../../src/history';
-import { rpcs } from '../../requests/calls/rpcs';
+import { rpcs, rpcsByService } from '../../requests/calls/rpcs';
 import { extremeMessages, simplerMessages } from '../../requests/calls/text';
 import { hasOperations } from '../../requests/shrinkList';
 import { withoutLeadBytes } from '../../requests/steps';
@@ -181,7 +182,7 @@ export const scans: Requests = fc
   .map((times) => ({ f: 'scan', value: { times } }));
 
 /** Generates requests just within and just beyond the limits of the store. */
-export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary<RequestStep> {
+export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary<readonly Step[]> {
   const wide = fc.tuple(fc.constantFrom(-1, 0, 1), plainOperation, fc.nat(2));
   const transaction = wide.map(([excess, first, shape]): Request => {
     const others = Array.from({ length: txnOps + excess - 1 }, () => op.range('a'));
@@ -192,26 +193,42 @@ export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary
   });
   const put = fc
     .tuple(plainPut, fc.constantFrom(-1_000, -1_000, -30, 1, 600_000))
-    .map(([request, excess]) => ({ ...request, padding: requestBytes + excess }));
-  return fc.oneof(transaction, put);
+    .map(([plain, excess]) => [{ ...plain, padding: requestBytes + excess }, plain]);
+  // A huge value is overwritten at once, or every later read would have to carry it.
+  const isHuge = requestBytes > MIB;
+  return weighted<readonly Step[]>(
+    [isHuge ? 2 : 1, transaction.map((step) => [step])],
+    [1, put.map((steps) => (isHuge ? steps : steps.slice(0, 1)))],
+  );
 }
 
 export const largePuts: fc.Arbitrary<RequestStep> = fc
   .tuple(plainPut, fc.constantFrom(5_000, 200_000))
   .map(([request, padding]) => ({ ...request, padding }));
 
-/** Generates a call of any RPC: at random, with few fields, or with one field at an extreme. */
-export const rawCalls: Requests = fc
-  .tuple(fc.constantFrom(...Object.keys(rpcs)), fc.nat(2), fc.array(fc.nat(), { minLength: 24 }))
-  .chain(([rpc, variant, picks]) =>
-    rpcs[rpc]!.requests.map((drawn): Request => {
-      // Most random messages are rejected for one of their fields, which hides all the others.
-      const plainer = (message: object, pick: number): object =>
-        pickFrom(simplerMessages(message), pick) ?? message;
-      const base = variant === 0 ? drawn : picks.slice(picks[0]! % 24).reduce(plainer, drawn);
-      const extreme = variant === 2 ? pickFrom(extremeMessages(base), picks[1]!) : undefined;
-      return { f: 'call', rpc, request: extreme?.[1] ?? base };
-    }),
+/** Generates a call of one of the RPCs: at random, with few fields, or with one field at an extreme. */
+const callsOf = (names: readonly string[]): Requests =>
+  fc
+    .tuple(fc.constantFrom(...names), fc.nat(2), fc.array(fc.nat(), { minLength: 24 }))
+    .chain(([rpc, variant, picks]) =>
+      rpcs[rpc]!.requests.map((drawn): Request => {
+        // Most random messages are rejected for one of their fields, which hides all the others.
+        const plainer = (message: object, pick: number): object =>
+          pickFrom(simplerMessages(message), pick) ?? message;
+        const base = variant === 0 ? drawn : picks.slice(picks[0]! % 24).reduce(plainer, drawn);
+        const extreme = variant === 2 ? pickFrom(extremeMessages(base), picks[1]!) : undefined;
+        return { f: 'call', rpc, request: extreme?.[1] ?? base };
+      }),
+    );
+
+/** Generates calls of any RPCs, or of two services, so that they build on each other. */
+export const rawCalls: fc.Arbitrary<readonly Request[]> = fc
+  .oneof(
+    fc.constant(rpcsByService),
+    fc.subarray([...rpcsByService], { minLength: 2, maxLength: 2 }),
+  )
+  .chain((services) =>
+    fc.array(callsOf(services.flat()), { minLength: 10, maxLength: 60, size: 'max' }),
   );
 
 function pickFrom<T>(items: readonly T[], pick: number): T | undefined {

@@ -52,6 +52,7 @@ export function featuresOfStep(step: Step): readonly FeatureName[] {
     leases.includes(SHORT_LEASE) && 'expiry',
     step.afterMs !== undefined && 'concurrency',
     'cancelMs' in step && 'cancellation',
+    'clients' in step ? 'contention' : 'times' in step && 'repetition',
   ];
   return found.filter((name) => typeof name === 'string');
 }
@@ -69,8 +70,11 @@ export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): reado
 
 /** Returns labels such as `txn: put with lease`. Steps with the same labels count as alike. */
 export function traitsOfStep(step: Step): readonly string[] {
-  if (!isRequest(step)) return [step.f, ...('bySnapshot' in step ? ['by snapshot'] : [])];
-  const { user, cancelMs, padding } = step;
+  if ('bySnapshot' in step) return [step.f, 'by snapshot'];
+  if ('atFollower' in step) return [step.f, 'at a follower'];
+  if ('isUnderLoad' in step) return [step.f, 'under load'];
+  if (!isRequest(step)) return [step.f];
+  const { user, cancelMs, padding, times, clients } = step;
   const request = requestOf({ ...step, padding: 0 });
   const details = [
     request.f === 'access' && request.value.change,
@@ -80,6 +84,8 @@ export function traitsOfStep(step: Step): readonly string[] {
     user !== undefined && (user === '' ? 'without a login' : 'as a user'),
     cancelMs !== undefined && 'cancelled',
     padding !== undefined && 'large',
+    times !== undefined && 'repeated',
+    clients !== undefined && 'by other clients',
   ];
   return [...traitsOfRequest(request as SequenceStep), ...details.filter((one) => one !== false)];
 }
@@ -99,9 +105,9 @@ export function describeCluster({ members, flags = [], tls, keys }: ClusterPlan)
   return [size, tls && 'TLS', keys && `${keys} keys`, flags.join(' ')].filter(Boolean).join(', ');
 }
 
-/** Abbreviates the padding of values. */
+/** Abbreviates the padding of values. With `x{100,}`, megabytes would overflow the stack. */
 export function withoutPadding(text: string): string {
-  return text.replaceAll(/x{100,}/g, ({ length }) => `<${length} times x>`);
+  return text.replaceAll(/x{100}x*/g, ({ length }) => `<${length} times x>`);
 }
 
 export function describePlanned(request: Request): string {

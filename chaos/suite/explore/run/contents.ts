@@ -12,16 +12,39 @@ import { CaseFailure } from './failure';
 import type { Scene } from './scene';
 import { backgroundKeys } from './sender';
 
-/** The parts of a member's state as text, by name. A part that the store lacks is absent. */
-export type Contents = Readonly<Record<string, string>>;
+/** The parts that change only by a request, and not by an expiry or a full quota. */
+const lastingParts = [
+  'keys',
+  'other keys',
+  'leases',
+  'users and roles',
+  'authentication',
+  'alarms',
+  'members',
+] as const;
+type Part =
+  | (typeof lastingParts)[number]
+  | 'leased keys'
+  | 'short leases'
+  | 'revision'
+  | 'raised alarms'
+  | 'hash';
+/** One write that only some members apply can show in any of these parts. */
+const keyParts: readonly Part[] = ['keys', 'leased keys', 'other keys', 'revision'];
+
+/** The parts of a member's state as text. A part that the store lacks is absent. */
+type Parts = Readonly<Partial<Record<Part, string>>>;
+
+export interface Contents {
+  readonly parts: Parts;
+  /** As in etcd's own check, two hashes are comparable only if they begin at the same revision. */
+  readonly hashedFrom?: bigint;
+}
 
 /** A lease with a shorter TTL may expire while a member restarts. */
 const LASTING_SECONDS = 60n;
 /** Members that differ for this long, each without a change, will not converge. */
 const DIVERGED_MS = 1_500;
-/** The parts that change without a request, when a lease expires or the quota raises an alarm. */
-const changingParts = ['leased keys', 'short leases', 'revision', 'raised alarms'];
-const HASH = 'hash';
 
 class NoContents extends Error {}
 
@@ -37,24 +60,24 @@ export class ContentsReader {
   async assertAgreement(members: readonly number[]): Promise<void> {
     if (members.length < 2) return;
     const { scene } = this;
-    let [part, previous, sinceMs] = ['', '', 0];
+    let part: Part | undefined;
+    let [previous, sinceMs] = ['', 0];
     let hasDiverged = false;
     const problem = await scene.problemAfterWait(async () => {
       const all = await Promise.all(members.map((member) => this.read(member)));
       if (all.includes(undefined)) return 'a member does not report its state';
-      const differs = (name: string): boolean =>
-        new Set(all.flatMap((one) => one![name] ?? [])).size > 1;
-      part = all.flatMap((one) => Object.keys(one!)).find(differs) ?? '';
+      [part] = all.flatMap((one) => all.flatMap((other) => differingParts(one!, other!)));
+      if (part === undefined) return undefined;
       const text = all
-        .map((one, i) => `${scene.names[members[i]!]} has ${one![part] ?? 'none'}`)
+        .map((one, i) => `${scene.names[members[i]!]} has ${one!.parts[part!] ?? 'none'}`)
         .join('; ');
       if (text !== previous) [previous, sinceMs] = [text, performance.now()];
-      hasDiverged = part !== '' && performance.now() - sinceMs > DIVERGED_MS;
-      return part === '' || hasDiverged ? undefined : `the ${part} of the members keep changing`;
+      hasDiverged = performance.now() - sinceMs > DIVERGED_MS;
+      return hasDiverged ? undefined : `the ${part} of the members keep changing`;
     });
     if (problem !== undefined) throw new Undecided(problem);
     if (!hasDiverged) return;
-    const subject = part.startsWith(HASH) ? HASH : /keys$|revision/.test(part) ? 'keys' : part;
+    const subject = keyParts.includes(part!) ? 'keys' : part;
     const expected = `the same ${part} on every member`;
     const failure = { kind: findingKinds.diverged, symptom: `diverged ${subject}`, expected };
     throw new CaseFailure({ ...failure, actual: previous, needsRepeat: false });
@@ -63,18 +86,13 @@ export class ContentsReader {
   /** Ends the case if a member's lasting state is not what it was before a restart. */
   async assertUnchanged(before: Contents, member: number): Promise<void> {
     const after = (await this.read(member)) ?? before;
-    const isChanged = (name: string): boolean =>
-      !changingParts.includes(name) &&
-      !name.startsWith(HASH) &&
-      name in after &&
-      after[name] !== before[name];
-    const part = Object.keys(before).find(isChanged);
+    const part = lastingParts.find((one) => differingParts(before, after).includes(one));
     if (part === undefined) return;
     throw new CaseFailure({
       kind: durabilityCheck,
       symptom: `changed ${part}`,
-      expected: `${part} as before: ${before[part]}`,
-      actual: `${this.scene.names[member]} has ${after[part]}`,
+      expected: `${part} as before: ${before.parts[part]}`,
+      actual: `${this.scene.names[member]} has ${after.parts[part]}`,
       needsRepeat: false,
     });
   }
@@ -85,13 +103,15 @@ export class ContentsReader {
     const has = (...names: Parameters<Scene['used']['has']>[0][]): boolean =>
       !this.isKubernetes && [...names, 'calls' as const].some((name) => scene.used.has(name));
     try {
-      return {
-        ...(await this.keys(member)),
+      const keys = await this.keys(member);
+      const parts = {
+        ...keys.parts,
         ...(has('leases', 'expiry') && (await this.leases(member))),
         ...(has('auth', 'users') && (await this.access(member))),
         ...(has('alarms', 'quota') && (await this.alarms(member))),
         ...(has('membership') && (await this.membership(member))),
       };
+      return { ...keys, parts };
     } catch (error) {
       if (error instanceof NoContents) return undefined;
       throw error;
@@ -103,7 +123,7 @@ export class ContentsReader {
     const { client, namespace } = sender;
     const request = mapFields(this.allKeys, namespace.toStore);
     const reply = await this.scene.ask(member, (options) => client.send(request, options));
-    if (reply.type === 'rejected') return {};
+    if (reply.type === 'rejected') return { parts: {} };
     if (reply.type !== 'served') throw new NoContents();
     const textOf = (isLeased: boolean): string => {
       const kvs = reply.value.kvs.filter(({ lease }) => (lease !== undefined) === isLeased);
@@ -113,7 +133,7 @@ export class ContentsReader {
       );
     };
     const keys = { keys: textOf(false), 'leased keys': textOf(true) };
-    if (this.isKubernetes) return keys;
+    if (this.isKubernetes) return { parts: keys };
     const count = { ...backgroundKeys, countOnly: true };
     const others =
       (used.has('data') || used.has('load')) &&
@@ -122,16 +142,16 @@ export class ContentsReader {
     const hasHash = cluster.capabilities.has('hash') && cluster.versions === undefined;
     const hash =
       hasHash && (await this.get(member, (options) => client.hashKv(reply.revision, options)));
-    return {
+    const parts = {
       ...keys,
       revision: `revision ${reply.revision}`,
       ...(others && { 'other keys': `${others.count} other keys` }),
-      // As in etcd's own check, two hashes are comparable only if they begin at the same revision.
-      ...(hash && { [`${HASH} from revision ${hash.compactRevision}`]: `the hash ${hash.hash}` }),
+      ...(hash && { hash: `the hash ${hash.hash} from revision ${hash.compactRevision}` }),
     };
+    return { parts, ...(hash && { hashedFrom: hash.compactRevision }) };
   }
 
-  private async leases(member: number): Promise<Contents> {
+  private async leases(member: number): Promise<Parts> {
     const { client } = this.scene.sender;
     const list = await this.get(member, (options) =>
       client.call(LeaseService.leaseLeases, {}, options),
@@ -150,7 +170,7 @@ export class ContentsReader {
     return { leases: lasting!, 'short leases': short! };
   }
 
-  private async access(member: number): Promise<Contents> {
+  private async access(member: number): Promise<Parts> {
     const { client } = this.scene.sender;
     const { authStatus, userList, userGet, roleList, roleGet } = AuthService;
     const status = await this.get(member, (options) => client.call(authStatus, {}, options));
@@ -174,7 +194,7 @@ export class ContentsReader {
     };
   }
 
-  private async alarms(member: number): Promise<Contents> {
+  private async alarms(member: number): Promise<Parts> {
     const { alarms = [] } = (await this.alarmsAt(member)) ?? {};
     const listOf = (isOwn: boolean): string =>
       `the alarms [${alarms
@@ -192,7 +212,7 @@ export class ContentsReader {
     );
   }
 
-  private async membership(member: number): Promise<Contents> {
+  private async membership(member: number): Promise<Parts> {
     const list = await this.get(member, (options) =>
       this.scene.sender.client.memberList({}, options),
     );
@@ -213,6 +233,13 @@ export class ContentsReader {
     if (isFinal) return undefined;
     throw new NoContents();
   }
+}
+
+function differingParts(one: Contents, other: Contents): readonly Part[] {
+  const isComparable = (part: Part): boolean =>
+    part in other.parts && (part !== 'hash' || one.hashedFrom === other.hashedFrom);
+  const parts = Object.keys(one.parts) as Part[];
+  return parts.filter((part) => isComparable(part) && one.parts[part] !== other.parts[part]);
 }
 
 function textOf(message: unknown): string {

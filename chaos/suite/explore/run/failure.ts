@@ -1,6 +1,10 @@
 /** What can go wrong in a case. */
-import type { Crash, FindingKind } from '../../../../models';
+import { findingKinds, type Crash, type FindingKind } from '../../../../models';
+import { crashSignature, describeCrash } from '../../../checks/crash';
+import { panicOf, REASON_BYTES } from '../../../targets/exitReason';
+import { fileTail } from '../../../targets/memberProcess';
 import type { Request, Step } from '../plan/plan';
+import type { Ground } from './expected';
 
 export const kinds = {
   unauthorized: {
@@ -19,6 +23,23 @@ export const kinds = {
     failureTitle: 'A request kept failing although its member served reads',
     category: 'outage',
     effect: 'Clients of that member cannot use this part of the API.',
+  },
+  tokens: {
+    kind: 'rejected-tokens',
+    failureTitle: 'A member rejects the token of every new login',
+    category: 'outage',
+    effect: 'No client can use that member.',
+  },
+  uneven: {
+    kind: 'uneven-members',
+    failureTitle: 'One member rejected a request that another one served',
+    category: 'api',
+    effect: 'The result of a request depends on the member that a client is connected to.',
+  },
+  unrepeatable: {
+    kind: 'unrepeatable-read',
+    failureTitle: 'The same read gave two results at one revision',
+    category: 'api',
   },
   members: {
     kind: 'wrong-members',
@@ -39,6 +60,8 @@ export interface Failure {
   readonly isTimeout?: boolean;
   /** Whether the options of the failing request tell this defect from others. Default false. */
   readonly dependsOnRequest?: boolean;
+  /** What should have made the store reject a request that it served. */
+  readonly ignored?: Ground;
   readonly crash?: Crash;
   /** The step that showed the failure. The runner sets it, if there is one. */
   readonly step?: Step | undefined;
@@ -48,6 +71,27 @@ export interface Failure {
 
 export function isAboutPermissions({ kind }: Failure): boolean {
   return kind === kinds.unauthorized || kind === kinds.denied;
+}
+
+export function failureOfCrash(crash: Crash): Failure {
+  return {
+    kind: findingKinds.crash,
+    symptom: crashSignature(crash, 'explore'),
+    expected: 'no member exits',
+    actual: describeCrash(crash),
+    // A member may give up on purpose when its peers respond too late.
+    needsRepeat: !/^(?:panic|fatal error|SIG)/.test(crash.reason ?? '') && !crash.function,
+    crash,
+  };
+}
+
+/** Looks for a runtime error in the log of a member that exited while it started or stopped. */
+export function failureInLog(process: string, logFile: string, exit: string): Failure | undefined {
+  const panic = panicOf(fileTail(logFile, REASON_BYTES));
+  // Any other panic may be the store's way to reject its flags, or to give up.
+  const isRuntimeError = /^(?:fatal error|panic: (?:runtime error|.* closed channel))/;
+  if (!isRuntimeError.test(panic.reason ?? '')) return undefined;
+  return failureOfCrash({ process, exit, ...panic, isPanic: true });
 }
 
 /** Ends a case with a failure. */

@@ -1,13 +1,16 @@
 /** Gives each case its cluster: a new one, or its own keys and leases in a live cluster. */
 import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join, parse, resolve } from 'node:path';
 
 import { clientOf } from '../../../storeClient';
 import type { MakeCluster } from '../../../stage';
 import { TargetError, type RunningCluster } from '../../../target';
 import type { TargetOptions } from '../../../targets/makeTarget';
+import { tryListDirectory } from '../../../targets/systemFiles';
 import { limitsOf, SECRET_FILE } from '../plan/flags';
 import type { Plan } from '../plan/plan';
+import { describeCluster, featuresOfCluster } from '../plan/traits';
+import { failureInLog } from './failure';
 import { runCase, type CaseOptions, type CaseResult } from './runCase';
 import { Scene } from './scene';
 import { Sender } from './sender';
@@ -45,6 +48,8 @@ function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
   return {
     memberCount: cluster.members,
     electionMs: cluster.members === 1 ? 100 : 500,
+    // A case waits for most of its time, so idle members should tick as seldom as they can.
+    electionTicks: 5,
     cheapHashes: true,
     cheapStarts: true,
     partitions: has('partition'),
@@ -93,9 +98,7 @@ export class Ground {
       return result;
     } catch (error) {
       if (!(error instanceof TargetError) || signal.aborted) throw error;
-      const counts = { answered: 0, compared: 0, denied: 0 };
-      const doubt = error.message.split('\n', 1)[0]!;
-      return { doubt, stepCount: 0, phase: 'steps', lines: [], used: new Set(), counts };
+      return failedStart(plan, error, join(directory, 'cluster'));
     } finally {
       await rm(directory, { recursive: true, force: true });
     }
@@ -130,6 +133,22 @@ export class Ground {
       client.close();
     }
   }
+}
+
+function failedStart({ cluster }: Plan, error: Error, logDirectory: string): CaseResult {
+  const [failure] = tryListDirectory(logDirectory)
+    .filter((file) => file.endsWith('.log'))
+    .flatMap(
+      (file) => failureInLog(parse(file).name, join(logDirectory, file), 'at its start') ?? [],
+    );
+  return {
+    ...(failure ? { failure } : { doubt: error.message.split('\n', 1)[0]! }),
+    stepCount: 0,
+    phase: 'steps',
+    lines: [describeCluster(cluster)],
+    used: new Set(featuresOfCluster(cluster)),
+    counts: { answered: 0, compared: 0, denied: 0 },
+  };
 }
 
 async function keepLogs(cluster: RunningCluster, directory: string): Promise<void> {

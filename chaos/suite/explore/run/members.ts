@@ -5,7 +5,7 @@ import { op } from '../../../../src/history';
 import { Undecided } from '../../../stage';
 import { snapshotsInstalled } from '../../../stage/gauges/snapshotLog';
 import type { FaultName, MemberChoice } from '../plan/plan';
-import { kinds } from './failure';
+import { CaseFailure, failureInLog, kinds } from './failure';
 import type { Scene } from './scene';
 
 export type Role = 'voter' | 'learner' | 'removed';
@@ -18,6 +18,9 @@ const emptyWrite = op.txn({
 });
 /** More entries than plans allow between two snapshots. */
 const SNAPSHOT_ENTRIES = 24;
+
+const noReads = { kind: findingKinds.hang, symptom: 'no reads' };
+const noToken = { kind: kinds.tokens, symptom: 'no valid token' };
 
 const faultVerbs: Readonly<Record<FaultName, string>> = {
   kill: 'kill',
@@ -32,6 +35,8 @@ export class Members {
   readonly faults = new Map<number, FaultName>();
   /** The members that have recovered or joined, the latest last. */
   readonly recovered = new Set<number>();
+  /** The member that last got all its state from another one, by a snapshot or by joining. */
+  rebuilt: number | undefined;
   private firstLeader = 0;
 
   constructor(private readonly scene: Scene) {
@@ -78,12 +83,13 @@ export class Members {
   async settle(): Promise<void> {
     const { scene } = this;
     const { client } = scene.sender;
-    const failure = { kind: findingKinds.hang, symptom: 'no reads', expected: 'a response' };
+    const failure = { ...noReads, expected: 'a response' };
     const problemAt = async (member: number): Promise<string | undefined> => {
       const reply = await scene.ask(member, (options) =>
         client.range({ key: client.healthKey }, options),
       );
       if (reply.type !== 'lost' && reply.type !== 'void') return undefined;
+      Object.assign(failure, 'isTokenRejected' in reply ? noToken : noReads);
       return `${scene.names[member]} has a quorum, but serves no read (${reply.error})`;
     };
     await scene.expect(failure, async () =>
@@ -108,6 +114,10 @@ export class Members {
     lines.push(`${faultVerbs[fault]} ${this.list(unharmed)}`);
     for (const member of unharmed) this.faults.set(member, fault);
     await this.forEach(unharmed, injectInto);
+    for (const name of fault === 'stop' ? unharmed.map((member) => names[member]!) : []) {
+      const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
+      if (failure !== undefined) throw new CaseFailure(failure);
+    }
   }
 
   /** Heals all faults. `hasShortLog` says that the members keep no entries for slow followers. */
@@ -115,8 +125,7 @@ export class Members {
     const { cluster, names, lines, used } = this.scene;
     const absent = [...this.faults.keys()];
     if (absent.length === 0) return;
-    const installs = (): string =>
-      String(absent.map((one) => snapshotsInstalled(cluster, names[one]!)));
+    const installs = () => absent.map((one) => snapshotsInstalled(cluster, names[one]!));
     const before = snapshot && this.serving.length > 0 ? installs() : undefined;
     if (before !== undefined) await this.dropLog(snapshot!.hasShortLog);
     lines.push(`${this.list(absent)} ${absent.length === 1 ? 'comes' : 'come'} back`);
@@ -132,7 +141,9 @@ export class Members {
     try {
       await this.settle();
     } finally {
-      if (before !== undefined && installs() !== before) {
+      const receiver = before && absent[installs().findIndex((count, i) => count !== before[i])];
+      if (receiver !== undefined) {
+        this.rebuilt = receiver;
         used.add('snapshot');
         lines.push(`${lines.pop()}, and gets a snapshot`);
       }

@@ -2,8 +2,8 @@
 import { ClusterService, type Member } from '../../../../src/api';
 import type { RequestOptions, RequestOutcome } from '../../../../src/client';
 import { Undecided } from '../../../stage';
-import type { MembershipChange } from '../plan/plan';
-import { kinds } from './failure';
+import type { MembershipStep } from '../plan/plan';
+import { CaseFailure, kinds } from './failure';
 import type { Members, Role } from './members';
 import type { Scene } from './scene';
 
@@ -14,16 +14,21 @@ type Change = (
 ) => Promise<RequestOutcome<object>>;
 
 export class Membership {
+  /** Whether the requests of the current step go to a follower. */
+  private atFollower = false;
+
   constructor(
     private readonly scene: Scene,
     private readonly members: Members,
   ) {}
 
   /** Makes the change, after the changes that it presupposes. */
-  async change(change: MembershipChange, member: number): Promise<void> {
-    const { roles } = this.members;
+  async change({ f: change, member: choice, atFollower = false }: MembershipStep): Promise<void> {
+    const { roles, serving } = this.members;
+    const member = await this.members.chosen(choice);
+    this.atFollower = atFollower;
     if (change === 'remove') return this.remove(member);
-    await this.members.recover();
+    if (change !== 'update' || serving.length === 0) await this.members.recover();
     if (change === 'update') return roles[member] === 'removed' ? undefined : this.update(member);
     if (change === 'promote' && roles[member] === 'learner') return this.promote(member);
     // A cluster of etcd may have only one learner.
@@ -48,8 +53,10 @@ export class Membership {
     const name = scene.names[member]!;
     const others = members.withRole('voter').filter((other) => other !== member);
     if (members.roles[member] === 'removed' || others.length === 0) return;
-    const isOnlyFault = members.faults.size === 1 && members.faults.has(member);
-    if (!isOnlyFault || members.serving.length === 0) await members.recover();
+    // A member that is away learns of the change later, if the others have a quorum without it.
+    const keepsQuorum = 2 * members.serving.filter((one) => one !== member).length > others.length;
+    const sharesCut = members.faults.get(member) === 'partition' && members.faults.size > 1;
+    if (!keepsQuorum || sharesCut) await members.recover();
     // A member exits when it learns that it was removed.
     cluster.allowExit(name);
     await this.apply(member, 'removed', `remove ${name}`, (entry, options) =>
@@ -78,6 +85,7 @@ export class Membership {
     await cluster.wipe(name);
     await cluster.startAnew(name, peers.map((peer) => `${peer}=${cluster.peerUrl(peer)}`).join());
     members.markRecovered(member);
+    members.rebuilt = member;
     await members.settle();
   }
 
@@ -86,9 +94,10 @@ export class Membership {
     const { scene, members } = this;
     const { client } = scene.sender;
     const name = scene.names[member]!;
-    const entry = (await this.listAt(members.serving[0]!))?.find(this.isEntryOf(member));
+    const [asked = member] = await this.askedAbout(member);
+    const entry = (await this.listAt(asked))?.find(this.isEntryOf(member));
     const request = { ID: entry?.ID ?? 0n, peerURLs: [scene.cluster.peerUrl(name)] };
-    const reply = await scene.ask(members.serving[0]!, (options) =>
+    const reply = await scene.ask(asked, (options) =>
       client.call(ClusterService.memberUpdate, request, options),
     );
     scene.lines.push(
@@ -120,21 +129,42 @@ export class Membership {
     await scene.expect(failure, problemOf, scene.patienceMs / 4);
   }
 
+  /** Returns the members that can be asked to change this one, the step's choice first. */
+  private async askedAbout(member: number): Promise<readonly number[]> {
+    const leader = await this.members.chosen('leader');
+    const rankOf = (one: number): number => Number((one === leader) === this.atFollower);
+    const others = this.members.serving.filter((one) => one !== member);
+    return others.sort((a, b) => rankOf(a) - rankOf(b));
+  }
+
   private async apply(member: number, role: Role, text: string, change: Change): Promise<void> {
     const { scene, members } = this;
-    const asked = members.serving.find((other) => other !== member)!;
-    scene.lines.push(text);
-    const problem = await scene.problemAfterWait(async () => {
+    const [first, ...others] = await this.askedAbout(member);
+    scene.lines.push(`${scene.names[first!]}: ${text}`);
+    const problemAt = async (asked: number): Promise<string | undefined> => {
       const list = await this.listAt(asked);
       if (list === undefined) return 'there is no member list';
       if (this.roleIn(list, member) === role) return undefined;
       const entry = list.find(this.isEntryOf(member));
       const reply = await scene.ask(asked, (options) => change(entry, options));
       return reply.type === 'served' ? undefined : reply.error;
+    };
+    const problem = await scene.problemAfterWait(() => problemAt(first!));
+    if (problem === undefined) {
+      members.roles[member] = role;
+      return this.expectRoles(member);
+    }
+    const other = others.at(-1);
+    if (other === undefined || (await problemAt(other)) !== undefined)
+      throw new Undecided(`could not ${text}: ${problem}`);
+    throw new CaseFailure({
+      kind: kinds.uneven,
+      symptom: `uneven change from ${members.roles[member]} to ${role}`,
+      expected: 'the same decision at both members',
+      actual: `${scene.names[first!]} kept failing (${problem}); ${scene.names[other]}: served`,
+      needsRepeat: true,
+      isTimeout: true,
     });
-    if (problem !== undefined) throw new Undecided(`could not ${text}: ${problem}`);
-    members.roles[member] = role;
-    await this.expectRoles(member);
   }
 
   private async listAt(member: number): Promise<readonly Member[] | undefined> {

@@ -111,6 +111,11 @@ export class Model {
     if (hasManyPending || (this.hasGaps && !hasRevision)) this.isOn = false;
   }
 
+  /** Whether the store would be right to serve a request now. */
+  mayServe(call: Call): boolean {
+    return this.states.some((state) => !outcomesOf(state, call, this.options.limits)[0]!.rejection);
+  }
+
   /** Other clients are about to write. */
   beginGaps(): void {
     this.hasGaps = true;

@@ -4,7 +4,6 @@
  */
 import { findingKinds } from '../../../../models';
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import { AlarmRequest_AlarmAction, MaintenanceService } from '../../../../src/api';
 import { op, type OutputOf } from '../../../../src/history';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../plan/plan';
 import { createRequest } from '../plan/requests';
@@ -16,6 +15,17 @@ import type { Watches } from './watches';
 
 /** A new leader gives each lease its whole TTL again, and stores look for expiry periodically. */
 const EXPIRY_SHARE = 0.5;
+
+/** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
+const leaseFeatures = [
+  'leases',
+  'expiry',
+  'kill',
+  'stop',
+  'power',
+  'snapshot',
+  'membership',
+] as const;
 
 /** Ends the probes early: a store with a small quota may rightly stay full. */
 class StillFull extends Error {}
@@ -35,7 +45,9 @@ export class Probes {
     if (['alarms', 'quota', 'calls'].some((name) => scene.used.has(name as 'calls')))
       await this.disarm();
     const canMove = scene.cluster.capabilities.has('moveLeader') && members.serving.length > 1;
-    const leaders = canMove ? [...members.recovered].slice(-2) : [];
+    const leaders = [...members.recovered].filter(
+      (member, i, { length }) => canMove && (i === length - 1 || member === members.rebuilt),
+    );
     try {
       if (leaders.length === 0) await this.probeAll();
       for (const leader of leaders) {
@@ -49,16 +61,12 @@ export class Probes {
 
   private async disarm(): Promise<void> {
     const { scene } = this;
-    const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;
-    const send = (request: Parameters<typeof MaintenanceService.alarm.requestSerialize>[0]) =>
-      scene.ask(this.members.serving[0]!, (options) =>
-        scene.sender.client.call(MaintenanceService.alarm, request, options),
-      );
     const failure = { kind: kinds.broken, symptom: 'no disarming', expected: 'no alarm' };
     await scene.expect(failure, async () => {
-      const list = await send({ action: GET, memberID: 0n, alarm: 0 });
+      const list = await scene.ask(this.members.serving[0]!, (options) =>
+        scene.sender.disarm(() => true, options),
+      );
       if (list.type !== 'served') return list.type === 'lost' ? list.error : undefined;
-      for (const alarm of list.value.alarms) await send({ ...alarm, action: DEACTIVATE });
       if (list.value.alarms.length > 0) scene.lines.push('disarm all alarms');
       return list.value.alarms.length === 0 || this.hasSmallQuota ? undefined : 'an alarm remains';
     });
@@ -67,9 +75,9 @@ export class Probes {
   private async probeAll(): Promise<void> {
     const { scene, members } = this;
     const { used } = scene;
-    // A member that was away must have rebuilt everything, so its leases are always probed.
-    const probesLeases = members.recovered.size > 0 || used.has('leases') || used.has('expiry');
-    const leasedKey = probesLeases ? await this.leaseKey() : undefined;
+    const leasedKey = leaseFeatures.some((name) => used.has(name))
+      ? await this.leaseKey()
+      : undefined;
     for (const member of members.serving) {
       const key = this.newKey();
       await this.send(createRequest(key, '1'), member);
@@ -120,7 +128,9 @@ export class Probes {
       const own = watches.all.filter((watch) => watch.request === request);
       if (own.some(({ events }) => events.length > 0)) return undefined;
       const isOpen = own.some(({ stream }) => !stream.hasEnded);
-      const reply = isOpen ? undefined : await watches.open(request, ROOT_ROLE, member, REQUEST_MS);
+      const reply = isOpen
+        ? undefined
+        : await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
       const cause = reply !== undefined && 'error' in reply ? ` (${reply.error})` : '';
       return `a new watch at ${scene.names[member]} gets no event${cause}`;
     });

@@ -1,10 +1,11 @@
 /** Sends the requests of a case after their preconditions, and gives the replies to the model. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import { mapFields } from '../../../../src/history';
-import { FILLED_KEY, isEtcdRequest, requestOf } from '../plan/plan';
+import { counted } from '../../../../src/basics/words';
+import { FILLED_KEY, requestOf, withRevisions } from '../plan/plan';
 import type { Request, RequestStep, Step } from '../plan/plan';
 import { preconditionsOf } from '../plan/preconditions';
 import { describePlanned } from '../plan/traits';
+import { Contention } from './contention';
 import { mayWrite } from './expected';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Members } from './members';
@@ -40,6 +41,7 @@ export class Requester {
   hasLostWrite = false;
   /** The users and leases that have been created for a step. */
   readonly created = new Set<string>();
+  readonly contention: Contention;
   private doubtfulCount = 0;
   private hasUnsettledWrite = true;
 
@@ -50,7 +52,9 @@ export class Requester {
     private readonly model: Model,
     private readonly watches: Watches,
     private readonly isKnown: (failure: Failure) => boolean,
-  ) {}
+  ) {
+    this.contention = new Contention(scene, model);
+  }
 
   /** Chooses the member for a step, and creates its users and leases if this is their first use. */
   async prepare(step: RequestStep): Promise<Addressed> {
@@ -71,12 +75,60 @@ export class Requester {
     return { step, member };
   }
 
+  /** Runs a step of the plan that overlaps no other. */
+  async run(addressed: Addressed): Promise<void> {
+    const { scene, members, model } = this;
+    const { step, member } = addressed;
+    const { clients, times = 1 } = step;
+    if (clients !== undefined) {
+      if (mayWrite(step)) [model.isOn, this.hasLostWrite] = [false, true];
+      const who = `${counted(clients, 'other client')}, ${counted(times, 'time')} each from now on`;
+      scene.lines.push(`${this.where(addressed)}, ${who}: ${describePlanned(requestOf(step))}`);
+      return this.contention.start(addressed);
+    }
+    const reply = await this.sendAlone(addressed);
+    if (!members.serving.includes(member)) return;
+    if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}`);
+    for (let count = 1; count < times; count++) await this.sendAlone(addressed, true);
+    if (reply.type === 'rejected') await this.assertRejectedElsewhere(addressed);
+  }
+
+  /** The model allows some requests to be served or rejected, but members must decide alike. */
+  private async assertRejectedElsewhere({ step, member }: Addressed): Promise<void> {
+    const { scene, members } = this;
+    const other = members.serving.find((one) => one > member) ?? members.serving[0]!;
+    const isSteady = !this.hasLostWrite && this.model.isOn && this.model.isSettled;
+    if (other === member || !isSteady || step.cancelMs !== undefined) return;
+    if (!this.model.mayServe({ request: this.requestFor(step), user: step.user ?? ROOT_ROLE }))
+      return;
+    await this.settle();
+    const here = await this.sendAlone({ step, member }, true);
+    if (here.type !== 'rejected') return;
+    if ((await this.sendAlone({ step, member: other })).type !== 'served') return;
+    const failure = {
+      kind: kinds.uneven,
+      symptom: `uneven ${step.f}`,
+      expected: 'the same decision at both members',
+      actual: `${scene.names[member]}: ${describeReply(here)}; ${scene.names[other]}: served`,
+      needsRepeat: true,
+    };
+    if (!this.isKnown(failure)) throw new CaseFailure(failure);
+  }
+
+  private requestFor(step: RequestStep): Request {
+    return withRevisions(requestOf(step), (at) => this.model.revisionFor(at));
+  }
+
   /** Sends a request, and repeats it if a healthy member gives no response. */
   async sendAlone(addressed: Addressed, isQuiet = false): Promise<Reply> {
     const { scene, members } = this;
     const { step, member } = addressed;
     // A raw call may wait for a lock, and a physical compaction lasts as long as the flags make it.
-    const mayBlock = step.f === 'call' || (step.f === 'compact' && step.value.physical === true);
+    // Other clients may keep the member busy, or keep invalidating the token.
+    const mayBlock =
+      this.contention.isActive ||
+      step.f === 'call' ||
+      (step.f === 'compact' && step.value.physical === true);
     const isDue = members.serving.includes(member) && step.cancelMs === undefined && !mayBlock;
     for (const [attempt, timeoutMs] of attemptsMs.entries()) {
       const isLocal = isAnsweredLocally(step);
@@ -139,20 +191,14 @@ export class Requester {
   }
 
   private async send(addressed: Addressed, usualMs: number, isAlone: boolean): Promise<Sent> {
-    const { scene, members, model } = this;
+    const { members } = this;
     const { step, member } = addressed;
     const { user = ROOT_ROLE } = step;
-    const planned = requestOf(step);
-    const hasRevisions = isEtcdRequest(planned) || planned.f === 'watch';
-    const request = hasRevisions
-      ? mapFields(planned, { revision: (at) => model.revisionFor(at) })
-      : planned;
+    const request = this.requestFor(step);
     const isServing = members.serving.includes(member);
     const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
     const startMs = performance.now();
-    const actual = await (request.f === 'watch'
-      ? this.watches.open(request, user, member, timeoutMs)
-      : scene.sender.send({ request, user }, member, timeoutMs));
+    const actual = await this.watches.send({ request, user }, member, timeoutMs);
     const isCalm = isServing && isAlone;
     let reply = actual;
     if (actual.type === 'rejected' && !actual.isCertain && (!isCalm || step.cancelMs))
@@ -184,13 +230,16 @@ export class Requester {
       model.isOn = false;
   }
 
-  private describe({ step, member, request, actual, startMs }: Sent, first: Sent): string {
-    const { user, cancelMs, afterMs } = step;
+  private describe(sent: Sent, first: Sent): string {
+    const { step, request, actual, startMs } = sent;
+    const isLater = step.afterMs !== undefined || startMs !== first.startMs;
+    return `${this.where(sent, isLater)}: ${describePlanned(request)} -> ${describeReply(actual)}`;
+  }
+
+  private where({ step: { user, cancelMs }, member }: Addressed, isLater = false): string {
     const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
-    const start = afterMs === undefined && startMs === first.startMs ? '' : ', meanwhile';
     const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
-    const where = `${this.scene.names[member]}${sender}${start}${end}`;
-    return `${where}: ${describePlanned(request)} -> ${describeReply(actual)}`;
+    return `${this.scene.names[member]}${sender}${isLater ? ', meanwhile' : ''}${end}`;
   }
 }
 

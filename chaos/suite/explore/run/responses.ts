@@ -7,7 +7,7 @@ import { responsesCheck } from '../../requests/checks';
 import { mismatchIn } from '../../requests/comparison';
 import { wronglyAccepted, wronglyRejected } from '../../requests/findings';
 import type { Limits } from '../plan/flags';
-import type { Request } from '../plan/plan';
+import { alarmNames, type Request } from '../plan/plan';
 import { withoutPadding } from '../plan/traits';
 import type { Call, Outcome } from './expected';
 import { kinds, type Failure } from './failure';
@@ -89,13 +89,23 @@ export function describeReply(reply: Reply): string {
   return `${outcome} (${reply.error})`;
 }
 
-function kindOf(difference: string, { reply }: Exchange, { state }: Outcome): FindingKind {
-  if (difference === 'served despite permissions') return kinds.unauthorized;
-  if (difference.startsWith('served')) return wronglyAccepted;
-  if (difference === 'denied') return kinds.denied;
-  if (difference.startsWith('rejected')) return wronglyRejected;
+function kindOf(
+  difference: string,
+  { reply }: Exchange,
+  { state, rejection }: Outcome,
+): FindingKind {
+  if (difference === 'order') return responsesCheck;
+  if (rejection?.ground === 'permissions') return kinds.unauthorized;
+  if (alarmNames.some((alarm) => alarm === rejection?.ground))
+    return {
+      ...wronglyAccepted,
+      failureTitle: 'A write was accepted although an alarm forbids it',
+    };
+  if (rejection !== undefined) return wronglyAccepted;
+  if (reply.type === 'rejected' && reply.isDenial) return kinds.denied;
+  if (reply.type !== 'served') return wronglyRejected;
   if (difference === 'version') return findingKinds.versions;
-  if (difference !== 'revision' || reply.type !== 'served') return responsesCheck;
+  if (difference !== 'revision') return responsesCheck;
   return reply.revision < state.kv.revision - 1
     ? findingKinds.revisionsBack
     : findingKinds.counting;
@@ -125,5 +135,6 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
     // An election can cause a rejection, or a wrong answer from a member's own memory of leases.
     needsRepeat: reply.type !== 'served' || request.f.startsWith('lease'),
     dependsOnRequest: !isGeneral,
+    ...(rejection && reply.type === 'served' && { ignored: rejection.ground }),
   };
 }

@@ -8,7 +8,7 @@ import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { canonicalJson } from '../../../../models/oracle/canonicalJson';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import { isInternalError } from '../../../../src/basics/internalError';
-import { HistoryRecorder, op, type RangeOutput, type RequestOf } from '../../../../src/history';
+import { HistoryRecorder, type RangeOutput, type RequestOf } from '../../../../src/history';
 import { counterexampleOf } from '../../../checks/ruleCheckResult';
 import { scriptRules } from '../../../stage/recordings';
 import { RequestLog } from '../../../stage/requestLog';
@@ -16,14 +16,7 @@ import { readOwnKeys } from '../../requests/steps';
 import type { FeatureName } from '../plan/features';
 import { nameOfFlag } from '../plan/flags';
 import { isFault, isRequest, membershipChanges } from '../plan/plan';
-import type {
-  ClusterStep,
-  FaultStep,
-  MembershipChange,
-  Plan,
-  RequestStep,
-  Step,
-} from '../plan/plan';
+import type { ClusterStep, FaultStep, Plan, Step } from '../plan/plan';
 import { objectList } from '../plan/requests';
 import {
   describeCluster,
@@ -34,6 +27,7 @@ import {
 import { Background } from './background';
 import { ContentsReader } from './contents';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
+import { finalReads } from './finalReads';
 import { Members } from './members';
 import { Membership } from './membership';
 import { Model } from './model';
@@ -74,7 +68,6 @@ export interface CaseResult {
 
 /** A member may respond just before it exits. */
 const EXIT_DELAY_MS = 150;
-const PAST_READS = 4;
 const GROUP_STEPS_MAX = 4;
 
 export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
@@ -124,8 +117,11 @@ class Case {
     scene.lines.push(describeCluster(plan.cluster));
     for (const name of featuresOfCluster(plan.cluster)) scene.used.add(name);
     try {
+      await using contention = this.requester.contention;
       await this.begin();
       while (this.stepCount < plan.steps.length) await this.runGroup();
+      await this.members.recover();
+      await contention.finish();
       await this.checkAll();
     } catch (error) {
       ending = await this.endingOf(error as Error);
@@ -181,7 +177,7 @@ class Case {
         if (other !== undefined)
           await scene.sleep(other.afterMs ?? 0).then(() => this.act(other, false));
       });
-    } else if (other === undefined) await requester.sendAlone(requests[0]!);
+    } else if (other === undefined) await requester.run(requests[0]!);
     else await this.act(other, true);
     scene.assertAlive();
   }
@@ -207,10 +203,7 @@ class Case {
         return void (watch && scene.lines.push(`cancel: ${describePlanned(watch.request)}`));
       }
       default:
-        return this.membership.change(
-          step.f satisfies MembershipChange,
-          await members.chosen(step.member),
-        );
+        return this.membership.change(step);
     }
   }
 
@@ -246,14 +239,13 @@ class Case {
 
   private async checkAll(): Promise<void> {
     const { members, membership, scene, options } = this;
-    await members.recover();
     if (options.lastPhase === 'steps' && !options.isLive) return scene.sleep(EXIT_DELAY_MS);
     this.phase = 'checks';
     if (this.plan.steps.some(({ f }) => (membershipChanges as readonly string[]).includes(f))) {
       await membership.expectRoles();
       for (const learner of members.withRole('learner')) await membership.promote(learner);
     }
-    for (const read of this.finalReads())
+    for (const read of finalReads(scene, members, this.allKeys, this.requester.created))
       if (this.model.isOn) await this.requester.sendAlone(read, true);
     if (this.model.isOn) await this.checkWatches();
     if (options.isLive) return this.revokeLeases();
@@ -264,39 +256,6 @@ class Case {
     this.phase = 'probes';
     await new Probes(scene, members, this.watches, options.limits.hasSmallQuota).run();
     scene.assertAlive();
-  }
-
-  /** Returns the requests that show the whole state of the model, and each user's rights. */
-  private finalReads(): readonly Addressed[] {
-    const { allKeys, members } = this;
-    const names = [...this.requester.created];
-    const users = names.filter((name) => !/^\d+$/.test(name) && name !== ROOT_ROLE);
-    const leases = names.filter((name) => /^\d+$/.test(name));
-    const atEach: readonly RequestStep[] = [
-      allKeys,
-      ...(leases.length > 0 && !this.options.isLive
-        ? [{ f: 'leaseLeases', value: {} } as const]
-        : []),
-      ...(this.scene.used.has('auth') ? users : []).flatMap((user) =>
-        ['a', 'b', 'c'].map((key) => ({ ...op.range(key), user })),
-      ),
-    ];
-    const once: readonly RequestStep[] = [
-      ...Array.from({ length: PAST_READS }, (_, i) =>
-        op.range(allKeys.key, { ...allKeys.value, revision: -2 - i }),
-      ),
-      ...leases.map((lease) => ({ f: 'leaseTimeToLive', value: { lease, keys: true } }) as const),
-      ...users.flatMap((name) =>
-        (['userGet', 'roleGet'] as const).map((f) => ({ f, value: { name } })),
-      ),
-    ];
-    const last =
-      [...members.recovered].findLast((one) => members.serving.includes(one)) ??
-      members.serving[0]!;
-    return [
-      ...members.serving.flatMap((member) => atEach.map((step) => ({ step, member }))),
-      ...once.map((step) => ({ step, member: last })),
-    ];
   }
 
   private async checkWatches(): Promise<void> {
@@ -385,5 +344,6 @@ class Case {
 }
 
 function canOverlap(step: Step): boolean {
-  return isRequest(step) || (isFault(step) && !step.isUnderLoad) || step.f === 'lead';
+  if (isRequest(step)) return step.times === undefined && step.clients === undefined;
+  return (isFault(step) && !step.isUnderLoad) || step.f === 'lead';
 }

@@ -1,7 +1,6 @@
 /** What all parts of a running case share: its cluster, its sender, its trace and its waits. */
-import { findingKinds } from '../../../../models';
 import type { RequestOptions, RequestOutcome } from '../../../../src/client';
-import { crashOf, crashSignature, describeCrash } from '../../../checks/crash';
+import { crashOf } from '../../../checks/crash';
 import { PATIENCE, ResponsiveTime, touchDisk } from '../../../machine';
 import { Undecided } from '../../../stage';
 import type { RunningCluster } from '../../../target';
@@ -9,7 +8,7 @@ import { hasLostPort, REASON_BYTES } from '../../../targets/exitReason';
 import { fileTail } from '../../../targets/memberProcess';
 import { pause } from '../../../wait';
 import type { FeatureName } from '../plan/features';
-import { CaseFailure, type Failure } from './failure';
+import { CaseFailure, failureOfCrash, type Failure } from './failure';
 import type { Reply, Sender } from './sender';
 
 export const REQUEST_MS = 2_000;
@@ -43,15 +42,7 @@ export class Scene {
     if (hasLostPort(exit)) throw new Undecided(`another process took a port of ${exit.member}`);
     const log = this.cluster.log(exit.member);
     const crash = crashOf(exit, log === undefined ? exit.logTail : fileTail(log, REASON_BYTES));
-    throw new CaseFailure({
-      kind: findingKinds.crash,
-      symptom: crashSignature(crash, 'explore'),
-      expected: 'no member exits',
-      actual: describeCrash(crash),
-      // A member may give up on purpose when its peers respond too late.
-      needsRepeat: !/^(?:panic|fatal error|SIG)/.test(crash.reason ?? '') && !crash.function,
-      crash,
-    });
+    throw new CaseFailure(failureOfCrash(crash));
   }
 
   async sleep(ms: number): Promise<void> {

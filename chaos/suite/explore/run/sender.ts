@@ -1,7 +1,12 @@
 /** Sends the requests of a plan as their users, and sorts the outcomes by what they prove. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { AlarmRequest_AlarmAction, AlarmType, AuthService } from '../../../../src/api';
-import { MaintenanceService, type ResponseHeader } from '../../../../src/api';
+import {
+  MaintenanceService,
+  type AlarmMember,
+  type AlarmResponse,
+  type ResponseHeader,
+} from '../../../../src/api';
 import { FROM_KEY, toBuffer, toText, type EtcdClient, type Failure } from '../../../../src/client';
 import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../../src/client';
 import { isStale } from '../../../../src/client/login';
@@ -22,7 +27,7 @@ export type Reply =
   /** The request may take effect at any time. */
   | { readonly type: 'lost'; readonly error: string }
   /** The request had no effect, for a reason that says nothing about it. */
-  | { readonly type: 'void'; readonly error: string; readonly isUnsupported?: boolean };
+  | { type: 'void'; error: string; isUnsupported?: boolean; isTokenRejected?: boolean };
 
 /** Sends a request that has been given its member, timeout and token. */
 export type Send = (options: RequestOptions) => Promise<RequestOutcome<object>>;
@@ -91,9 +96,16 @@ export class Sender {
       if (outcome.type === 'ok')
         return { type: 'served', value: outcome.value, revision: outcome.revision };
       if (user === '' || !needsLogin(outcome)) return replyOf(outcome);
-      if (logins === LOGINS_MAX) return { type: 'void', error: outcome.error };
+      if (logins === LOGINS_MAX)
+        return { type: 'void', error: outcome.error, isTokenRejected: true };
       this.tokens.delete(user);
     }
+  }
+
+  /** Returns the user's token, after a new login if the member no longer accepts the old one. */
+  async validToken(user: string, endpoint: number, timeoutMs: number): Promise<string | undefined> {
+    await this.send({ request: op.range('a', { serializable: true }), user }, endpoint, timeoutMs);
+    return this.tokens.get(user);
   }
 
   /** Logs in, and returns the reply for a request that therefore cannot be sent. */
@@ -152,7 +164,9 @@ export class Sender {
       case 'alarmDisarm': {
         const action = request.f === 'alarmRaise' ? ACTIVATE : DEACTIVATE;
         const alarm = AlarmType[request.value.alarm];
-        if (action === DEACTIVATE) await this.disarmMembers(alarm, options);
+        // The alarms that a plan raises have no member, unlike those that the store raises.
+        if (action === DEACTIVATE)
+          await this.disarm((one) => one.alarm === alarm && one.memberID !== 0n, options);
         return call(MaintenanceService.alarm, { action, memberID: 0n, alarm });
       }
       case 'alarmList':
@@ -175,14 +189,18 @@ export class Sender {
     }
   }
 
-  /** Disarms the alarms that members have raised. Those that a plan raises have no member. */
-  private async disarmMembers(alarm: AlarmType, options: RequestOptions): Promise<void> {
+  /** Disarms the chosen alarms, and returns the list of all that were raised before. */
+  async disarm(
+    isChosen: (alarm: AlarmMember) => boolean,
+    options: RequestOptions,
+  ): Promise<RequestOutcome<AlarmResponse>> {
     const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;
-    const send = (action: AlarmRequest_AlarmAction, memberID: bigint) =>
-      this.client.call(MaintenanceService.alarm, { action, memberID, alarm }, options);
-    const list = await send(GET, 0n);
-    for (const { memberID } of list.type === 'ok' ? list.value.alarms : [])
-      if (memberID !== 0n) await send(DEACTIVATE, memberID);
+    const send = (action: AlarmRequest_AlarmAction, alarm: AlarmMember) =>
+      this.client.call(MaintenanceService.alarm, { action, ...alarm }, options);
+    const list = await send(GET, { memberID: 0n, alarm: AlarmType.NONE });
+    for (const alarm of list.type === 'ok' ? list.value.alarms.filter(isChosen) : [])
+      await send(DEACTIVATE, alarm);
+    return list;
   }
 
   private changeAccess(

@@ -6,7 +6,8 @@ import type { RequestOptions, RequestOutcome, WatchStream } from '../../../../sr
 import { mapFields } from '../../../../src/history';
 import { pause } from '../../../wait';
 import type { Request } from '../plan/plan';
-import type { Scene } from './scene';
+import type { Call } from './expected';
+import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 
 type WatchRequest = Extract<Request, { f: 'watch' }>;
@@ -40,9 +41,20 @@ export class Watches implements Disposable {
 
   constructor(private readonly scene: Scene) {}
 
-  open(request: WatchRequest, user: string, member: number, timeoutMs: number): Promise<Reply> {
-    const send = (options: RequestOptions) => this.create(request, options);
-    return this.scene.sender.sendAs(user, send, member, timeoutMs);
+  /** Sends any request. If it is a watch, that stays open. */
+  async send({ request, user }: Call, member: number, timeoutMs: number): Promise<Reply> {
+    const { sender } = this.scene;
+    if (request.f !== 'watch') return sender.send({ request, user }, member, timeoutMs);
+    let token: string | undefined;
+    const create = (options: RequestOptions) => (
+      (token = options.token),
+      this.create(request, options)
+    );
+    const reply = await sender.sendAs(user, create, member, timeoutMs);
+    if (reply.type !== 'rejected' || !reply.isDenial) return reply;
+    // A store may deny a watch whose token has expired, without naming that cause.
+    const isValid = token === (await sender.validToken(user, member, REQUEST_MS));
+    return isValid ? reply : { type: 'void', error: `${reply.error}, with an expired token` };
   }
 
   requestProgress(): void {

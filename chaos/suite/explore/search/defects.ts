@@ -4,8 +4,8 @@
  */
 import { featuresOf } from '../../requests/features';
 import type { FeatureName } from '../plan/features';
-import { isEtcdRequest, type Plan, type Step } from '../plan/plan';
-import { traitsOfCluster, traitsOfStep } from '../plan/traits';
+import { isEtcdRequest, requestOf, type Plan, type Step } from '../plan/plan';
+import { featuresOfStep, traitsOfCluster, traitsOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
 
 /** A plan with what happened in one of its failing runs. */
@@ -27,7 +27,17 @@ export interface Defect extends Counterexample {
 }
 
 /** These features only change timing or appear in most plans, so they tell no defects apart. */
-const incidental: readonly FeatureName[] = ['concurrency', 'data', 'flags', 'load', 'transactions'];
+const incidental: readonly FeatureName[] = [
+  'concurrency',
+  'contention',
+  'repetition',
+  'data',
+  'flags',
+  'load',
+  'transactions',
+];
+
+const states: readonly FeatureName[] = ['alarms', 'quota', 'kill', 'stop', 'snapshot'];
 
 /** Returns the features that a defect needs. A stop and a kill are both a restart. */
 export function ingredientsOf(used: ReadonlySet<FeatureName>): readonly string[] {
@@ -43,10 +53,8 @@ export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[
   if (step === undefined || dependsOnRequest !== true) return [];
   if (step.f === 'watch') return traitsOfStep(step).filter((trait) => trait.startsWith('watch '));
   const isKeyRequest = isEtcdRequest(step) && ['range', 'put', 'delete', 'txn'].includes(step.f);
-  const options = isKeyRequest ? featuresOf([step as never])[0]! : [];
-  return options.filter(
-    (option) => !/^(?:nested )?txn$|with (?:member|padding|cancelMs)/.test(option),
-  );
+  const options = isKeyRequest ? featuresOf([requestOf({ ...step, padding: 0 }) as never])[0]! : [];
+  return options.filter((option) => option !== 'txn' && option !== 'nested txn');
 }
 
 /** Whether the defect can be the cause of a failure in a case that used these features. */
@@ -55,10 +63,21 @@ export function explains(
   failure: Failure,
   used: ReadonlySet<FeatureName>,
 ): boolean {
-  if (defect.failure.symptom !== failure.symptom) return false;
+  const { symptom, ignored, step: own } = defect.failure;
+  // A store that ignores a rule only in some state does so for many kinds of request.
+  const isOfState =
+    ignored !== undefined &&
+    ignored === failure.ignored &&
+    states.some((name) => defect.used.has(name));
+  if (symptom !== failure.symptom && !isOfState) return false;
   if (failure.crash !== undefined) return true;
   const traits = failure.step === undefined ? [] : traitsOfStep(failure.step);
-  const present = [...ingredientsOf(used), ...used, ...(used.has('snapshot') ? ['restart'] : [])];
+  const present = [
+    ...ingredientsOf(used),
+    ...used,
+    ...(used.has('snapshot') ? ['restart'] : []),
+    ...(isOfState && own ? featuresOfStep(own) : []),
+  ];
   // Only the failing request itself can have a defect of nested transactions.
   const isNested = (step: Step | undefined): boolean =>
     step !== undefined && traitsOfStep(step).includes('txn: nested');

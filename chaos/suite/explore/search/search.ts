@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { sum } from '../../../../src/basics/lists';
 import type { Random } from '../../../random';
+import { SAMPLE_MS } from '../../../schedule/admission';
+import { pause } from '../../../wait';
 import type { FeatureName } from '../plan/features';
 import type { Plan } from '../plan/plan';
 import { writePlan } from '../plan/planFile';
@@ -26,8 +28,8 @@ export interface SearchOptions extends ShrinkLimits {
   readonly cases: number;
   /** Whether there is time for more cases than that. Default: there is none. */
   readonly hasTime?: () => boolean;
-  /** How many cases run at a time. Default 1. */
-  readonly workers?: number;
+  /** Whether another case may start beside the running ones. Default: they run one at a time. */
+  readonly hasRoom?: (runningCount: number) => boolean;
   /** If set, the search ignores all other failures, and ends at the first of these. */
   readonly isSought?: (failure: Failure) => boolean;
   /** How many members the shrinking of one failure may start in all. Default 240. */
@@ -51,6 +53,10 @@ const UNFILTERED_EVERY = 8;
 /** The search gives up once this many cases, and half of all, have had no verdict. */
 const DOUBTS_MAX = 12;
 
+/** A failure that looks like a known defect is shrunk all the same at these sightings of it. */
+const recheckedSightings = [3, 8, 20, 50, 120, 300];
+const racyFeatures: readonly FeatureName[] = ['concurrency', 'contention', 'cancellation', 'load'];
+
 export class Search {
   readonly defects: Defect[] = [];
   /** The cases that ended without a verdict. */
@@ -70,10 +76,20 @@ export class Search {
 
   /** Searches until the work is done. After an abort, the results so far remain. */
   async run(): Promise<void> {
-    const { workers = 1, signal } = this.options;
-    const stopped = await Promise.allSettled(Array.from({ length: workers }, () => this.work()));
-    const error = stopped.find((one) => one.status === 'rejected');
-    if (error !== undefined && !signal.aborted) throw error.reason;
+    const { hasRoom, signal } = this.options;
+    const running = new Set<Promise<unknown>>();
+    let error: Error | undefined;
+    for (;;) {
+      const isWanted = error === undefined && this.needsCase;
+      if (isWanted && (running.size === 0 || hasRoom?.(running.size))) {
+        const work: Promise<unknown> = this.runCase(++this.startedCount)
+          .catch((cause: Error) => (error ??= cause))
+          .finally(() => running.delete(work));
+        running.add(work);
+      } else if (running.size === 0) break;
+      else await Promise.race([...running, ...(hasRoom ? [pause(SAMPLE_MS)] : [])]);
+    }
+    if (error !== undefined && !signal.aborted) throw error;
   }
 
   /** Runs one plan as often as a shrunk one is replayed, and records its failure. */
@@ -95,28 +111,19 @@ export class Search {
     return this.startedCount - this.doubts.length < cases || hasTime?.() === true;
   }
 
-  private async work(): Promise<void> {
+  private async runCase(number: number): Promise<void> {
     const { plans, random, ground } = this.options;
-    while (this.needsCase) {
-      const number = ++this.startedCount;
-      const [drawn] = fc.sample(plans, {
-        seed: random.stream(String(number)).integer(2 ** 31),
-        numRuns: 1,
-      });
-      const plan = number % UNFILTERED_EVERY === 0 ? drawn! : avoiding(this.defects, drawn!);
-      const result = await ground.run(plan, {
-        isKnown: (failure, used) => this.isKnown(failure, used),
-      });
-      const { failure, used, stepCount } = result;
-      this.count(result);
-      if (failure === undefined || this.isKnown(failure, used)) continue;
-      const first = {
-        ...result,
-        failure,
-        plan: { ...plan, steps: plan.steps.slice(0, stepCount) },
-      };
-      await this.investigate(first, result.phase, number);
-    }
+    const seed = random.stream(String(number)).integer(2 ** 31);
+    const drawn = fc.sample(plans, { seed, numRuns: 1 })[0]!;
+    const plan = number % UNFILTERED_EVERY === 0 ? drawn : avoiding(this.defects, drawn);
+    const result = await ground.run(plan, {
+      isKnown: (failure, used) => this.isKnown(failure, used),
+    });
+    const { failure, used, stepCount } = result;
+    this.count(result);
+    if (failure === undefined || this.isKnown(failure, used)) return;
+    const steps = plan.steps.slice(0, stepCount);
+    await this.investigate({ ...result, failure, plan: { ...plan, steps } }, result.phase, number);
   }
 
   private count({ doubt, counts, used, lines }: CaseResult): void {
@@ -133,8 +140,18 @@ export class Search {
 
   /** Whether a failure needs no further work. If so, it counts as a sighting of its defect. */
   private isKnown(failure: Failure, used: ReadonlySet<FeatureName>): boolean {
-    if (this.options.isSought?.(failure) === false || this.isRepeat({ failure, used })) return true;
-    return [...this.suspects].some((one) => one.failure.symptom === failure.symptom);
+    const isSuspected = [...this.suspects].some((one) => one.failure.symptom === failure.symptom);
+    if (this.options.isSought?.(failure) === false) return true;
+    const defect = this.defectOf({ failure, used });
+    if (defect === undefined) return isSuspected;
+    // A panic identifies its defect. Any other symptom may have a second cause.
+    const isRechecked =
+      failure.crash === undefined &&
+      this.options.hasTime?.() === true &&
+      recheckedSightings.includes(this.sightings.get(defect)!);
+    if (isRechecked && !isSuspected) return false;
+    this.countSighting(defect);
+    return true;
   }
 
   /** Runs a plan, and returns its failure if it has this symptom. Ignores other known ones. */
@@ -175,12 +192,11 @@ export class Search {
       }
       return 0;
     };
+    this.countSighting(this.defectOf(first));
     this.suspects.add(first);
     try {
       const needed = await failingRun(first.plan, FIRST_TRIES);
-      const isRacy = (): boolean =>
-        needed > 1 ||
-        ['concurrency', 'cancellation', 'load'].some((name) => best.used.has(name as 'load'));
+      const isRacy = (): boolean => needed > 1 || racyFeatures.some((name) => best.used.has(name));
       const attempt = async (plan: Plan): Promise<Plan | undefined> =>
         (await failingRun(plan, needed > 1 ? 3 : isRacy() && plan.steps.length <= 4 ? 2 : 1)) > 0
           ? best.plan
@@ -203,7 +219,7 @@ export class Search {
     planFile?: string,
   ): Promise<void> {
     const { plan, failure } = found;
-    if (this.isRepeat(found)) return;
+    if (this.defectOf(found) !== undefined) return;
     const name = `plan-${++this.fileCount}`;
     const logDirectory = join(this.options.directory, `${name}-logs`);
     const replays = { runs: 0, failures: 0 };
@@ -218,10 +234,15 @@ export class Search {
     await this.record({ ...latest, plan }, replays, caseNumber, { name, planFile });
   }
 
-  private isRepeat({ failure, used }: Pick<Counterexample, 'failure' | 'used'>): boolean {
-    const defect = this.defects.find((one) => explains(one, failure, used));
+  private defectOf({
+    failure,
+    used,
+  }: Pick<Counterexample, 'failure' | 'used'>): Defect | undefined {
+    return this.defects.find((one) => explains(one, failure, used));
+  }
+
+  private countSighting(defect: Defect | undefined): void {
     if (defect !== undefined) this.sightings.set(defect, this.sightings.get(defect)! + 1);
-    return defect !== undefined;
   }
 
   private async record(
@@ -239,7 +260,7 @@ export class Search {
       const reason = `a failure did not recur: ${failure.actual}; expected: ${failure.expected}`;
       return void this.doubts.push({ reason, lines: found.lines });
     }
-    if (this.isRepeat(found)) return;
+    if (this.defectOf(found) !== undefined) return;
     const { planFile = join(directory, `${file.name}.json`) } = file;
     const seconds = (performance.now() - this.startMs) / 1_000;
     const defect = { ...found, replays, caseNumber, seconds, planFile };

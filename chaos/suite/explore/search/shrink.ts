@@ -6,19 +6,12 @@
 import { simplerMessages } from '../../requests/calls/text';
 import { shrinkList, simplerRequests } from '../../requests/shrinkList';
 import { featuresOfStep } from '../plan/traits';
-import {
-  deliveryFields,
-  isFault,
-  isRequest,
-  type ClusterPlan,
-  type Plan,
-  type Step,
-} from '../plan/plan';
+import { deliveryFields, isFault, isRequest, type Plan, type Step } from '../plan/plan';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
 
-const optionalFields = [...deliveryFields, 'isUnderLoad', 'bySnapshot'];
+const optionalFields = [...deliveryFields, 'isUnderLoad', 'bySnapshot', 'atFollower'];
 const needsPeers: readonly Step['f'][] = [
   'partition',
   'lead',
@@ -59,7 +52,6 @@ export async function shrinkPlan(
     }
   };
   const trySteps = (steps: readonly Step[]): Promise<boolean> => tryPlan({ ...best, steps });
-  const tryClusters = () => tryAny(() => simplerClusters(best, sizes));
   if (best.steps.length > 1) await trySteps(best.steps.slice(-1));
   await tryAny(() => smallerClusters(best, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
@@ -76,7 +68,12 @@ export async function shrinkPlan(
       best.steps,
       async (steps) => steps.length < best.steps.length && trySteps(steps),
     );
-    await tryClusters();
+    await tryAny(() => simplerClusters(best, sizes));
+    await shrinkList(
+      best.cluster.flags ?? [],
+      async (flags) =>
+        flags.length > 0 && tryPlan({ ...best, cluster: { ...best.cluster, flags } }),
+    );
     for (let at = best.steps.length - 1; at >= 0; at--) {
       const { length } = best.steps;
       await tryAny(() =>
@@ -125,13 +122,7 @@ function smallerClusters({ cluster, steps }: Plan, sizes: readonly number[]): re
 
 function simplerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
   const { cluster, steps } = plan;
-  const { flags = [] } = cluster;
-  const clusters = [
-    ...withoutOneOf(cluster, ['tls', 'keys', 'flags']),
-    ...(flags.length > 1
-      ? flags.map((_, i): ClusterPlan => ({ ...cluster, flags: flags.toSpliced(i, 1) }))
-      : []),
-  ];
+  const clusters = withoutOneOf(cluster, ['tls', 'keys', 'flags']);
   return [
     ...smallerClusters(plan, sizes),
     ...clusters.map((simpler) => ({ cluster: simpler, steps })),

@@ -205,13 +205,10 @@ const auth = {
   ),
 } satisfies Record<keyof typeof AuthService, FuzzedRpc>;
 
-export const rpcs: Readonly<Record<string, FuzzedRpc>> = {
-  ...kv,
-  ...watches,
-  ...leases,
-  ...locks,
-  ...elections,
-  ...cluster,
-  ...maintenance,
-  ...auth,
-};
+const services = [kv, watches, leases, locks, elections, cluster, maintenance, auth];
+
+export const rpcsByService: readonly (readonly string[])[] = services.map(Object.keys);
+
+export const rpcs: Readonly<Record<string, FuzzedRpc>> = Object.fromEntries(
+  services.flatMap((service) => Object.entries<FuzzedRpc>(service)),
+);
