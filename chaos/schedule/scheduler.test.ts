@@ -197,3 +197,12 @@ it('progress names what is running, even while a job reports nothing', async () 
   await spansOf(specs, { onProgress: (text) => lines.push(text) });
   expect(lines).toContain('20 s, about 10 s left, 0 of 2 done; silent; talking: 3 faults');
 });
+
+it('a priority orders the jobs of one kind only', async () => {
+  const specs: Spec[] = [
+    { name: 'low' },
+    { name: 'high', priority: 9 },
+    { name: 'generated', kind: 'generated' },
+  ];
+  expect(namesOf(await spansOf(specs, { isSerial: true }))).toEqual(['generated', 'high', 'low']);
+});

@@ -59,13 +59,15 @@ export function runHeader(report: RunReport, causes: readonly RootCause[]): Mark
   const faultCount = faults.reduce((sum, { count }) => sum + count, 0);
   const { verdict, text } = resultOf(report, causes);
   const subject = subjectOf(report);
+  // Without a history, the run had only searches and scripts, whose clusters have many sizes.
+  const memberCount = operations === 0 ? 0 : target.memberCount;
   const upgrades = upgradeLines(causes, target).map((line) => html` <b>${line}</b>`);
   return html`<header class="run">
     <h1>${subject}: <span class="result ${verdict}">${text}</span></h1>
     <p>${reportHeadline(report, false)}.${upgrades}</p>
     <div class="facts">
       <span><b>${subject === targetText(target) ? title : targetText(target)}</b></span>
-      ${countFact(target.memberCount, 'member')} ${countFact(operations, 'operation')}
+      ${countFact(memberCount, 'member')} ${countFact(operations, 'operation')}
       ${countFact(faultCount, 'fault')}
       <span><b>${formatSeconds(seconds)}</b></span>
       <span>seed <b class="mono">${seed}</b></span>

@@ -106,10 +106,67 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     [access({ change: 'enable' }), { ...put, user: 'u1' }],
     applying("if (given[0].kind === 'as') given[0].login.user = 'root';"),
   ],
+  [
+    /^unrepeatable read$/,
+    1,
+    [put, { ...op.range('a'), clients: 2, times: 5 }],
+    {
+      ...applying(
+        "if (given[0].key === 'a' && (this.reads = (this.reads ?? 0) + 1) === 7)\n" +
+          "given[0] = { ...given[0], key: 'b' };",
+      ),
+      method: 'startRange',
+    },
+  ],
+  [
+    /^crash:/,
+    1,
+    [{ ...put, times: 6 }],
+    applying("if (command.kind === 'put' && this.revision === 6) process.exit(2);"),
+  ],
+  [
+    /^crash:/,
+    1,
+    [{ f: 'stop' }],
+    ofBackend('stop', "console.error('panic: close of closed channel'); process.exit(2);"),
+  ],
+  [
+    /^crash:/,
+    1,
+    [],
+    ofBackend('leaseBackend', "console.error('panic: runtime error: nil'); process.exit(2);"),
+  ],
+  [
+    /^uneven defragment$/,
+    3,
+    [
+      { f: 'alarmRaise', value: { alarm: 'CORRUPT' } },
+      ...[0, 1, 2].map((member) => ({ f: 'defragment', member }) as const),
+    ],
+    ofBackend('defragment', `if (${flag('--name')} === 'm2') throw new Error('not here');`),
+  ],
+  [
+    /^uneven change from voter to removed$/,
+    3,
+    [{ f: 'remove', member: 1, atFollower: true }],
+    ofBackend(
+      'members',
+      `const { remove } = Object.getPrototypeOf(this.membership);
+      this.membership.remove = (id) => {
+        if ((this.refuses ??= isFirst())) throw new Error('not here');
+        return remove.call(this.membership, id);
+      };
+      const isFirst = () => require('node:fs').mkdirSync(__filename + '.d', { recursive: true });`,
+    ),
+  ],
 ])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {
   const planted: MakeCluster = (directory, { electionMs = 1_000 }) =>
     Promise.resolve(
-      clusterWithDefect(defect, directory, members, { electionMs, heartbeatMs: electionMs / 10 }),
+      clusterWithDefect(defect, directory, members, {
+        directory: join(directory, 'cluster'),
+        electionMs,
+        heartbeatMs: electionMs / 10,
+      }),
     );
   const { failure, doubt } = await run({ cluster: { members }, steps }, planted, 8_000);
   expect(failure?.symptom ?? doubt).toMatch(symptom);

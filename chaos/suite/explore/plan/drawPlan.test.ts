@@ -12,7 +12,7 @@ import { limitsOf, offeredFlags, respelled } from './flags';
 import { isEtcdRequest, isRequest, type Plan } from './plan';
 import { readPlan, writePlan } from './planFile';
 import { writesAndReadsThePast } from './requests';
-import { featuresOfCluster, featuresOfStep } from './traits';
+import { featuresOfCluster, featuresOfStep, withoutPadding } from './traits';
 
 const help = `
   --snapshot-count '100'
@@ -159,4 +159,8 @@ describe('a plan file', () => {
     expect(() => readPlan(file)).toThrow(message);
     expect(() => readPlan(file)).toThrow(file);
   });
+});
+
+it('the padding of a value is abbreviated, however long it is', () => {
+  expect(withoutPadding(`1${'x'.repeat(2e7)}`)).toBe('1<20000000 times x>');
 });

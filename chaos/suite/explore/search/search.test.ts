@@ -29,7 +29,12 @@ const scope: Scope = {
 /** Returns the symptom of the last step, given those before it. */
 type Defect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;
 
-async function searchWith(defect: Defect, changes: Partial<Failure> = {}, doubt?: string) {
+async function searchWith(
+  defect: Defect,
+  changes: Partial<Failure> = {},
+  doubt?: string,
+  spareCases = 0,
+) {
   const run = (plan: Plan, { isKnown }: RunOptions): Promise<CaseResult> => {
     const used = new Set<ReturnType<typeof featuresOfStep>[number]>();
     const counts = { answered: 1, compared: 1, denied: 0 };
@@ -58,12 +63,13 @@ async function searchWith(defect: Defect, changes: Partial<Failure> = {}, doubt?
   };
   const { signal } = new AbortController();
   const ground = { run } as Ground;
-  const search = new Search({
+  const search: Search = new Search({
     ground,
     plans: plans(scope),
     sizes: [1, 3],
     random: new Random('1'),
     cases: 60,
+    hasTime: () => search.totals.cases < spareCases,
     directory,
     signal,
   });
@@ -113,6 +119,23 @@ it('a frequent defect is shrunk once, and hides no other', async () => {
     'watch after pause',
   ]);
   expect(search.totals.attempts).toBeLessThan(80);
+});
+
+it.each([
+  [0, [['kill', 'compact']]],
+  [300, [['kill', 'compact'], ['watch']]],
+])('a defect that looks like a known one, with time for %i cases, gives %j', async (cases, all) => {
+  let isFirstShrunk = false;
+  const twins: Defect = (step, before, plan) => {
+    const isFirst = after('kill', 'compact')(step, before, plan) !== undefined;
+    isFirstShrunk ||= isFirst && plan.steps.length === 2;
+    // Until it is shrunk, the second defect shows only beside the features of the first.
+    const isDisguised = ['kill', 'compact'].every((name) => before.some(({ f }) => f === name));
+    const isSecond = step.f === 'watch' && (isDisguised || plan.steps.length === 1);
+    return isFirst || (isFirstShrunk && isSecond) ? 'same' : undefined;
+  };
+  const { search } = await searchWith(twins, {}, undefined, cases);
+  expect(search.defects.map(({ plan }) => plan.steps.map(({ f }) => f))).toEqual(all);
 });
 
 it('a race is retried while it shrinks, and its finding says how often it recurred', async () => {
