@@ -3,12 +3,13 @@
  *
  * A change is lost if its revision is above the key's final mod revision. A missing key needs an
  * explaining deletion: an acknowledged one with a higher revision, or an indeterminate one.
+ * The finding claims a loss only if values and real time prove it too, and else blames revisions.
  *
  * This overlaps with the linearizability check on purpose: it runs in linear time, so it still
  * gives a verdict when that check runs out of budget, and its counterexample is one line long.
  */
 import { addTo } from '../../src/basics/lists';
-import { sameValue } from '../../src/history';
+import { leavesOf, sameValue } from '../../src/history';
 import type {
   DeleteInput,
   EtcdOutput,
@@ -20,7 +21,7 @@ import type {
   TxnOperation,
   TxnOutput,
 } from '../../src/history';
-import { defineRule, ruleResult, type RuleResult, type Violation } from './rule';
+import { defineRule, precedes, ruleResult, type RuleResult, type Violation } from './rule';
 import { findingKinds } from '../findingKinds';
 
 export interface AcknowledgedChange {
@@ -44,6 +45,8 @@ interface LostChange {
   readonly change: Operation;
   readonly read: Operation;
   readonly why: string;
+  /** Whether the change is missing even if every revision is wrong. */
+  readonly isProven: boolean;
 }
 
 /** Returns the changes of an acknowledged operation, one per key. */
@@ -200,16 +203,38 @@ function findLostChange({ operations, finalReads, keys }: DurabilityInput): {
     }
   }
   const states = finalStates(finalReads, keys);
+  let lost: LostChange | undefined;
   for (const [key, change] of newest) {
     for (const state of states.get(key) ?? []) {
       const why = lossReason(change, state, operations);
-      if (why !== undefined) {
-        const lost = { change: change.operation, read: state.operation, why };
-        return { changes, keysRead: states.size, lost };
-      }
+      if (why === undefined) continue;
+      const isProven = !mayShowOrReplace(state, change, operations);
+      if (isProven || lost === undefined)
+        lost = { change: change.operation, read: state.operation, why, isProven };
+      if (isProven) return { changes, keysRead: states.size, lost };
     }
   }
-  return { changes, keysRead: states.size, lost: undefined };
+  return { changes, keysRead: states.size, lost };
+}
+
+/** Whether the final value can come from this change, or from one that did not precede it. */
+function mayShowOrReplace(
+  { value }: FinalState,
+  { key, operation: own }: AcknowledgedChange,
+  operations: readonly Operation[],
+): boolean {
+  const mayWriteIt = (operation: Operation): boolean => {
+    const { f, input, outcome } = operation;
+    if (value === null && mayDelete(operation, key)) return true;
+    if (f === 'txn' && outcome === 'info')
+      return leavesOf({ f, value: input as TxnInput }).some(
+        (leaf) => leaf.f === 'put' && leaf.key === key && leaf.value.value === value,
+      );
+    if (f === 'append') return operation === own && String(value).includes(String(input));
+    const changes = acknowledgedChangesOf(operation, [key]);
+    return changes.some((change) => change.key === key && sameValue(change.value, value));
+  };
+  return operations.some((one) => one.outcome !== 'fail' && !precedes(one, own) && mayWriteIt(one));
 }
 
 function lossReason(
@@ -240,10 +265,10 @@ function lossReason(
   return `${key} was changed at revision ${rev}, but the final read does not find it`;
 }
 
-/** Builds the violation: a revision decrease if the read's is below the write's, else a loss. */
-function violationOf({ change, read, why }: LostChange): Violation {
+function violationOf({ change, read, why, isProven }: LostChange): Violation {
   const { rev = 0 } = read;
-  const kind = rev > 0 && rev < change.rev! ? findingKinds.revisionsBack : undefined;
+  const usual = isProven ? undefined : findingKinds.wrongRevisions;
+  const kind = rev > 0 && rev < change.rev! ? findingKinds.revisionsBack : usual;
   return { message: why, operations: [change, read], culprit: read, kind };
 }
 
