@@ -75,7 +75,7 @@ async function explore(
     random: stage.random,
     cases,
     hasTime,
-    hasRoom: (runningCount) => live === undefined && admission.admitsCase(runningCount),
+    ...(live === undefined && { hasRoom: (count: number) => admission.admitsCase(count) }),
     directory,
     signal: stop,
     onProgress: () => stage.progress(describeProgress(search)),

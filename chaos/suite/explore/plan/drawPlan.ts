@@ -18,8 +18,8 @@ export interface Scope {
   readonly isLive: boolean;
 }
 
-/** The most features that a case has of the cheap ones, and of the others. */
-const featuresMax = { cheap: 8, other: 5 };
+/** The most features that a case has of each cost. One that pays for peers always uses them. */
+const featuresMax = { low: 8, usual: 4, peers: 2 };
 /** How many tuning flags a case draws. Some are drawn twice. */
 const TUNING_DRAWS = 12;
 const QUICK_OPERATIONS_MAX = 20;
@@ -27,7 +27,7 @@ const contender = { clients: 3, times: 12 };
 /** How many times a case draws from the generators of its features. */
 const drawCounts = { minLength: 8, maxLength: 26, size: 'max' } as const;
 /** A case on three members costs five times as much as on one, so they get most of the time. */
-const weightsOfSizes: Readonly<Record<number, number>> = { 1: 32, 3: 17, 5: 1 };
+const weightsOfSizes: Readonly<Record<number, number>> = { 1: 76, 3: 23, 5: 1 };
 
 export function plans(scope: Scope): fc.Arbitrary<Plan> {
   const sizes = [...scope.features.keys()].map(
@@ -50,15 +50,13 @@ export function plans(scope: Scope): fc.Arbitrary<Plan> {
 }
 
 function someOf(names: readonly FeatureName[]): fc.Arbitrary<readonly FeatureName[]> {
-  const subset = (isCheap: boolean, max: number): fc.Arbitrary<FeatureName[]> => {
-    const all = names.filter((name) => (features[name].isCheap ?? false) === isCheap);
+  const subsets = Object.entries(featuresMax).map(([cost, max]) => {
+    const all = names.filter((name) => (features[name].cost ?? 'usual') === cost);
     // Even a store with few features gets cases that leave some of them out.
     const minLength = all.length > 1 ? 1 : 0;
     return fc.shuffledSubarray(all, { minLength, maxLength: Math.min(max, all.length) });
-  };
-  return fc
-    .tuple(subset(true, featuresMax.cheap), subset(false, featuresMax.other))
-    .map((subsets) => subsets.flat());
+  });
+  return fc.tuple(...subsets).map((chosen) => chosen.flat());
 }
 
 function clusters(

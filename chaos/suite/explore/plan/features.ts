@@ -70,8 +70,8 @@ export interface Feature {
   readonly isSafe?: boolean;
   /** Whether a store for Kubernetes must have it. Default false. */
   readonly isForKubernetes?: boolean;
-  /** Whether it costs little and hinders no other feature, so that more cases can have it. */
-  readonly isCheap?: boolean;
+  /** `low`: it is quick and hinders no other feature. `peers`: it needs several members. */
+  readonly cost?: 'low' | 'peers';
   readonly steps?: (setting: Setting) => fc.Arbitrary<readonly Step[]>;
   readonly episode?: (setting: Setting) => fc.Arbitrary<Episode>;
 }
@@ -100,7 +100,8 @@ function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Ar
         ...(isLoaded && has('load') && { isUnderLoad: true }),
       };
       const end: readonly Step[] = [
-        { f: 'recover', ...(bySnapshot && { bySnapshot }) },
+        // This step heals all faults, so it must not take the snapshot from another one.
+        { f: 'recover', ...(has('snapshot') && { bySnapshot: true }) },
         ...(leads && has('leadership') ? [{ f: 'lead', member: 'recovered' } as const] : []),
       ];
       // A snapshot should bring changes that the member has not seen.
@@ -141,19 +142,19 @@ function quotaEpisode({ members }: Setting): fc.Arbitrary<Episode> {
 
 export const features: Readonly<Record<FeatureName, Feature>> = {
   transactions: {
-    isCheap: true,
+    cost: 'low',
     isSafe: true,
     sample: op.txn({ success: [op.range('a')] }),
     steps: () => singly(drawn.transactions),
   },
   nesting: {
-    isCheap: true,
+    cost: 'low',
     isSafe: true,
     sample: op.txn({ success: [op.txn({ success: [op.range('a')] })] }),
     steps: () => singly(drawn.nestedTransactions),
   },
   history: {
-    isCheap: true,
+    cost: 'low',
     isSafe: true,
     steps: ({ has }) =>
       singly(
@@ -163,9 +164,9 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
         ),
       ),
   },
-  compaction: { isCheap: true, needs: ['compaction'], steps: () => singly(drawn.compactions) },
+  compaction: { cost: 'low', needs: ['compaction'], steps: () => singly(drawn.compactions) },
   leases: {
-    isCheap: true,
+    cost: 'low',
     isSafe: true,
     sample: leaseSample,
     steps: () => some(drawn.leaseRequests, 2),
@@ -176,7 +177,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
       some(drawn.shortLeaseRequests, 3).map((uses) => [uses, [{ f: 'wait', ms: 1_600 }]]),
   },
   watches: {
-    isCheap: true,
+    cost: 'low',
     isSafe: true,
     isForKubernetes: true,
     steps: ({ isKubernetes }) =>
@@ -188,7 +189,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
       ),
   },
   auth: {
-    isCheap: true,
+    cost: 'low',
     sample: { f: 'userList' },
     episode: () =>
       fc.tuple(fc.array(drawn.grants, { maxLength: 3 }), drawn.oneIn(5)).map(([grants, ends]) => {
@@ -197,19 +198,19 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
       }),
   },
   users: {
-    isCheap: true,
+    cost: 'low',
     sample: { f: 'userList' },
     steps: () => some(fc.oneof(drawn.grants, drawn.accessRequests), 2),
   },
   maintenance: {
-    isCheap: true,
+    cost: 'low',
     needs: ['defragment', 'hash'],
     steps: () => singly(drawn.maintenanceRequests),
   },
   // The calls are cheap, but end the work of the model, so there are many and they come late.
   calls: { episode: () => drawn.rawCalls.map((calls) => [[], calls]) },
   // `drawPlan` applies these four features to the steps of the others.
-  concurrency: { isCheap: true, isSafe: true, isForKubernetes: true },
+  concurrency: { cost: 'low', isSafe: true, isForKubernetes: true },
   cancellation: { isForKubernetes: true },
   repetition: { isForKubernetes: true },
   contention: {},
@@ -221,7 +222,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
     steps: () => singly(drawn.weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
   },
-  flags: { isCheap: true, isForKubernetes: true, flags: ['tuning'] },
+  flags: { cost: 'low', isForKubernetes: true, flags: ['tuning'] },
   tls: { isForKubernetes: true },
   quota: { flags: ['quota'], episode: quotaEpisode },
   alarms: {
@@ -234,10 +235,11 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
   kill: faultFeature('kill', 'kill'),
   stop: faultFeature('stop', 'stop'),
   pause: faultFeature('pause', 'pause'),
-  partition: faultFeature('partition', 'partition'),
+  partition: { ...faultFeature('partition', 'partition'), cost: 'peers' },
   power: faultFeature('power', 'disk', 'kill', 'pause'),
   load: { needs: ['kill'], isForKubernetes: true },
   snapshot: {
+    cost: 'peers',
     needs: ['kill', 'moveLeader'],
     isForKubernetes: true,
     flags: ['snapshots'],
@@ -248,11 +250,13 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     },
   },
   leadership: {
+    cost: 'peers',
     needs: ['moveLeader'],
     isForKubernetes: true,
     episode: (setting) => anyMember(setting).map((member) => [[{ f: 'lead', member }]]),
   },
   membership: {
+    cost: 'peers',
     needs: ['kill', 'rejoin'],
     isForKubernetes: true,
     usefulFlags: ['quickChanges'],

@@ -206,7 +206,7 @@ export const largePuts: fc.Arbitrary<RequestStep> = fc
   .tuple(plainPut, fc.constantFrom(5_000, 200_000))
   .map(([request, padding]) => ({ ...request, padding }));
 
-/** Generates a call of one of the RPCs: at random, with few fields, or with one field at an extreme. */
+/** Generates a call of these RPCs: at random, with few fields, or with one at an extreme. */
 const callsOf = (names: readonly string[]): Requests =>
   fc
     .tuple(fc.constantFrom(...names), fc.nat(2), fc.array(fc.nat(), { minLength: 24 }))

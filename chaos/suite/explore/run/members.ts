@@ -193,17 +193,19 @@ export class Members {
     return leader;
   }
 
+  async appendEntry(): Promise<void> {
+    const { scene, serving } = this;
+    await scene.ask(serving[0]!, (options) => scene.sender.client.send(emptyWrite, options));
+  }
+
   /** Makes the serving members take a snapshot, and forget the entries before it. */
   private async dropLog(hasShortLog: boolean): Promise<void> {
     const { scene, serving } = this;
-    const { cluster, lines, sender } = scene;
+    const { cluster, lines } = scene;
     lines.push(`${SNAPSHOT_ENTRIES} transactions that change nothing`);
     // Members take a snapshot only between two batches of entries.
-    for (let i = 0; i < SNAPSHOT_ENTRIES; i += 4) {
-      const write = () =>
-        scene.ask(serving[0]!, (options) => sender.client.send(emptyWrite, options));
-      await Promise.all([write(), write(), write(), write()]);
-    }
+    for (let i = 0; i < SNAPSHOT_ENTRIES; i += 4)
+      await Promise.all(Array.from({ length: 4 }, () => this.appendEntry()));
     if (hasShortLog) return;
     lines.push(`kill and restart ${this.list(serving)}, so that the log begins at the snapshot`);
     await this.settle();

@@ -1,11 +1,12 @@
 /** Changes the membership as an operator would, and checks that every member lists the result. */
+import { findingKinds } from '../../../../models';
 import { ClusterService, type Member } from '../../../../src/api';
 import type { RequestOptions, RequestOutcome } from '../../../../src/client';
-import { Undecided } from '../../../stage';
+import { hasResponse, Undecided } from '../../../stage';
 import type { MembershipStep } from '../plan/plan';
 import { CaseFailure, kinds } from './failure';
 import type { Members, Role } from './members';
-import type { Scene } from './scene';
+import { REQUEST_MS, type Scene } from './scene';
 
 /** A change may take several attempts: a learner must catch up, and an error may hide a success. */
 type Change = (
@@ -71,6 +72,8 @@ export class Membership {
         .kill(name)
         .catch((error: unknown) => isDown() || Promise.reject(error as Error));
     await members.settle();
+    // Raft need not store its commit index at once, and a last voter that forgets it has no quorum.
+    if (others.length === 1) await members.appendEntry();
   }
 
   private async add(member: number, isLearner: boolean): Promise<void> {
@@ -86,6 +89,12 @@ export class Membership {
     await cluster.startAnew(name, peers.map((peer) => `${peer}=${cluster.peerUrl(peer)}`).join());
     members.markRecovered(member);
     members.rebuilt = member;
+    // A member that is interrupted before it has joined may rightly refuse to start again.
+    const failure = { kind: findingKinds.hang, symptom: 'no joining', expected: 'a response' };
+    await scene.expect(failure, async () => {
+      const outcome = await sender.client.status({ endpoint: member, timeoutMs: REQUEST_MS });
+      return hasResponse(outcome) ? undefined : `${name} does not respond after it was added`;
+    });
     await members.settle();
   }
 

@@ -64,11 +64,12 @@ export function explains(
   used: ReadonlySet<FeatureName>,
 ): boolean {
   const { symptom, ignored, step: own } = defect.failure;
+  const ofRequest = own ? featuresOfStep(own).filter((name) => name !== 'nesting') : [];
   // A store that ignores a rule only in some state does so for many kinds of request.
   const isOfState =
     ignored !== undefined &&
     ignored === failure.ignored &&
-    states.some((name) => defect.used.has(name));
+    states.some((name) => defect.used.has(name) && !ofRequest.includes(name));
   if (symptom !== failure.symptom && !isOfState) return false;
   if (failure.crash !== undefined) return true;
   const traits = failure.step === undefined ? [] : traitsOfStep(failure.step);
@@ -76,7 +77,7 @@ export function explains(
     ...ingredientsOf(used),
     ...used,
     ...(used.has('snapshot') ? ['restart'] : []),
-    ...(isOfState && own ? featuresOfStep(own) : []),
+    ...(isOfState ? ofRequest : []),
   ];
   // Only the failing request itself can have a defect of nested transactions.
   const isNested = (step: Step | undefined): boolean =>

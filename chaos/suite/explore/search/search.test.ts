@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import fc from 'fast-check';
+import { op } from '../../../../src/history';
 import { Random } from '../../../random';
 import { plans, type Scope } from '../plan/drawPlan';
 import { offeredFlags } from '../plan/flags';
@@ -12,8 +14,10 @@ import { featuresOfStep } from '../plan/traits';
 import { kinds, type Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 import type { CaseResult } from '../run/runCase';
+import { explains } from './defects';
 import { resultsOf } from './results';
 import { Search } from './search';
+import { shrinkPlan } from './shrink';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-search-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -165,3 +169,29 @@ it.each([
     expect(results).toMatchObject([{ verdict, evidence: { counts: { cases: 60 } } }]);
   },
 );
+
+it.each([
+  ['a put under an alarm', op.put('a', '1'), true],
+  ['raising the alarm', { f: 'alarmRaise', value: { alarm: 'NOSPACE' } } as const, false],
+])('an unchecked permission for %s may explain those of other requests', (_, step, expected) => {
+  const used = new Set(['auth', 'alarms'] as const);
+  const unchecked = (one: Step) =>
+    ({ symptom: one.f, step: one, ignored: 'permissions' }) as Failure;
+  expect(explains({ failure: unchecked(step), used }, unchecked(op.delete('a')), used)).toBe(
+    expected,
+  );
+});
+
+it('attempts that start early change nothing in the shrunk plan', async () => {
+  const attempt = (plan: Plan) => {
+    const fails = plan.steps.some((step, i) =>
+      after('put', 'range')(step, plan.steps.slice(0, i), plan),
+    );
+    return Promise.resolve(fails ? plan : undefined);
+  };
+  for (const plan of fc.sample(plans(scope), { seed: 1, numRuns: 10 })) {
+    const shrunk = (lookahead: number) =>
+      shrinkPlan(plan, attempt, { sizes: [1, 3] }, () => lookahead);
+    expect(await shrunk(2)).toEqual(await shrunk(0));
+  }
+});

@@ -14,6 +14,7 @@ import { pause } from '../../../wait';
 import type { FeatureName } from '../plan/features';
 import type { Plan } from '../plan/plan';
 import { writePlan } from '../plan/planFile';
+import { featuresOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 import type { CaseResult, Phase } from '../run/runCase';
@@ -32,7 +33,7 @@ export interface SearchOptions extends ShrinkLimits {
   readonly hasRoom?: (runningCount: number) => boolean;
   /** If set, the search ignores all other failures, and ends at the first of these. */
   readonly isSought?: (failure: Failure) => boolean;
-  /** How many members the shrinking of one failure may start in all. Default 240. */
+  /** How many members the shrinking of one failure may start in all. Default 300. */
   readonly shrinkMembersMax?: number;
   /** Where the plans and logs of defects are kept. */
   readonly directory: string;
@@ -41,7 +42,11 @@ export interface SearchOptions extends ShrinkLimits {
   readonly onDefect?: (defect: Defect) => void;
 }
 
-const SHRINK_MEMBERS_MAX = 240;
+const SHRINK_MEMBERS_MAX = 300;
+/** Attempts that wait for elections or timeouts overlap, or one failure would take many minutes. */
+const SLOW_LOOKAHEAD = 2;
+/** A failure that a busy machine can cause must recur this often. */
+const REPEATS_MIN = 2;
 /** While a plan is shrunk, a wait fails sooner. The result is confirmed with the whole time. */
 const SHRINK_PATIENCE_MS = 6_000;
 /** A failure is given up as a rare race if it does not recur in this many runs. */
@@ -54,7 +59,7 @@ const UNFILTERED_EVERY = 8;
 const DOUBTS_MAX = 12;
 
 /** A failure that looks like a known defect is shrunk all the same at these sightings of it. */
-const recheckedSightings = [3, 8, 20, 50, 120, 300];
+const recheckedSightings = [2, 6, 18, 54, 162];
 const racyFeatures: readonly FeatureName[] = ['concurrency', 'contention', 'cancellation', 'load'];
 
 export class Search {
@@ -144,9 +149,9 @@ export class Search {
     if (this.options.isSought?.(failure) === false) return true;
     const defect = this.defectOf({ failure, used });
     if (defect === undefined) return isSuspected;
-    // A panic identifies its defect. Any other symptom may have a second cause.
+    // A symptom other than a panic may have a second cause, and a rare race may recur this time.
     const isRechecked =
-      failure.crash === undefined &&
+      (failure.crash === undefined || defect.replays.failures === 0) &&
       this.options.hasTime?.() === true &&
       recheckedSightings.includes(this.sightings.get(defect)!);
     if (isRechecked && !isSuspected) return false;
@@ -178,34 +183,46 @@ export class Search {
     lastPhase: Phase,
     caseNumber: number,
   ): Promise<void> {
-    const { signal } = this.options;
-    const { symptom } = first.failure;
-    const options = { lastPhase, patienceMs: SHRINK_PATIENCE_MS };
-    let best = first;
+    const { signal, hasRoom } = this.options;
+    const { symptom, isTimeout } = first.failure;
+    const recurred: Counterexample[] = [];
     let budget = this.options.shrinkMembersMax ?? SHRINK_MEMBERS_MAX;
-    /** Returns the number of the run in which the plan failed again; 0 if it did not. */
-    const failingRun = async (plan: Plan, tries: number): Promise<number> => {
+    /** Returns the plan up to its failure, and the number of the run that had it. */
+    const failingRun = async (plan: Plan, tries: number, patience = {}) => {
       for (let run = 1; run <= tries && budget > 0; run++) {
         budget -= plan.cluster.members;
-        const again = await this.recurrence(plan, symptom, options);
-        if (again !== undefined) return ((best = again), run);
+        const again = await this.recurrence(plan, symptom, { lastPhase, ...patience });
+        if (again === undefined) continue;
+        recurred.push(again);
+        return { plan: again.plan, run };
       }
-      return 0;
+      return undefined;
     };
     this.countSighting(this.defectOf(first));
     this.suspects.add(first);
     try {
-      const needed = await failingRun(first.plan, FIRST_TRIES);
-      const isRacy = (): boolean => needed > 1 || racyFeatures.some((name) => best.used.has(name));
-      const attempt = async (plan: Plan): Promise<Plan | undefined> =>
-        (await failingRun(plan, needed > 1 ? 3 : isRacy() && plan.steps.length <= 4 ? 2 : 1)) > 0
-          ? best.plan
-          : undefined;
-      if (needed > 0) await shrinkPlan(best.plan, attempt, this.options);
-      if (needed > 0) await this.confirm(best, caseNumber);
-      else await this.record(first, { runs: FIRST_TRIES, failures: 0 }, caseNumber);
+      const again = await failingRun(first.plan, FIRST_TRIES);
+      if (again === undefined)
+        return await this.record(first, { runs: FIRST_TRIES, failures: 0 }, caseNumber);
+      const attempt = async (plan: Plan): Promise<Plan | undefined> => {
+        const isRacy = plan.steps.flatMap(featuresOfStep).some((one) => racyFeatures.includes(one));
+        const tries = again.run > 1 ? 3 : isRacy && plan.steps.length <= 4 ? 2 : 1;
+        return (await failingRun(plan, tries, { patienceMs: SHRINK_PATIENCE_MS }))?.plan;
+      };
+      const lookaheadOf = ({ cluster }: Plan): number =>
+        hasRoom && (isTimeout || cluster.members > 1) ? SLOW_LOOKAHEAD : 0;
+      const shrunk = await shrinkPlan(again.plan, attempt, this.options, lookaheadOf);
+      await this.confirm(
+        recurred.find(({ plan }) => plan === shrunk)!,
+        caseNumber,
+      );
     } catch (error) {
-      if (signal.aborted) await this.record(best, { runs: 0, failures: 0 }, caseNumber);
+      const [best = first] = recurred
+        .toReversed()
+        .sort((a, b) => a.plan.steps.length - b.plan.steps.length);
+      const needsRepeat = best.failure.needsRepeat && recurred.length < REPEATS_MIN;
+      const found = { ...best, failure: { ...best.failure, needsRepeat } };
+      if (signal.aborted) await this.record(found, { runs: 0, failures: 0 }, caseNumber);
       throw error;
     } finally {
       this.suspects.delete(first);
@@ -219,7 +236,7 @@ export class Search {
     planFile?: string,
   ): Promise<void> {
     const { plan, failure } = found;
-    if (this.defectOf(found) !== undefined) return;
+    if (this.defectOf(found)?.replays.failures) return;
     const name = `plan-${++this.fileCount}`;
     const logDirectory = join(this.options.directory, `${name}-logs`);
     const replays = { runs: 0, failures: 0 };
@@ -255,17 +272,20 @@ export class Search {
   ): Promise<void> {
     const { directory, onDefect } = this.options;
     const { failure } = found;
-    if (failure.needsRepeat && replays.failures < 2) {
+    if (failure.needsRepeat && replays.failures < REPEATS_MIN) {
       this.totals.cases -= 1;
       const reason = `a failure did not recur: ${failure.actual}; expected: ${failure.expected}`;
       return void this.doubts.push({ reason, lines: found.lines });
     }
-    if (this.defectOf(found) !== undefined) return;
+    const known = this.defectOf(found);
+    if (known !== undefined && (known.replays.failures > 0 || replays.failures === 0)) return;
     const { planFile = join(directory, `${file.name}.json`) } = file;
     const seconds = (performance.now() - this.startMs) / 1_000;
     const defect = { ...found, replays, caseNumber, seconds, planFile };
     // A defect that needs fewer features replaces the special cases of itself.
-    const special = this.defects.filter((one) => explains(defect, one.failure, one.used));
+    const special = this.defects.filter(
+      (one) => one.failure.symptom === failure.symptom && explains(defect, one.failure, one.used),
+    );
     for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
     this.defects.push(defect);
     this.sightings.set(defect, 1 + sum(special.map((one) => this.sightings.get(one)!)));

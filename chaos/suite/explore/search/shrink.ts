@@ -4,7 +4,7 @@
  * same lengths in up to three times as many attempts.
  */
 import { simplerMessages } from '../../requests/calls/text';
-import { shrinkList, simplerRequests } from '../../requests/shrinkList';
+import { simplerRequests } from '../../requests/shrinkList';
 import { featuresOfStep } from '../plan/traits';
 import { deliveryFields, isFault, isRequest, type Plan, type Step } from '../plan/plan';
 
@@ -29,65 +29,116 @@ export interface ShrinkLimits {
   readonly keepsRequests?: boolean;
 }
 
+/** Returns a smaller form of a plan; undefined if it has nothing to remove. */
+type Edit = (plan: Plan) => Plan | undefined;
+
+/** The smallest failing plan so far, and the attempts that were begun. */
+class Shrinker implements AsyncDisposable {
+  private readonly attempts = new Map<string, Promise<Plan | undefined>>();
+
+  constructor(
+    public best: Plan,
+    private readonly attempt: Attempt,
+    private readonly lookaheadOf: (plan: Plan) => number,
+  ) {}
+
+  /** Applies each edit that keeps the failure. Most do not, so the next few can start early. */
+  async tryEach(edits: readonly Edit[]): Promise<void> {
+    for (const at of edits.keys()) {
+      const next = edits.slice(at, at + 1 + this.lookaheadOf(this.best));
+      const [result] = next.map((edit) => this.start(edit(this.best)));
+      this.best = (await result) ?? this.best;
+    }
+  }
+
+  /** Takes the first candidate that fails, and then asks for new ones, until none does. */
+  async tryAny(candidatesOf: (plan: Plan) => readonly Plan[]): Promise<void> {
+    const before = this.best;
+    await this.tryEach(
+      candidatesOf(before).map((one) => (plan) => (plan === before ? one : undefined)),
+    );
+    if (this.best !== before) await this.tryAny(candidatesOf);
+  }
+
+  /** Removes halves of a list in the plan, then quarters and so on, each from its end. */
+  async tryParts<T>(
+    listOf: (plan: Plan) => readonly T[],
+    withList: (plan: Plan, list: readonly T[]) => Plan | undefined,
+  ): Promise<void> {
+    for (let size = Math.ceil(listOf(this.best).length / 2); size >= 1; size >>= 1) {
+      const { length } = listOf(this.best);
+      const ends = Array.from({ length: Math.ceil(length / size) }, (_, i) => length - i * size);
+      await this.tryEach(
+        ends.map((end) => (plan) => {
+          const rest = listOf(plan).filter((_, i) => i < end - size || i >= end);
+          return rest.length < listOf(plan).length ? withList(plan, rest) : undefined;
+        }),
+      );
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(this.attempts.values());
+  }
+
+  private start(plan: Plan | undefined): Promise<Plan | undefined> | undefined {
+    if (plan === undefined) return undefined;
+    const key = JSON.stringify(plan, (_, value: unknown) =>
+      typeof value === 'bigint' ? String(value) : value,
+    );
+    const result = this.attempts.get(key) ?? this.attempt(plan);
+    this.attempts.set(key, result);
+    // Nobody waits for an attempt that was started in vain.
+    result.catch(() => undefined);
+    return result;
+  }
+}
+
+/** `lookaheadOf` says how many attempts may run beside the one whose result is needed next. */
 export async function shrinkPlan(
   failing: Plan,
   attempt: Attempt,
   { sizes, keepsRequests = false }: ShrinkLimits,
+  lookaheadOf: (plan: Plan) => number,
 ): Promise<Plan> {
-  let best = failing;
-  const rejected = new Set<string>();
-  const tryPlan = async (candidate: Plan): Promise<boolean> => {
-    const key = JSON.stringify(candidate, (_, value: unknown) =>
-      typeof value === 'bigint' ? String(value) : value,
-    );
-    const shorter = rejected.has(key) ? undefined : await attempt(candidate);
-    if (shorter === undefined) rejected.add(key);
-    else best = shorter;
-    return shorter !== undefined;
-  };
-  const tryAny = async (candidatesOf: () => readonly Plan[]): Promise<void> => {
-    for (let isShrunk = true; isShrunk;) {
-      isShrunk = false;
-      for (const candidate of candidatesOf()) if ((isShrunk = await tryPlan(candidate))) break;
-    }
-  };
-  const trySteps = (steps: readonly Step[]): Promise<boolean> => tryPlan({ ...best, steps });
-  if (best.steps.length > 1) await trySteps(best.steps.slice(-1));
-  await tryAny(() => smallerClusters(best, sizes));
+  await using shrinker = new Shrinker(failing, attempt, lookaheadOf);
+  await shrinker.tryEach([keeping((_, isLast) => isLast)]);
+  await shrinker.tryAny((plan) => smallerClusters(plan, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
-  const setup = best.steps.filter((step, i, { length }) => i === length - 1 || changesState(step));
-  if (setup.length < best.steps.length) await trySteps(setup);
-  for (const kind of kindsOf(best.steps)) {
-    const steps = best.steps.filter((step) => kindOf(step) !== kind);
-    if (steps.length < best.steps.length - 1) await trySteps(steps);
-  }
+  await shrinker.tryEach([keeping((step, isLast) => isLast || changesState(step))]);
+  await shrinker.tryEach(
+    kindsOf(shrinker.best.steps).map((kind) => keeping((step) => kindOf(step) !== kind, 2)),
+  );
   // One simplification can make another possible, as when a user is no longer needed.
-  for (let before: Plan | undefined; before !== best;) {
-    before = best;
-    await shrinkList(
-      best.steps,
-      async (steps) => steps.length < best.steps.length && trySteps(steps),
+  for (let before: Plan | undefined; before !== shrinker.best;) {
+    before = shrinker.best;
+    await shrinker.tryParts(
+      ({ steps }) => steps,
+      (plan, steps) => ({ ...plan, steps }),
     );
-    await tryAny(() => simplerClusters(best, sizes));
-    await shrinkList(
-      best.cluster.flags ?? [],
-      async (flags) =>
-        flags.length > 0 && tryPlan({ ...best, cluster: { ...best.cluster, flags } }),
+    await shrinker.tryAny((plan) => simplerClusters(plan, sizes));
+    await shrinker.tryParts(
+      ({ cluster }) => cluster.flags ?? [],
+      (plan, flags) =>
+        flags.length > 0 ? { ...plan, cluster: { ...plan.cluster, flags } } : undefined,
     );
-    for (let at = best.steps.length - 1; at >= 0; at--) {
-      const { length } = best.steps;
-      await tryAny(() =>
-        best.steps.length === length
-          ? simplerSteps(best.steps[at]!, keepsRequests).map((step) => ({
-              ...best,
-              steps: best.steps.with(at, step),
-            }))
-          : [],
+    for (const at of [...shrinker.best.steps.keys()].reverse()) {
+      await shrinker.tryAny(({ cluster, steps }) =>
+        (steps[at] ? simplerSteps(steps[at], keepsRequests) : []).map((step) => ({
+          cluster,
+          steps: steps.with(at, step),
+        })),
       );
-      at = Math.min(at, best.steps.length);
     }
   }
-  return best;
+  return shrinker.best;
+}
+
+function keeping(isKept: (step: Step, isLast: boolean) => boolean, removedMin = 1): Edit {
+  return (plan) => {
+    const steps = plan.steps.filter((step, i, { length }) => isKept(step, i === length - 1));
+    return steps.length <= plan.steps.length - removedMin ? { ...plan, steps } : undefined;
+  };
 }
 
 function changesState(step: Step): boolean {
