@@ -78,6 +78,12 @@ describe('the log excerpt of a crash', () => {
   });
 });
 
+it('the reason of a fatal JSON line includes its error', () => {
+  const stacktrace = 'a/etcdmain.start\n\ta/etcd.go:203';
+  const line = JSON.stringify({ level: 'fatal', msg: 'failed', error: 'too big', stacktrace });
+  expect(exitReason(line)).toBe('failed: too big, in etcdmain.start');
+});
+
 it('the crash reason is the fatal signal, not the register dump after it', () => {
   const log = `SIGSEGV: segmentation violation\n${goTrace('sqlite3.step()')}\nrax 0x0\ngs 0x0\n`;
   expect(exitReason(log)).toBe('SIGSEGV: segmentation violation, in sqlite3.step');

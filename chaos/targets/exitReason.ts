@@ -47,7 +47,10 @@ export function panicOf(log: string): Pick<Crash, 'reason' | 'function' | 'line'
   const message = /"msg":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? fullLine.replace(/^.* C \| /, '');
   const location =
     goLocationIn(lines.slice(index + 1)) ?? otherLocationIn(line, lines[index + 1] ?? '');
-  return { reason: shortened(message, CHARACTERS_MAX), ...location };
+  // One fatal message can stand for many errors. Without a line, it is the crash's signature too.
+  const [, error] = /"level":"fatal".*?"error":"((?:[^"\\]|\\.)*)"/.exec(line) ?? [];
+  const reason = error && location.line !== undefined ? `${message}: ${error}` : message;
+  return { reason: shortened(reason, CHARACTERS_MAX), ...location };
 }
 
 export function exitReason(log: string): string | undefined {

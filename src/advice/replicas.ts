@@ -59,7 +59,7 @@ function differ(one: Replica, other: Replica): boolean {
   const areCounted = one.keys !== undefined && other.keys !== undefined;
   const areHashed = one.hash !== undefined && one.hash.basis === other.hash?.basis;
   return (
-    (areCounted && one.keys !== other.keys) || (areHashed && one.hash.value !== other.hash!.value)
+    (areCounted && one.keys !== other.keys) || (areHashed && one.hash.value !== other.hash.value)
   );
 }
 

@@ -108,6 +108,12 @@ export type Step = (RequestStep | ClusterStep) & {
   readonly afterMs?: number;
 };
 
+/** A request with the member that gets it. */
+export interface Addressed {
+  readonly step: RequestStep & Pick<Step, 'afterMs'>;
+  readonly member: number;
+}
+
 const clusterStepNames: readonly ClusterStep['f'][] = [
   ...faultNames,
   ...membershipChanges,

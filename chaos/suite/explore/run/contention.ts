@@ -5,18 +5,17 @@
  */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { pause } from '../../../wait';
-import { requestOf, withRevisions, type Request } from '../plan/plan';
+import { requestOf, withRevisions, type Addressed, type Request } from '../plan/plan';
 import { describePlanned } from '../plan/traits';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Model } from './model';
-import type { Addressed } from './requester';
 import { describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 import { Watches } from './watches';
 
 /** How long a client waits after a request that got no response. */
-const RETRY_MS = 40;
+const RETRY_MS = 100;
 
 export class Contention implements AsyncDisposable {
   private readonly clients = new Set<Promise<unknown>>();

@@ -1,9 +1,8 @@
 /** The last requests of a case. They show the whole state of the model, and each user's rights. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { op, type RequestOf } from '../../../../src/history';
-import type { RequestStep } from '../plan/plan';
+import type { Addressed, RequestStep } from '../plan/plan';
 import type { Members } from './members';
-import type { Addressed } from './requester';
 import type { Scene } from './scene';
 
 const PAST_READS = 4;

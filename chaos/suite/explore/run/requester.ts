@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { counted } from '../../../../src/basics/words';
 import { FILLED_KEY, requestOf, withRevisions } from '../plan/plan';
-import type { Request, RequestStep, Step } from '../plan/plan';
+import type { Addressed, Request, RequestStep } from '../plan/plan';
 import { preconditionsOf } from '../plan/preconditions';
 import { describePlanned } from '../plan/traits';
 import { Contention } from './contention';
@@ -14,12 +14,6 @@ import { describeReply, failureOfMismatch, type Exchange } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 import type { Watches } from './watches';
-
-/** A request with the member that gets it. */
-export interface Addressed {
-  readonly step: RequestStep & Pick<Step, 'afterMs'>;
-  readonly member: number;
-}
 
 interface Sent extends Exchange, Addressed {
   /** The reply itself. `reply` is void in its place if it proves nothing. */

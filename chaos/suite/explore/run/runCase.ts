@@ -16,7 +16,7 @@ import { readOwnKeys } from '../../requests/steps';
 import type { FeatureName } from '../plan/features';
 import { nameOfFlag } from '../plan/flags';
 import { isFault, isRequest, membershipChanges } from '../plan/plan';
-import type { ClusterStep, FaultStep, Plan, Step } from '../plan/plan';
+import type { Addressed, ClusterStep, FaultStep, Plan, Step } from '../plan/plan';
 import { objectList } from '../plan/requests';
 import {
   describeCluster,
@@ -32,7 +32,7 @@ import { Members } from './members';
 import { Membership } from './membership';
 import { Model } from './model';
 import { Probes } from './probes';
-import { Requester, type Addressed } from './requester';
+import { Requester } from './requester';
 import { describeReply, objectOf, type ModelOptions } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import { failureOfWatch } from './watchEvents';
