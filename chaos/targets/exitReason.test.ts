@@ -80,7 +80,8 @@ describe('the log excerpt of a crash', () => {
 
 it('the reason of a fatal JSON line includes its error', () => {
   const stacktrace = 'a/etcdmain.start\n\ta/etcd.go:203';
-  const line = JSON.stringify({ level: 'fatal', msg: 'failed', error: 'too big', stacktrace });
+  const fields = { caller: 'a/etcd.go:203', msg: 'failed', error: 'too big', stacktrace };
+  const line = JSON.stringify({ level: 'fatal', ...fields });
   expect(exitReason(line)).toBe('failed: too big, in etcdmain.start');
 });
 

@@ -8,7 +8,7 @@ import { Undecided } from '../../../stage';
 import { abbreviateHuge } from '../../requests/calls/text';
 import { durabilityCheck } from '../../requests/checks';
 import { withoutPadding } from '../plan/traits';
-import { CaseFailure } from './failure';
+import { CaseFailure, kinds } from './failure';
 import type { Scene } from './scene';
 import { backgroundKeys } from './sender';
 
@@ -79,7 +79,8 @@ export class ContentsReader {
     if (!hasDiverged) return;
     const subject = keyParts.includes(part!) ? 'keys' : part;
     const expected = `the same ${part} on every member`;
-    const failure = { kind: findingKinds.diverged, symptom: `diverged ${subject}`, expected };
+    const kind = part === 'hash' ? kinds.hashes : findingKinds.diverged;
+    const failure = { kind, symptom: `diverged ${subject}`, expected };
     throw new CaseFailure({ ...failure, actual: previous, needsRepeat: false });
   }
 

@@ -59,6 +59,7 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
   const grounds: readonly (readonly [Ground, string, isPossible: boolean, isCertain: boolean])[] = [
     ['permissions', 'permission denied', decision !== 'allowed', decision === 'denied'],
     ['limits', 'too large', excess > -SIZE_MARGIN_BYTES, excess > 0],
+    ['limits', 'too large', request.f === 'txn' && mayBeLarge(request.value, limits), false],
     ['limits', 'too many operations', request.f === 'txn' && isWide(request.value, limits), true],
     ['CORRUPT', 'the CORRUPT alarm is raised', isAlarmed('CORRUPT'), isChange],
     ['NOSPACE', 'the NOSPACE alarm is raised', isAlarmed('NOSPACE') && addsData(request), isGrowth],
@@ -100,6 +101,11 @@ function hasNewValue(after: NaiveModel, before: NaiveModel): boolean {
 function namesRevision(request: Request): boolean {
   const leaves = isEtcdRequest(request) ? leavesOf(request) : [];
   return leaves.some(({ value }) => 'revision' in value && value.revision);
+}
+
+/** The JSON of a transaction is longer than its message. */
+function mayBeLarge(txn: TxnInput, { requestBytes }: Limits): boolean {
+  return JSON.stringify(txn).length > requestBytes - SIZE_MARGIN_BYTES;
 }
 
 /** As in etcd, a nested transaction may have only the operations that the outer ones leave. */

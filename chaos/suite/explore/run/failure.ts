@@ -24,6 +24,12 @@ export const kinds = {
     category: 'outage',
     effect: 'Clients of that member cannot use this part of the API.',
   },
+  hashes: {
+    kind: 'different-hashes',
+    failureTitle: 'Members have the same keys, but different hashes of their history',
+    category: 'other',
+    effect: 'A corruption check can raise its alarm, and reads of old revisions may differ.',
+  },
   tokens: {
     kind: 'rejected-tokens',
     failureTitle: 'A member rejects the token of every new login',

@@ -2,6 +2,8 @@
 import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
+import { sum } from '../../../../src/basics/lists';
+import { MIB } from '../../../../src/basics/sizes';
 import { clientOf } from '../../../storeClient';
 import type { MakeCluster } from '../../../stage';
 import { TargetError, type RunningCluster } from '../../../target';
@@ -37,6 +39,7 @@ export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'> {
 }
 
 const PATIENCE_MS = 20_000;
+const TRANSFER_MS_PER_MIB = 5_000;
 /** The keys of a case sort after all others, so that an open-ended range has only its own. */
 const PREFIX = 'test/';
 /** The random requests of `verify` use the lease ids below this one. */
@@ -56,6 +59,12 @@ function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
     ...(has('power') && { disks: 'own' }),
     ...(cluster.tls === true && { tls: true }),
   };
+}
+
+/** A large response needs hundreds of round trips, and a busy runner delays each of them. */
+function transferMsOf({ steps }: Plan): number {
+  const bytes = sum(steps.map((step) => ('padding' in step && step.padding) || 0));
+  return TRANSFER_MS_PER_MIB * Math.floor(bytes / MIB);
 }
 
 export class Ground {
@@ -118,7 +127,12 @@ export class Ground {
     const client = clientOf(cluster);
     try {
       const sender = new Sender(client, prefix, leaseOffset);
-      const scene = new Scene(cluster, sender, signal, options.patienceMs ?? PATIENCE_MS);
+      const scene = new Scene(
+        cluster,
+        sender,
+        signal,
+        (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan),
+      );
       const hasGaps = isLive || isKubernetes;
       const result = await runCase(plan, scene, {
         ...options,

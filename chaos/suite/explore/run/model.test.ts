@@ -173,3 +173,18 @@ it.each<[string | undefined, Partial<Watch>]>([
   const watch = { request, stream: {}, start: 2, events: [], marks: [], ...changes } as Watch;
   expect(failureOfWatch(watch, model)?.symptom).toBe(symptom);
 });
+
+it('a transaction may be rejected for its size only if that is near the limit', () => {
+  const txn = op.txn({ success: [put, ...Array.from({ length: 120 }, () => get)] });
+  const symptomAt = (bytes: number) =>
+    modelAfter([[txn, rejected()]], [`--max-request-bytes=${bytes}`]).symptom;
+  expect([symptomAt(1_000), symptomAt(65_536)]).toEqual(['none', 'rejected of txn']);
+});
+
+it('a write that an alarm forbids is blamed, and not the read beside it that shows it', () => {
+  const together: readonly Row[] = [
+    [get, read(2, pair('1', 2))],
+    [put, served(2)],
+  ];
+  expect(modelAfter([noSpace, together]).symptom).toBe('served despite NOSPACE of put');
+});

@@ -77,8 +77,11 @@ export class Model {
       );
       if (next.length === 0) {
         const { candidate, left } = orders[0]!;
-        const exchange = firstAmong(left)[0]!;
-        return { exchange, expected: this.outcomes(candidate.state, exchange)[0]! };
+        const mismatches = firstAmong(left).map((exchange) => {
+          return { exchange, expected: this.outcomes(candidate.state, exchange)[0]! };
+        });
+        // A write that should have been rejected also makes the responses beside it look wrong.
+        return mismatches.find(({ expected }) => expected.rejection) ?? mismatches[0];
       }
       const keyOfOrder = ({ candidate, left }: (typeof next)[number]): string =>
         keyOf(candidate) + String(left.map((one) => answered.indexOf(one)));

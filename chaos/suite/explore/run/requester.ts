@@ -24,8 +24,6 @@ interface Sent extends Exchange, Addressed {
 const DOUBTFUL_MS = 300;
 /** Only this many requests go to members under one fault, as each may take effect much later. */
 const DOUBTFUL_REQUESTS_MAX = 2;
-/** The timeouts of the attempts at a member that should respond. */
-const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, 4 * REQUEST_MS];
 const FILL_PUTS_MAX = 80;
 
 export class Requester {
@@ -124,6 +122,7 @@ export class Requester {
       step.f === 'call' ||
       (step.f === 'compact' && step.value.physical === true);
     const isDue = members.serving.includes(member) && step.cancelMs === undefined && !mayBlock;
+    const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, scene.patienceMs];
     for (const [attempt, timeoutMs] of attemptsMs.entries()) {
       const isLocal = isAnsweredLocally(step);
       if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
