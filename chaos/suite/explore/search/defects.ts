@@ -64,7 +64,9 @@ export function explains(
   used: ReadonlySet<FeatureName>,
 ): boolean {
   const { symptom, ignored, step: own } = defect.failure;
-  const ofRequest = own ? featuresOfStep(own).filter((name) => name !== 'nesting') : [];
+  const ofRequest: readonly FeatureName[] = own
+    ? featuresOfStep(own).filter((name) => name !== 'nesting')
+    : [];
   // A store that ignores a rule only in some state does so for many kinds of request.
   const isOfState =
     ignored !== undefined &&
