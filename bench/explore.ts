@@ -1,7 +1,8 @@
 /**
  * Measures what the generated cases find alone, with no script and no fixed sequence.
  *
- *   npm run bench -- explore [--targets LIST] [--minutes N] [--seed TEXT] [--out DIR]
+ *   npm run bench -- explore [--targets LIST] [--minutes N] [--seed TEXT] [--profile NAME]
+ *                            [--out DIR]
  *   npm run bench -- explore --runs DIR,DIR      reads stored runs of `crucible chaos explore`
  *
  * A target is a value of `--target`. Prints one JSON line per run. `known` counts the upstream
@@ -27,6 +28,7 @@ const { values: flags } = parseArgs({
     targets: { type: 'string', default: 'etcd' },
     minutes: { type: 'string', default: '10' },
     seed: { type: 'string', default: '1' },
+    profile: { type: 'string', default: 'etcd' },
     out: { type: 'string', default: join('reports', 'runs', 'bench') },
     runs: { type: 'string' },
   },
@@ -35,7 +37,16 @@ const { values: flags } = parseArgs({
 /** Runs `explore`, and returns the directory of the run. */
 function explore(target: string): string {
   const options = ['--target', target, '--minutes', flags.minutes, '--seed', flags.seed];
-  const argv = [SCRIPT, 'chaos', 'explore', ...options, '--out', flags.out];
+  const argv = [
+    SCRIPT,
+    'chaos',
+    'explore',
+    ...options,
+    '--profile',
+    flags.profile,
+    '--out',
+    flags.out,
+  ];
   const { status } = spawnSync(process.execPath, argv, { stdio: ['ignore', 2, 2] });
   // The exit codes up to 2 are verdicts; any other is an error.
   if (status === null || status > 2) throw new Error(`explore exited with ${status}`);

@@ -26,7 +26,7 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     store: 'etcd',
     title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
     checks: ['crash-points'],
-    alsoSeenIn: ['3.5.5', '3.6.17', '3.7.4'],
+    alsoSeenIn: ['3.5.0', '3.5.5', '3.6.17', '3.7.4', '3.7.5'],
   },
   {
     store: 'etcd',
@@ -64,6 +64,12 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     checks: ['watch-reliable', 'watch-resumable'],
   },
   {
+    store: 'etcd',
+    title: 'Generated cases fail in other ways, such as a panic during a graceful stop',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.5.0', '3.7.5'],
+  },
+  {
     store: 'kine',
     title: 'Acknowledged writes are lost in a power failure, because SQLite does not sync them',
     checks: ['crash-points'],
@@ -73,7 +79,7 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   {
     store: 'kine',
     title: 'Deleting a missing key succeeds, although its revision comparison must fail',
-    checks: ['kubernetes-guards'],
+    checks: ['kubernetes-guards', 'generated-cases'],
   },
   {
     store: 'kine',
