@@ -66,7 +66,11 @@ export class ContentsReader {
     const problem = await scene.problemAfterWait(async () => {
       const all = await Promise.all(members.map((member) => this.read(member)));
       if (all.includes(undefined)) return 'a member does not report its state';
-      [part] = all.flatMap((one) => all.flatMap((other) => differingParts(one!, other!)));
+      const differing = all.flatMap((one) => all.flatMap((other) => differingParts(one!, other!)));
+      // The keys come first, whichever two members differ in them.
+      part = all
+        .flatMap((one) => Object.keys(one!.parts) as Part[])
+        .find((one) => differing.includes(one));
       if (part === undefined) return undefined;
       const text = all
         .map((one, i) => `${scene.names[members[i]!]} has ${one!.parts[part!] ?? 'none'}`)
