@@ -43,7 +43,7 @@ interface Worker {
 
 /** Each worker costs memory and warm-up time, and this many keep any disk busy. */
 const WORKERS_MAX = 8;
-/** With V8's 16 MiB, the requests in flight survive two collections and fill the old heap. */
+/** With V8's default of 16 MiB, a worker spends a tenth of its time collecting garbage. */
 const YOUNG_HEAP_FLAG = '--max-semi-space-size=48';
 
 export class SituationWorkers implements AsyncDisposable {

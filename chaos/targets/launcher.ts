@@ -70,7 +70,7 @@ function startHelper(): ChildProcess {
     if (child.connected) child.disconnect();
   });
   return child.once('disconnect', () => {
-    // Without their parent, the exits of the members could no longer be told from crashes.
+    // Only the helper can report the exit of a member, so a crash would now go unnoticed.
     if (running.size > 0) throw new Error('the process that starts the members was killed');
   });
 }

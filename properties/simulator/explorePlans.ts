@@ -4,7 +4,7 @@
  * Steps that need the gRPC server, such as raw calls and alarms, are left out.
  */
 import type { Scope } from '../../chaos/suite/explore/plan/drawPlan';
-import { featureNames } from '../../chaos/suite/explore/plan/features';
+import { featureNames, features } from '../../chaos/suite/explore/plan/features';
 import { offeredFlags } from '../../chaos/suite/explore/plan/flags';
 import { isFault, isRequest, requestOf } from '../../chaos/suite/explore/plan/plan';
 import type { ClusterStep, MemberChoice, Plan, Request } from '../../chaos/suite/explore/plan/plan';
@@ -26,12 +26,11 @@ const needServer = [
   'load',
   'contention',
 ];
-const needPeers = ['partition', 'snapshot', 'leadership', 'membership'];
 const simulated = featureNames.filter((name) => !needServer.includes(name));
 
 export const simulatorScope: Scope = {
   features: new Map([
-    [1, simulated.filter((name) => !needPeers.includes(name))],
+    [1, simulated.filter((name) => features[name].cost !== 'peers')],
     [3, simulated],
     [5, simulated],
   ]),

@@ -1,7 +1,7 @@
 /**
  * The request filter of `advise`. Beyond what `ReadOnlyGate` admits, it admits two reads of history
  * whose cost is bounded: one key at an old revision, and a watch of the last few revisions. It also
- * admits the member list, and hashes once it is told to.
+ * admits the member list, and hashes while `admitsHashes` is set.
  */
 import { ReadOnlyGate } from '../../../chaos';
 import { ClusterService, KVService, MaintenanceService, WatchService } from '../../api';

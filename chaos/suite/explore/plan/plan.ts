@@ -7,7 +7,7 @@
  * A negative revision in a request counts back from the newest one, which is -1.
  */
 import type { RuleChange } from '../../../../models/etcd/accessRules';
-import { mapFields, type EtcdRequest, type WatchRequest } from '../../../../src/history';
+import type { EtcdRequest, WatchRequest } from '../../../../src/history';
 
 export interface Plan {
   readonly cluster: ClusterPlan;
@@ -169,12 +169,6 @@ const etcdRequestNames: readonly EtcdRequest['f'][] = [
 
 export function isEtcdRequest(request: { readonly f: string }): request is EtcdRequest {
   return (etcdRequestNames as readonly string[]).includes(request.f);
-}
-
-export function withRevisions(request: Request, revision: (planned: number) => number): Request {
-  return isEtcdRequest(request) || request.f === 'watch'
-    ? mapFields(request, { revision })
-    : request;
 }
 
 /** The key that `fill` overwrites. */

@@ -5,7 +5,7 @@
  */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { pause } from '../../../wait';
-import { requestOf, withRevisions, type Addressed, type Request } from '../plan/plan';
+import type { Addressed, Request } from '../plan/plan';
 import { describePlanned } from '../plan/traits';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Model } from './model';
@@ -60,7 +60,7 @@ export class Contention implements AsyncDisposable {
     const { scene, model } = this;
     const { user = ROOT_ROLE, times = 1, cancelMs } = step;
     for (let count = 0; count < times && this.phase !== 'ended';) {
-      const request = withRevisions(requestOf(step), (at) => model.revisionFor(at));
+      const request = model.requestFor(step);
       using watches = new Watches(scene);
       const reply = await watches.send({ request, user }, member, cancelMs ?? REQUEST_MS);
       if (!model.isOn) model.observe([{ request, user, reply, startMs: 0, endMs: 0 }]);
@@ -73,7 +73,7 @@ export class Contention implements AsyncDisposable {
   }
 
   private compare(request: Request, reply: Reply): void {
-    // Keys that tie in another order than their own may come in any order.
+    // In a sorted read, keys with equal sort values may come in any order.
     if (request.f !== 'range' || request.value.sortTarget || reply.type !== 'served') return;
     const read = `${describePlanned(request)} at revision ${reply.revision}`;
     const actual = `${read}: ${describeReply(reply)}`;

@@ -10,7 +10,9 @@ import { crc32 } from 'node:zlib';
 
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { groupBy } from '../../../../src/basics/lists';
-import { isEtcdRequest, SHORT_LEASE, SHORT_TTL_SECONDS } from '../plan/plan';
+import { mapFields } from '../../../../src/history';
+import { isEtcdRequest, requestOf, SHORT_LEASE, SHORT_TTL_SECONDS } from '../plan/plan';
+import type { Request, RequestStep } from '../plan/plan';
 import { addsData, emptyState, mayWrite, outcomesOf } from './expected';
 import type { Call, Outcome, State } from './expected';
 import { differenceOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
@@ -48,6 +50,13 @@ export class Model {
 
   get states(): readonly State[] {
     return this.candidates.map(({ state }) => state);
+  }
+
+  /** Returns the request of a step, with the revisions that it means now. */
+  requestFor(step: RequestStep): Request {
+    const request = requestOf(step);
+    if (!isEtcdRequest(request) && request.f !== 'watch') return request;
+    return mapFields(request, { revision: (at) => this.revisionFor(at) });
   }
 
   /** Converts a revision of a plan, which may count back from the newest one. */

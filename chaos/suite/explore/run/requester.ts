@@ -1,7 +1,7 @@
 /** Sends the requests of a case after their preconditions, and gives the replies to the model. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { counted } from '../../../../src/basics/words';
-import { FILLED_KEY, requestOf, withRevisions } from '../plan/plan';
+import { FILLED_KEY, requestOf } from '../plan/plan';
 import type { Addressed, Request, RequestStep } from '../plan/plan';
 import { preconditionsOf } from '../plan/preconditions';
 import { describePlanned } from '../plan/traits';
@@ -91,8 +91,8 @@ export class Requester {
     const other = members.serving.find((one) => one > member) ?? members.serving[0]!;
     const isSteady = !this.hasLostWrite && this.model.isOn && this.model.isSettled;
     if (other === member || !isSteady || step.cancelMs !== undefined) return;
-    if (!this.model.mayServe({ request: this.requestFor(step), user: step.user ?? ROOT_ROLE }))
-      return;
+    const call = { request: this.model.requestFor(step), user: step.user ?? ROOT_ROLE };
+    if (!this.model.mayServe(call)) return;
     await this.settle();
     const here = await this.sendAlone({ step, member }, true);
     if (here.type !== 'rejected') return;
@@ -105,10 +105,6 @@ export class Requester {
       needsRepeat: true,
     };
     if (!this.isKnown(failure)) throw new CaseFailure(failure);
-  }
-
-  private requestFor(step: RequestStep): Request {
-    return withRevisions(requestOf(step), (at) => this.model.revisionFor(at));
   }
 
   /** Sends a request, and repeats it if a healthy member gives no response. */
@@ -187,7 +183,7 @@ export class Requester {
     const { members } = this;
     const { step, member } = addressed;
     const { user = ROOT_ROLE } = step;
-    const request = this.requestFor(step);
+    const request = this.model.requestFor(step);
     const isServing = members.serving.includes(member);
     const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
     const startMs = performance.now();
