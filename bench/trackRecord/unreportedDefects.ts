@@ -79,7 +79,7 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   {
     store: 'kine',
     title: 'Deleting a missing key succeeds, although its revision comparison must fail',
-    checks: ['kubernetes-guards', 'generated-cases'],
+    checks: ['kubernetes-guards'],
   },
   {
     store: 'kine',
