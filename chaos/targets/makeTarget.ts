@@ -139,7 +139,9 @@ async function buildTarget(
   const optionFlags = flags(['--snapshot-count', snapshotCount], quotaFlag);
   const etcd = { ...common, argvExtra: [...optionFlags, ...drawn] };
   const catchUpFlag = ['--snapshot-catchup-entries', catchUpEntries] as const;
-  const reference = { ...common, argvExtra: [...etcd.argvExtra, ...flags(catchUpFlag)] };
+  const hashing = { cheapHashes: cheapHashes ?? options.access !== undefined };
+  const costFlag = ['--bcrypt-cost', hashing.cheapHashes ? 4 : undefined] as const;
+  const reference = { ...common, argvExtra: [...etcd.argvExtra, ...flags(catchUpFlag, costFlag)] };
   switch (choice.kind) {
     case 'reference':
       return choice.runtime === 'process'
@@ -151,7 +153,6 @@ async function buildTarget(
       const binaries = { ...(binary && { binary }), ...(newer && { newer }) };
       const versionedOptions = { progressSeconds, leaseCheckpoints };
       // Use cheap password hashes with auth: clients log in again after restarts, which is slow.
-      const hashing = { cheapHashes: cheapHashes ?? options.access !== undefined };
       // Repeat the timing flags after the user's flags, since the last value of a flag wins.
       const timingFlags = flags(
         ['--election-timeout', electionMs],

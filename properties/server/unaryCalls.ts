@@ -47,6 +47,7 @@ export function contextOf(backend: Backend, requestBytesMax: () => number): Serv
         return requestBytesMax();
       },
     },
+    hashCost: 4,
     headers: new HeaderWriter(backend.clusterId, backend.memberId),
     onDefect: (error) => {
       throw error;

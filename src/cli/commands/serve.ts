@@ -4,7 +4,7 @@
  * Flags have etcd's names wherever etcd has one, so that tools that start etcd can start this.
  */
 import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
-import { Command, Option } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { paceCollector } from '../../runtime/collectorPace';
 import { inlineLess } from '../../runtime/inlining';
 import { optimizeLater } from '../../runtime/optimizeLater';
@@ -21,6 +21,7 @@ import { Member } from '../../reference/server/assembly/member';
 import type { MemberConfig } from '../../reference/server/assembly/memberConfig';
 import type { StateBackend } from '../../reference/server/assembly/memberState';
 import type { MemberExitReason } from '../../reference/server/assembly/memberParts';
+import { hashCosts } from '../../reference/server/services/passwords';
 import { boolean, duration, goPositiveInteger, milliseconds } from '../etcdFlags';
 import { positiveIntegerOr, positiveSize, size } from '../etcdFlags';
 import { saveCompileCache } from '../../runtime/command/compileCache';
@@ -52,6 +53,7 @@ interface ServeOptions extends SecurityOptions {
   readonly backend: StateBackend;
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
+  readonly bcryptCost: number;
   readonly quotaBackendBytes: number;
   readonly strictReconfigCheck: boolean;
   readonly experimentalInitialCorruptCheck: boolean;
@@ -99,7 +101,7 @@ const helpSections = [
 const optionGroups = {
   Member:
     '--name --data-dir --listen-client-urls --advertise-client-urls --listen-peer-urls ' +
-    '--listen-metrics-urls --log-level',
+    '--listen-metrics-urls --log-level --bcrypt-cost',
   Cluster:
     '--initial-cluster --initial-advertise-peer-urls --initial-cluster-state ' +
     '--initial-cluster-token --heartbeat-interval --election-timeout --strict-reconfig-check',
@@ -183,6 +185,7 @@ function addStoreOptions(command: Command): Command {
         .default('lmdb'),
     )
     .addOption(sizeOption('--max-request-bytes', 'maximum request size', positiveSize, 1.5 * MIB))
+    .option('--bcrypt-cost <n>', 'cost of password hashes, from 4 to 12', hashCost, hashCosts.usual)
     .option('--max-txn-ops <n>', 'maximum operations per transaction', goPositiveInteger, 128)
     .addOption(
       sizeOption('--quota-backend-bytes', 'maximum state size; -1 means no limit', size, 0).default(
@@ -225,6 +228,12 @@ function addStoreOptions(command: Command): Command {
     );
 }
 
+function hashCost(text: string): number {
+  const [cost, { min, max }] = [goPositiveInteger(text), hashCosts];
+  if (cost < min || cost > max) throw new InvalidArgumentError(`Expected ${min} to ${max}.`);
+  return cost;
+}
+
 function autoCompaction(options: ServeOptions): AutoCompaction | undefined {
   try {
     return parseAutoCompaction(options.autoCompactionMode, options.autoCompactionRetention);
@@ -262,6 +271,7 @@ function toConfig(options: ServeOptions): MemberConfig {
     newCluster: options.initialClusterState === 'new',
     maxRequestBytes: options.maxRequestBytes,
     maxTxnOps: options.maxTxnOps,
+    hashCost: options.bcryptCost,
     quotaBackendBytes: options.quotaBackendBytes,
     strictReconfigCheck: options.strictReconfigCheck,
     initialCorruptCheck: options.experimentalInitialCorruptCheck,

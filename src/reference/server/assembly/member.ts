@@ -143,6 +143,7 @@ export class Member {
         extraAddresses: alsoListen,
         maxRequestBytes: config.maxRequestBytes,
         maxTxnOps: config.maxTxnOps,
+        hashCost: config.hashCost,
         calls: telemetry.calls,
         http: httpListener,
       }),

@@ -1,6 +1,5 @@
 /** The Auth service. Changes go through the Raft log; passwords are hashed before proposing. */
-import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
-import { promisify } from 'node:util';
+import { randomBytes } from 'node:crypto';
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { Permission_Type } from '../../../api';
 import {
@@ -27,11 +26,9 @@ import { toKey } from './fromWire';
 import { headerAt, unaryHandler } from './handler';
 import type { ServiceContext } from './serviceContext';
 import { accessStateOf, makeToken } from './logins';
+import { hashPassword, isPassword } from './passwords';
 import { proposeCommand } from './proposing';
 
-const deriveKey = promisify<string, Buffer, number, Buffer>(scrypt);
-const SALT_BYTES = 16;
-const HASH_BYTES = 32;
 const SECRET_BYTES = 32;
 const accessTypes = ['read', 'write', 'readwrite'] as const satisfies readonly PermissionType[];
 
@@ -59,7 +56,7 @@ export function authHandlers(context: ServiceContext): UntypedServiceImplementat
     userAdd: changeHandler(async ({ name, password, options }: AuthUserAddRequest) => ({
       change: 'addUser',
       user: encodeName(name),
-      secret: options?.noPassword === true ? '' : await hashPassword(password),
+      secret: options?.noPassword === true ? '' : await hashPassword(password, context.hashCost),
     })),
     userGet: unaryHandler(context, (request: AuthUserGetRequest, _, login) =>
       auth.user(request, login),
@@ -72,7 +69,7 @@ export function authHandlers(context: ServiceContext): UntypedServiceImplementat
       async ({ name, password }: AuthUserChangePasswordRequest) => ({
         change: 'changePassword',
         user: encodeName(name),
-        secret: await hashPassword(password),
+        secret: await hashPassword(password, context.hashCost),
       }),
     ),
     userGrantRole: changeHandler(({ user, role }: AuthUserGrantRoleRequest) => {
@@ -126,7 +123,11 @@ class AuthCalls {
     const stateBefore = await this.readAccessState();
     if (!stateBefore.isEnabled) throw kvErrors.loginNotEnabled();
     const candidate = stateBefore.users.find((item) => item.name === encodeName(name));
-    const passwordMatches = await verifyPassword(password, candidate?.password ?? '');
+    const passwordMatches = await isPassword(
+      password,
+      candidate?.password ?? '',
+      this.context.hashCost,
+    );
     // Hashing took time, so check the user against the current state again.
     const state = accessStateOf(this.context);
     const user = state.users.find((item) => item.name === candidate?.name);
@@ -185,19 +186,6 @@ function permissionToWire({ access, key, rangeEnd }: KeyPermission) {
     key: Buffer.from(key, 'latin1'),
     rangeEnd: Buffer.from(rangeEnd, 'latin1'),
   };
-}
-
-async function hashPassword(password: string): Promise<string> {
-  const salt = randomBytes(SALT_BYTES);
-  return binaryString(Buffer.concat([salt, await deriveKey(password, salt, HASH_BYTES)]));
-}
-
-async function verifyPassword(password: string, hash: string): Promise<boolean> {
-  const bytes = Buffer.from(hash, 'latin1');
-  // Hash even for a missing user or a user without a password, so that timing reveals nothing.
-  const salt = bytes.length === 0 ? randomBytes(SALT_BYTES) : bytes.subarray(0, SALT_BYTES);
-  const actual = await deriveKey(password, salt, HASH_BYTES);
-  return bytes.length > 0 && timingSafeEqual(actual, bytes.subarray(SALT_BYTES));
 }
 
 /** Converts a name to the binary string (one character per byte) that the state stores. */

@@ -19,6 +19,7 @@ import {
   LockService,
   MaintenanceService,
 } from '../../../api';
+import { hashCosts } from './passwords';
 import { authHandlers } from './authService';
 import type { Backend } from './backend';
 import type { CallCounts } from './callCounts';
@@ -50,6 +51,7 @@ export interface GrpcServerOptions extends WatchTiming {
   readonly maxRequestBytes?: number;
   /** Maximum operations, or comparisons, in one transaction. Default 128, as in etcd. */
   readonly maxTxnOps?: number;
+  readonly hashCost?: number | undefined;
   /** Maximum concurrent streams (requests) per connection. Default 4,096. */
   readonly maxConcurrentStreams?: number;
   /** Maximum blocked lock and election calls across all connections. Default 10,000. */
@@ -100,6 +102,7 @@ export async function startGrpcServer(
   const context: ServiceContext = {
     backend,
     limits: { requestBytesMax, txnOpsMax: options.maxTxnOps ?? 128 },
+    hashCost: options.hashCost ?? hashCosts.usual,
     headers: new HeaderWriter(backend.clusterId, backend.memberId),
     onDefect: options.onDefect ?? warn,
   };

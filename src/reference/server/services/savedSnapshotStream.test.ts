@@ -20,6 +20,7 @@ test('a snapshot is streamed one chunk at a time, at the pace of the client', as
   const handlers = maintenanceHandlers({
     backend,
     limits: { requestBytesMax: 1, txnOpsMax: 1 },
+    hashCost: 4,
     headers: new HeaderWriter(1n, 1n),
     onDefect: (error) => {
       throw error;

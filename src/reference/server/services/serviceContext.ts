@@ -12,6 +12,8 @@ export interface ServiceLimits {
 export interface ServiceContext {
   readonly backend: Backend;
   readonly limits: ServiceLimits;
+  /** The cost of new password hashes. */
+  readonly hashCost: number;
   readonly headers: HeaderWriter;
   /** Called for unexpected errors, which are bugs in this program. */
   readonly onDefect: (error: unknown) => void;
