@@ -18,7 +18,7 @@ interface Copy {
   readonly source: SnapshotSource;
   readonly chunks: Iterator<Uint8Array>;
   readonly restorer: Restorer;
-  readonly done: DefragmentDone;
+  readonly waiters: DefragmentDone[];
 }
 
 export class Defragmenter {
@@ -39,12 +39,13 @@ export class Defragmenter {
 
   start(done: DefragmentDone): void {
     if (this.copy !== undefined) {
-      done(new Error('a defragmentation is already in progress'));
+      // Nothing is applied during a copy, so it reclaims all that a second one would.
+      this.copy.waiters.push(done);
       return;
     }
     const source = this.machine.snapshot();
     const chunks = source.chunks(CHUNK_BYTES)[Symbol.iterator]();
-    this.copy = { source, chunks, restorer: this.machine.restorer(), done };
+    this.copy = { source, chunks, restorer: this.machine.restorer(), waiters: [done] };
     this.scheduleStep(this.copy);
   }
 
@@ -105,7 +106,7 @@ export class Defragmenter {
     this.copy = undefined;
     copy.source.release();
     copy.restorer.abort();
-    copy.done(error);
+    for (const done of copy.waiters) done(error);
     this.onFinished();
   }
 }

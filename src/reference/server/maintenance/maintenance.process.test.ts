@@ -176,7 +176,8 @@ describe('storage space', () => {
     };
     const [sizeBefore, hashBefore] = [await size(), await hashOf(via)];
     const writes = Array.from({ length: 20 }, (_, i) => via.put({ key: `while${i}`, value: 'x' }));
-    await untilOk(() => via.call(MaintenanceService.defragment, {}));
+    const together = await Promise.all([1, 2, 3].map(() => via.defragment({ timeoutMs: 60_000 })));
+    expect(together.map(({ type }) => type)).toEqual(['ok', 'ok', 'ok']);
     for (const write of writes) expect((await write).type).toBe('ok');
     expect(await size()).toBeLessThan(sizeBefore / 2);
     await untilOk(() => via.deleteRange({ key: 'while', end: 'whilf' }));
