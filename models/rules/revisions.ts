@@ -183,8 +183,8 @@ function isSerializableRead(request: TxnOperation): boolean {
 
 /** Whether the request is linearizable, so that its response must reflect all earlier writes. */
 export function isLinearizable(operation: Operation): boolean {
-  // Membership calls, lease renewals and TTL queries may be served by a member that lags.
-  if (/^(?:member|leaseKeepAlive|leaseTimeToLive)/.test(operation.f)) return false;
+  // Membership calls, renewals and queries of leases may be served by a member that lags.
+  if (/^(?:member|leaseKeepAlive|leaseTimeToLive|leaseLeases)/.test(operation.f)) return false;
   return !isSerializable(operation);
 }
 

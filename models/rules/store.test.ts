@@ -298,3 +298,12 @@ describe('checkEtcdRules', () => {
     ).toHaveProperty('full-history');
   });
 });
+
+it.each([
+  ['leaseLeases', 'ok'],
+  ['range', 'fail'],
+])('an old revision in the response to %s at another member is %s', (f, verdict) => {
+  const puts = [2, 3].map((rev) => operation('put', [rev, rev + 0.5], { rev, member: 'm1' }));
+  const late = operation(f, [5, 6], { rev: 2, member: 'm2' });
+  expect(checkClusterRevisions([...puts, late], []).verdict).toBe(verdict);
+});

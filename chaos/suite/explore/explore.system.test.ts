@@ -42,6 +42,13 @@ it.each(versionsWith('plan.json'))(
   },
 );
 
+it('the reference passes a raw streamed read of a binary key', async () => {
+  const request = { key: Buffer.from([0x61, 0xff]), rangeEnd: Buffer.alloc(0) };
+  const steps = [op.put('a\udcff', '1'), { f: 'call', rpc: 'rangeStream', request }] as const;
+  const { failure, doubt } = await run({ cluster: { members: 1 }, steps }, reference);
+  expect({ failure, doubt }).toEqual({});
+});
+
 const applying = (first: string): PlantedDefect => ({
   module: 'kv/stateMachine',
   className: 'StateMachine',

@@ -17,6 +17,7 @@ import {
   type WatchRequest,
 } from '../../../../src/api';
 import type { EtcdClient, Method, RequestOutcome, RequestOptions } from '../../../../src/client';
+import { toText } from '../../../../src/client';
 import { pause } from '../../../wait';
 import * as drawn from './messages';
 
@@ -77,8 +78,12 @@ const kv = {
   rangeStream: {
     requests: fc.record({ key: bytes, rangeEnd: bytes, limit: fc.nat(3), revision: fc.nat(9) }),
     encode: ({ key }: { key: Buffer }) => Buffer.concat([key]),
-    send: (client, request, options) =>
-      client.rangeStream(request as Parameters<EtcdClient['rangeStream']>[0], options),
+    send: (client, request, options) => {
+      // The client records this request in the history, whose keys are strings.
+      const { key, rangeEnd, ...rest } = request as { key?: Buffer; rangeEnd?: Buffer };
+      const [from = '', end = ''] = [key, rangeEnd].map((one) => one && toText(one));
+      return client.rangeStream({ ...rest, key: from, end }, options);
+    },
   },
   put: unary(KVService.put, drawn.put),
   deleteRange: unary(KVService.deleteRange, drawn.deleteRange),
