@@ -2,6 +2,7 @@
  * Measures the accuracy of findings by injecting defects into recorded runs of correct stores.
  *
  *   npm run bench -- diagnosis [TRIALS] [SEED]     default 1,000 single defects and as many pairs
+ *   npm run bench -- diagnosis losses [TRIALS] [SEED]    stores with many defects or odd habits
  *   npm run bench -- diagnosis record [ETCD]       records runs of that etcd, or of the reference
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +11,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 import { faults, makeTarget, profiles, runChaos, workloads } from '../chaos';
-import { injections, measureAccuracy } from '../properties/diagnosis/accuracy';
+import { injections, measureAccuracy, measureLossClaims } from '../properties/diagnosis/accuracy';
 import { RECORDINGS_DIRECTORY } from '../properties/diagnosis/recordedRuns';
 import { overallVerdict } from '../reports';
 
@@ -27,6 +28,15 @@ function measure(trials: number, seed: number): void {
         `every defect, ${exact} also found nothing else, ${falseLosses} falsely reported data loss`,
     );
   }
+}
+
+function measureLosses(trials: number, seed: number): void {
+  const { claims, injected, reported } = measureLossClaims(trials, seed);
+  for (const claim of claims.slice(0, MISSES_SHOWN_MAX)) console.log(claim);
+  console.log(
+    `${trials} stores that lose nothing, seed ${seed}: ${claims.length} falsely reported data ` +
+      `loss; with 3 to 6 defects and no habit, ${reported} of ${injected} defects were reported`,
+  );
 }
 
 async function record(binary: string | undefined): Promise<void> {
@@ -48,6 +58,8 @@ async function record(binary: string | undefined): Promise<void> {
   }
 }
 
-const [firstArgument, secondArgument] = process.argv.slice(2);
+const [firstArgument, secondArgument, thirdArgument] = process.argv.slice(2);
 if (firstArgument === 'record') void record(secondArgument);
+else if (firstArgument === 'losses')
+  measureLosses(Number(secondArgument ?? 1_000), Number(thirdArgument ?? 1));
 else measure(Number(firstArgument ?? 1_000), Number(secondArgument ?? 1));

@@ -9,6 +9,7 @@
 import type { EtcdClientOptions } from '../src/client';
 import type { MemberInfo, NamedPorts } from './addresses';
 import type { FileCallHandler, MessageHandler } from './intercepted';
+import type { Transcript } from './reproduce/transcript';
 
 /**
  * The capabilities that a target can have, with their descriptions. If only some of the clusters
@@ -191,7 +192,7 @@ export interface Cluster {
 /** What every client needs: credentials, the latency and, on a live cluster, a request filter. */
 export type StoreAccess = Pick<
   EtcdClientOptions,
-  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency'
+  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency' | 'tap'
 >;
 
 /** The keys and lease ids that are reserved for a run in a shared store. */
@@ -240,6 +241,8 @@ export interface MemberVersions {
 export interface RunningCluster extends AsyncDisposable {
   /** Client credentials; empty without access control. */
   readonly access: StoreAccess;
+  /** The record from which a bug report's script is written. Only processes have one. */
+  readonly transcript?: Transcript | undefined;
   /** The keys and lease ids reserved for this run; absent if it owns the whole store. */
   readonly part?: StorePart;
   /** Controls the processes that the members depend on. Needs the capability `companion`. */
@@ -340,6 +343,9 @@ export type TargetErrorCode =
 
 /** An operation on a target failed. */
 export class TargetError extends Error {
+  /** If a cluster did not start: the ends of its logs, which the message quotes too. */
+  logs: readonly LogTail[] = [];
+
   constructor(
     readonly code: TargetErrorCode,
     message: string,
@@ -365,4 +371,11 @@ export class TestMistake extends Error {
 /** Whether the error means that the target does not support the operation. */
 export function isNotCapable(error: unknown): error is TargetError {
   return error instanceof TargetError && error.code === 'notCapable';
+}
+
+export interface LogTail {
+  readonly name: string;
+  readonly state: MemberState;
+  readonly logFile: string;
+  readonly text: string;
 }

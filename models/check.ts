@@ -12,7 +12,7 @@ export const categories = {
   reads: 'Clients act on a state that the store does not have.',
   access: 'Users can do more than their roles permit.',
   locks: 'Locks, elections and registrations that depend on leases are not safe.',
-  events: 'Caches that follow a watch, as those of Kubernetes do, can differ from the store.',
+  events: 'Caches that follow a watch can differ from the store.',
   resources: 'Members need more memory or time than their workload justifies.',
   // User-defined checks have only a title, so their impact is unknown.
   other: undefined,

@@ -95,12 +95,12 @@ export const findingKinds = withKindNames({
   progress: {
     category: 'events',
     failureTitle: 'A progress notification overtook events',
-    effect: 'Clients that resume a watch from a notification, as Kubernetes does, miss changes.',
+    effect: 'Clients that resume a watch from a notification miss changes.',
   },
   regress: {
     category: 'reads',
     failureTitle: 'A progress notification was older than what the watch had already delivered',
-    effect: 'Kubernetes serves lists with objects that are newer than their resourceVersion.',
+    effect: 'A cache that follows the watch holds changes that are newer than its revision.',
   },
   disorder: { category: 'events', failureTitle: 'A watch delivered events out of order' },
   duplicates: {
@@ -131,12 +131,12 @@ export const findingKinds = withKindNames({
   creations: {
     category: 'events',
     failureTitle: 'An event presented an update as a creation, or a creation as an update',
-    effect: 'Informers call the wrong handler.',
+    effect: 'Clients take an existing key for a new one, or the reverse.',
   },
   previous: {
     category: 'events',
     failureTitle: 'An event had a missing or wrong previous value',
-    effect: 'Kubernetes needs that value to report deletions and label selector changes.',
+    effect: 'Clients cannot tell what a change has replaced or deleted.',
   },
   memory: {
     category: 'resources',

@@ -3,7 +3,7 @@
  * always has a finding, and a pass always states the evidence that it requires.
  */
 import type { Check, Finding, RequiredEvidence } from '../models/check';
-import type { Counterexample, Evidence, PropertyResult } from './runReport';
+import type { Counterexample, CounterexampleStep, Evidence, PropertyResult } from './runReport';
 
 /** A check result with the fields that its verdict requires. Older stored results lack them. */
 export type CheckResult = PropertyResult &
@@ -29,7 +29,13 @@ export function failed(
   counterexample?: Counterexample,
 ): CheckResult {
   const base = { id, title, verdict: 'fail', evidence, reason: finding.observed } as const;
-  return { ...base, finding, ...(counterexample && { counterexample }) };
+  return {
+    ...base,
+    finding,
+    ...(counterexample && {
+      counterexample: { ...withSteps(counterexample.lines), ...counterexample },
+    }),
+  };
 }
 
 export function inconclusive(
@@ -56,7 +62,28 @@ export function asInconclusive(result: PropertyResult, reason: string): CheckRes
 /** Ends the offending line of a trace. Stored runs contain it, so it must not change. */
 export const OFFENDING_MARK = '  <-- offending step';
 
-/** The last lines of a counterexample that compares two values. */
-export function comparisonLines(actual: string, expected: string): readonly string[] {
-  return [`actual:   ${actual}`, `expected: ${expected}`];
+/** A step of a counterexample, or only the text of an ordinary one. */
+export type TraceLine = CounterexampleStep | string;
+
+/** Returns the steps of a counterexample, and their printed form. */
+export function withSteps(
+  trace: readonly TraceLine[],
+): Required<Pick<Counterexample, 'lines' | 'steps'>> {
+  const steps = trace.map((line) => (typeof line === 'string' ? { text: line } : line));
+  const lines = steps.map(({ text, role, operationId }: CounterexampleStep) => {
+    // For an operation of a history, the title already says which one is wrong.
+    return role === 'offending' && operationId === undefined ? text + OFFENDING_MARK : text;
+  });
+  return { lines, steps };
+}
+
+/** Marks one of these lines as the offending step. */
+export function offendingAt(lines: readonly string[], index: number): readonly TraceLine[] {
+  return lines.map((text, i) => (i === index ? { text, role: 'offending' } : text));
+}
+
+/** The last steps of a counterexample that compares two values. */
+export function comparisonLines(actual: string, expected: string): readonly TraceLine[] {
+  const texts = [`actual:   ${actual}`, `expected: ${expected}`];
+  return texts.map((text) => ({ text, role: 'comparison' }));
 }

@@ -1,6 +1,7 @@
 /** Combines several runs: results with the same id become one result, and no failure is lost. */
 import { groupBy } from '../src/basics/lists';
 import { worstOf } from './checkNames';
+import { withSteps } from './checkResults';
 import type { Evidence, FaultKind, PropertyResult, RunReport } from './runReport';
 
 type CombinedRun = Pick<
@@ -80,10 +81,10 @@ function mergeResults(group: readonly RunResult[]): PropertyResult {
   const { counterexample } = first;
   if (counterexample === undefined) return result;
   const lines = [
-    ...counterexample.lines,
+    ...(counterexample.steps ?? counterexample.lines),
     ...sameVerdict.slice(1).map(({ reason }) => `also in ${reason}`),
   ];
-  return { ...result, counterexample: { ...counterexample, lines } };
+  return { ...result, counterexample: { ...counterexample, ...withSteps(lines) } };
 }
 
 /** Merges each check's results across jobs. Failures stay separate, named after their run. */

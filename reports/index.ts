@@ -19,6 +19,9 @@ export type {
 // The exports below are internal: only other folders of this package use them.
 export {
   comparisonLines,
+  offendingAt,
+  withSteps,
+  type TraceLine,
   failed,
   inconclusive,
   asInconclusive,

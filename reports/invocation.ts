@@ -41,3 +41,8 @@ export function commandLineOf({ name, operands, options }: CliInvocation): strin
   const words = looksLikeFlag ? [...flags, '--', ...operands] : [...operands, ...flags];
   return ['crucible', name, ...words].map(shellWord).join(' ');
 }
+
+/** Returns a command as it works in a clone, and in a project that has installed the package. */
+export function pastable(command: string): string {
+  return command.replaceAll(/^crucible /gm, 'npx $&');
+}

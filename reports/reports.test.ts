@@ -363,7 +363,7 @@ describe('stored runs', () => {
     writeReports(report, directory);
     expect(readFileSync(paths['result.json'], 'utf8')).toBe(originalJson);
     const names = ['history.jsonl', 'index.html', 'junit.xml', 'result.json', 'summary.md'];
-    expect(readdirSync(directory).sort()).toEqual(names);
+    expect(readdirSync(directory).sort()).toEqual(['findings', ...names]);
   });
 
   it('are listed newest first, and `latest` links to the newest', () => {

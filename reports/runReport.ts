@@ -59,12 +59,42 @@ export interface Contradiction {
   readonly order: readonly { readonly text: string; readonly state: string }[];
 }
 
+/** One line of a counterexample. */
+export interface CounterexampleStep {
+  readonly text: string;
+  /** A `comparison` gives the finding's actual or expected value. Default: an ordinary step. */
+  readonly role?: 'offending' | 'comparison';
+  /** The operation of the counterexample's history that the step describes. */
+  readonly operationId?: number | undefined;
+}
+
+export interface ScriptRun {
+  readonly outcome: 'reproduced' | 'not reproduced' | 'inconclusive';
+  /** The end of what the script printed. */
+  readonly output: string;
+}
+
+/** How to show a defect without this tool. It has either `text` or `whyNone`. */
+export interface Script {
+  /** The cluster that showed the defect, with the command of its first member. */
+  readonly setup?: { readonly memberCount: number; readonly commandLine: string };
+  /** A bash script. Its variable `PORTS` takes `portCount` free ports. */
+  readonly text?: string;
+  readonly portCount?: number;
+  readonly whyNone?: string;
+  /** What happened when the run executed the script. Missing if it did not. */
+  readonly run?: ScriptRun;
+}
+
 /** Shows why a check failed. */
 export interface Counterexample {
   /** A one-line description of the violation. */
   readonly title: string;
   /** The relevant operations or events, formatted one per line. */
   readonly lines: readonly string[];
+  /** The same lines as data. Missing in results that older versions stored. */
+  readonly steps?: readonly CounterexampleStep[];
+  readonly script?: Script | undefined;
   /** The name of the history that `operationIds` refer to. */
   readonly history?: string;
   readonly operationIds?: readonly number[];

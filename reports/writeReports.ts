@@ -7,6 +7,7 @@ import type { RunReport } from './runReport';
 import { writeNights } from './nights/writeNights';
 import { updateLatestLink } from './runs';
 import { writeAtomically } from './writeAtomically';
+import { writeBugReports } from './writers/bugReport';
 import { writeHtml } from './writers/html';
 import { parseResultJson, writeJson, type StoredResult } from './writers/json';
 import { writeJunit } from './writers/junit';
@@ -23,7 +24,7 @@ export interface WriteReportsOptions {
 }
 
 /**
- * Writes result.json, junit.xml, summary.md, index.html, and any histories not yet stored.
+ * Writes result.json, junit.xml, summary.md, index.html, the bug reports, and any new histories.
  * @returns the absolute path of each report file.
  */
 export function writeReports(
@@ -39,6 +40,7 @@ export function writeReports(
     return { ...entry, file };
   });
   const storedReport = { ...report, histories };
+  writeBugReports(storedReport, root);
   const writers = {
     'index.html': writeHtml,
     'junit.xml': writeJunit,

@@ -82,10 +82,11 @@ const withoutTypes = operations.map((line) => line.replace(' as const', ''));
 describe('the packed tarball', () => {
   it('contains no tests, sources or build-only files', () => {
     const unwanted = /\.(?:test|property|chaos)\.|\/testing|tsbuildinfo|\.map$/;
-    const sources = /^(?:bench|src|models|chaos(?!\/stores\/|.*\.pl$)|\.)/;
+    const sources = /^(?:bench|src|models|chaos(?!\/stores\/|.*\.(?:pl|sh)$)|\.)/;
     const packaged = files.filter((path) => !/^docs\/(?:example|recipes)\//.test(path));
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
     expect(files).toContain('chaos/targets/fileCalls/gate.pl');
+    expect(files).toContain('chaos/reproduce/helpers.sh');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json']));
   });

@@ -6,10 +6,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { findingKinds } from '../../models/findingKinds';
 import { diagnose, type RunReport } from '../../reports';
 import { launchBrowser, openRunPage, pixelsOf } from '../../reports/page/testing';
 import { writeHtml } from '../../reports/writers/html';
+import { counted } from '../../src/basics/words';
 import { palettePng } from './palettePng';
 
 /** The text stays legible when a README shows this width at 850 px. */
@@ -34,13 +34,15 @@ function withoutVulnerabilityTitles(report: RunReport): RunReport {
   if (causes[0].vulnerability !== undefined) {
     throw new Error('the first finding is a possible vulnerability, which must not be published');
   }
-  const hidden = new Set(causes.filter((one) => one.vulnerability).map(({ witness }) => witness));
+  const withheld = causes.filter((one) => one.vulnerability);
+  const hidden = new Set(withheld.flatMap(({ properties }) => properties));
+  // Without their places the crashes would have one title, so they share one row.
+  const title = `Requests crash a member in ${counted(withheld.length, 'place')}`;
   const properties = report.properties.map((result) => {
     if (!hidden.has(result)) return result;
     if (result.finding === undefined) throw new Error('the run was stored by an older version');
-    const { crash } = result.finding;
-    const title = findingKinds.crash.failureTitle;
-    return { ...result, finding: { ...result.finding, title, crash: { ...crash!, reason: '' } } };
+    const crash = { ...result.finding.crash!, reason: '' };
+    return { ...result, finding: { ...result.finding, title, signature: 'crash', crash } };
   });
   return { ...report, properties };
 }

@@ -30,27 +30,9 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
-    title: 'A member serves a wrong value after a bit has flipped in its database file',
-    checks: ['corrupted-files'],
-    alsoSeenIn: ['3.7.4'],
-  },
-  {
-    store: 'etcd',
-    title: 'A partitioned leader renews a lease that the other members have revoked',
-    checks: ['renewals-at-a-cut-off-leader'],
-    alsoSeenIn: ['3.7.4'],
-  },
-  {
-    store: 'etcd',
     title: 'A partitioned leader reports a newly granted lease as missing',
     checks: ['lease-alive'],
     alsoSeenIn: ['3.7.4', '3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A user who stops waiting for a lock stays in its queue',
-    checks: ['permissions-abandoned-locks'],
-    alsoSeenIn: ['3.7.4'],
   },
   {
     store: 'etcd',

@@ -320,6 +320,7 @@ export class CustomClients<Client extends object, State> {
         stage.cluster.unexpectedExits(),
         stage.names.length,
         stage.recordings.clock() / 1e9,
+        { hasFaults: faults > 0 },
       ),
       checkExercised({ operations, faults, racing: racingCount }),
     ];

@@ -66,7 +66,10 @@ export function checkChaosRun(
   const outageResults = [
     checkAvailable(finalPhase, healLimitMs, faults),
     checkHealed(nemesis, healLimitMs, history),
-    ...checkAlive(exits, target.description.memberCount, workedSeconds, isStartedByRun),
+    ...checkAlive(exits, target.description.memberCount, workedSeconds, {
+      ownsMembers: isStartedByRun,
+      hasFaults: faults > 0,
+    }),
   ];
   return [
     ...(rejectionResult === undefined ? [] : [rejectionResult]),

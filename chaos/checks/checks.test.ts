@@ -361,7 +361,7 @@ describe('the checks of the members after a run', () => {
 
   it('the "alive" check passes only if no member exited unexpectedly', () => {
     expect(checkAlive([], 3, 1)[0]!.verdict).toBe('ok');
-    expect(checkAlive([], 3, 1, false)[0]!.verdict).toBe('skipped');
+    expect(checkAlive([], 3, 1, { ownsMembers: false })[0]!.verdict).toBe('skipped');
     const exit = { member: 'm1', exitCode: 2, signal: null, logTail: 'a\npanic: b\n' };
     expect(checkAlive([exit], 3, 1)[0]!).toMatchObject({
       verdict: 'fail',

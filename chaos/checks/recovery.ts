@@ -10,6 +10,9 @@ import { crashExcerpt } from '../targets/exitReason';
 import { crashFinding, crashOf } from './crash';
 import type { FinalPhaseResult, MemberFinalState } from './readBack/finalPhase';
 
+/** The exit of a member has no time, so the fault before it is not known. */
+const anyFault = { name: 'a test with faults', isActive: true };
+
 const alive = defineCheck({
   id: 'alive',
   title: 'No member exited unless the runner stopped it',
@@ -90,7 +93,7 @@ export function checkAlive(
   exits: readonly UnexpectedExit[],
   members: number,
   seconds: number,
-  ownsMembers = true,
+  { ownsMembers = true, hasFaults = false } = {},
 ): readonly CheckResult[] {
   const evidence = { seconds, counts: { members } };
   if (!ownsMembers) return [skipped(alive, 'the members were not started by this run')];
@@ -99,7 +102,11 @@ export function checkAlive(
   return [...groupBy(crashes, ({ finding }) => finding.signature).values()].map((group, i) => {
     const { exit, finding } = group[0]!;
     const numberedCheck = { id: `${alive.id}-${i + 1}`, title: `${alive.title} (${i + 1})` };
-    const countedFinding = { ...finding, counts: { crashes: group.length } };
+    const countedFinding = {
+      ...finding,
+      ...(hasFaults && { fault: anyFault }),
+      counts: { crashes: group.length },
+    };
     return failed(i === 0 ? alive : numberedCheck, evidence, countedFinding, {
       title: `the end of the log of ${exit.member}`,
       lines: crashExcerpt(exit.logTail),

@@ -12,6 +12,9 @@ import {
   type CheckResult,
   type Counterexample,
   type Evidence,
+  offendingAt,
+  withSteps,
+  type TraceLine,
 } from '../../reports';
 import { timeSpanText } from '../../reports/contradictions';
 
@@ -40,9 +43,21 @@ export function ruleCheckResult(result: RuleResult, context: CheckContext): Chec
 }
 
 export function counterexampleOf(violation: Violation, history: string): Counterexample {
-  const { message, operations, lines: others = [] } = violation;
-  const lines = [...others, ...operations.toSorted((a, b) => a.call - b.call).map(formatOperation)];
-  return { title: message, lines, history, operationIds: operations.map(({ id }) => id) };
+  const { message: title, operations, culprit, lines = [] } = violation;
+  const culpritId = culprit && 'id' in culprit ? culprit.id : undefined;
+  const stepFor = (operation: Operation): TraceLine => ({
+    text: formatOperation(operation),
+    operationId: operation.id,
+    ...(operation.id === culpritId && { role: 'offending' }),
+  });
+  const steps = [
+    ...offendingAt(
+      lines,
+      culprit && 'text' in culprit ? lines.lastIndexOf(culprit.line ?? culprit.text) : -1,
+    ),
+    ...operations.toSorted((a, b) => a.call - b.call).map(stepFor),
+  ];
+  return { title, ...withSteps(steps), history, operationIds: operations.map(({ id }) => id) };
 }
 
 /** Builds the finding for a violation, with its offending step and the preceding fault. */

@@ -153,7 +153,7 @@ export function compaction(): Fault {
         if (revision <= 1) return { ...current, value: undefined };
         const compacted = await client.compact({ revision, physical: true }, { endpoint });
         // Another client compacted first, or an earlier attempt without a response took effect.
-        const isDone = compacted.type !== 'ok' && compacted.error.includes('has been compacted');
+        const isDone = compacted.type !== 'ok' && compacted.reason === 'compacted';
         return compacted.type === 'ok' || isDone ? { ...current, value: undefined } : compacted;
       });
     },

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 
 import { untilAllFollowOneLeader } from '../faults/fault';
-import type { RunningCluster, UnexpectedExit } from '../target';
+import { TargetError, type RunningCluster, type UnexpectedExit } from '../target';
 import { exitReason } from '../targets/exitReason';
 import { waitFor, WaitTimeout } from '../wait';
 
@@ -67,9 +67,8 @@ export async function untilBack(
 
 /** Explains why restored members did not start, from the log tails in the cluster's `error`. */
 export function restoreFailure(error: Error): StartFailure {
-  const logs = error.message.split(/^--- /m).slice(1);
-  const [first = error.message] = [...logs.filter((text) => /^\S+ \(down\)/.test(text)), ...logs];
-  const log = first.slice(first.indexOf('\n') + 1);
+  const logs = error instanceof TargetError ? error.logs : [];
+  const log = (logs.find(({ state }) => state === 'down') ?? logs[0])?.text ?? error.message;
   return { ...startFailureOf(log), isLate: error.cause instanceof WaitTimeout };
 }
 

@@ -15,7 +15,7 @@ type FaultStep = Parameters<HistoryRecorder['fault']>[0];
 export const scriptRules = ['revisions', 'revisions-cluster'] as const;
 
 export class Recordings {
-  private readonly startMs = performance.now();
+  readonly startMs = performance.now();
   private readonly recorders = new Map<string, HistoryRecorder>();
   private readonly files: number[] = [];
   /** Events of the faults that are still active, copied into histories that start later. */

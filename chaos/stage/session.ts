@@ -1,7 +1,7 @@
 /** The base class of `Stage`: a running cluster, a client, and a record of all that they do. */
 import { setMaxListeners } from 'node:events';
 
-import type { TargetReport } from '../../reports';
+import { withSteps, type TargetReport, type TraceLine } from '../../reports';
 import type { EtcdClient, Failure, Ok, RequestOutcome } from '../../src/client';
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
@@ -262,6 +262,11 @@ export class Session {
     this.log(text);
   }
 
+  /** Like `note`, for a fault that the test injects by itself. A long trace still shows it. */
+  noteFault(text: string): void {
+    this.actions.push({ time: this.recordings.clock(), text, isFault: true });
+  }
+
   /** Drops all earlier steps from the trace, for example between independent attempts. */
   restartTrace(): void {
     this.traceStart = this.recordings.clock();
@@ -292,8 +297,13 @@ export class Session {
     return this.running.filter((name) => !isTouched(name));
   }
 
-  /** Returns the trace: the script's requests, responses and actions, in at most 40 lines. */
+  /** Returns the trace: the script's requests, responses and actions, in about 40 lines. */
   story(mark?: StepMark): readonly string[] {
+    return withSteps(this.trace(mark)).lines;
+  }
+
+  /** Like `story`, but as steps. */
+  trace(mark?: StepMark): readonly TraceLine[] {
     const history = this.recorder.history();
     return traceOf(history, this.actions, {
       from: this.traceStart,
@@ -308,6 +318,12 @@ export class Session {
     const history = this.recorder.history();
     const markedStep = this.findMarkedStep(mark, history.operations);
     return failureContextOf(markedStep, history, this.actions, this.recordings.clock());
+  }
+
+  /** Returns when the marked request was sent, on the clock of `performance`. */
+  sendTimeOf(mark?: StepMark): number | undefined {
+    const step = this.findMarkedStep(mark, this.recorder.history().operations);
+    return step && 'call' in step ? this.recordings.startMs + step.call / 1e6 : undefined;
   }
 
   private findMarkedStep(

@@ -13,11 +13,12 @@ import {
   type TargetReport,
 } from '../../reports';
 import type { RequestOptions, WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
-import type { HistoryMeta, HistoryRecorder } from '../../src/history';
+import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/history';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
 import type { Fault } from '../faults/fault';
 import type { ChaosResult } from '../options';
+import { scriptOf } from '../reproduce/script';
 import type { Cluster, RunningCluster, UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
 import { workloadNames, workloads, type Workload } from '../workloads';
@@ -49,6 +50,8 @@ export class Stage extends Session implements AsyncDisposable {
   readonly writer: Writer;
   /** Remarks for the report. */
   readonly notes: string[] = [];
+  /** For a search: its faults on all clusters. The report shows them instead of this cluster. */
+  attempts: readonly FaultRecord[] | undefined;
   private readonly absences: Absences;
   private readonly clientGroups: Clients[] = [];
   private readonly sampler: MemorySampler;
@@ -201,7 +204,11 @@ export class Stage extends Session implements AsyncDisposable {
       );
     if (this.target.description.target === 'endpoints') return ruleChecks;
     const seconds = this.recordings.clock() / 1e9;
-    return [...ruleChecks, ...checkAlive(this.unexpectedExits, this.names.length, seconds)];
+    const hasFaults = this.describeOffence().fault !== undefined;
+    return [
+      ...ruleChecks,
+      ...checkAlive(this.unexpectedExits, this.names.length, seconds, { hasFaults }),
+    ];
   }
 
   /** Unexpected member exits up to the end of the test; exits during shutdown are ignored. */
@@ -222,10 +229,14 @@ export class Stage extends Session implements AsyncDisposable {
       startedAt: this.startedAt.toISOString(),
       seconds: (Date.now() - this.startedAt.getTime()) / 1_000,
       target: this.targetReport(),
-      properties,
+      properties: properties.map((result) => this.withSetup(result)),
       faults: this.faults.kinds,
       series: this.sampler.series(),
       history: { name, file: this.recordings.fileOf(name), history: this.recorder.history() },
+      ...(this.attempts && {
+        series: [],
+        history: { name, history: { meta: { name }, operations: [], faults: this.attempts } },
+      }),
       notes: this.notes,
     };
   }
@@ -236,6 +247,14 @@ export class Stage extends Session implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Adds the members' flags to a failure, for its bug report. */
+  private withSetup(result: CheckResult): CheckResult {
+    const { counterexample } = result;
+    if (counterexample === undefined || counterexample.script !== undefined) return result;
+    const script = scriptOf(this.cluster.transcript, {});
+    return { ...result, counterexample: { ...counterexample, script } };
   }
 
   private async end(): Promise<void> {

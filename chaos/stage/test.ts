@@ -1,5 +1,7 @@
 /** The shape of every cluster test: a name, a guarantee, required capabilities and a script. */
 import type { Finding, FindingKind } from '../../models';
+import type { TraceLine } from '../../reports';
+import type { Script } from '../../reports/runReport';
 import type { ProfileName } from '../profile';
 import type { Capability, Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
@@ -72,6 +74,8 @@ export function hasTag({ tags = [] }: Pick<ClusterTest, 'tags'>, tag: Tag): bool
 export interface FailDetails {
   /** The request, watch or action that was wrong. Without one, the finding names no step. */
   readonly step?: StepMark | undefined;
+  /** If the failure is an exit that the test allowed: a text in the member's log. */
+  readonly logText?: string;
   /** The kind of defect that this failure proves, if it differs from the test's default kind. */
   readonly kind?: FindingKind;
   /** Headline for this failure, if it should be more exact than the default. */
@@ -85,7 +89,8 @@ export interface FailDetails {
 export interface ProvenFinding {
   readonly finding: Finding;
   /** The lines of the counterexample. */
-  readonly lines: readonly string[];
+  readonly lines: readonly TraceLine[];
+  readonly script?: Script | undefined;
 }
 
 export interface FailVerdict extends FailDetails {

@@ -1,3 +1,4 @@
+import { withSteps } from '../../reports';
 import { HistoryRecorder, op } from '../../src/history';
 import { abridged } from './requestLog';
 import { traceOf, type TraceStep } from './trace';
@@ -26,8 +27,13 @@ class Script {
     return this.lines.map((line) => line.replace(/^[\d.]+ s +/, ''));
   }
 
+  marksLast = false;
+
   get lines(): readonly string[] {
-    return traceOf(this.recorder.history(), this.actions, { from: 0, namesMembers: false });
+    const history = this.recorder.history();
+    const marked = this.marksLast ? history.operations.at(-1) : undefined;
+    return withSteps(traceOf(history, this.actions, { from: 0, namesMembers: false, marked }))
+      .lines;
   }
 }
 
@@ -58,11 +64,17 @@ it('a trace shows the response time of a request that completed after later step
   expect(script.lines[0]).toBe('0.001 s  delete "a" -> ok (at 0.003 s)');
 });
 
-it('a trace that is too long even after folding keeps its last lines', () => {
+it('a long trace keeps its faults, and the writes that its offending step depends on', () => {
   const script = new Script();
-  for (let i = 1; i <= 100; i++) script.fault(`kill m${i}`);
+  script.puts(1, 50);
+  script.fault('kill m1');
+  for (let i = 1; i <= 60; i++) script.send(op.put('x'.repeat(i), 'v'))();
+  script.send(op.range('k27'))('wrong');
+  script.marksLast = true;
   const { trace } = script;
-  expect([trace.length, trace[0], trace.at(-1)]).toEqual([40, '(61 earlier lines)', 'kill m100']);
+  expect(trace).toEqual(expect.arrayContaining(['put "k27" = "v" -> ok', 'kill m1']));
+  expect(trace).toContain('(23 other steps)');
+  expect(trace.length).toBeLessThan(45);
 });
 
 it('a trace shows how many bytes and items of a large request were omitted', () => {
@@ -86,8 +98,7 @@ it('a trace always shows the offending step, even among many similar or later st
     return { time, text: `step ${time}`, isFault: time >= 100 };
   });
   const options = { from: 0, namesMembers: false, marked: actions[50] };
-  const lines = traceOf({ operations: [], faults: [] }, actions, options);
-  expect(lines).toHaveLength(40);
-  expect(lines.slice(0, 2)).toEqual(['(2 earlier lines)', '0.000 s  step 50  <-- offending step']);
+  const { lines } = withSteps(traceOf({ operations: [], faults: [] }, actions, options));
+  expect(lines).toContain('0.000 s  step 50  <-- offending step');
   expect(lines.at(-1)).toContain('step 199');
 });

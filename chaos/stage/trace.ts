@@ -2,11 +2,14 @@
  * Builds the trace of a test from its history: requests, responses and faults in order. A long
  * trace is shortened by folding requests that differ only in their numbers, the most frequent
  * first. Nothing is folded across a fault, since the order around a fault matters.
+ *
+ * Invariant: faults, the offending step and the requests that it depends on are always shown.
  */
 import { describeOutcome, describeRequest } from '../../models/etcd/etcdDescribe';
-import { OFFENDING_MARK } from '../../reports/checkResults';
+import type { TraceLine } from '../../reports';
 import { counted, shortened } from '../../src/basics/words';
 import type { FaultRecord, History, Operation } from '../../src/history';
+import { dependenciesOf } from './dependencies';
 
 export interface TraceStep {
   /** Start time, in nanoseconds since the test's cluster started. */
@@ -18,6 +21,8 @@ export interface TraceStep {
   /** Set for an action on the cluster: the method that was called, and its member. */
   readonly action?: { readonly method: string; readonly subject: string };
   readonly isMarked?: boolean;
+  /** Whether the offending step depends on this request. */
+  readonly isNeeded?: boolean;
 }
 
 export interface TraceOptions {
@@ -32,6 +37,8 @@ export interface TraceOptions {
 }
 
 const LINES_MAX = 40;
+/** This many steps around the offending one are shown, however many faults there were. */
+const NEARBY_MIN = 10;
 const OUTCOME_LENGTH_MAX = 200;
 /** A group of more similar steps than this is collapsed even if the trace is short enough. */
 const SIMILAR_MAX = 12;
@@ -40,28 +47,32 @@ export function traceOf(
   { operations, faults }: Pick<History, 'operations' | 'faults'>,
   actions: readonly TraceStep[],
   { from, shows = () => true, namesMembers, marked }: TraceOptions,
-): readonly string[] {
+): readonly TraceLine[] {
+  const needed = dependenciesOf(marked && 'call' in marked ? marked : undefined, operations);
   const requests = operations
-    .filter((step) => step === marked || (step.call >= from && shows(step)))
-    .map((step) => ({ ...requestStep(step, namesMembers), isMarked: step === marked }));
+    .filter((step) => step === marked || needed.has(step) || (step.call >= from && shows(step)))
+    .map((step) => ({
+      ...requestStep(step, namesMembers),
+      isMarked: step === marked,
+      isNeeded: needed.has(step),
+    }));
   const otherSteps = [...faults.flatMap(faultSteps), ...actions]
     .filter((step) => step === marked || step.time >= from)
     .map((step) => ({ ...step, isMarked: step === marked }));
   const steps = foldSimilarSteps([...requests, ...otherSteps].sort((a, b) => a.time - b.time));
-  const lines = steps.map(lineOf);
-  if (lines.length <= LINES_MAX) return lines;
-  const omittedCount = lines.length - LINES_MAX + 1;
-  const markedIndex = steps.findIndex(({ isMarked }) => isMarked);
-  if (markedIndex < 0 || markedIndex >= omittedCount)
-    return [`(${omittedCount} earlier lines)`, ...lines.slice(omittedCount)];
-  const earlierLines = markedIndex > 0 ? [`(${counted(markedIndex, 'earlier line')})`] : [];
-  const tailStart = omittedCount + 1 + earlierLines.length;
-  return [
-    ...earlierLines,
-    lines[markedIndex]!,
-    `(${counted(tailStart - markedIndex - 1, 'more line')})`,
-    ...lines.slice(tailStart),
-  ];
+  // What is furthest from the offending step, or else from the end, is left out first.
+  const centre = steps.findIndex(({ isMarked }, i) => isMarked || i === steps.length - 1);
+  const spare = steps
+    .flatMap(({ isFault, isMarked, isNeeded }, i) => (isFault || isMarked || isNeeded ? [] : i))
+    .sort((a, b) => Math.abs(b - centre) - Math.abs(a - centre))
+    .slice(0, -NEARBY_MIN);
+  const omitted = new Set(spare.slice(0, Math.max(0, steps.length - LINES_MAX)));
+  let gap = 0;
+  return steps.flatMap((step, i) => {
+    gap = omitted.has(i) ? gap + 1 : 0;
+    if (gap > 0 && omitted.has(i + 1)) return [];
+    return gap > 1 ? `(${gap} other steps)` : lineOf(step, i, steps);
+  });
 }
 
 /** Describes a request without its outcome: `m2, as u: get "a"`. */
@@ -98,9 +109,9 @@ function maskNumbers(text: string): string {
 function foldSimilarSteps(steps: readonly TraceStep[]): readonly TraceStep[] {
   const groups = new Map<string, number[]>();
   let faultCount = 0;
-  for (const [i, { text, isFault, isMarked }] of steps.entries()) {
+  for (const [i, { text, isFault, isMarked, isNeeded }] of steps.entries()) {
     if (isFault) faultCount += 1;
-    if (isMarked) continue;
+    if (isMarked || isNeeded) continue;
     const kind = `${faultCount} ${maskNumbers(text)}`;
     if (!groups.has(kind)) groups.set(kind, []);
     groups.get(kind)!.push(i);
@@ -122,11 +133,11 @@ function foldSimilarSteps(steps: readonly TraceStep[]): readonly TraceStep[] {
 }
 
 /** Formats a step at its start time; a request that overlaps other steps also shows its end. */
-function lineOf(step: TraceStep, i: number, steps: readonly TraceStep[]): string {
+function lineOf(step: TraceStep, i: number, steps: readonly TraceStep[]): TraceLine {
   const { time, text, end = 0, isMarked } = step;
   const overlapping = steps.slice(i + 1, i + LINES_MAX).filter((other) => other.time < end);
   const overlapsOthers = overlapping.some((other) => maskNumbers(other.text) !== maskNumbers(text));
   const seconds = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`;
   const line = `${seconds(time)}  ${text}${overlapsOthers ? ` (at ${seconds(end)})` : ''}`;
-  return isMarked ? line + OFFENDING_MARK : line;
+  return isMarked ? { text: line, role: 'offending' } : line;
 }

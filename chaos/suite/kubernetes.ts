@@ -102,7 +102,7 @@ const watchAfterRaces: Situation = {
       refused += responses.filter((txn) => txn.type === 'ok' && !txn.value.succeeded).length;
     }
     await stage.retried(() => create(client, `${PREFIX}last`));
-    const hasArrived = (): boolean => listener.messages.some(({ text }) => text.includes('last'));
+    const hasArrived = (): boolean => listener.messages.some(({ key }) => key === `${PREFIX}last`);
     const startMs = performance.now();
     const isOnTime = await withinResponsiveTime(stage, EVENT_LIMIT_MS, async () => {
       await stage.done(client.range({ key: PREFIX }));

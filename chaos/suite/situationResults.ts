@@ -6,7 +6,7 @@
  */
 import type { Finding } from '../../models';
 import type { Category } from '../../models/check';
-import { failed, inconclusive, passed, skipped, type CheckResult } from '../../reports';
+import { failed, inconclusive, passed, skipped, type CheckResult, withSteps } from '../../reports';
 import { groupBy, sum } from '../../src/basics/lists';
 import type { ProvenFinding } from '../stage';
 import { checkOf, type Situation } from './situation';
@@ -89,13 +89,17 @@ function failuresOf(situation: Situation, runs: readonly SituationRun[]): readon
   const idAt = (i: number): string => (i === 0 ? id : `${id}-${i + 1}`);
   return [...defects.values()].map((group, i): CheckResult => {
     const example = group.find((candidate) => causeOf(candidate) === undefined) ?? group[0]!;
-    const { finding, lines } = example;
+    const { finding, lines, script } = example;
     const counts = { ...tally(runs), failed: new Set(group.map(({ run }) => run)).size };
     const resultName = { id: idAt(i), title: i === 0 ? title : `${title} (${i + 1})` };
     const evidence = { seconds: secondsOf(runs), counts };
     const cause = causeOf(example);
     return {
-      ...failed(resultName, evidence, finding, { title: finding.observed, lines }),
+      ...failed(resultName, evidence, finding, {
+        title: finding.observed,
+        ...withSteps(lines),
+        script,
+      }),
       ...(i > 0 && { promise: id }),
       ...(cause && { symptomOf: idAt([...defects.keys()].indexOf(defectOf(cause))) }),
     };

@@ -5,6 +5,7 @@ import { findingKinds, findingOf } from '../../models';
 import { comparisonLines } from '../../reports';
 import { crashFinding, crashOf } from '../checks/crash';
 import { Random } from '../random';
+import { offenceOfCrash, scriptOf } from '../reproduce/script';
 import {
   hasTag,
   runTest,
@@ -170,7 +171,13 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Pr
     ...(fault && { fault }),
     ...(traits && { traits }),
   });
-  return { finding, lines: [...stage.story(mark), ...comparisonLines(actual, expected)] };
+  const script = scriptOf(stage.cluster.transcript, {
+    // A script compares responses, and not how much time or memory they took.
+    sinceMs: kind.category === 'resources' ? undefined : stage.sendTimeOf(mark),
+    isAboutAccess: kind.category === 'access',
+    logText: failure.logText,
+  });
+  return { finding, lines: [...stage.trace(mark), ...comparisonLines(actual, expected)], script };
 }
 
 function crashIn(
@@ -179,6 +186,12 @@ function crashIn(
   exit: UnexpectedExit,
   log = exit.logTail,
 ): ProvenFinding {
-  const finding = crashFinding(crashOf(exit, log), name, { trigger, isSentByKubernetes });
-  return { finding, lines: [...stage.story(), `the log of ${exit.member}:`, ...crashExcerpt(log)] };
+  const crash = crashOf(exit, log);
+  const finding = crashFinding(crash, name, {
+    trigger,
+    isSentByKubernetes,
+    ...stage.describeOffence(),
+  });
+  const lines = [...stage.trace(), `the log of ${exit.member}:`, ...crashExcerpt(log)];
+  return { finding, lines, script: scriptOf(stage.cluster.transcript, offenceOfCrash(crash)) };
 }

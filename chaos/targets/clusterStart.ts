@@ -7,6 +7,7 @@ import {
   type ClusterDescription,
   type MemberStatus,
   type StoreAccess,
+  type LogTail,
 } from '../target';
 import { WaitTimeout, waitFor } from '../wait';
 import { FIRST_CONTACT_MS, measureLatency } from './memberProbe';
@@ -173,10 +174,18 @@ function leaderlessAmong(
 }
 
 /** Builds the error for a failed start. `logs` holds the members' last log lines. */
-export function startError(error: unknown, signal: AbortSignal | undefined, logs?: string): Error {
+export function startError(
+  error: unknown,
+  signal: AbortSignal | undefined,
+  logs: readonly LogTail[] = [],
+): Error {
   if (signal?.aborted) return new TargetError('aborted', 'aborted while the cluster started');
   if (error instanceof TestMistake) return error;
   if (error instanceof TargetError && error.code === 'notFound') return error;
-  const message = [(error as Error).message, logs].filter(Boolean).join('\n');
-  return new TargetError('notReady', message, { cause: error });
+  const quotes = logs.map(
+    ({ name, state, logFile, text }) =>
+      `--- ${name} (${state}), end of ${logFile}:\n${text || '(nothing)'}`,
+  );
+  const message = [(error as Error).message, ...quotes].filter(Boolean).join('\n');
+  return Object.assign(new TargetError('notReady', message, { cause: error }), { logs });
 }

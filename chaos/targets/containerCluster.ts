@@ -200,7 +200,7 @@ export class ContainerCluster implements Cluster {
       await untilReady(runningCluster, this.description, { limitMs, signal });
       return runningCluster;
     } catch (error) {
-      const report = runningCluster?.describeForError();
+      const report = runningCluster?.logTails();
       runningCluster?.close();
       await remove();
       throw error instanceof PortTaken ? error : startError(error, signal, report);

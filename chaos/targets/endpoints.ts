@@ -203,7 +203,7 @@ export async function resolveAccess(
   const client = new EtcdClient({ endpoints: [endpoint], ...access });
   try {
     const outcome = await client.authenticate(user, { timeoutMs: LOGIN_LIMIT_MS });
-    const isDisabled = outcome.type !== 'ok' && outcome.error.includes('is not enabled');
+    const isDisabled = outcome.type !== 'ok' && outcome.reason === 'authDisabled';
     if (outcome.type === 'ok' || isDisabled) return { ...access, login: new Login(user) };
     const message = `user ${user.name} at ${endpoint}: ${outcome.code}: ${outcome.error}`;
     if (/^(?:unavailable|deadlineExceeded)$/.test(outcome.code)) throw new Error(message);

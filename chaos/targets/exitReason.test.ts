@@ -1,5 +1,5 @@
 /** A crash reason includes its location, so that two bugs with the same message stay distinct. */
-import { exitReason, lastLine, lastLines } from './exitReason';
+import { exitReason, lastLine, lastLines, panicOf } from './exitReason';
 
 const NIL_POINTER = 'panic: runtime error: invalid memory address or nil pointer dereference';
 
@@ -88,4 +88,12 @@ it('the reason of a fatal JSON line includes its error', () => {
 it('the crash reason is the fatal signal, not the register dump after it', () => {
   const log = `SIGSEGV: segmentation violation\n${goTrace('sqlite3.step()')}\nrax 0x0\ngs 0x0\n`;
   expect(exitReason(log)).toBe('SIGSEGV: segmentation violation, in sqlite3.step');
+});
+
+it.each([
+  ['time="2026-01-02T03:04:05Z" level=fatal msg="disk is gone"', undefined],
+  ['F0102 03:04:05.678901    4242 store.go:17] disk is gone', 'store.go:17'],
+  ['2026-01-02T03:04:05.678Z\tFATAL\tkv/store.go:17\tdisk is gone', 'store.go:17'],
+])('a fatal log line identifies a crash without its time: %s', (text, line) => {
+  expect(panicOf(`started\n${text}\n`)).toEqual({ reason: 'disk is gone', line });
 });

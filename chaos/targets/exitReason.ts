@@ -18,9 +18,14 @@ const FATAL_PATTERNS = new RegExp(
     '\\blevel=(?:panic|fatal)\\b',
     '^[\\d-]+ [\\d:.]+ C \\| ',
     "^thread '.*' panicked at ",
+    // These are the text formats of klog and zap.
+    '^F\\d{4} [\\d:.]+ +\\d+ ',
+    '^\\S+\\t(?:fatal|FATAL)\\t',
     '^Exception in thread ',
   ].join('|'),
 );
+/** The time, level and place that a logger writes before a message. */
+const LOG_PREFIX = /^(?:.* C \| |F\d{4} .*?\] |\S+\t(?:fatal|FATAL)\t(?:\S+:\d+\t)?)/;
 const LINES_MAX = 30;
 const LINES_BEFORE = 8;
 const LINE_LENGTH_MAX = 400;
@@ -44,7 +49,8 @@ export function panicOf(log: string): Pick<Crash, 'reason' | 'function' | 'line'
   const fullLine = line.startsWith('thread ')
     ? `${line} ${lines[index + 1] ?? ''}`.trimEnd()
     : line;
-  const message = /"msg":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? fullLine.replace(/^.* C \| /, '');
+  const message =
+    /(?:"msg":|\bmsg=)"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? fullLine.replace(LOG_PREFIX, '');
   const location =
     goLocationIn(lines.slice(index + 1)) ?? otherLocationIn(line, lines[index + 1] ?? '');
   // One fatal message can stand for many errors. Without a line, it is the crash's signature too.
@@ -122,11 +128,12 @@ function goLocationIn(lines: readonly string[]): Location | undefined {
   return afterPanic.find((frame) => !LIBRARY_FRAMES.test(frame.function)) ?? afterPanic[0];
 }
 
+const LOGGED_LOCATION =
+  /(?:panicked at (?:'.*', )?|"caller":"|^F\d{4} \S+ +\d+ |\tfatal\t)(?:\S*\/)?([\w.-]+:\d+)/i;
+
 /** Returns the location from a Rust panic, a structured log line or the first Java frame. */
 function otherLocationIn(line: string, next: string): Location {
-  const source =
-    /(?:panicked at (?:'.*', )?|"caller":")(?:\S*\/)?([\w.-]+:\d+)/.exec(line)?.[1] ??
-    /^\s+at .*\(([\w.$-]+:\d+)\)/.exec(next)?.[1];
+  const source = LOGGED_LOCATION.exec(line)?.[1] ?? /^\s+at .*\(([\w.$-]+:\d+)\)/.exec(next)?.[1];
   // zap starts its stack trace at the function that logged.
   const name = /"stacktrace":"(?:[^"\\]*\/)?([^"\\/]+)\\n/.exec(line)?.[1];
   if (source === undefined) return {};

@@ -26,6 +26,7 @@ export function behindGrpcProxy(cluster: Cluster, command: string): Cluster {
     ...cluster,
     start: async (signal) => {
       const running = await cluster.start(signal);
+      running.transcript?.endAt('the gRPC proxy');
       try {
         return withProxy(running, await startProxy(running, command, signal));
       } catch (error) {

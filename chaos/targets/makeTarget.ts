@@ -114,6 +114,10 @@ interface MakeOptions extends TargetOptions {
   readonly access?: UserAccess;
 }
 
+function flags(...names: readonly (readonly [string, number | undefined])[]): string[] {
+  return names.flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)]));
+}
+
 async function buildTarget(
   choice: TargetChoice,
   directory: string,
@@ -125,8 +129,6 @@ async function buildTarget(
   const { flags: drawn = [], cheapStarts, electionTicks = 10, ...own } = rest;
   const hasTls = 'tls' in choice && choice.tls === true;
   const processOptions = hasTls ? { ...own, tls: true } : own;
-  const flags = (...names: readonly (readonly [string, number | undefined])[]): string[] =>
-    names.flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)]));
   const timings =
     electionMs === undefined ? {} : { electionMs, heartbeatMs: electionMs / electionTicks };
   const environment = {

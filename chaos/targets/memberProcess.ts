@@ -11,6 +11,7 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { resolve as resolvePath } from 'node:path';
 import type { Duplex } from 'node:stream';
 
+import type { Action } from '../reproduce/transcript';
 import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
 import { writeMissingFiles } from './configFiles';
@@ -42,6 +43,8 @@ export interface MemberProcessOptions {
   readonly files?: FileContents;
   /** The gate that the member's file system calls go through. Default none. */
   readonly gate?: FileGate | undefined;
+  /** Called before each start and each signal. */
+  readonly onAction?: (action: Action) => void;
 }
 
 /** How long a graceful stop may take before the process is killed. */
@@ -123,6 +126,8 @@ export class MemberProcess implements MemberUnit {
     const { name, environment, marker, logFile, gate } = this.options;
     const [command = '', ...argv] = [...(gate?.prefix() ?? []), this.command, ...this.argv];
     const { workingDirectory } = this.options;
+    const program = { ...this.program, environment, workingDirectory };
+    this.options.onAction?.({ type: 'start', program });
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
     if (this.options.files) writeMissingFiles(this.options.files);
     const log = openSync(logFile, 'a');
@@ -163,19 +168,20 @@ export class MemberProcess implements MemberUnit {
 
   /** Sends SIGKILL and resolves once the process has exited. */
   async kill(): Promise<void> {
-    const child = this.requireChild('kill');
+    const child = this.childToSignal('kill', 'SIGKILL');
     this.exitIsExpected = true;
     await this.killFamily(child.pid!);
   }
 
   /** Sends the stop signal, and SIGKILL after the time limit. */
   async stop(): Promise<void> {
-    const child = this.requireChild('stop');
+    const { stopSignal = 'SIGTERM' } = this.options;
+    const child = this.childToSignal('stop', stopSignal);
     this.exitIsExpected = true;
     if (this.current === 'paused') signalFamily(child.pid!, 'SIGCONT');
     // Signal the wrapper scripts and the store. The store stops its own child processes.
     const recipients = canSeeProcesses() ? chainFrom(this.first ?? child.pid!) : [-child.pid!];
-    signalAll(recipients, this.options.stopSignal ?? 'SIGTERM');
+    signalAll(recipients, stopSignal);
     try {
       await this.untilExited(STOP_LIMIT_MS);
     } catch {
@@ -185,7 +191,7 @@ export class MemberProcess implements MemberUnit {
 
   /** Sends SIGSTOP and resolves once the kernel reports the process as stopped. */
   async pause(): Promise<void> {
-    const child = this.requireChild('pause');
+    const child = this.childToSignal('pause', 'SIGSTOP');
     const reason = pauseSkipReason();
     if (reason !== undefined) throw new MachineLimit(reason);
     if (this.options.gate) signalAll(this.withoutGate(child.pid!), 'SIGSTOP');
@@ -212,7 +218,7 @@ export class MemberProcess implements MemberUnit {
 
   /** Sends SIGCONT and resolves once the process is running again. */
   async resume(): Promise<void> {
-    const child = this.requireChild('resume');
+    const child = this.childToSignal('resume', 'SIGCONT');
     if (this.current !== 'paused') throw this.wrongState('resume');
     signalFamily(child.pid!, 'SIGCONT');
     this.current = 'running';
@@ -253,8 +259,9 @@ export class MemberProcess implements MemberUnit {
     ).finally(() => clearInterval(repetition));
   }
 
-  private requireChild(action: string): Launched {
+  private childToSignal(action: string, signal: NodeJS.Signals): Launched {
     if (!this.child) throw this.wrongState(action);
+    this.options.onAction?.({ type: 'signal', signal });
     return this.child;
   }
 

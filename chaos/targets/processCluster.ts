@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { unsupportedPlatformReason } from '../../src/basics/platforms';
+import { Transcript } from '../reproduce/transcript';
 import {
   MachineLimit,
   type Capability,
@@ -137,6 +138,7 @@ interface ClusterLayout {
   readonly token: string;
   readonly companions: OwnedCompanions | undefined;
   readonly tls: ClusterTlsFiles | undefined;
+  readonly transcript: Transcript;
 }
 
 export class ProcessCluster implements Cluster {
@@ -196,7 +198,7 @@ export class ProcessCluster implements Cluster {
         return running;
       } catch (error) {
         const lostPort = running.lostRaceForPort();
-        const report = running.describeForError();
+        const report = running.logTails();
         await running[Symbol.asyncDispose]();
         if (lostPort && attempt < START_ATTEMPTS_MAX && !signal?.aborted) continue;
         throw startError(error, signal, report);
@@ -241,7 +243,8 @@ export class ProcessCluster implements Cluster {
     const isSecure = options.tls === true || user !== undefined;
     const hosts = options.samePorts ? [SECOND_HOST] : [];
     const tls = isSecure ? await writeCertificates(directory, { user, hosts }) : undefined;
-    const layout: ClusterLayout = { directory, locations, token, companions, tls };
+    const transcript = new Transcript(options.target === 'etcd');
+    const layout: ClusterLayout = { directory, locations, token, companions, tls, transcript };
     const placed: PlacedProcess[] = [];
     let peerProxies: PeerProxies;
     try {
@@ -261,7 +264,8 @@ export class ProcessCluster implements Cluster {
         forgetDirectory(path);
       }
     };
-    const access = { ...options.access, ...(tls && { tls: tls.client }) };
+    describeIn(layout, placed, options);
+    const access = { ...options.access, tap: transcript.tap, ...(tls && { tls: tls.client }) };
     const members = placed.slice(0, count);
     const parts = {
       description,
@@ -271,6 +275,7 @@ export class ProcessCluster implements Cluster {
       ...peerProxies,
       access,
       cleanUp,
+      transcript,
       api: options.api,
       companionUnits: companions?.units ?? [],
     };
@@ -316,9 +321,12 @@ export class ProcessCluster implements Cluster {
         options.programOf?.({ own, all, setup, companions }) ?? this.program(layout, own, setup);
       const gate = this.capabilities.has('fileCalls') ? new FileGate(dataDirectory) : undefined;
       if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
+      const contents = buildMemberFiles(files, setup);
+      if (contents.size > 0) layout.transcript.endAt('configuration files');
       unit = new MemberProcess({
         ...program,
-        files: buildMemberFiles(files, setup),
+        files: contents,
+        onAction: (action) => layout.transcript.act(name, action),
         gate,
         name,
         marker: dataDirectory,
@@ -405,6 +413,28 @@ export class ProcessCluster implements Cluster {
       }),
     ];
   }
+}
+
+/** Tells the transcript where the members are, and what a script could not set up for them. */
+function describeIn(
+  { transcript, locations, tls, companions }: ClusterLayout,
+  placed: readonly PlacedProcess[],
+  { versions, fillData, api }: ProcessClusterOptions,
+): void {
+  for (const [i, { clientPort, peerPort, ports: named, advertised }] of locations.entries()) {
+    const ports = { client: [clientPort], peer: [peerPort, advertised.port] };
+    for (const [use, port] of Object.entries(named))
+      Object.assign(ports, { [`port_${use}`]: [port, advertised.ports[use]] });
+    transcript.members.push({ ...placed[i]!, ports });
+  }
+  const obstacles = {
+    TLS: tls,
+    'other programs beside the store': companions?.units.length || placed[0]!.init,
+    'two versions': versions,
+    'existing data': fillData,
+    "another API than etcd's": api,
+  };
+  for (const [name, isUsed] of Object.entries(obstacles)) if (isUsed) transcript.endAt(name);
 }
 
 function isAddressInUse(error: unknown): boolean {

@@ -14,6 +14,7 @@ import {
   type RunningCluster,
   type StoreAccess,
   type UnexpectedExit,
+  type LogTail,
 } from '../target';
 import { WaitTimeout, waitFor } from '../wait';
 import { withTimeout } from './containers/withTimeout';
@@ -226,13 +227,15 @@ export abstract class RunningMembers<
   }
 
   /** Returns the last lines of every log, for an error message. */
-  describeForError(): string {
-    return [...this.placed, ...(this.parts.companionUnits ?? [])]
-      .map(({ name, logFile, unit }) => {
-        const tail = fileTail(logFile, LOG_TAIL_BYTES).trimEnd();
-        return `--- ${name} (${unit.state}), end of ${logFile}:\n${tail || '(nothing)'}`;
-      })
-      .join('\n');
+  logTails(): readonly LogTail[] {
+    return [...this.placed, ...(this.parts.companionUnits ?? [])].map(({ name, logFile, unit }) => {
+      return {
+        name,
+        logFile,
+        state: unit.state,
+        text: fileTail(logFile, LOG_TAIL_BYTES).trimEnd(),
+      };
+    });
   }
 
   protected memberNamed(name: string): Placed {

@@ -5,7 +5,14 @@
 import { rm, stat, writeFile } from 'node:fs/promises';
 
 import type { FileCallHandler, MessageHandler } from '../intercepted';
-import { MachineLimit, type Companions, type LinkShape, type MemberLimits } from '../target';
+import type { Transcript } from '../reproduce/transcript';
+import {
+  MachineLimit,
+  type Companions,
+  type LinkShape,
+  type MemberLimits,
+  type MemberDisk,
+} from '../target';
 import { waitFor } from '../wait';
 import type { BypassWatch } from './bypassWatch';
 import { hasLostPort } from './exitReason';
@@ -29,6 +36,7 @@ export interface PlacedProcess extends PlacedMember<MemberProcess> {
 }
 
 export interface ProcessClusterParts extends ClusterParts<PlacedProcess> {
+  readonly transcript?: Transcript | undefined;
   readonly proxies: LinkProxies | undefined;
   readonly messageProxies?: MessageProxies | undefined;
   readonly bypassWatch?: BypassWatch | undefined;
@@ -43,6 +51,7 @@ const NEEDS_NETEM = 'packet-level faults (its links are TCP proxies)';
 
 export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedProcess> {
   private readonly limits = new Map<string, ProcessLimits>();
+  readonly transcript?: Transcript | undefined;
   readonly companions?: Companions;
   readonly versions?: RunningVersions;
   private readonly proxies: LinkProxies | undefined;
@@ -52,6 +61,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
 
   constructor(parts: ProcessClusterParts) {
     super(parts);
+    this.transcript = parts.transcript;
     this.proxies = parts.proxies;
     this.messageProxies = parts.messageProxies;
     this.bypassWatch = parts.bypassWatch;
@@ -63,6 +73,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   cut(from: string, to: string): Promise<void> {
     this.memberNamed(from);
     this.memberNamed(to);
+    this.transcript?.endAt('a partition');
     this.linkProxies().cut(from, to);
     this.bypassWatch?.start();
     return Promise.resolve();
@@ -73,6 +84,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     this.memberNamed(to);
     const { loss = 0, duplicate = 0, reorder = 0 } = shape;
     if (loss + duplicate + reorder > 0) return Promise.reject(this.notCapable(NEEDS_NETEM));
+    this.transcript?.endAt('a network fault');
     this.linkProxies().shape(from, to, shape);
     this.bypassWatch?.start();
     return Promise.resolve();
@@ -84,6 +96,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
 
   breakConnections(name: string): Promise<void> {
     this.memberNamed(name);
+    this.transcript?.endAt('a network fault');
     this.linkProxies().breakConnections(name);
     return Promise.resolve();
   }
@@ -101,17 +114,25 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
       cgroups.clear(unit.pid);
       return;
     }
+    this.transcript?.endAt('resource limits');
     cgroups.set(unit.pid, limits, disk && (await deviceOf(disk.path)));
   }
 
   async setClock(name: string, offsetMs: number): Promise<void> {
     const { clockFile } = this.memberNamed(name);
     if (clockFile === undefined) throw this.notCapable('adjustable clock');
+    this.transcript?.endAt('a shifted clock');
     await writeFile(clockFile, clockOffset(offsetMs));
+  }
+
+  override disk(name: string): MemberDisk {
+    this.transcript?.endAt('a disk fault');
+    return super.disk(name);
   }
 
   async wipe(name: string): Promise<void> {
     const { dataDirectory } = this.memberNamed(name);
+    this.transcript?.act(name, { type: 'wipe' });
     await rm(dataDirectory, { recursive: true, force: true });
   }
 
@@ -134,12 +155,14 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   dataDirectory(name: string): string {
+    this.transcript?.endAt('the files of a member');
     return this.memberNamed(name).dataDirectory;
   }
 
   interceptFileCalls(name: string, handler: FileCallHandler): () => void {
     const { gate } = this.memberNamed(name);
     if (gate === undefined) throw this.notCapable('gate on its file system calls');
+    this.transcript?.endAt('faults at file system calls');
     return gate.intercept(handler);
   }
 
@@ -152,6 +175,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
       const wait = { what: `the id of ${name}`, limitMs: STATUS_LIMIT_MS };
       names.set((await waitFor(() => this.status(name), wait)).memberId, name);
     }
+    this.transcript?.endAt('faults of Raft messages');
     return messageProxies.intercept(names, handler);
   }
 
@@ -161,6 +185,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   protected async stopAll(): Promise<void> {
+    this.transcript?.close();
     await this.bypassWatch?.close();
     await Promise.all(
       this.placed.map(async ({ unit, disk, name }) => {

@@ -58,7 +58,7 @@ async function addUsers(cluster: RunningCluster, signal: AbortSignal | undefined
     const isDone = async (): Promise<true> => {
       const outcome = await send();
       // "Already exists" means that the response to an earlier attempt was lost.
-      if (outcome.type === 'ok' || outcome.error.includes('already exists')) return true;
+      if (outcome.type === 'ok' || outcome.reason === 'alreadyExists') return true;
       throw new Error(`${outcome.code}: ${outcome.error}`);
     };
     await waitFor(isDone, { what, limitMs: LIMIT_MS, intervalMs: 100, ...(signal && { signal }) });

@@ -8,7 +8,7 @@
  */
 
 import { counted } from '../../src/basics/words';
-import type { History, Operation } from '../../src/history';
+import type { History, Operation, RangeOutput, TxnOutput } from '../../src/history';
 import { describeSpan, quoted } from '../etcd/etcdDescribe';
 import { isInRange } from '../etcd/keyRanges';
 import { COMPACTION_KEY } from './kubernetes/requests';
@@ -231,6 +231,7 @@ function txnMismatch(_: unknown, input: Fields, output: Fields): Mismatch | unde
   const name = succeeded ? 'success' : 'failure';
   const branch = (Array.isArray(input[name]) ? input[name] : []) as readonly (Fields | null)[];
   if (results.length === 0 && isCompactorPut(branch)) return undefined;
+  if (isDeclinedCompaction(input, output)) return undefined;
   // Count the results omitted from the recording, unless the request's list was shortened too.
   const extra = typeof omitted === 'number' && !('omitted' in input) ? omitted : 0;
   if (results.length + extra !== branch.length) {
@@ -249,6 +250,14 @@ function txnMismatch(_: unknown, input: Fields, output: Fields): Mismatch | unde
     missingCount ??= withPath;
   }
   return missingCount;
+}
+
+/** Whether a store that compacts by itself made Kubernetes' compactor lose, with a blank pair. */
+export function isDeclinedCompaction(input: unknown, output: unknown): boolean {
+  const { success = [] } = Object(input) as { readonly success?: readonly Fields[] };
+  const { succeeded, results = [] } = Object(output) as Partial<TxnOutput>;
+  const { kvs } = Object(results[0]) as Partial<RangeOutput>;
+  return !succeeded && isCompactorPut(success) && kvs?.length === 1 && kvs[0]?.key === '';
 }
 
 /** Whether this is the put of Kubernetes' compactor, for which kine returns no result. */

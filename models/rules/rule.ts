@@ -11,6 +11,8 @@ export interface WatchStep {
   /** Nanoseconds on the clock of the history, if the recorder noted the time. */
   readonly time: number | undefined;
   readonly text: string;
+  /** The one of the violation's `lines` that shows this response. */
+  readonly line?: string;
 }
 
 export interface Violation extends Pick<FindingDetails, 'counts' | 'expected' | 'actual'> {

@@ -6,6 +6,8 @@ import type { WatchStep } from './rule';
 
 const RESPONSES_MAX = 5;
 const EVENTS_MAX = 4;
+/** Any event of the offending response may be the wrong one. The message names it in any case. */
+const PROOF_EVENTS_MAX = 40;
 
 /** The part of a watch that follows a rollback, with a reference to the whole watch. */
 export interface WatchContinuation extends WatchLog {
@@ -14,11 +16,21 @@ export interface WatchContinuation extends WatchLog {
 
 export function describeWatch(log: WatchLog | WatchContinuation): readonly string[] {
   const { responses } = log;
-  const last = responses.slice(-RESPONSES_MAX);
-  const omitted = responses.length - last.length;
-  const before = omitted === 0 ? [] : [`... ${counted(omitted, 'earlier response')} ...`];
+  const lastAt = responses.length - 1;
+  const revisionOf = ({ rev, events }: WatchResponse, at: number) => events.at(at)?.rev ?? rev;
+  // If the last response goes back, this one had delivered its revision or a newer one.
+  const conflictAt = responses.findIndex(
+    (one) => revisionOf(one, -1) >= revisionOf(responses[lastAt]!, 0),
+  );
+  const isShown = (i: number): boolean => i === conflictAt || i > lastAt - RESPONSES_MAX;
+  let omitted = 0;
+  const lines = responses.flatMap((response, i) => {
+    omitted = isShown(i) ? 0 : omitted + 1;
+    if (isShown(i)) return describeResponse(response, i === conflictAt || i === lastAt);
+    return isShown(i + 1) ? `... ${counted(omitted, 'earlier response')} ...` : [];
+  });
   const original = 'whole' in log ? log.whole : log;
-  return [describeRequest(original), ...before, ...last.map(describeResponse)];
+  return [describeRequest(original), ...lines];
 }
 
 /** Describes the watch's last response. Callers truncate the log to end at the faulty one. */
@@ -27,7 +39,7 @@ export function lastStepOf({ name, member, responses }: WatchLog): WatchStep | u
   if (last === undefined) return undefined;
   const { time, ...untimed } = last;
   const text = `watch ${name} received ${describeResponse(untimed)}`;
-  return { watch: name, member, time, text };
+  return { watch: name, member, time, text, line: describeResponse(last, true) };
 }
 
 function describeRequest({ request, created, cancelCall }: WatchLog): string {
@@ -52,9 +64,9 @@ function describeRequest({ request, created, cancelCall }: WatchLog): string {
   return [`asked for ${interval}`, from, ...options].join(', ') + at + canceled;
 }
 
-function describeResponse({ rev, events, time, ...rest }: WatchResponse): string {
-  const shown = events.slice(0, EVENTS_MAX).map(describeEvent);
-  if (events.length > EVENTS_MAX) shown.push(`${events.length - EVENTS_MAX} more`);
+function describeResponse({ rev, events, time, ...rest }: WatchResponse, isProof = false): string {
+  const shown = events.slice(0, isProof ? PROOF_EVENTS_MAX : EVENTS_MAX).map(describeEvent);
+  if (events.length > shown.length) shown.push(`${events.length - shown.length} more`);
   const flags = [
     ...(rest.isProgress === true ? ['progress'] : []),
     ...(rest.isFragment === true ? ['fragment'] : []),

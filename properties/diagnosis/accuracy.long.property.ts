@@ -5,7 +5,8 @@
 import fc from 'fast-check';
 
 import { diagnose, overallVerdict } from '../../reports';
-import { injections, measureAccuracy, trials } from './accuracy';
+import { injections, measureAccuracy, trials, measureLossClaims } from './accuracy';
+import { harmlessHabits } from './habits';
 import { recordedRuns, resultsOf } from './recordedRuns';
 
 const SEED = fc.readConfigureGlobal().seed ?? Math.floor(Math.random() * 2 ** 31);
@@ -39,3 +40,15 @@ it.each([
     expect(misses.length > missesMax ? misses : []).toEqual([]);
   },
 );
+
+it('no loss is claimed for stores with many defects or unusual habits', () => {
+  expect(measureLossClaims(20, 1).claims).toEqual([]);
+});
+
+it.each(Object.entries(harmlessHabits))('a store that %s has only API findings', (_, habit) => {
+  for (const run of recordedRuns()) {
+    const categories = diagnose({ properties: resultsOf(habit(run)) }).map(({ harm }) => harm);
+    const allowed = run.workload === 'kubernetes' ? [] : ['api'];
+    expect(categories.filter((category) => !allowed.includes(category))).toEqual([]);
+  }
+});

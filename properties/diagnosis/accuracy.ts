@@ -5,6 +5,7 @@
 import fc from 'fast-check';
 
 import { diagnose } from '../../reports';
+import { habits } from './habits';
 import { NotApplicable, type Injection, type Chooser } from './injection';
 import { recordedRuns, resultsOf, type RecordedRun } from './recordedRuns';
 import { responseDefects } from './responseDefects';
@@ -102,4 +103,48 @@ export function measureAccuracy(defects: number, numRuns: number, seed: number):
     });
   }
   return { ...counts, misses };
+}
+
+/** The kinds of finding that say that the store no longer has some data. */
+const lossKinds = ['lost', 'missing', 'rolledBack'];
+
+export interface LossClaims {
+  /** Each claim of a loss, all of which are false. */
+  readonly claims: readonly Miss[];
+  /** In the runs without a habit: how many defects were injected, and how many were reported. */
+  readonly injected: number;
+  readonly reported: number;
+}
+
+/** Diagnoses stores that lose nothing: with three to six defects, with a habit, or with both. */
+export function measureLossClaims(numRuns: number, seed: number): LossClaims {
+  const pool = injections.filter(({ kind }) => kind !== 'lost');
+  const faulty = fc.oneof(...[3, 4, 5, 6].map((count) => trials(count, pool)));
+  const anyHabit = fc.constantFrom(...Object.keys(habits));
+  const stores = fc.oneof(
+    fc.tuple(faulty, fc.constant(undefined), fc.nat()),
+    fc.tuple(faulty, anyHabit, fc.nat()),
+    fc.tuple(trials(0), anyHabit, fc.nat()),
+  );
+  const result = { claims: [] as Miss[], injected: 0, reported: 0 };
+  for (const [{ injected, run }, habit, choice] of fc.sample(fc.noBias(stores), {
+    numRuns,
+    seed,
+  })) {
+    // Wrong revisions can make a search hard, and no claim of a loss comes from a search.
+    const properties = resultsOf(habit ? habits[habit]!(run, pickBy([choice])) : run, {
+      checkLimitMs: 2_000,
+    });
+    const findings = diagnose({ properties }).map(({ finding }) => finding);
+    for (const { kind } of habit ? [] : injected) {
+      result.injected += 1;
+      result.reported += Number(findings.some((finding) => finding.kind === kind));
+    }
+    const found = findings.flatMap((one) =>
+      lossKinds.includes(one.kind) ? `${one.kind}: ${one.observed}` : [],
+    );
+    const names = [...injected.map(({ name }) => name), ...(habit ? [habit] : [])];
+    if (found.length > 0) result.claims.push({ workload: run.workload, injected: names, found });
+  }
+  return result;
 }

@@ -47,17 +47,21 @@ export function recordedRuns(): readonly RecordedRun[] {
 const target = { description: { target: 'etcd', how: '', memberCount: members.length } } as Cluster;
 
 /** Checks a run exactly as `crucible verify` does at the end of a workload. */
-export function resultsOf({
-  workload,
-  history,
-  finalStates,
-  exits,
-}: RecordedRun): readonly CheckResult[] {
+export function resultsOf(
+  { workload, history, finalStates, exits }: RecordedRun,
+  limits: { readonly checkLimitMs?: number } = {},
+): readonly CheckResult[] {
   const directory = mkdtempSync(join(tmpdir(), 'crucible-diagnosis-'));
   const counts = new Map([['kill leader', 1]]);
   const { readUpTo: revision } = checkerMetaOf(history);
   try {
-    const options = { target, workload: workloads[workload]!({}), faults: [], directory };
+    const options = {
+      target,
+      workload: workloads[workload]!({}),
+      faults: [],
+      directory,
+      ...limits,
+    };
     const results = checkChaosRun(options, workload, {
       history,
       nemesis: { counts, notHealed: [], isRecoveryUnverified: false, unsupportedFaults: new Map() },

@@ -78,6 +78,14 @@ export const accessIssues: readonly UpstreamIssue[] = [
     fixedIn: ['3.4.19', '3.5.5'],
   },
   {
+    id: 'etcd-io/etcd#13330',
+    title: 'With authentication, a client that stops waiting for a lock stays in its queue',
+    checks: ['permissions-abandoned-locks'],
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: [],
+  },
+  {
     id: 'etcd-io/etcd#14850',
     title: 'A waiting lock request is authorized as a different user',
     checks: ['permissions-locks'],

@@ -94,13 +94,16 @@ function rootsOf(failures: readonly CheckFailure[]): ReadonlyMap<CheckFailure, C
 const FATAL_MESSAGE_MAX = 80;
 const sharedKinds = Object.keys(findingKinds);
 
-/** Sorts new before known failures, then by severity, lost writes, and crashes that persist. */
+/** Sorts known and intended failures last, the others by severity, losses and lasting crashes. */
 function byRank(a: CheckFailure, b: CheckFailure): number {
   const lostWrites = ({ finding }: CheckFailure): number => finding.counts?.['lost'] ?? 0;
+  const isIntended = (one: CheckFailure): number =>
+    Number(certainIssueOf(one)?.isIntended ?? false);
   const persists = ({ finding }: CheckFailure): number =>
     Number((finding.crash?.afterRestart ?? 'serves') !== 'serves');
   return (
     Number(a.property.known !== undefined) - Number(b.property.known !== undefined) ||
+    isIntended(a) - isIntended(b) ||
     bySeverity(a.finding, b.finding) ||
     lostWrites(b) - lostWrites(a) ||
     persists(b) - persists(a)
@@ -185,6 +188,24 @@ function defectNames(failures: readonly CheckFailure[]): (failure: CheckFailure)
   };
 }
 
+/** What can tell two findings of one title apart, from the most to the least helpful. */
+const distinctions: readonly ((cause: RootCause) => string | undefined)[] = [
+  ({ finding }) => finding.crash?.line,
+  ({ finding }) => finding.fault && `after ${finding.fault.name}`,
+  ({ signature }) => signature,
+];
+
+function withOwnTitle(cause: RootCause, _: number, all: readonly RootCause[]): RootCause {
+  const nameOf = ({ title, witness }: RootCause): string => `${scopeOf(witness)} ${title}`;
+  const twins = all.filter((other) => other !== cause && nameOf(other) === nameOf(cause));
+  const textOf = distinctions.find(
+    (of) => of(cause) && twins.every((one) => of(one) !== of(cause)),
+  );
+  return twins.length > 0 && textOf
+    ? { ...cause, title: `${cause.title} (${textOf(cause)})` }
+    : cause;
+}
+
 /** Returns the root causes of all failed checks: most severe first, known failures last. */
 export function diagnose(run: DiagnosisInput): readonly RootCause[] {
   const failures = failuresOf(run).toSorted(byRank);
@@ -196,7 +217,9 @@ export function diagnose(run: DiagnosisInput): readonly RootCause[] {
     failures.filter((failure) => !isRoot(failure)),
     (failure) => defectOf(roots.get(failure)!),
   );
-  const causes = [...groups].map(([key, group]) => causeOf(group, symptoms.get(key) ?? [], run));
+  const causes = [...groups]
+    .map(([key, group]) => causeOf(group, symptoms.get(key) ?? [], run))
+    .map(withOwnTitle);
   if (!hasTargets(run.properties)) return causes;
   return causes.map((cause) => ({ ...cause, target: cause.witness.target }));
 }

@@ -1,6 +1,6 @@
 /** Formats findings. The terminal, Markdown, chat and HTML outputs all use these texts. */
 import { counted } from '../../src/basics/words';
-import { reportHeadline, type RunReport } from '../runReport';
+import { reportHeadline, type PropertyResult, type RunReport, type Script } from '../runReport';
 import type { RootCause } from './diagnose';
 import { upstreamDetails, type TestedStore } from './upstream';
 import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
@@ -10,8 +10,9 @@ import { describeVulnerability } from './vulnerability';
 export function causeTitle({ title, target, upstream, vulnerability }: RootCause): string {
   const issue =
     upstream === undefined || upstream.condition !== undefined ? '' : ` (${upstream.id})`;
-  const vulnerabilityNote = vulnerability === undefined ? '' : ' (possible vulnerability)';
-  return `${target === undefined ? '' : `${target}: `}${title}${issue}${vulnerabilityNote}`;
+  const intent = issue !== '' && upstream?.isIntended ? ' (documented or intended)' : '';
+  const note = vulnerability === undefined ? intent : ' (possible vulnerability)';
+  return `${target === undefined ? '' : `${target}: `}${title}${issue}${note}`;
 }
 
 const triggerLabels = {
@@ -45,8 +46,35 @@ function describeOccurrence({ places, when, properties, symptoms }: RootCause): 
     .join('; ');
 }
 
-/** Returns the details of a finding as pairs of label and text. */
-export function findingDetails(cause: RootCause): readonly (readonly [string, string])[] {
+/** Returns the failed check with the best script: one that worked, or else any. */
+export function scripted({ properties, witness }: RootCause): PropertyResult {
+  const having = (test: (script: Script) => unknown): PropertyResult | undefined =>
+    properties.find(({ counterexample }) => test(counterexample?.script ?? {}));
+  return (
+    having(({ run }) => run?.outcome === 'reproduced') ??
+    having(({ run }) => run) ??
+    having(({ text }) => text) ??
+    witness
+  );
+}
+
+const scriptOutcomes = {
+  reproduced: 'reproduced the defect without raft-crucible',
+  'not reproduced': 'ran once, but did not reproduce the defect, which may depend on timing',
+  inconclusive: 'could not complete its steps',
+} as const;
+
+export function describeScript({ text, run, whyNone }: Script = {}): string {
+  if (text !== undefined) return run ? scriptOutcomes[run.outcome] : 'was written, but not run';
+  return whyNone === undefined ? 'none for this kind of test' : `none, because ${whyNone}`;
+}
+
+export type Detail = readonly [
+  label: 'observed' | 'effect' | 'where' | 'trigger' | 'upstream' | 'security' | 'known',
+  text: string,
+];
+
+export function findingDetails(cause: RootCause): readonly Detail[] {
   const { seen, effect, upstream, vulnerability, known } = cause;
   const details = {
     observed: seen,
@@ -57,7 +85,9 @@ export function findingDetails(cause: RootCause): readonly (readonly [string, st
     security: vulnerability && describeVulnerability(vulnerability),
     known,
   };
-  return Object.entries(details).flatMap(([label, text]) => (text ? [[label, text] as const] : []));
+  return Object.entries(details).flatMap(([label, text]) =>
+    text ? [[label, text] as Detail] : [],
+  );
 }
 
 /** Returns the verdict with counts: `2 findings: 39 of 78 checks failed`. */

@@ -117,7 +117,7 @@ it('every line fits the terminal, except whole lines for copying, and no headlin
     fc.property(results, sentence, width, fc.boolean(), (properties, text, columns, isFull) => {
       const report = { ...sampleReport(), properties, notes: [text], command: `crucible ${text}` };
       const causes = diagnose(report);
-      const toCopy = causes.flatMap(({ again, knownYaml }) => [again!, ...knownYaml]);
+      const toCopy = causes.flatMap(({ again, knownYaml }) => [`npx ${again}`, ...knownYaml]);
       const lines = linesOf(report, { columns, isFull });
       const all = [...lines, ...renderRows(report, { colours: false, columns }).split('\n')];
       expect(all.filter((line) => line.length > columns && !toCopy.includes(line))).toEqual([]);

@@ -7,11 +7,19 @@
 import { sum } from '../../src/basics/lists';
 import { counted, plural } from '../../src/basics/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/basics/wrap';
+import { pastable } from '../invocation';
 import { groupDigits, overallVerdict, type RunReport } from '../runReport';
 import { closingLines, colourize, noteLines, printable, printableLines } from '../terminal';
 import type { TerminalOptions } from '../terminal';
 import { diagnose, type RootCause } from './diagnose';
-import { causeTitle, findingDetails, triggerOf, upgradeLines, verdictSummary } from './findingText';
+import {
+  causeTitle,
+  findingDetails,
+  triggerOf,
+  upgradeLines,
+  verdictSummary,
+  scripted,
+} from './findingText';
 import { operationsOf, reasonsOf } from './overview';
 
 export interface ScreenOptions extends TerminalOptions {
@@ -71,7 +79,7 @@ function detailLines(
     ...[...all.slice(0, exampleLines), ...omissionNote].map((line) =>
       fitLines(`     ${line}`, columns),
     ),
-    ...(again === undefined ? [] : toCopy('reproduce', again)),
+    ...(again === undefined ? [] : toCopy('reproduce', pastable(again))),
     ...knownYaml.flatMap((entry) => toCopy('known.yaml', entry)),
   ];
 }
@@ -137,6 +145,15 @@ function remarkLines(report: RunReport, { columns }: Screen): readonly string[] 
   ];
 }
 
+function scriptLines(causes: readonly RootCause[], { columns }: Screen): readonly string[] {
+  const runs = causes.flatMap((cause) => scripted(cause).counterexample?.script?.run ?? []);
+  const count = runs.filter(({ outcome }) => outcome === 'reproduced').length;
+  const text =
+    `Scripts that need only the store reproduced ${count} of ` +
+    `${counted(causes.length, 'finding')}. They are in findings/, with the bug reports.`;
+  return runs.length === 0 ? [] : wrap(text, columns);
+}
+
 /** Says how much work a passing result rests on. */
 function evidenceLines({ properties, faults }: RunReport): readonly string[] {
   const operations = operationsOf(properties);
@@ -174,6 +191,7 @@ export function renderDiagnosis(report: RunReport, options: ScreenOptions): stri
   const upgrades = upgradeLines(causes, report.target);
   const ending = [
     ...upgrades.flatMap((line) => wrap(printable(line), screen.columns)),
+    ...scriptLines(shown, screen),
     ...evidenceLines(report),
     ...remarkLines(report, screen),
     ...omissionLines(report, causes, screen),

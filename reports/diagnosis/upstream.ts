@@ -1,6 +1,7 @@
 /**
  * Finds the upstream issue of a failure. Store, version and symptom must all match, and a crash
- * matches only by its panic, so that a new defect is never mistaken for an old one.
+ * matches only by its panic or its shrunk requests, so that a new defect is never mistaken for an
+ * old one.
  */
 import type { Crash, Finding } from '../../models/check';
 import type { TargetReport } from '../runReport';
@@ -22,6 +23,8 @@ export interface Upstream {
   readonly alternatives?: readonly string[];
   /** Whether a defect without a listed upstream issue could have the same symptom. */
   readonly isAmbiguous?: true;
+  /** Set if the maintainers document this behaviour, or have chosen to keep it. */
+  readonly isIntended?: true;
 }
 
 /** An issue whose symptom matches a finding, regardless of the store's version. */
@@ -33,17 +36,27 @@ export type TestedStore = Pick<TargetReport, 'name' | 'version' | 'members'> &
 /** etcd versions that other stores, including the reference store, report as their API level. */
 const emulatedVersions = ['3.4.0', '3.4.31'];
 
+/** A longer sequence has traits that have nothing to do with its crash. */
+const SHRUNK_STEPS_MAX = 4;
+
 export function issueWithId(id: string | undefined): UpstreamIssue | undefined {
   return upstreamIssues.find((issue) => issue.id === id);
 }
 
 export function describeIssue(issue: UpstreamIssue): Upstream {
-  const { id, title, fixedIn } = issue;
+  const { id, title, fixedIn, isIntended } = issue;
   const path = id.includes('#')
     ? id.replace('#', '/issues/')
     : `etcd-io/etcd/security/advisories/${id}`;
   const url = `https://github.com/${path}`;
-  return { id, title, url, versions: describeVersions(issue), ...(fixedIn && { fixedIn }) };
+  return {
+    id,
+    title,
+    url,
+    versions: describeVersions(issue),
+    ...(fixedIn && { fixedIn }),
+    ...(isIntended && { isIntended }),
+  };
 }
 
 /** Whether the store is etcd: `maybe` if it only reports an etcd version. */
@@ -102,13 +115,15 @@ function hasPanic({ reason = '', function: functionName = '' }: Crash, panic: Pa
 }
 
 function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): Candidate | false {
-  const { id, panics = [] } = issue;
+  const { id, panics = [], crashTriggers = [] } = issue;
   const symptoms = symptomsOf(issue, checkId);
   const { crash } = finding;
   if (crash === undefined) {
     const symptom = symptoms.find((entry) => hasSymptom(finding, entry));
     return symptom !== undefined && { id, ...(symptom.isAmbiguous && { isAmbiguous: true }) };
   }
+  const isShrunk = (finding.counts?.['steps'] ?? Infinity) <= SHRUNK_STEPS_MAX;
+  if (isShrunk && crashTriggers.some((traits) => hasTraits(finding, traits))) return { id };
   const panic = panics.find((entry) => hasPanic(crash, entry));
   if (panic === undefined) return false;
   if (!panic.isShared) return { id };

@@ -32,6 +32,10 @@ export interface UpstreamIssue {
   /** The checks that detect the defect. A string is short for `{ check: id }`. */
   readonly checks: readonly (string | Symptom)[];
   readonly panics?: readonly Panic[];
+  /** The traits of the requests that cause the crash, whatever a release prints for it. */
+  readonly crashTriggers?: readonly (readonly string[])[];
+  /** Set if the maintainers document this behaviour, or have chosen to keep it. */
+  readonly isIntended?: true;
   /** Set when only some deployments have the defect. */
   readonly deployment?: { readonly name?: RegExp; readonly memberCount?: number };
   readonly trigger: Trigger;

@@ -2,13 +2,14 @@
  * Defects that a store's maintainers already know about. Reports, `advise` and
  * docs/reference/known-defects.md all come from this list.
  *
- * The versions come from etcd's CHANGELOGs. For issues without a CHANGELOG entry (#9921, #13554,
- * #22376 and #22386) and for those that only `explore` finds, they come from the source code of
- * the releases.
+ * The versions come from etcd's CHANGELOGs. For issues without a CHANGELOG entry (#9921, #13119,
+ * #13554, #13676, #22376 and #22386) and for those that only `explore` finds, they come from the
+ * source code of the releases.
  */
 import { accessIssues } from './accessIssues';
 import { generatedSymptoms } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
+import { leaseIssues } from './leaseIssues';
 import type { Symptom, UpstreamIssue } from './upstreamIssue';
 
 /** A crash during the random request test. Only its panic can identify the issue. */
@@ -134,6 +135,10 @@ const issues: readonly UpstreamIssue[] = [
       },
       { reason: /index out of range \[0\] with length 0/, function: /^txn\.put$/ },
     ],
+    crashTriggers: ['ignoreValue', 'ignoreLease'].map((option) => [
+      ...overlapTraits,
+      `txn: put with ${option}`,
+    ]),
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: [],
@@ -195,32 +200,6 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: [],
   },
   {
-    id: 'etcd-io/etcd#9921',
-    title: 'A client acquires a lock after losing its lease',
-    checks: ['locked-without-a-lease'],
-    trigger: 'client',
-    isSentByKubernetes: false,
-    fixedIn: ['3.5.0'],
-  },
-  {
-    id: 'etcd-io/etcd#11051',
-    title: 'A client wins an Election API campaign after losing its lease',
-    checks: ['elected-without-a-lease'],
-    trigger: 'client',
-    isSentByKubernetes: false,
-    fixedIn: [],
-  },
-  {
-    id: 'etcd-io/etcd#15247',
-    title: 'A leader that was paused revokes leases that were renewed in time',
-    checks: ['leases-while-the-leader-sleeps', { check: 'lease-alive', fault: 'pause' }],
-    trigger: 'fault',
-    isSentByKubernetes: false,
-    // 3.4.31 and 3.5.13 fix this issue for a leader with a stalled disk, but not for a paused
-    // leader.
-    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
-  },
-  {
     id: 'etcd-io/etcd#15220',
     title: 'Progress notifications arrive out of order with events',
     checks: [
@@ -279,15 +258,6 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: [],
   },
   {
-    id: 'etcd-io/etcd#20589',
-    title: 'A busy leader renews a revoked lease, which etcd accepts in return for faster renewals',
-    checks: [{ check: 'leases-revoked-while-renewed', traits: ['renewal after revocation'] }],
-    trigger: 'client',
-    isSentByKubernetes: false,
-    introducedIn: ['3.7.0'],
-    fixedIn: [],
-  },
-  {
     id: 'etcd-io/etcd#18089',
     title: 'A watch from the compacted revision misses a deletion at that revision',
     checks: ['watch-from-compaction'],
@@ -335,14 +305,6 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: ['3.5.33', '3.6.14', '3.7.1'],
   },
   {
-    id: 'etcd-io/etcd#17642',
-    title: 'A lease reports more remaining time than its TTL after a leader change',
-    checks: ['remaining-time-while-leaders-change'],
-    trigger: 'administrator',
-    isSentByKubernetes: false,
-    fixedIn: ['3.4.32', '3.5.14'],
-  },
-  {
     id: 'etcd-io/etcd#21694',
     title: 'A learner becomes a voter when its peer URLs are updated',
     checks: ['learner-after-an-update'],
@@ -368,6 +330,7 @@ const issues: readonly UpstreamIssue[] = [
   },
   {
     id: 'etcd-io/etcd#13213',
+    isIntended: true,
     title: 'A learner panics when it is started with --force-new-cluster',
     checks: ['forced-cluster-from-a-learner'],
     trigger: 'administrator',
@@ -400,6 +363,7 @@ const issues: readonly UpstreamIssue[] = [
   },
   {
     id: 'etcd-io/etcd#9563',
+    isIntended: true,
     title: 'Without pre-vote, a follower that returns from a partition forces an election',
     checks: ['follower-that-keeps-returning'],
     trigger: 'fault',
@@ -424,6 +388,22 @@ const issues: readonly UpstreamIssue[] = [
     isSentByKubernetes: true,
     fixedIn: ['3.5.7'],
   },
+  {
+    id: 'etcd-io/etcd#13119',
+    title: 'A member crashes at its start when it replays the removal of another member',
+    checks: [{ check: 'forced-cluster-from-the-log', kinds: [] }],
+    panics: [{ reason: /unexpected removal of unknown (?:remote )?peer/ }],
+    trigger: 'administrator',
+    fixedIn: ['3.6.0'],
+  },
+  {
+    id: 'etcd-io/etcd#14102',
+    title: 'A member serves a wrong value after a bit has flipped in its database file',
+    checks: [{ check: 'corrupted-files', kinds: ['invented'] }],
+    trigger: 'fault',
+    fixedIn: [],
+  },
+  ...leaseIssues,
   ...accessIssues,
 ];
 

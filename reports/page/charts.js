@@ -194,7 +194,9 @@
         lines: lines.map((line, i) => ({ ...line, colour: palette[i % palette.length] })),
       })),
     ];
-    const redraws = charts.map((chart) => drawChart(container, chart, faults, view));
+    const redraws = charts
+      .filter(({ lines }) => lines.some(({ values }) => values.some(Boolean)))
+      .map((chart) => drawChart(container, chart, faults, view));
     return () => {
       for (const redraw of redraws) redraw();
     };

@@ -61,6 +61,8 @@
       element('p', 'help muted small', help),
       charts,
     );
+    // A search records its faults, but not the operations of its many clusters.
+    if (history.hasNoOperations) for (const part of [timeline.nextSibling, details]) part.remove();
     const redraws = [() => showRange(view), crucible.drawFaultStrip(strip, history.faults, view)];
     redraws.push(crucible.drawCharts(charts, history, view));
     const fill = (operation) => {

@@ -15,7 +15,7 @@ export function chatMessageOf(report: RunReport): string {
     .map(redactCause);
   const lines = causes.slice(0, CAUSES_MAX).flatMap((cause, i) => {
     const facts = findingDetails(cause).filter(
-      ([label]) => i === 0 && /effect|upstream/.test(label),
+      ([label]) => i === 0 && (label === 'effect' || label === 'upstream'),
     );
     return [
       `• ${escapeChat(causeTitle(cause))}`,

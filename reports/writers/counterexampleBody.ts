@@ -1,17 +1,17 @@
 /** Renders the counterexample of a check, with links to its places on the timeline. */
+import { pastable } from '../invocation';
 import { anchorOf, linkTo } from './anchors';
 import { contradictionProof, contradictionSteps, contradictionTitle } from './contradictionCard';
-import { comparisonIndex, contradictionRows, lineRows } from './counterexampleRows';
+import { contradictionRows, stepRows } from './counterexampleRows';
 import { copyable } from './findingDetails';
 import { collapsible, html, type Markup } from './markup';
 import type { ShownCheck, TimelinePlace } from './shownChecks';
 import { stepList } from './stepList';
 
 /** Whether the counterexample's actual and expected values say all that the observation says. */
-export function repeatsObservation({ property, finding }: ShownCheck): boolean {
-  if (comparisonIndex(property.counterexample?.lines ?? [], finding) < 0) return false;
-  const { observed, actual, expected } = finding!;
-  return observed === actual || (observed.includes(actual!) && observed.endsWith(expected!));
+export function repeatsObservation({ property }: ShownCheck): boolean {
+  // In older runs, the observation may have evidence that the counterexample lacks.
+  return property.counterexample?.steps?.some(({ role }) => role === 'comparison') ?? false;
 }
 
 function links(place: TimelinePlace | undefined, pageHref?: string): Markup | undefined {
@@ -42,12 +42,12 @@ export function counterexampleBody(check: ShownCheck, shownText = ''): Markup | 
   const { page, replay } = counterexample;
   const [first, ...others] = contradictionBlocks(check, shownText);
   const parts = [
-    first ?? stepList(lineRows(counterexample, finding, history)),
+    first ?? stepList(stepRows(check.steps, finding, history)),
     first ? undefined : links(places[0], page),
     others.length === 0 ? undefined : collapsible(`Other keys (${others.length})`, html`${others}`),
     replay === undefined
       ? undefined
-      : collapsible('Check this history again', copyable(replay, 'the replay command')),
+      : collapsible('Check this history again', copyable(pastable(replay), 'the replay command')),
   ].filter((part) => part !== undefined);
   return parts.length === 0 ? undefined : html`${parts}`;
 }

@@ -1,8 +1,9 @@
 /** Renders the findings on a run's page: a numbered list, then a card for each finding. */
 import type { Category } from '../../models/check';
 import type { RootCause } from '../diagnosis/diagnose';
-import { causeTitle } from '../diagnosis/findingText';
+import { causeTitle, describeScript, scripted } from '../diagnosis/findingText';
 import { anchorOf, findingAnchor, linkTo } from './anchors';
+import { bugReportPaths } from './bugReport';
 import { checkEntry, counterexampleBody, repeatsObservation } from './counterexampleBody';
 import { detailRow, findingMarkup } from './findingDetails';
 import { collapsible, html, type Markup } from './markup';
@@ -67,12 +68,21 @@ function relatedChecks(title: string, checks: readonly ShownCheck[]): Markup | u
   return collapsible(`${title} (${checks.length})`, html`${checks.map(checkEntry)}`);
 }
 
+function bugReportRows({ cause, number }: Card): Markup {
+  const paths = bugReportPaths(cause, number);
+  const script = scripted(cause).counterexample?.script;
+  const link = (path: string): Markup => html`<a href="${path}">${path}</a>`;
+  return html`${detailRow('bug report', link(paths.report))}
+  ${detailRow('script', html`${script?.text && link(paths.script)} ${describeScript(script)}`)}`;
+}
+
 function cardMarkup(card: Card): Markup {
   const { number, cause, main, others, symptoms, evidence } = card;
   const { title, id } = cause.witness;
   const trace = evidence && html`<div id="${traceAnchor(card)}">${evidence}</div>`;
   const rows = html`${trace && detailRow('counterexample', trace)}
-  ${detailRow('failed check', html`${title} <code class="muted">${id}</code>`)}`;
+  ${detailRow('failed check', html`${title} <code class="muted">${id}</code>`)}
+  ${bugReportRows(card)}`;
   return html`<article class="cause ${severityOf(cause)}" id="${findingAnchor(number)}">
     <details id="${anchorOf(cause.witness)}" ${number === 1 ? 'open' : ''}>
       <summary>

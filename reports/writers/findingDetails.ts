@@ -2,6 +2,7 @@
 import type { RootCause } from '../diagnosis/diagnose';
 import { upstreamDetails } from '../diagnosis/upstream';
 import { findingDetails } from '../diagnosis/findingText';
+import { pastable } from '../invocation';
 import { html, type Markup } from './markup';
 
 /** Text with a button that copies it (`page/copy.js`). */
@@ -33,7 +34,9 @@ export function findingMarkup(cause: RootCause, counterexampleRows?: Markup): Ma
   );
   const yaml = copyable(`${knownYaml.join('\n')}\n`, 'the lines for known.yaml');
   const nextSteps = [
-    ...(again === undefined ? [] : [detailRow('reproduce', copyable(again, 'the command'))]),
+    ...(again === undefined
+      ? []
+      : [detailRow('reproduce', copyable(pastable(again), 'the command'))]),
     ...(knownYaml.length === 0 ? [] : [detailRow('known.yaml', yaml)]),
   ];
   return html`<dl class="diagnosis">${details} ${counterexampleRows} ${nextSteps}</dl>`;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
-import { comparisonLines } from '../checkResults';
+import { comparisonLines, withSteps } from '../checkResults';
 import { diagnose } from '../diagnosis/diagnose';
 import { causeTitle } from '../diagnosis/findingText';
 import { mergeRuns } from '../mergeRuns';
@@ -164,7 +164,7 @@ describe('a counterexample in the HTML report', () => {
 
   it('highlights the last request of a search that sent other revisions', () => {
     const details = { observed: '', actual: 'a', expected: 'b', step: { text: 'compact 2' } };
-    const lines = ['m1: put', 'm1: compact 902', ...comparisonLines('a', 'b')];
+    const lines = ['m1: put', 'm1: compact 902', ...withSteps(comparisonLines('a', 'b')).lines];
     expect(highlighted(failure('x', 'api', details, { lines }))).toEqual(['m1: compact 902']);
   });
 
@@ -193,7 +193,14 @@ describe('a counterexample in the HTML report', () => {
   });
 
   it('replaces an observation that only repeats it, but not one that says more', () => {
-    expect(markupOf(runWith(requestFailure)).split('one key')).toHaveLength(2);
+    const steps = withSteps([
+      { text: 'first', role: 'offending' },
+      'get "a"',
+      ...comparisonLines('no keys', 'one key'),
+    ]);
+    const current = { ...requestFailure, counterexample: { title: '', ...steps } };
+    expect(highlighted(current)).toEqual(['first']);
+    expect(markupOf(runWith(current)).split('one key')).toHaveLength(2);
     const observed = `${requestFailure.reason}. Every member lacked it`;
     const finding = { ...requestFailure.finding!, observed };
     expect(markupOf(runWith({ ...requestFailure, finding }))).toContain('Every member lacked it');

@@ -11,8 +11,10 @@ import {
   reportTitle,
   verdictSummary,
   upgradeLines,
+  type Detail,
 } from '../diagnosis/findingText';
 import { targetText } from '../checkNames';
+import { pastable } from '../invocation';
 import {
   evidencePhrases,
   formatSeconds,
@@ -39,7 +41,7 @@ const REASON_LENGTH_MAX = 1_000;
 const PARTS_MAX = 40;
 
 /** A code block whose fence is longer than any run of back-ticks in it. */
-function codeBlock(lines: readonly string[]): string {
+export function codeBlock(lines: readonly string[]): string {
   const text = lines
     .flatMap((line) => line.split(/\r?\n/))
     .map(escapeTerminal)
@@ -76,21 +78,22 @@ function checkRow(property: PropertyResult): Piece {
   };
 }
 
+export function detailLine({ upstream }: RootCause, [label, text]: Detail): string {
+  return label === 'upstream' && upstream !== undefined
+    ? `- **${label}**: [${upstream.id}](${upstream.url}), ${upstreamDetails(upstream)}`
+    : `- **${label}**: ${escapeMarkdown(truncate(text, REASON_LENGTH_MAX))}`;
+}
+
 /** Renders the details of a finding as a list, and the next steps as code blocks. */
 export function causeMarkdown(
   cause: RootCause,
   example: readonly string[] = [],
 ): readonly string[] {
-  const { again, knownYaml, upstream } = cause;
-  const detailLines = findingDetails(cause).map(([label, text]) =>
-    label === 'upstream' && upstream !== undefined
-      ? `- **${label}**: [${upstream.id}](${upstream.url}), ${upstreamDetails(upstream)}`
-      : `- **${label}**: ${escapeMarkdown(truncate(text, REASON_LENGTH_MAX))}`,
-  );
+  const { again, knownYaml } = cause;
   return [
-    ...detailLines,
+    ...findingDetails(cause).map((detail) => detailLine(cause, detail)),
     ...example,
-    ...(again === undefined ? [] : ['', 'Reproduce:', '', codeBlock([again])]),
+    ...(again === undefined ? [] : ['', 'Reproduce:', '', codeBlock([pastable(again)])]),
     ...(knownYaml.length === 0 ? [] : ['', 'For `known.yaml`:', '', codeBlock(knownYaml)]),
   ];
 }
@@ -100,7 +103,9 @@ function causeSection(cause: RootCause, i: number): Piece {
   const example = [
     ...(lines.length === 0 ? [] : ['', codeBlock(firstLines(lines))]),
     ...(page === undefined ? [] : ['', `Linearization timeline: [${page}](${page})`]),
-    ...(replay === undefined ? [] : ['', 'Replay the recording:', '', codeBlock([replay])]),
+    ...(replay === undefined
+      ? []
+      : ['', 'Replay the recording:', '', codeBlock([pastable(replay)])]),
   ];
   const label = cause.known === undefined ? cause.harm : 'known';
   const escaped = escapeHtml(withoutMentions(causeTitle(cause)));
@@ -185,7 +190,7 @@ export function writeMarkdown(report: RunReport): string {
     '',
     '## Reproduce',
     '',
-    codeBlock(firstLines(report.command.split('\n'))),
+    codeBlock(firstLines(pastable(report.command).split('\n'))),
     '',
     ...Object.entries(report.environment).map(
       ([name, value]) => `- ${escapeMarkdown(name)}: ${escapeMarkdown(value)}`,

@@ -7,7 +7,8 @@
 import type { Finding } from '../../models/check';
 import type { History } from '../../src/history';
 import type { RootCause } from '../diagnosis/diagnose';
-import type { NamedHistory, PropertyResult } from '../runReport';
+import { legacySteps } from '../legacy/steps';
+import type { CounterexampleStep, NamedHistory, PropertyResult } from '../runReport';
 
 /** A part of one history's timeline. `page/page.js` zooms to it. */
 export interface TimelinePlace {
@@ -25,6 +26,7 @@ export interface ShownCheck {
   readonly finding: Finding | undefined;
   /** The history that the counterexample refers to, if the run has it. */
   readonly history: History | undefined;
+  readonly steps: readonly CounterexampleStep[];
   /** One entry per contradiction, or else one for the whole counterexample. */
   readonly places: readonly (TimelinePlace | undefined)[];
 }
@@ -74,7 +76,9 @@ export function shownCheck(
     ({ name }) => name === property.counterexample?.history,
   );
   const places = named === undefined ? [] : placesOf(property, finding, named);
-  return { property, finding, history: named?.history, places };
+  const { counterexample = { title: '', lines: [] } } = property;
+  const steps = counterexample.steps ?? legacySteps(counterexample, finding, named?.history);
+  return { property, finding, history: named?.history, steps, places };
 }
 
 /** Returns the histories that have something to draw. One whose file is unreadable has nothing. */

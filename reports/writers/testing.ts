@@ -1,7 +1,7 @@
 /** Runs for the tests of the HTML report, with one finding for each form of counterexample. */
 import { findingOf, type Category, type FindingDetails } from '../../models/check';
 import type { FaultRecord, Operation } from '../../src/history';
-import { comparisonLines, failed, OFFENDING_MARK } from '../checkResults';
+import { comparisonLines, failed, OFFENDING_MARK, withSteps } from '../checkResults';
 import type { Counterexample, NamedHistory, PropertyResult, RunReport } from '../runReport';
 import { sampleReport } from '../testing';
 
@@ -37,7 +37,11 @@ export function failure(
 ): PropertyResult {
   const finding = findingOf({ kind: id, category, failureTitle: `Defect of ${id}` }, details);
   const example = counterexample && { title: details.observed, ...counterexample };
-  return failed({ id, title: `Check ${id}` }, {}, finding, example);
+  // Without steps of its own, the counterexample is as an older version stored it.
+  return {
+    ...failed({ id, title: `Check ${id}` }, {}, finding),
+    ...(example && { counterexample: example }),
+  };
 }
 
 /** A failure of a request search: its lines have no times. */
@@ -54,7 +58,7 @@ export const requestFailure: PropertyResult = failure(
     lines: [
       'm1: put "a" -> ok',
       'm1: get "a" -> no keys',
-      ...comparisonLines('no keys', 'one key'),
+      ...withSteps(comparisonLines('no keys', 'one key')).lines,
     ],
   },
 );

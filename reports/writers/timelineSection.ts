@@ -46,6 +46,7 @@ export function timelineData(report: RunReport, checks: readonly ShownCheck[]): 
     return {
       name,
       seconds,
+      hasNoOperations: history.operations.length === 0,
       badIds: ownPlaces.flatMap(({ ids, offendingId }) => [
         ...new Set([...ids, offendingId ?? []].flat()),
       ]),

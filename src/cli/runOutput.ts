@@ -139,7 +139,7 @@ export function renderText(report: RunReport, directory: string, hasRows: boolea
     ? `${renderRows(report, screen)}\n${renderDiagnosis(report, { ...screen, isFull: true })}`
     : renderDiagnosis(report, {
         ...screen,
-        rowsCommand: `crucible report ${shellWord(path)} --rows`,
+        rowsCommand: `npx crucible report ${shellWord(path)} --rows`,
       });
   return `${text}report: ${join(path, 'index.html')}\n`;
 }

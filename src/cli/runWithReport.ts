@@ -9,6 +9,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
+import { withScriptRuns } from '../../chaos/reproduce/runScripts';
 import { commandLineOf, withOptions, writeReports } from '../../reports';
 import type { CliInvocation, RunReport, TargetReport } from '../../reports';
 import { notifyRunFinished, type NotifyOptions } from './notify';
@@ -32,6 +33,9 @@ export interface ReportedRunPlan {
   readonly known?: KnownFile | undefined;
   /** Aborted if the run is interrupted. */
   readonly signal?: AbortSignal;
+  /** The time in which the run must end, with the scripts of its findings. Default none. */
+  readonly deadlineSeconds?: number | undefined;
+  readonly progress?: { update(text: string): void };
   /** Replaces `writeReports` in tests. */
   readonly write?: typeof writeReports;
 }
@@ -137,6 +141,12 @@ export async function runWithReport(
   try {
     const result = await run(directory, { title: plan.title, command, onTarget });
     report = markKnown({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
+    const spentSeconds = (performance.now() - startedMs) / 1_000;
+    report = await withScriptRuns(report, {
+      signal: plan.signal,
+      deadlineSeconds: (plan.deadlineSeconds ?? Infinity) - spentSeconds,
+      onProgress: (text) => plan.progress?.update(`bug reports: ${text}`),
+    });
   } catch (error) {
     report = incompleteReport(plan, command, (error as Error).message);
     if (!isDiskFull(error)) failure = error as Error;

@@ -22,6 +22,7 @@ import {
 import { failure, RESPONSE_BYTES_MAX, type Ok, type RequestOutcome } from './outcome';
 import { tlsCredentials, type TlsOptions } from './tlsCredentials';
 import { fromInt64 } from './wire';
+import { tapStream, type TappedCall, type WireTap } from './wireTap';
 
 export interface ConnectionOptions {
   /** `host:port`, `http://host:port` or `https://host:port`. */
@@ -32,6 +33,8 @@ export interface ConnectionOptions {
   readonly timeoutsBeforeReconnect?: number;
   /** Maximum response size. Default 64 MiB. */
   readonly responseBytesMax?: number;
+  /** Sees the messages of every call. Default none. */
+  readonly tap?: WireTap;
 }
 
 /** A gRPC method definition from the generated code. */
@@ -87,6 +90,8 @@ export class Connection {
     const bytes = method.requestSerialize(request);
     const client = this.client;
     const tracker = sendTracker(settings.metadata);
+    const tapped = this.tap(method.path, settings);
+    tapped?.onRequest(request);
     return new Promise((resolve) => {
       withoutStackTraces(() =>
         client.makeUnaryRequest(
@@ -99,13 +104,17 @@ export class Connection {
           (error, response) => {
             if (error === null && response !== undefined) {
               this.timeoutStreak = 0;
+              tapped?.onResponse(response);
+              tapped?.onEnd(undefined, true);
               resolve(ok(response));
               return;
             }
             const code = error?.code ?? Status.UNKNOWN;
             this.countTimeouts(code, client);
             const text = error?.details ?? 'the call ended without a response or an error';
-            resolve(failure(code, text, tracker.sent(), this.responseBytesMax));
+            const outcome = failure(code, text, tracker.sent(), this.responseBytesMax);
+            tapped?.onEnd(outcome, tracker.sent());
+            resolve(outcome);
           },
         ),
       );
@@ -126,6 +135,8 @@ export class Connection {
       new Metadata(),
       tracker.options(settings.timeoutMs),
     );
+    const tapped = this.tap(method.path, settings);
+    if (tapped !== undefined) tapStream(stream, tapped, tracker.sent);
     return { stream, sent: tracker.sent };
   }
 
@@ -140,6 +151,11 @@ export class Connection {
   close(): void {
     this.isClosed = true;
     this.client.close();
+  }
+
+  private tap(path: string, { metadata }: StreamSettings): TappedCall | undefined {
+    const token = metadata.get('token')[0]?.toString();
+    return this.options.tap?.({ endpoint: this.endpoint, path, token });
   }
 
   private connect(): Client {

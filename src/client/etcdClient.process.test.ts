@@ -256,6 +256,7 @@ withEtcd(`a client of etcd ${version ?? ''}`.trim(), () => {
       type: 'fail',
       code: 'outOfRange',
       error: 'etcdserver: mvcc: required revision is a future revision',
+      reason: 'futureRevision',
     });
     expect(await client.put({ key: '', value: '' })).toMatchObject({ code: 'invalidArgument' });
     expect(await client.put({ key: 'a', value: '', lease: '77' })).toMatchObject({

@@ -389,5 +389,10 @@ function loginTargetOf(connection: Connection): LoginTarget {
 }
 
 function blockedByGate(reason: string): Failure {
-  return { type: 'fail', code: 'permissionDenied', error: `${BLOCKED_PREFIX}: ${reason}` };
+  return {
+    type: 'fail',
+    code: 'permissionDenied',
+    error: `${BLOCKED_PREFIX}: ${reason}`,
+    reason: 'blocked',
+  };
 }

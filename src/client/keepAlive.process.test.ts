@@ -87,6 +87,7 @@ withProgram(describe, 'etcd', ['--version'])("behind etcd's gRPC proxy", () => {
       type: 'fail',
       code: 'notFound',
       error: 'etcdserver: requested lease not found',
+      reason: 'leaseNotFound',
     });
   });
 });

@@ -6,6 +6,8 @@ import type { TlsOptions } from './tlsCredentials';
 const TIMEOUT_MS_DEFAULT = 2_000;
 const BODY_BYTES_MAX = 16 * 2 ** 20;
 
+export class MetricsTimeout extends Error {}
+
 export interface MetricsText {
   readonly text: string;
   /** The server's time in seconds since 1970; undefined if it sent no `Date` header. */
@@ -45,7 +47,7 @@ export function fetchMetrics(
       });
       response.on('error', reject);
     });
-    request.on('timeout', () => request.destroy(new Error('the request timed out')));
+    request.on('timeout', () => request.destroy(new MetricsTimeout('the request timed out')));
     request.on('error', reject);
   });
 }

@@ -9,6 +9,7 @@
 import { status as Status } from '@grpc/grpc-js';
 import type { RecordedCompletion } from '../history';
 import { etcdErrors, type FailureCode } from './etcdErrors';
+import { reasonIn, type FailureReason } from './failureReason';
 
 export interface Ok<T> {
   readonly type: 'ok';
@@ -28,6 +29,8 @@ export interface Failure {
   readonly code: FailureCode;
   /** The gRPC status message. */
   readonly error: string;
+  /** What the message says, if it is one that tests react to. */
+  readonly reason?: FailureReason;
 }
 
 export type RequestOutcome<T> = Ok<T> | Failure;
@@ -109,6 +112,7 @@ export function failure(
     type: !sent || isRejection ? 'fail' : 'info',
     code: etcdError !== undefined && code === Status.UNKNOWN ? etcdError.code : failureCode(code),
     error,
+    ...reasonIn(error),
   };
 }
 

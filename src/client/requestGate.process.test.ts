@@ -57,7 +57,12 @@ describe('a client with a RequestGate (request filter and rate limit)', () => {
   });
 
   it('reports a blocked request as a definite failure', async () => {
-    const blocked = { type: 'fail', code: 'permissionDenied', error: 'not sent: closed' };
+    const blocked = {
+      type: 'fail',
+      code: 'permissionDenied',
+      error: 'not sent: closed',
+      reason: 'blocked',
+    };
     expect(await client.compact({ revision: 1 })).toEqual(blocked);
     expect(await client.leaseKeepAlive('7')).toEqual(blocked);
     expect(gate.turns).toBe(0);
@@ -68,6 +73,6 @@ describe('a client with a RequestGate (request filter and rate limit)', () => {
       const stream = client.watch({ onResponse: () => undefined, onEnd: resolve });
       stream.create({ key: 'a' });
     });
-    expect(end).toEqual({ code: 'permissionDenied', error: 'not sent: closed' });
+    expect(end).toEqual({ code: 'permissionDenied', error: 'not sent: closed', reason: 'blocked' });
   });
 });

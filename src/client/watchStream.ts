@@ -13,6 +13,7 @@ import {
 import type { WatchRequest as RecordedWatchRequest } from '../history';
 import { ok } from './connection';
 import type { FailureCode } from './etcdErrors';
+import { reasonIn, type FailureReason } from './failureReason';
 import { toBuffer } from './keys';
 import type { OnCompleted, OperationRequest } from './observers';
 import { failureCode, type RequestOutcome } from './outcome';
@@ -31,6 +32,7 @@ export interface WatchInit extends RecordedWatchRequest {
 export interface WatchEnd {
   readonly code: FailureCode | 'ok';
   readonly error: string;
+  readonly reason?: FailureReason;
 }
 
 export interface WatchHandlers {
@@ -95,7 +97,7 @@ export class WatchStream {
       handlers.onResponse(response);
     });
     stream.on('error', (error: ServiceError) => {
-      end({ code: failureCode(error.code), error: error.details });
+      end({ code: failureCode(error.code), error: error.details, ...reasonIn(error.details) });
     });
     stream.on('end', () => end({ code: 'ok', error: 'ended by the server' }));
   }
@@ -128,7 +130,11 @@ export class WatchStream {
       return;
     }
     this.stream.cancel();
-    this.end({ code: 'permissionDenied', error: `${BLOCKED_PREFIX}: ${admission.refusal}` });
+    this.end({
+      code: 'permissionDenied',
+      error: `${BLOCKED_PREFIX}: ${admission.refusal}`,
+      reason: 'blocked',
+    });
   }
 
   /** Stops reading, like a slow client. The server sees backpressure once the buffers fill. */

@@ -75,6 +75,10 @@ async function tryOutage(stage: Stage, outage: Outage): Promise<Mismatch | undef
   await stage.untilHealed();
   await untilServes(stage, 0);
   await writer.write(key, 'after');
+  const noLeaderCount = (): number =>
+    streams.flatMap(({ messages }) => messages).filter(({ reason }) => reason === 'noLeader')
+      .length;
+  const noLeaderBefore = noLeaderCount();
   for (const stream of streams) {
     if (hasEnded(stream)) watches.ignore(stream);
     else await watches.open(stream, request, 'a new watch on a stream from before the outage');
@@ -85,7 +89,7 @@ async function tryOutage(stage: Stage, outage: Outage): Promise<Mismatch | undef
   await writer.write(key);
   const mismatch = await watches.check(writer.changes);
   // On a busy machine, the member can lose its leader once more.
-  const lostLeader = mismatch?.actual.includes('no leader') === true;
+  const lostLeader = noLeaderCount() > noLeaderBefore;
   if (lostLeader || streams.filter(hasEnded).length > endedBefore) {
     throw new Undecided('a watch stream ended after the outage');
   }

@@ -170,7 +170,10 @@ function checkRun(
         : check,
     ),
     checkHealed(stage.faults, healLimitMs, history),
-    ...checkAlive(unexpectedExits, memberCount, recordings.clock() / 1e9, kind !== 'endpoints'),
+    ...checkAlive(unexpectedExits, memberCount, recordings.clock() / 1e9, {
+      ownsMembers: kind !== 'endpoints',
+      hasFaults: stage.faults.counts.size > 0,
+    }),
     checkExercised({
       operations,
       faults: stage.faults.count,

@@ -14,7 +14,6 @@ const everyKey = { key: PREFIX, end: prefixEnd(PREFIX) };
 const CHANGE_COUNT = 100;
 const PAGE_SIZE = 2;
 const names = ['a', 'b', 'c', 'recreated', 'removed', 'updated', 'z'];
-const COMPACTED = /required revision has been compacted/;
 /** Time in which a surplus event would arrive after the expected ones. */
 const SILENCE_MS = 300;
 
@@ -48,7 +47,7 @@ async function checkOldValues(stage: Stage, revision: number): Promise<TestVerdi
   for (const name of names) {
     const read = stage.client.range({ key: PREFIX + name, revision });
     const step = await read;
-    if (step.type !== 'ok' && COMPACTED.test(step.error)) continue;
+    if (step.type !== 'ok' && step.reason === 'compacted') continue;
     const value = (await stage.done(read)).value.kvs[0]?.value;
     if (value === 'first') continue;
     const expected = '"first", or the error that the revision is compacted';
@@ -63,7 +62,7 @@ const pagesOfABusyKey: Situation = {
   promise: `A paginated list is complete even if a key changes ${CHANGE_COUNT} times between pages`,
   failureTitle: 'A read at an earlier revision was wrong after one key had changed many times',
   category: 'reads',
-  effect: 'Kubernetes treats an object that is missing from a list as deleted.',
+  effect: 'A client treats a key that is missing from a list as deleted.',
   run: async (stage) => {
     const { client } = stage;
     const writer = new ObjectWriter(stage);
@@ -76,7 +75,7 @@ const pagesOfABusyKey: Situation = {
       const key = `${listed.at(-1)!.key}\0`;
       const read = client.range({ ...everyKey, key, limit: PAGE_SIZE, revision });
       const outcome = await read;
-      if (outcome.type !== 'ok' && COMPACTED.test(outcome.error)) {
+      if (outcome.type !== 'ok' && outcome.reason === 'compacted') {
         return pass({ changes: writer.changes.length, compacted: 1 });
       }
       page = await stage.done(read);
@@ -106,7 +105,7 @@ async function checkResumedWatch(
   const describe = (event: Omit<Change, 'key'> | undefined): string =>
     event === undefined ? 'no event' : `${event.text} at revision ${event.revision}`;
   const events = listener.of('event');
-  const isCompacted = listener.of('canceled').some(({ text }) => text.includes('compacted'));
+  const isCompacted = listener.of('canceled').some(({ reason }) => reason === 'compacted');
   const count = isCompacted ? events.length : Math.max(events.length, changes.length);
   for (let i = 0; i < count; i += 1) {
     if (describe(events[i]) === describe(changes[i])) continue;

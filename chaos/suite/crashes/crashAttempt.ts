@@ -141,7 +141,9 @@ async function injectInto(
   const name = stage.names[victim]!;
   const delayMs = random.pick(delaysMs);
   const onHit = ({ call, file }: FileCall): void =>
-    stage.note(`${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`);
+    stage.noteFault(
+      `${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`,
+    );
   const trap = matches && new FileCallTrap(cluster, name, { fault, matches, delayMs, onHit });
   let endMs = Infinity;
   const working = work().finally(() => (endMs = performance.now() + LINGER_MS));

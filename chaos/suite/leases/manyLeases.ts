@@ -197,7 +197,7 @@ async function revokeSome(stage: Stage, granted: readonly Lease[]): Promise<void
     await stage.until(`lease ${lease.id} to be revoked`, async () => {
       const outcome = await client.leaseRevoke(lease.id, { endpoint: turn++ % stage.names.length });
       // The lease may have expired, or been revoked by an attempt whose response was lost.
-      return outcome.type === 'ok' || outcome.error.includes('lease not found');
+      return outcome.type === 'ok' || outcome.reason === 'leaseNotFound';
     });
   }
 }

@@ -170,7 +170,10 @@ const partitionedRenewals: Situation = {
     if (renewed.type !== 'ok') return noVerdict(`no TTL from ${names[leader]}: ${renewed.error}`);
     if (renewed.value.ttlSeconds <= 0) return pass({ renewals: 2 });
     const actual = `renewed for ${renewed.value.ttlSeconds} s`;
-    return violation(actual, 'no such lease, or no response', { step: renewed });
+    return violation(actual, 'no such lease, or no response', {
+      step: renewed,
+      traits: ['renewed'],
+    });
   },
 };
 

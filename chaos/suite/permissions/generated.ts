@@ -83,13 +83,16 @@ async function searchOn(
     verdict: 'fail',
     actual,
     expected,
-    findings: [{ finding, lines: storyOf(defect) }],
+    findings: [{ finding, lines: storyOf(defect), script: defect.script }],
   });
   const { name, trigger, isSentByKubernetes } = situation;
   if (crash !== undefined) return failure(findingOfDefect(defect));
   const isOwnKind = kind === kinds.unauthorized;
   const finding = findingOf(isOwnKind ? checkOf(situation) : kind, {
     ...detailsOf(defect),
+    // Shrinking is the control: a plan that fails without a fault must not be blamed on one.
+    ...(trigger === 'fault' &&
+      detailsOf(defect).trigger !== 'fault' && { title: kind.failureTitle }),
     // Any example shows the situation's one defect, so two runs must not differ in their traits.
     traits: [],
     signature: isOwnKind ? name : `${name}:${kind.kind}`,

@@ -94,7 +94,7 @@ async function runOwnPermissions(stage: Stage): Promise<TestVerdict> {
   await session.remove('v/2');
   const outcome = await response;
   if (outcome.type === 'ok') return pass({ locks: users.length + 1 });
-  const isDenied = outcome.error.includes('permission denied');
+  const isDenied = outcome.reason === 'denied';
   return isDenied
     ? violation(`rejected (${outcome.error})`, 'the lock', { step: outcome })
     : noVerdict(outcome.error);

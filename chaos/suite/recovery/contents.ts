@@ -19,7 +19,14 @@ export interface Access {
 }
 
 export type Aspect = 'members' | 'data' | 'history' | 'leases' | 'users' | 'alarms';
-export type Contents = Readonly<Record<Aspect, { readonly text: string; readonly step: StepMark }>>;
+export type Contents = Readonly<Record<Aspect, Reading>>;
+
+interface Reading {
+  readonly text: string;
+  /** The keys or alarms that the text lists. */
+  readonly items?: readonly string[];
+  readonly step: StepMark;
+}
 
 export const LEASE = '7001';
 export const LEASED_KEY = 'data/leased';
@@ -91,12 +98,12 @@ async function readKeys(stage: Stage, access: Access, revision: number) {
   const send = () => stage.client.range({ ...everyKey, revision }, access);
   const step = await servedOrRejected(stage, send, /required revision/);
   if (step.type !== 'ok')
-    return { text: step.error.includes(COMPACTED) ? COMPACTED : step.error, step };
+    return { text: step.reason === 'compacted' ? COMPACTED : step.error, step };
   const texts = step.value.kvs.map(
     ({ key, value, create, mod, version, lease }) =>
       `${key}=${value} (revisions ${create}..${mod}, version ${version}, lease ${lease ?? 0})`,
   );
-  return { text: listed(texts), step };
+  return { text: listed(texts), items: texts, step };
 }
 
 async function readLeases(stage: Stage, access: Access) {
@@ -152,12 +159,13 @@ export async function readContents(
     return `${name ?? peerURLs.join(' ')}${isLearner ? ' (learner)' : ''}`;
   });
   const alarms = await alarmCall(stage, access, AlarmAction.GET);
+  const raised = alarms.value.alarms.map(describeAlarm);
   return {
     members: { text: listed(roles), step: members },
     data,
     history: { text: `${older.text}, then ${oldest.text}`, step: oldest.step },
     leases: await readLeases(stage, access),
     users: await readUsers(stage, access),
-    alarms: { text: listed(alarms.value.alarms.map(describeAlarm)), step: alarms },
+    alarms: { text: listed(raised), items: raised, step: alarms },
   };
 }

@@ -109,7 +109,7 @@ export class RecoveredCluster {
         this.report('revision', { actual: `revision ${step.revision} ${when}`, expected, step });
       }
       const contents = await readContents(stage, access, recovery.compacted);
-      this.alarms ??= this.remainingAlarms(contents.alarms.text);
+      this.alarms ??= this.remainingAlarms(contents.alarms.items);
       const changed = {
         members: listed(this.members),
         alarms: this.alarms,
@@ -127,9 +127,9 @@ export class RecoveredCluster {
     return access;
   }
 
-  private remainingAlarms(actual: string): string {
+  private remainingAlarms(actual: readonly string[] = []): string {
     const { before, ownAlarm } = this.recovery;
-    const old = before.alarms.text.split(', ');
+    const old = before.alarms.items ?? [];
     return listed(old.filter((alarm) => alarm === ownAlarm || actual.includes(alarm)));
   }
 

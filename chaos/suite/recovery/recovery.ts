@@ -85,7 +85,7 @@ async function check(stage: Stage, recovery: Recovery): Promise<TestVerdict> {
     // A defect that was found often keeps the later steps from completing.
     if (recovered.failures.size === 0 || stage.signal.aborted) throw error;
   });
-  const keys = recovery.before.data.text.split('=').length - 1;
+  const keys = recovery.before.data.items?.length ?? 0;
   return verdictOfCases([...recovered.failures.values()], {
     keys,
     comparisons: recovered.comparisons,
@@ -164,7 +164,9 @@ const forcedLearner: Situation = {
     }
     const { line, reason } = panicOf(endOfLog(cluster.log(name)!));
     if (line === undefined) return pass({ rejections: 1 });
-    return violation(reason ?? line, 'a cluster of one member, or an error message');
+    return violation(reason ?? line, 'a cluster of one member, or an error message', {
+      logText: reason ?? line,
+    });
   },
 };
 

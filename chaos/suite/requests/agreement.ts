@@ -37,6 +37,7 @@ export async function runAgreement(
     lines.push(
       `${lines.pop()} -> ${outcome.type === 'ok' ? 'done' : `rejected (${outcome.error})`}`,
     );
+    const sinceMs = performance.now();
     const views = await readAllMembers(store, sandbox, { lines, sentSteps: sent });
     const [first, ...others] = views;
     if (others.every(({ text }) => text === first!.text)) {
@@ -53,6 +54,7 @@ export async function runAgreement(
       actual,
       sent,
       wrong: 'agreement',
+      offence: { sinceMs },
       shows: (await hasConverged(store, sandbox)) ? 'stale' : 'diverged',
       member: members[member],
       isRejected: outcome.type === 'fail',

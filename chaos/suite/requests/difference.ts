@@ -1,5 +1,7 @@
 /** The result of one request sequence: the first wrong response, and how much was checked. */
 import type { Crash, findingKinds } from '../../../models';
+import type { Script } from '../../../reports/runReport';
+import type { Offence } from '../../reproduce/steps';
 import type { SequenceStep } from './steps';
 
 /** A response that differs from etcd's. */
@@ -18,6 +20,8 @@ export interface ResponseDiff {
   readonly member?: string | undefined;
   /** Whether the store rejected the last request. */
   readonly isRejected?: boolean;
+  /** When the requests with the wrong responses were made. */
+  readonly offence?: Offence;
 }
 
 /** Counts of the keys verified by plain reads, after compactions and after restarts. */
@@ -52,6 +56,9 @@ export function comparisonNameOf(sent: readonly SequenceStep[], wrong: string): 
 /** A wrong response, crash or hang in one sequence. */
 export interface SequenceFailure extends ResponseDiff {
   readonly crash?: Crash;
+  readonly script?: Script;
+  /** The file from which `explore` repeats the sequence, once that has been written. */
+  planFile?: string;
 }
 
 export function isOutage({ crash, shows }: SequenceFailure): boolean {

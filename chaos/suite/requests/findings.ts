@@ -33,9 +33,16 @@ const inspections: ReadonlySet<string> = new Set([
 
 /** Text added to a finding of these kinds: the evidence that follow-up requests gave. */
 const evidenceTexts: Partial<Record<keyof typeof findingKinds, string>> = {
-  lost: '. Every member still lacked this data after applying a later write',
-  compactionIgnored: '. After a further compaction, the store still served an overwritten value',
+  lost: 'Every member still lacked this data after applying a later write',
+  compactionIgnored: 'After a further compaction, the store still served an overwritten value',
 };
+
+/** A longer sequence has not been shrunk, so its features say nothing about the defect. */
+const SHRUNK_STEPS_MAX = 12;
+
+export function furtherEvidence({ shows }: SequenceFailure): readonly string[] {
+  return [(shows && evidenceTexts[shows]) ?? []].flat();
+}
 
 export function sequenceFinding(failure: SequenceFailure): Finding {
   const details = detailsOf(failure);
@@ -46,12 +53,12 @@ export function sequenceFinding(failure: SequenceFailure): Finding {
   const names = needs.map((feature) => feature.replaceAll(/\W+/g, '-'));
   // All API findings get the same prefix: one mishandled option can show as any kind of them.
   const prefix = kind.category === 'api' ? responsesCheck.kind : kind.kind;
-  const evidence = (shows && evidenceTexts[shows]) ?? '';
+  const comparison = `${details.step?.text}: ${actual}; expected: ${expected}`;
   return findingOf(kind, {
     ...details,
     signature: needs.length === 0 ? kind.kind : `${prefix}:${names.join('+')}`,
     title: needs.length === 0 ? kind.failureTitle : `${kind.failureTitle} (${needs.join(', ')})`,
-    observed: `${details.step?.text}: ${actual}; expected: ${expected}${evidence}`,
+    observed: [comparison, ...furtherEvidence(failure)].join('. '),
   });
 }
 
@@ -79,6 +86,8 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
     expected,
     traits: [...traits, ...(isRejected ? ['rejected'] : [])],
     trigger: triggerOf(sent),
+    ...(failure.planFile !== undefined && { planFile: failure.planFile }),
+    counts: { steps: sent.length },
     ...(last && { step: { text: describeStep(last), ...(member !== undefined && { member }) } }),
     ...(isRestarted && { fault: { name: 'a restart of all members', isActive: false } }),
     ...(isSentByKubernetes !== undefined && { isSentByKubernetes }),
@@ -107,7 +116,8 @@ function triggersOf({ sent, wrong, shows, isRejected }: SequenceFailure): readon
   const stepFeatures = featuresOf(sent);
   // If the failing request uses unusual features, blame those and ignore earlier requests.
   const isUnusual = stepFeatures.at(-1)!.some((feature) => !inspections.has(feature));
-  const features = [...new Set(isUnusual ? stepFeatures.at(-1) : stepFeatures.flat())].sort();
+  const isLastOnly = isUnusual || sent.length > SHRUNK_STEPS_MAX;
+  const features = [...new Set(isLastOnly ? stepFeatures.at(-1) : stepFeatures.flat())].sort();
   if (shows !== undefined) return features.filter((feature) => feature !== 'watch');
   if (features.length > 0) return features;
   if (wrong.startsWith('served')) return [nameOf(last), ...rejectionOf(sent)];

@@ -4,6 +4,7 @@
  * fail in an empty store, the full sequence is shrunk again, with a new store per attempt.
  */
 import { describeCrash } from '../../checks/crash';
+import { offenceOfCrash, scriptOf } from '../../reproduce/script';
 import { isOutage, type SequenceFailure } from './difference';
 import { DisposableStore } from './disposableStore';
 import { featuresOf, triggerOfStep } from './features';
@@ -72,7 +73,9 @@ export async function shrinkAndReproduce(
     if (signal.aborted) return undefined;
     await store.renew();
     store.uncheckedRequests = first.crash === undefined ? Infinity : steps.length - SUSPECTS_MAX;
-    return trials.trouble(steps, runner, prefix);
+    const failure = await trials.trouble(steps, runner, prefix);
+    const offence = failure?.crash ? offenceOfCrash(failure.crash) : failure?.offence;
+    return failure && { ...failure, script: scriptOf(store.cluster.transcript, offence ?? {}) };
   };
   const reproduce = async (
     steps: readonly SequenceStep[],

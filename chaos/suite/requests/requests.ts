@@ -25,6 +25,7 @@ import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
 import { leasedKeyRead, multiCallCrashes, rejectedWrites, rewrittenKeys } from './knownDefects';
 import { basicSequences, basicWrites } from './plainSteps';
+import { writePlans } from './plans';
 import { searchResults, type CheckSearch } from './results';
 import { RequestSearch, type SearchOptions, type SearchWork } from './search';
 import { runSequence } from './sequence';
@@ -156,6 +157,7 @@ class SearchRun {
       if (startedCount > 0) searched.push({ ...searched.pop()!, problem });
       searched.push(...plans.slice(startedCount).map(({ check }) => ({ check, problem })));
     }
+    await writePlans(searched, join(options.directory, 'requests'));
     return searchResults(searched, true);
   }
 

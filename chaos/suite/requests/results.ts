@@ -10,10 +10,12 @@ import {
   requireEvidence,
   type CheckResult,
   type PropertyResult,
+  offendingAt,
+  withSteps,
 } from '../../../reports';
 import { agreementCheck, noCrashCheck, responsesCheck, durabilityCheck } from './checks';
 import { keyCountNames } from './difference';
-import { sequenceFinding } from './findings';
+import { sequenceFinding, furtherEvidence } from './findings';
 import type { Discovery, RequestSearch } from './search';
 import type { SequenceRunner } from './trials';
 
@@ -130,11 +132,16 @@ function checkFor({ crash, sent }: Discovery, searchedFor: Check): Check {
 }
 
 function failure({ named, discovery, finding }: ReportedDefect, counted: Evidence): CheckResult {
-  const { lines, actual, expected, seconds } = discovery;
+  const { lines, actual, expected, seconds, script } = discovery;
   const evidence = { ...counted, seconds };
   const counterexample = {
     title: finding.title,
-    lines: [...lastLines(lines), ...comparisonLines(actual, expected)],
+    ...withSteps([
+      ...offendingAt(lines, lines.length - 1),
+      ...comparisonLines(actual, expected),
+      ...furtherEvidence(discovery),
+    ]),
+    script,
   };
   if (isProven(discovery)) return failed(named, evidence, finding, counterexample);
   const reason = `observed once, but not reproduced in an empty store: ${finding.observed}`;

@@ -42,9 +42,10 @@ function signatures(results: readonly PropertyResult[]): readonly string[] {
 const lossLines = [
   'm1: put "a" = "1" -> ok',
   'all members: killed and restarted',
-  'm1: get everything',
+  'm1: get everything  <-- offending step',
   'actual:   no keys; count 0',
   'expected: "a" = "1" (created 2, changed 2, version 1); count 1',
+  'Every member still lacked this data after applying a later write',
 ];
 
 it('RequestSearch reports a store that loses all data at a restart as one finding', async () => {
@@ -93,7 +94,7 @@ it('RequestSearch blames a crash loop on its request, even if that got a respons
   const results = await searchForLosses({ panicsAt: panicAtGrant, answersFirst: true });
   const { counterexample, finding } = results.find(({ id }) => id === 'requests-alive')!;
   expect(counterexample!.lines).toEqual([
-    expect.stringMatching(/^m1: grant lease \d+ for \d+ s$/),
+    expect.stringMatching(/^m1: grant lease \d+ for \d+ s +<-- offending step$/),
     'actual:   m1 crashed (exit code 2) and crashes again on every restart: ' +
       'panic: it broke, in main.apply',
     'expected: a response',

@@ -72,6 +72,8 @@ class SequenceRunner {
   /** Index of the member that received the most recent request. */
   private member = 0;
   private wrongResponse: OracleResponse | undefined;
+  /** When the most recent requests were sent. */
+  private sentMs = 0;
   private asked = 0;
   private keys = 0;
 
@@ -112,6 +114,7 @@ class SequenceRunner {
   private async runBatch(steps: readonly SequenceStep[]): Promise<boolean> {
     const { client, members } = this.store;
     const [first] = steps;
+    this.sentMs = performance.now();
     if (first?.f === 'restart') return this.restart();
     if (first?.f === 'watch') return this.watch(first);
     const asked = steps.map((step) => ({ step, member: this.asked++ % members.length }));
@@ -229,6 +232,7 @@ class SequenceRunner {
   }
 
   private async verifyLease(id: string): Promise<boolean> {
+    this.sentMs = performance.now();
     const exists = this.model.leases.has(id);
     const step = { f: 'leaseTimeToLive', value: { lease: id, keys: true } } as const;
     const outcome = await this.store.client.send(step, this.sandbox.optionsFor(0));
@@ -268,7 +272,7 @@ class SequenceRunner {
       this.dropLast();
       return true;
     }
-    if (!this.store.isOwn && error.includes('has been compacted')) {
+    if (!this.store.isOwn && failure.reason === 'compacted') {
       this.dropLast();
       return true;
     }
@@ -276,7 +280,7 @@ class SequenceRunner {
     const wanted = this.applyToModel(step);
     // The previous request sequence may have compacted the revision at which this one starts.
     const compactsFirstRevision = step.f === 'compact' && step.value.revision === 1;
-    const isRight = compactsFirstRevision && error.includes('has been compacted');
+    const isRight = compactsFirstRevision && failure.reason === 'compacted';
     return this.compare(step, isRight ? received : wanted, received);
   }
 
@@ -330,7 +334,8 @@ class SequenceRunner {
     const wrong = isOldest ? `${field} at the beginning` : field;
     const { lines, steps: asked } = this;
     const member = this.store.members[this.member];
-    this.difference = { lines, expected, actual, wrong, sent: asked, member, ...details };
+    const offence = { sinceMs: this.sentMs, untilMs: performance.now() };
+    this.difference = { lines, expected, actual, wrong, sent: asked, member, offence, ...details };
     return false;
   }
 

@@ -5,11 +5,20 @@
  * Invariant: an attempt counts as evidence only if the cluster was checked after it.
  */
 import { findingKinds, type Check, type Finding } from '../../../models';
-import { failed, inconclusive, needing, passed, type CheckResult } from '../../../reports';
+import {
+  failed,
+  inconclusive,
+  needing,
+  passed,
+  type CheckResult,
+  withSteps,
+} from '../../../reports';
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import { isInternalError } from '../../../src/basics/internalError';
 import { sum } from '../../../src/basics/lists';
 import { counted } from '../../../src/basics/words';
+import type { FaultRecord } from '../../../src/history';
+import { scriptOf } from '../../reproduce/script';
 import { Unsupported, type ProvenFinding, type Stage, type TestContext } from '../../stage';
 import { isNotCapable, type Cluster } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
@@ -87,6 +96,7 @@ class Search {
   private readonly startMs = performance.now();
   private readonly findings = new Map<string, ProvenFinding & { count: number }>();
   private readonly totals = { faults: 0, operations: 0, errors: [] as string[] };
+  private readonly timeline: FaultRecord[] = [];
   private clusterCount = 1;
 
   constructor(
@@ -105,6 +115,7 @@ class Search {
       stage.notes.push(`part of the search ended early: ${(rejection.reason as Error).message}`);
     }
     stage.faults.countUnrecorded(options.faultName, totals.faults);
+    stage.attempts = this.timeline;
     return { ...totals, faultsMin: options.faultCount, findings: [...findings.values()] };
   }
 
@@ -161,10 +172,12 @@ class Search {
       if (previous !== undefined) current.note(`the cluster has passed --point ${previous}`);
       const countBefore = ledger.acknowledgedCount;
       share.attempts += 1;
+      const startTime = this.stage.recordings.clock();
       const result = await options.attempt(testbed);
       // An abort ends waits early, so a verdict that comes after it proves nothing.
       if (this.isInterrupted) return;
       onVerdict();
+      this.addToTimeline(result, current, startTime);
       previous = result.fault && result.point;
       totals.operations += ledger.acknowledgedCount - countBefore;
       if (result.fault !== undefined) for (const tally of [totals, share]) tally.faults += 1;
@@ -172,6 +185,14 @@ class Search {
       this.stage.progress(counted(totals.faults, 'fault'));
       if (result.defect) return this.record(withOrigin(result, result.defect, current, options));
     } while (!this.isOver(share) && !testbed.isWornOut);
+  }
+
+  private addToTimeline({ fault, defect }: AttemptResult, { options }: Stage, time: number): void {
+    if (fault === undefined) return;
+    const record = { fault, targets: [options.name], time: this.stage.recordings.clock() };
+    this.timeline.push({ ...record, phase: 'inject', time });
+    if (defect) this.timeline.push({ ...record, phase: 'failed', detail: defect.finding.title });
+    this.timeline.push({ ...record, phase: 'healed' });
   }
 
   private record(found: ProvenFinding): void {
@@ -203,8 +224,10 @@ function withOrigin(
     trigger: 'fault',
     attempt: { scenario, point, memberCount },
   };
-  const cluster = `${stage.options.name}, with ${counted(memberCount, 'member')}:`;
-  return { finding: located, lines: [cluster, ...stage.story(), ...lines] };
+  const size = counted(memberCount, 'member');
+  const cluster = `${stage.options.name}, with ${size}, at --point ${point}:`;
+  const script = scriptOf(stage.cluster.transcript, {});
+  return { finding: located, lines: [cluster, ...stage.trace(), ...lines], script };
 }
 
 /** Whether so many attempts ended without a check that the others are no evidence. */
@@ -227,10 +250,10 @@ export function searchResults(
     if (hasManyErrors({ errors, faults })) return [inconclusive(check, evidence, errors[0]!)];
     return [passed(needing(check, { faults: faultsMin }), evidence)];
   }
-  return findings.map(({ finding, lines, count }, i) => {
+  return findings.map(({ finding, lines, script, count }, i) => {
     const name =
       i === 0 ? check : { id: `${check.id}-${i + 1}`, title: `${check.title} (${i + 1})` };
     const tally = { ...evidence, counts: { ...evidence.counts, 'failed attempts': count } };
-    return failed(name, tally, finding, { title: finding.observed, lines });
+    return failed(name, tally, finding, { title: finding.observed, ...withSteps(lines), script });
   });
 }

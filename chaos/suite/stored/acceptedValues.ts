@@ -147,6 +147,9 @@ const extremeLeases = [
   { ID: 3n, TTL: INT64_MAX },
 ] as const;
 
+/** The control: if this lease fails too, extreme values have nothing to do with it. */
+const ordinaryLease = { ID: 7n, TTL: 600n };
+
 const leases: Situation = {
   ...singleMember,
   name: 'stored-leases',
@@ -160,7 +163,7 @@ const leases: Situation = {
   run: async (stage) => {
     const { client } = stage;
     const granted: string[] = [];
-    for (const request of extremeLeases) {
+    for (const request of [ordinaryLease, ...extremeLeases]) {
       const result = await stage.responseTo(client.call(LeaseService.leaseGrant, request));
       // A store may grant a different TTL than the requested one.
       if (result.type !== 'ok' || !(result.value.TTL >= 600n)) continue;
@@ -171,12 +174,18 @@ const leases: Situation = {
     await restart(stage);
     for (const lease of granted) {
       const key = `of ${lease}`;
+      // A store may choose its own id, which is not extreme either.
+      const details = extremeLeases.some(({ ID }) => String(ID) === lease)
+        ? { traits: ['extreme lease'] }
+        : { title: 'After a restart, a key did not last exactly as long as its lease' };
       const { value, step } = await readValue(stage, key, 0);
-      if (value !== '1') return violation(value, "1, as the key's lease is still valid", { step });
+      if (value !== '1')
+        return violation(value, "1, as the key's lease is still valid", { ...details, step });
       const revoked = await stage.responseTo(client.leaseRevoke(lease));
       if ((await valueAt(stage, key, 0)) === 'nothing') continue;
       if (revoked.type === 'info') return noVerdict(revoked.error);
       return violation(`"${key}" still exists`, 'the key is deleted with its lease', {
+        ...details,
         step: revoked,
       });
     }

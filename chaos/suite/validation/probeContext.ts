@@ -3,7 +3,6 @@
  * returns how the store differs from etcd, or undefined. A failed call ends it with that error.
  */
 import {
-  BLOCKED_PREFIX,
   prefixEnd,
   type EtcdClient,
   type Failure,
@@ -38,10 +37,12 @@ export type Probes = Readonly<Record<string, Probe | Probe['run']>>;
 export class RequestFailed extends Error {
   readonly code: WatchEnd['code'];
   readonly isRejection: boolean;
+  readonly reason: WatchEnd['reason'];
 
   constructor(failure: WatchEnd, prefix = '') {
     const text = `${failure.code}: ${failure.error}`;
     super(prefix + (isRejection(failure) ? text : `no response (${text})`));
+    this.reason = failure.reason;
     this.code = failure.code;
     this.isRejection = isRejection(failure);
   }
@@ -89,7 +90,7 @@ export class ProbeContext {
     const outcome = await pending;
     if (outcome.type === 'ok') return `succeeds; etcd rejects it (${pattern.source})`;
     if (pattern.test(outcome.error)) return undefined;
-    const wasBlocked = outcome.error.startsWith(BLOCKED_PREFIX);
+    const wasBlocked = outcome.reason === 'blocked';
     if (wasBlocked || isUnsupported(outcome) || !isRejection(outcome))
       throw new RequestFailed(outcome);
     return `rejected with "${outcome.error}"; etcd returns "${pattern.source}"`;
@@ -185,8 +186,8 @@ export async function detectWriteMode(ctx: ProbeContext): Promise<WriteMode> {
 }
 
 /** Whether the store lacks the call itself, as opposed to rejecting this request. */
-export function isUnsupported({ code, error }: Failure): boolean {
-  return code === 'unimplemented' || /(?:un|not )(?:supported|implemented)/i.test(error);
+export function isUnsupported({ code, reason }: Failure): boolean {
+  return code === 'unimplemented' || reason === 'unsupported' || reason === 'isLearner';
 }
 
 /** Returns `difference` unless the condition is true. */

@@ -1,6 +1,5 @@
 /** Probes every API call and option, one at a time and without faults, and compares with etcd. */
 import type { ApiTableRow, ApiTable } from '../../../reports';
-import { BLOCKED_PREFIX } from '../../../src/client';
 import { runTest, type ClusterTest, type Stage } from '../../stage';
 import { TargetError, unsupportedReason, type Cluster } from '../../target';
 import {
@@ -105,7 +104,7 @@ async function runProbe(
   } catch (error) {
     if (error instanceof RequestFailed && error.isRejection) {
       // Our own client blocked this request to protect a live cluster; the store never saw it.
-      return error.message.includes(BLOCKED_PREFIX)
+      return error.reason === 'blocked'
         ? { answer: 'notAsked', how: WITHHELD_REASON }
         : { answer: 'refused', how: error.message };
     }

@@ -1,6 +1,12 @@
 /** Watch streams for tests, which record each message in arrival order. */
 import type { WatchResponse } from '../../../src/api';
-import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/client';
+import {
+  FROM_KEY,
+  type WatchInit,
+  type WatchStream,
+  reasonIn,
+  type FailureReason,
+} from '../../../src/client';
 import {
   hasResponse,
   violation,
@@ -23,6 +29,10 @@ export interface WatchMessage {
   readonly revision: number;
   /** The message as text, such as `put "a" = "1"`, `delete "a"` or `canceled (REASON)`. */
   readonly text: string;
+  /** For an event: its key. */
+  readonly key?: string | undefined;
+  /** Why the watch was canceled, or the stream ended. */
+  readonly reason?: FailureReason | undefined;
   /** Set for a cancellation that is also the response to the create request. */
   readonly isRejection?: true;
   /** For an event: the key's previous value, if the store sent one. */
@@ -34,7 +44,7 @@ export interface WatchMessage {
 const WAIT_LIMIT_MS = 90_000;
 /** etcd serves watches that are behind every 100 ms, so this wait spans two such passes. */
 const SETTLE_MS = 250;
-const BARRIER_EVENT = 'put "barrier" = ""';
+const BARRIER_KEY = 'barrier';
 
 /** One stream of watches. Disposing of it closes the stream. */
 export class Listener implements Disposable {
@@ -57,8 +67,14 @@ export class Listener implements Disposable {
           if (response.events.length > 0) this.eventResponses += 1;
           for (const message of messagesIn(response)) this.messages.push(message);
         },
-        onEnd: ({ error }) =>
-          this.messages.push({ kind: 'ended', watchId: -1, revision: 0, text: `ended (${error})` }),
+        onEnd: ({ error, reason }) =>
+          this.messages.push({
+            kind: 'ended',
+            watchId: -1,
+            revision: 0,
+            text: `ended (${error})`,
+            reason,
+          }),
       },
       endpoint,
       options,
@@ -105,10 +121,10 @@ export class Listener implements Disposable {
    * come in order, so the watch is then complete up to the barrier, whose revision is returned.
    */
   async untilBarrier(watchId?: number): Promise<number> {
-    const put = this.stage.client.put({ key: 'barrier', value: '' });
+    const put = this.stage.client.put({ key: BARRIER_KEY, value: '' });
     const { revision } = await this.stage.done(put);
     const isComplete = (): boolean =>
-      this.of('event', watchId).some(({ text }) => text === BARRIER_EVENT) ||
+      this.of('event', watchId).some(({ key }) => key === BARRIER_KEY) ||
       this.of('canceled', watchId).length > 0;
     await this.untilOrIdle(isComplete);
     return revision;
@@ -149,6 +165,7 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
     kind: 'event',
     watchId,
     revision: Number(kv?.modRevision ?? 0n),
+    key: kv?.key.toString('latin1'),
     text: eventText(type, kv),
     previousValue: prevKv?.value.toString(),
     isFragment: response.fragment,
@@ -161,6 +178,7 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
       watchId,
       revision,
       text,
+      ...(response.compactRevision > 0n ? { reason: 'compacted' } : reasonIn(cancelReason)),
       ...(created && { isRejection: true }),
     });
   }
@@ -176,7 +194,7 @@ export async function eventsSince(stage: Stage, revision: number): Promise<strin
   listener.stream.create({ key: '\0', end: FROM_KEY, revision });
   await listener.untilBarrier();
   const texts = listener.messages
-    .filter(({ kind, text }) => kind !== 'created' && kind !== 'progress' && text !== BARRIER_EVENT)
+    .filter(({ kind, key }) => kind !== 'created' && kind !== 'progress' && key !== BARRIER_KEY)
     .map(({ text }) => text);
   return texts.join(', ') || 'no event';
 }

@@ -44,7 +44,7 @@ function checkWatches(listener: Listener, watches: readonly WatchSpec[]): TestVe
       const actual = `${events.length} events, none of revision ${missed}`;
       return violation(actual, `${revisions.length} events`, { step, traits: ['missed'] });
     }
-    const extra = events.find(({ text }) => key !== undefined && !text.includes(`"${key}"`));
+    const extra = events.find((event) => key !== undefined && event.key !== key);
     if (extra !== undefined) {
       const title = 'A watch received an event of another key';
       const details = { step, title, traits: ['extra'] };
@@ -90,7 +90,14 @@ const watchesOverSnapshot: Situation = {
     // etcd tracks historical and live events differently, so send some live events too.
     const livePuts = await putIdleKey(stage, 5);
     const total = 2 * (pastPuts.length + livePuts.length);
-    await listener.until(() => listener.of('event').length >= total, 5_000);
+    await listener.untilOrIdle(() => listener.of('event').length >= total);
+    // This control keeps a defect of every watch from being blamed on the snapshot.
+    const early = { start: 2, revisions: [...pastPuts, ...livePuts] };
+    const control = checkWatches(listener, [{ ...early, key: 'quiet' }, early]);
+    if (control?.verdict === 'fail') {
+      const title = 'A watch at a follower did not get each of its events once and in order';
+      return { ...control, title, traits: ['before the snapshot'] };
+    }
     await cutOff(stage, follower);
     const missed = await leaveBehind(stage, follower);
     await cluster.mendAll();

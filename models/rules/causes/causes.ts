@@ -123,7 +123,9 @@ function investigateRollbacks(
     checks.length === 0 || hasWrongHeadersThroughout(subject) ? [] : findRollbacks(subject);
   if (rollbacks.length === 0) return undefined;
   const repaired = segmentsOf(subject, rollbacks);
-  return investigator.apply({ proof: proofOfRollbacks(rollbacks), checks, repaired });
+  const isShownBy = (part: RuleInput): boolean => findRollbacks(part).length > 0;
+  const proof = proofOfRollbacks(rollbacks, subject);
+  return investigator.apply({ proof, checks, repaired, isShownBy });
 }
 
 function attribute(causes: readonly RootCause[], results: readonly RuleResult[], loss?: RootCause) {

@@ -34,6 +34,8 @@ export interface ProvenDefect {
   /** The ids of the checks that can report the defect, the most direct first. */
   readonly checks: readonly string[];
   readonly repaired: Segments;
+  /** Whether a history has the defect. Default: whether one of `checks` fails on it. */
+  readonly isShownBy?: (subject: RuleInput) => boolean;
 }
 
 export interface Investigation {
@@ -68,7 +70,8 @@ export function inEachSegment(
     const defects = segments.map(detect);
     const proof = defects.find((result) => result !== undefined)?.proof;
     const repaired = segments.map((result, i) => defects[i]?.repaired ?? result);
-    return proof === undefined ? [] : [{ proof, checks, repaired }];
+    const isShownBy = (part: RuleInput) => detect(part)?.proof.kind.kind === proof?.kind.kind;
+    return proof === undefined ? [] : [{ proof, checks, repaired, isShownBy }];
   };
 }
 

@@ -14,16 +14,21 @@ import type { ProvenDefect, Detector, Proof, Segments, Suspect } from './defect'
 import { findDoubledWrites, findRejectedWrites } from './extraWrites';
 import { wrongFields } from './fields';
 import { findDivergence } from './finalReads';
+import { findFutureReads } from './futureReads';
+import { proofOfGaps } from './gaps';
 import { findFutureHeaders, findWrongHeaders } from './headers';
 import { findIgnoredCompaction } from './ignoredCompactions';
+import { asProven } from './loss';
 import { findLostWrites } from './lostWrites';
+import { selfContained } from './selfContained';
 import { findOmissions, findStaleReads } from './staleReads';
 import { contentDetectors, deliveryDetectors, gapDetectors } from './streams';
 import { findTornTransactions } from './tornTransactions';
+import { ValueProofs } from './valueProofs';
 import { findWrongValues } from './wrongValues';
 
 /** A defect, and the failed checks that pass once it is removed from the history. */
-export interface RootCause extends Omit<ProvenDefect, 'repaired'> {
+export interface RootCause extends Pick<ProvenDefect, 'proof' | 'checks'> {
   readonly symptoms: Suspect[];
 }
 
@@ -51,6 +56,7 @@ const missingHeaders: Detector = ({ segments, failing }) =>
 
 const detectors: readonly Detector[] = [
   ...deliveryDetectors,
+  inEachSegment([...readIds, ...dataChecks], findFutureReads),
   inEachSegment(dataChecks, findDivergence),
   inEachSegment([...modelIds, 'watch-refused'], findIgnoredCompaction),
   missingHeaders,
@@ -76,7 +82,7 @@ export class Investigator {
   readonly failing = new Map<Suspect, Proof>();
 
   constructor(
-    suspects: readonly Suspect[],
+    private readonly suspects: readonly Suspect[],
     public segments: Segments,
   ) {
     for (const suspect of suspects) this.failing.set(suspect, proofOf(suspect, suspect.violation));
@@ -84,6 +90,7 @@ export class Investigator {
 
   /** Finds the root causes. In a history without revisions, each failure is its own cause. */
   run(): readonly RootCause[] {
+    const { segments } = this;
     const hasRevisions = this.segments.some(({ operations, watches = [] }) => {
       return watches.length > 0 || operations.some(({ rev }) => rev !== undefined);
     });
@@ -92,13 +99,15 @@ export class Investigator {
         for (const defect of detect(this)) this.apply(defect);
     }
     while (this.failing.size > 0) this.promoteNextSuspect();
-    return this.causes;
+    return withoutDoubtfulReads(withOneIgnoredRevision(this.causes), segments);
   }
 
   /** Removes a defect from the history. Failed checks that now pass count as its symptoms. */
-  apply({ proof, checks, repaired }: ProvenDefect): RootCause {
+  apply(defect: ProvenDefect): RootCause {
+    const { proof, checks, repaired } = defect;
     let cause = this.causes.find((other) => other.proof.kind.kind === proof.kind.kind);
-    if (cause === undefined) this.causes.push((cause = { proof, checks, symptoms: [] }));
+    if (cause === undefined)
+      this.causes.push((cause = { proof: this.checked(defect), checks, symptoms: [] }));
     this.segments = repaired;
     for (const [suspect, current] of this.failing) {
       // The check that found the defect may keep failing, if the defect occurred more than once.
@@ -110,6 +119,23 @@ export class Investigator {
       else this.failing.set(suspect, next);
     }
     return cause;
+  }
+
+  /** Checks a proof alone. That of a model needs no check, because it was minimized by checks. */
+  private checked({ proof, checks, isShownBy }: ProvenDefect): Proof {
+    const rules = this.suspects.filter((one) => !one.minimize && checks.includes(one.check.id));
+    const failsRule = (part: RuleInput): boolean => rules.some((rule) => rule.recheck([part]));
+    if (isShownBy === undefined && rules.length === 0) return proof;
+    const showsDefect = isShownBy ?? failsRule;
+    const segment = this.segments.length > 1 ? this.segments.find(showsDefect) : undefined;
+    return selfContained(proof, segment ?? this.segmentOf(proof), showsDefect);
+  }
+
+  private segmentOf(proof: Proof): RuleInput {
+    const { segments } = this;
+    return (
+      segments.find(({ operations }) => operations.includes(operationOf(proof)!)) ?? segments[0]!
+    );
   }
 
   private close(suspect: Suspect, cause: RootCause): void {
@@ -124,7 +150,10 @@ export class Investigator {
         Number('minimize' in a) - Number('minimize' in b) ||
         (a.minimize ? 0 : rankOf(candidate.kind.category) - rankOf(other.kind.category)),
     )[0]!;
-    const proof = proofOf(suspect, suspect.minimize?.(this.segments) ?? current);
+    const isWhole = suspect.minimize !== undefined && this.segments.length === 1;
+    const gaps = isWhole ? proofOfGaps(suspect, this.segments[0]!) : undefined;
+    const claim = gaps ?? proofOf(suspect, suspect.minimize?.(this.segments) ?? current);
+    const proof = asProven(claim, this.segmentOf(claim));
     this.failing.delete(suspect);
     const removed = new Set<number>();
     let repaired = this.segments;
@@ -147,6 +176,31 @@ export class Investigator {
       if (sameCulprit.includes(other) || isImplied(other, suspect)) this.close(other, cause);
     }
   }
+}
+
+/** A store that ignores the revision of a read gets past and future ones wrong by one defect. */
+function withOneIgnoredRevision(causes: readonly RootCause[]): readonly RootCause[] {
+  const [past, future] = ['snapshots', 'futureRevision'].map((kind) =>
+    causes.find(({ proof }) => proof.kind.kind === kind),
+  );
+  if (past === undefined || future === undefined) return causes;
+  past.symptoms.push(...future.symptoms);
+  return causes.filter((cause) => cause !== future);
+}
+
+/** If a store has wrong revisions, a read that is outdated only by revisions is their symptom. */
+function withoutDoubtfulReads(
+  causes: readonly RootCause[],
+  segments: Segments,
+): readonly RootCause[] {
+  const ofKinds = (...kinds: readonly string[]): readonly RootCause[] =>
+    causes.filter(({ proof }) => kinds.includes(proof.kind.kind));
+  const [revisions] = ofKinds('revisionsBack', 'wrongRevisions');
+  const reads = ofKinds('stale', 'incomplete');
+  if (revisions === undefined || reads.length === 0) return causes;
+  if (segments.some((part) => new ValueProofs(part).hasMissedWrite)) return causes;
+  revisions.symptoms.push(...reads.flatMap(({ symptoms }) => symptoms));
+  return causes.filter((cause) => !reads.includes(cause));
 }
 
 function proofOf({ check }: Suspect, violation: Violation): Proof {

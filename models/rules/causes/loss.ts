@@ -4,10 +4,13 @@ import { counted } from '../../../src/basics/words';
 import { findingKinds } from '../../findingKinds';
 import type { FindingKind } from '../../check';
 import { opName } from '../rule';
+import type { RuleInput } from '../subject';
 import type { Proof } from './defect';
+import { attemptsOf } from './observations';
 import type { Rollback } from './rollbacks';
 import type { KnownChange } from './knownChanges';
 import { describeKnownChange, operationsProving } from './messages';
+import { ValueProofs } from './valueProofs';
 
 const rolledBack: FindingKind = {
   kind: 'rolledBack',
@@ -26,22 +29,43 @@ export function lossOf(changes: readonly KnownChange[]): Pick<Proof, 'kind' | 'c
   return { kind: { ...findingKinds.lost, failureTitle }, counts: { lost } };
 }
 
-export function proofOfRollbacks(rollbacks: readonly Rollback[]): Proof {
-  const { evidence, after, to } =
-    rollbacks.find((rollback) => rollback.evidence.change.writer?.outcome === 'done') ??
-    rollbacks[0]!;
+/** Blames the revisions for a write that a rule misses, unless the values miss it too. */
+export function asProven(proof: Proof, subject: RuleInput): Proof {
+  const { missing, incomplete, wrongRevisions } = findingKinds;
+  if (proof.kind.kind !== missing.kind && proof.kind.kind !== incomplete.kind) return proof;
+  const values = new ValueProofs(subject);
+  const writes = proof.operations
+    .filter((one) => one !== proof.culprit)
+    .flatMap(attemptsOf)
+    .filter(({ outcome }) => outcome !== 'rejected');
+  const isProven = writes.length === 0 || writes.some((write) => values.isMissed(write));
+  return isProven ? proof : { ...proof, kind: wrongRevisions };
+}
+
+export function proofOfRollbacks(rollbacks: readonly Rollback[], subject: RuleInput): Proof {
+  const values = new ValueProofs(subject);
+  const isGone = ({ writer }: KnownChange): boolean => values.proofOf(writer) !== undefined;
+  const isLost = (change: KnownChange): boolean =>
+    change.writer?.outcome === 'done' && isGone(change);
+  const isBest = rollbacks.some(({ lost }) => lost.some(isLost)) ? isLost : isGone;
+  const { evidence, after, to, lost } =
+    rollbacks.find((one) => one.lost.some(isBest)) ?? rollbacks[0]!;
   const { change } = evidence;
+  const gone = [change, ...lost].find(isBest)?.writer;
   const later = 'reuse' in evidence ? evidence.reuse.writer!.operation : evidence.finalRead;
   const consequence =
     'reuse' in evidence
       ? `${opName(later)} was then assigned revision ${evidence.reuse.rev}`
-      : `the final ${later.f} is missing that change`;
+      : `the final ${later.f} ${gone ? 'is missing that change' : 'has an older revision'}`;
+  const byValues = gone ? [gone.operation, ...values.proofOf(gone)!] : [];
   return {
-    ...lossOf(rollbacks.flatMap(({ lost }) => lost)),
+    ...(gone
+      ? lossOf(rollbacks.flatMap((one) => one.lost.filter(isGone)))
+      : { kind: findingKinds.revisionsBack }),
     message:
       `${describeKnownChange(change)}; ` +
       `the store went back to revision ${to}, and ${consequence}`,
-    operations: [...new Set([...operationsProving(change), after, later])],
+    operations: [...new Set([...operationsProving(change), after, later, ...byValues])],
     culprit: after,
   };
 }

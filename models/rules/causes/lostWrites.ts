@@ -20,6 +20,7 @@ import type { KnownChange, KnownChanges, MissedChange } from './knownChanges';
 import { lossOf } from './loss';
 import { guardOf, type ReadView } from './observations';
 import { describeKnownChange, operationsProving, proofOfMiss } from './messages';
+import { ValueProofs } from './valueProofs';
 
 interface MissingRead extends MissedChange {
   readonly view: ReadView;
@@ -43,7 +44,7 @@ export function findLostWrites(subject: RuleInput): SegmentDefect | undefined {
   const atEnd = missingFromFinalReads(subject);
   const replacedBy = previousRevisions(subject);
   const proveByFullHistory = fullHistoryProver(subject, known);
-  const losses = known.all.flatMap((change): readonly Loss[] => {
+  const suspected = known.all.flatMap((change): readonly Loss[] => {
     if (change.writer?.outcome !== 'done' || isSeenElsewhere(change, known)) return [];
     const later = (absences.get(change) ?? []).filter(({ view }) => {
       return view.operation.call > change.heldAt;
@@ -63,8 +64,13 @@ export function findLostWrites(subject: RuleInput): SegmentDefect | undefined {
     const because = proveByFullHistory(change, later.length > 0);
     return because === undefined ? [] : [{ ...loss, because }];
   });
+  const values = new ValueProofs(subject);
+  const losses = suspected.flatMap((loss) => {
+    const proof = values.proofOf(loss.change.writer);
+    return proof === undefined ? [] : { ...loss, others: [...loss.others, ...proof] };
+  });
   if (losses.length === 0) return undefined;
-  return { proof: proofOf(losses), repaired: repairLosses(subject, losses, known) };
+  return { proof: proofOf(losses), repaired: repairLosses(subject, suspected, known) };
 }
 
 /** Whether the value was seen at another revision, in which case it is not lost. */
@@ -159,10 +165,15 @@ function proofOf(losses: readonly Loss[]): Proof {
   if (absence === undefined) {
     const message = `${describeKnownChange(change)}, but ${because}`;
     const culprit = change.writer!.operation;
-    return { ...loss, message, operations: operationsProving(change), culprit };
+    return {
+      ...loss,
+      message,
+      operations: [...new Set([...operationsProving(change), ...others])],
+      culprit,
+    };
   }
   const { message, operations, ...rest } = proofOfMiss(loss.kind, absence.view, absence);
-  const involved = [...operations, ...others];
+  const involved = [...new Set([...operations, ...others])];
   return { ...rest, ...loss, message: `${message}; ${because}`, operations: involved };
 }
 

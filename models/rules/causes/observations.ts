@@ -12,6 +12,7 @@ import type {
 } from '../../../src/history';
 import { writeOf } from '../kubernetes/requests';
 import { storedValueOf } from '../replay';
+import { isDeclinedCompaction } from '../responseShape';
 import { isLinearizable } from '../revisions';
 
 /** One put or deletion that an operation requested. */
@@ -122,6 +123,7 @@ export function viewsOf(operation: Operation): readonly ReadView[] {
     ];
   }
   if (f !== 'txn' && !f.startsWith('range')) return [];
+  if (f === 'txn' && isDeclinedCompaction(input, output)) return [];
   const request = { f: f === 'txn' ? f : 'range', key, value: input ?? {} } as TxnOperation;
   return readViewsIn(operation, request, output as EtcdOutput | undefined, state);
 }

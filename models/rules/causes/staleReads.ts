@@ -9,6 +9,7 @@ import { floorsOf } from './floors';
 import { knownChangesOf, type KnownChanges, type MissedChange } from './knownChanges';
 import { mayWrite, type ReturnedKey, type ReadView } from './observations';
 import { proofOfMiss } from './messages';
+import { ValueProofs } from './valueProofs';
 
 interface StaleView {
   readonly view: ReadView;
@@ -90,9 +91,10 @@ function mayLag(view: ReadView, known: KnownChanges): boolean {
 
 /** Finds an acknowledged write that is missing from all final reads at or after its revision. */
 function missingWrite(subject: RuleInput): FinalReadMiss | undefined {
+  const values = new ValueProofs(subject);
   return [...missingFromFinalReads(subject).values()].find(({ change, views }) => {
     const isCurrent = views.every(({ operation }) => operation.rev! >= change.rev);
-    return change.writer?.outcome === 'done' && isCurrent;
+    return change.writer?.outcome === 'done' && isCurrent && values.isMissed(change.writer);
   });
 }
 

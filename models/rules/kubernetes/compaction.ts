@@ -11,6 +11,7 @@ import type {
   TxnOutput,
   WatchLog,
 } from '../../../src/history';
+import { isDeclinedCompaction } from '../responseShape';
 import {
   defineRule,
   firstViolation,
@@ -47,6 +48,13 @@ const twoCompactors: FindingKind = {
   effect: 'Kubernetes API servers use this comparison to agree on which of them compacts.',
 };
 
+const declined: FindingKind = {
+  kind: 'compactionDeclined',
+  category: 'api',
+  failureTitle: "The store let none of Kubernetes' compactors succeed",
+  effect: 'Old revisions are removed only if the store compacts by itself.',
+};
+
 /** One attempt of a compactor, which compares the version of the compaction key. */
 interface CompactAttempt extends VersionRead {
   readonly version: number;
@@ -61,7 +69,7 @@ interface VersionRead {
 
 function compactAttemptOf(operation: Operation): CompactAttempt | undefined {
   const { f, outcome, input, output } = operation;
-  if (f !== 'txn' || outcome !== 'ok') return undefined;
+  if (f !== 'txn' || outcome !== 'ok' || isDeclinedCompaction(input, output)) return undefined;
   const { compare } = input as TxnInput;
   const [comparison, ...others] = compare;
   if (comparison?.target !== 'version' || others.length > 0) return undefined;
@@ -151,6 +159,7 @@ function findWrongRound(rounds: readonly CompactAttempt[]): Violation | undefine
         message: `${attempt} and failed, although the key had that version`,
         operations: [operation],
         culprit: operation,
+        kind: rounds.some((round) => round.succeeded) ? undefined : declined,
       };
     }
     const other = winners.get(version);

@@ -85,21 +85,23 @@ export class ContentsReader {
     const expected = `the same ${part} on every member`;
     const kind = part === 'hash' ? kinds.hashes : findingKinds.diverged;
     const failure = { kind, symptom: `diverged ${subject}`, expected };
-    throw new CaseFailure({ ...failure, actual: previous, needsRepeat: false });
+    throw new CaseFailure({ ...failure, actual: previous, needsRepeat: false }, scene.lastPollMs);
   }
 
   /** Ends the case if a member's lasting state is not what it was before a restart. */
   async assertUnchanged(before: Contents, member: number): Promise<void> {
+    const sinceMs = performance.now();
     const after = (await this.read(member)) ?? before;
     const part = lastingParts.find((one) => differingParts(before, after).includes(one));
     if (part === undefined) return;
-    throw new CaseFailure({
+    const failure = {
       kind: durabilityCheck,
       symptom: `changed ${part}`,
       expected: `${part} as before: ${before.parts[part]}`,
       actual: `${this.scene.names[member]} has ${after.parts[part]}`,
       needsRepeat: false,
-    });
+    };
+    throw new CaseFailure(failure, sinceMs);
   }
 
   /** Returns the state of a member; undefined if one of the requests got no response. */

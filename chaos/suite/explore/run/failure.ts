@@ -73,6 +73,8 @@ export interface Failure {
   readonly step?: Step | undefined;
   /** The request of that step as it was sent, with the revisions that it had then. */
   readonly sent?: Request;
+  /** The index of that step among the lines of the case. */
+  readonly line?: number;
 }
 
 export function isAboutPermissions({ kind }: Failure): boolean {
@@ -102,7 +104,13 @@ export function failureInLog(process: string, logFile: string, exit: string): Fa
 
 /** Ends a case with a failure. */
 export class CaseFailure extends Error {
-  constructor(readonly failure: Failure) {
+  readonly untilMs = performance.now();
+
+  /** `sinceMs` is the time just before the requests whose responses show the failure. */
+  constructor(
+    readonly failure: Failure,
+    readonly sinceMs?: number,
+  ) {
     super(failure.actual);
   }
 }

@@ -94,6 +94,7 @@ export class Requester {
     const call = { request: this.model.requestFor(step), user: step.user ?? ROOT_ROLE };
     if (!this.model.mayServe(call)) return;
     await this.settle();
+    const sinceMs = performance.now();
     const here = await this.sendAlone({ step, member }, true);
     if (here.type !== 'rejected') return;
     if ((await this.sendAlone({ step, member: other })).type !== 'served') return;
@@ -104,7 +105,7 @@ export class Requester {
       actual: `${scene.names[member]}: ${describeReply(here)}; ${scene.names[other]}: served`,
       needsRepeat: true,
     };
-    if (!this.isKnown(failure)) throw new CaseFailure(failure);
+    if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
   }
 
   /** Sends a request, and repeats it if a healthy member gives no response. */
@@ -211,9 +212,10 @@ export class Requester {
     if (!isQuiet || mismatch !== undefined)
       scene.lines.push(...all.map((sent) => this.describe(sent, all[0]!)));
     if (mismatch === undefined) return;
-    const { step, request } = mismatch.exchange as Sent;
-    const failure = { ...failureOfMismatch(mismatch, model), step, sent: request };
-    if (!this.isKnown(failure)) throw new CaseFailure(failure);
+    const { step, request, startMs } = mismatch.exchange as Sent;
+    const line = scene.lines.length - all.length + all.indexOf(mismatch.exchange as Sent);
+    const failure = { ...failureOfMismatch(mismatch, model), step, sent: request, line };
+    if (!this.isKnown(failure)) throw new CaseFailure(failure, startMs);
     // After a wrong response to a read, the state is still known.
     if (all.length > 1 || mayWrite(request) || failure.dependsOnRequest !== true)
       model.isOn = false;

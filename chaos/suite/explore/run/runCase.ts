@@ -7,9 +7,11 @@ import { findingKinds, judgeRules } from '../../../../models';
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { canonicalJson } from '../../../../models/oracle/canonicalJson';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
+import type { Script } from '../../../../reports/runReport';
 import { isInternalError } from '../../../../src/basics/internalError';
 import { HistoryRecorder, type RangeOutput, type RequestOf } from '../../../../src/history';
 import { counterexampleOf } from '../../../checks/ruleCheckResult';
+import { offenceOfCrash, scriptOf } from '../../../reproduce/script';
 import { scriptRules } from '../../../stage/recordings';
 import { RequestLog } from '../../../stage/requestLog';
 import { readOwnKeys } from '../../requests/steps';
@@ -51,6 +53,7 @@ export interface CaseOptions extends ModelOptions {
 
 export interface CaseResult {
   readonly failure?: Failure;
+  readonly script?: Script;
   /** Why the case ended without a verdict. */
   readonly doubt?: string;
   /** How many steps were begun. */
@@ -65,6 +68,8 @@ export interface CaseResult {
     readonly denied: number;
   };
 }
+
+type Ending = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
 
 /** A member may respond just before it exits. */
 const EXIT_DELAY_MS = 150;
@@ -113,7 +118,7 @@ class Case {
 
   async run(): Promise<CaseResult> {
     const { scene, plan } = this;
-    let ending: Pick<CaseResult, 'failure' | 'doubt'> = {};
+    let ending: Ending = {};
     scene.lines.push(describeCluster(plan.cluster));
     for (const name of featuresOfCluster(plan.cluster)) scene.used.add(name);
     try {
@@ -267,7 +272,7 @@ class Case {
       const failure = failureOfWatch(watch, model);
       const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
       if (failure !== undefined && !this.isKnown(failure))
-        throw new CaseFailure({ ...failure, actual });
+        throw new CaseFailure({ ...failure, actual }, watch.sentMs);
     }
   }
 
@@ -292,7 +297,7 @@ class Case {
   }
 
   /** Looks for the cause of an error: a crash explains any other, and a divergence most. */
-  private async endingOf(error: Error): Promise<Pick<CaseResult, 'failure' | 'doubt'>> {
+  private async endingOf(error: Error): Promise<Ending> {
     const { scene, members } = this;
     if (isInternalError(error)) throw error;
     const first = error instanceof CaseFailure ? error.failure : undefined;
@@ -308,10 +313,18 @@ class Case {
       if (cause instanceof CaseFailure) {
         // A shorter plan may show this cause only in the checks.
         if (this.phase === 'steps' && cause.failure.crash === undefined) this.phase = 'checks';
-        return { failure: cause.failure };
+        return this.failedBy(cause);
       }
     }
-    return first === undefined ? { doubt: error.message } : { failure: first };
+    return error instanceof CaseFailure ? this.failedBy(error) : { doubt: error.message };
+  }
+
+  private failedBy({ failure, sinceMs, untilMs }: CaseFailure): Ending {
+    const { transcript } = this.scene.cluster;
+    const offence = failure.crash
+      ? offenceOfCrash(failure.crash)
+      : { sinceMs, isAboutAccess: failure.ignored !== undefined };
+    return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
   }
 
   /** Ends the case if a fault has taken the store back to one of its earlier states. */
@@ -319,6 +332,7 @@ class Case {
     const { scene, members, model, allKeys } = this;
     const [member] = members.serving;
     if (member === undefined || members.recovered.size === 0) return;
+    const sinceMs = performance.now();
     const reply = await scene.sender.send(
       { request: allKeys, user: ROOT_ROLE },
       member,
@@ -333,13 +347,14 @@ class Case {
       return hasNoNewerWrite && actual !== textOf(kv.current) && states.includes(actual);
     });
     if (!isBehind) return;
-    throw new CaseFailure({
+    const failure = {
       kind: findingKinds.missing,
       symptom: 'missing writes',
       expected: `the keys at revision ${model.states[0]!.kv.revision}`,
       actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
       needsRepeat: false,
-    });
+    };
+    throw new CaseFailure(failure, sinceMs);
   }
 }
 

@@ -22,6 +22,8 @@ export class Scene {
   readonly lines: string[] = [];
   /** The features that the case has really used so far. */
   readonly used = new Set<FeatureName>();
+  /** When `problemAfterWait` last began to look. */
+  lastPollMs = 0;
   readonly names: readonly string[];
 
   /** `patienceMs` is the responsive time after which something that should happen has failed. */
@@ -72,6 +74,7 @@ export class Scene {
     try {
       for (let polls = 1; ; polls++) {
         const isLast = time.elapsedMs >= limitMs;
+        this.lastPollMs = performance.now();
         const problem = await problemOf();
         this.assertAlive();
         if (problem === undefined || isLast) return problem;
@@ -92,7 +95,10 @@ export class Scene {
     const problem = await this.problemAfterWait(problemOf, limitMs);
     if (problem === undefined) return;
     const actual = `${problem}, after ${limitMs / 1_000} s`;
-    throw new CaseFailure({ ...failure, actual, needsRepeat: true, isTimeout: true });
+    throw new CaseFailure(
+      { ...failure, actual, needsRepeat: true, isTimeout: true },
+      this.lastPollMs,
+    );
   }
 
   /** Sends a request as root, and returns its response or the reply that says why there is none. */

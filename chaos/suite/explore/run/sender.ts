@@ -7,9 +7,15 @@ import {
   type AlarmResponse,
   type ResponseHeader,
 } from '../../../../src/api';
-import { FROM_KEY, toBuffer, toText, type EtcdClient, type Failure } from '../../../../src/client';
+import {
+  FROM_KEY,
+  toBuffer,
+  toText,
+  type EtcdClient,
+  type Failure,
+  denials,
+} from '../../../../src/client';
 import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../../src/client';
-import { isStale } from '../../../../src/client/login';
 import { mapOutcome } from '../../../../src/client/outcome';
 import { op, type EtcdRequest, type OutputOf } from '../../../../src/history';
 import { hasResponse } from '../../../stage';
@@ -36,8 +42,6 @@ export type Send = (options: RequestOptions) => Promise<RequestOutcome<object>>;
 export const backgroundKeys = { key: '!', end: '"' } as const;
 
 const LOGINS_MAX = 3;
-const DENIALS = /permission denied|user name is empty|authentication failed/;
-const PASSING_ERRORS = /too many requests|not supported for learner/;
 const grantKinds = ['read', 'write', 'readwrite'] as const;
 
 export class Sender {
@@ -119,7 +123,7 @@ export class Sender {
     for (const password of [...passwords, passwords[0]]) {
       const outcome = await this.client.authenticate({ name, password }, { endpoint, timeoutMs });
       if (outcome.type === 'ok') return void this.tokens.set(name, outcome.value);
-      if (outcome.error.includes('authentication is not enabled')) return undefined;
+      if (outcome.reason === 'authDisabled') return undefined;
       reply = replyOf(outcome);
       if (reply.type !== 'rejected') return { type: 'void', error: `login: ${outcome.error}` };
     }
@@ -265,17 +269,17 @@ function comparable({ f }: EtcdRequest, output: OutputOf): object {
   return { exists, ...(exists && keys && { keys: keys.toSorted() }) };
 }
 
-function needsLogin({ error }: Failure): boolean {
-  return isStale(error, { token: '' }) || /user name is empty|invalid auth token/.test(error);
+function needsLogin({ reason }: Failure): boolean {
+  return reason === 'staleToken' || reason === 'noUser';
 }
 
 function replyOf(failure: Failure): Reply {
-  const { type, code, error } = failure;
-  if (error.includes('database space exceeded')) return { type: 'full', error };
-  if (PASSING_ERRORS.test(error)) return { type: 'void', error };
+  const { type, code, error, reason } = failure;
+  if (reason === 'noSpace') return { type: 'full', error };
+  if (reason === 'tooManyRequests' || reason === 'isLearner') return { type: 'void', error };
   if (isUnsupported(failure)) return { type: 'void', error, isUnsupported: true };
   if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
-  const isDenial = DENIALS.test(error);
+  const isDenial = denials.has(reason);
   const isCertain = type === 'fail' || isDenial || code === 'dataLoss';
   return { type: 'rejected', error, isDenial, isCertain };
 }

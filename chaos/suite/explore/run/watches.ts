@@ -1,7 +1,7 @@
 /** The watches of a case. They stay open until its end, and record all that they get. */
 import type { OracleEvent } from '../../../../models/oracle/naiveModel';
 import type { WatchResponse } from '../../../../src/api';
-import { fromInt64, fromWire } from '../../../../src/client';
+import { fromInt64, fromWire, reasonIn } from '../../../../src/client';
 import type { RequestOptions, RequestOutcome, WatchStream } from '../../../../src/client';
 import { mapFields } from '../../../../src/history';
 import { pause } from '../../../wait';
@@ -16,6 +16,7 @@ export interface Watch {
   readonly request: WatchRequest;
   readonly stream: Stream;
   readonly id: bigint;
+  readonly sentMs: number;
   /** The first revision whose events are due. */
   readonly start: number;
   readonly events: OracleEvent[];
@@ -80,6 +81,7 @@ export class Watches implements Disposable {
   ): Promise<RequestOutcome<object>> {
     const { toStore, fromStore } = this.scene.sender.namespace;
     const stream = this.streamFor(options);
+    const sentMs = performance.now();
     const answered = new AbortController();
     let outcome: RequestOutcome<object> = {
       type: 'fail',
@@ -95,13 +97,21 @@ export class Watches implements Disposable {
       else {
         const revision = fromStore.revision!(fromInt64(response.header?.revision ?? 0n));
         const start = request.value.revision || revision + 1;
-        this.all.push({ request, stream, id: response.watchId, start, events: [], marks: [] });
+        this.all.push({
+          request,
+          stream,
+          id: response.watchId,
+          sentMs,
+          start,
+          events: [],
+          marks: [],
+        });
         outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
       }
     });
     stream.call.create(mapFields({ key: request.key, ...request.value }, toStore));
     await pause(options.timeoutMs!, answered.signal);
-    return outcome;
+    return { ...outcome, ...('error' in outcome && reasonIn(outcome.error)) };
   }
 
   private streamFor({ endpoint: member = 0, token }: RequestOptions): Stream {

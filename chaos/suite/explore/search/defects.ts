@@ -2,6 +2,7 @@
  * The defects that a search has found. They decide whether another failure is worth shrinking, and
  * which steps later cases leave out, so that a frequent defect does not hide the rare ones.
  */
+import type { Script } from '../../../../reports/runReport';
 import { featuresOf } from '../../requests/features';
 import type { FeatureName } from '../plan/features';
 import { isEtcdRequest, requestOf, type Plan, type Step } from '../plan/plan';
@@ -13,6 +14,7 @@ export interface Counterexample {
   readonly plan: Plan;
   readonly failure: Failure;
   readonly used: ReadonlySet<FeatureName>;
+  readonly script?: Script;
   readonly lines: readonly string[];
 }
 

@@ -8,6 +8,9 @@ import {
   inconclusive,
   needing,
   passed,
+  offendingAt,
+  withSteps,
+  type TraceLine,
 } from '../../../../reports';
 import type { CheckResult } from '../../../../reports';
 import { counted, listed } from '../../../../src/basics/words';
@@ -29,8 +32,6 @@ export const casesCheck = defineCheck({
   evidence: { operations: 1, 'compared responses': 1 },
 });
 
-const LINES_MAX = 40;
-
 function triggerOf(steps: readonly Step[]): Trigger {
   if (steps.some(isFault)) return 'fault';
   const isOrdinary = (step: Step): boolean =>
@@ -41,13 +42,13 @@ function triggerOf(steps: readonly Step[]): Trigger {
   return steps.every(isOrdinary) ? 'client' : 'administrator';
 }
 
-/** Returns the lines of a counterexample. The first describes the cluster, and always stays. */
+/** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
 export function storyOf({
   lines,
   failure,
   replays: { runs, failures },
-}: Defect): readonly string[] {
-  const shown = lines.length > LINES_MAX ? [lines[0]!, '...', ...lines.slice(-LINES_MAX)] : lines;
+}: Defect): readonly TraceLine[] {
+  const shown = offendingAt(lines, failure.line ?? -1);
   const replays =
     runs === 0
       ? 'The run ended before this plan was fully shrunk and replayed.'
@@ -154,7 +155,8 @@ export function resultsOf(
     };
     return failed(name, { ...evidence, seconds, counts: own }, finding, {
       title: finding.title,
-      lines: storyOf(defect),
+      ...withSteps(storyOf(defect)),
+      script: defect.script,
     });
   });
 }

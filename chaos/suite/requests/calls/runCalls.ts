@@ -87,7 +87,9 @@ class CallRunner {
     await restartAfter(this.store, this.lines, this.sent);
     await this.assertAlive();
     if (before === undefined) return true;
+    const sinceMs = performance.now();
     const after = await this.unleasedKeys();
+    const offence = { sinceMs, untilMs: performance.now() };
     if (before.text === after.text) {
       this.keyCount = Math.max(this.keyCount, before.kvs.length);
       return true;
@@ -101,13 +103,14 @@ class CallRunner {
     const fate =
       values.size === 0 ? undefined : await classifyMissed(this.store, this.sandbox, missed);
     const findingKind = fate && findingKindFor(fate, true);
-    const { lines } = this;
+    const lines = [...this.lines, `${this.store.members[0]}: ${describeStep(rangeOfAllKeys)}`];
     this.difference = {
       lines,
       actual: after.text,
       expected: before.text,
       sent,
       wrong: 'kvs',
+      offence,
       shows: findingKind,
     };
     return false;

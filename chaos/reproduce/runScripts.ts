@@ -1,0 +1,82 @@
+/** Runs the script of each finding, so that its bug report can say whether the script works. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { diagnose, type PropertyResult, type RunReport } from '../../reports';
+import type { Script, ScriptRun } from '../../reports/runReport';
+import { Scheduler, type SchedulerOptions } from '../schedule/scheduler';
+import { PortReservation } from '../targets/freePorts';
+import { fileTail, MemberProcess } from '../targets/memberProcess';
+import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
+import { pause } from '../wait';
+
+const LIMIT_MS = 120_000;
+const OUTPUT_BYTES = 4_096;
+/** Several checks may show one defect, and each has a script. */
+const CANDIDATES_MAX = 3;
+const outcomes = ['not reproduced', 'reproduced'] as const;
+
+/** Runs a script on free ports. Returns nothing if the signal stops it. */
+export async function runScript(
+  { text = '', portCount = 0 }: Script,
+  signal?: AbortSignal,
+): Promise<ScriptRun | undefined> {
+  using ports = new PortReservation();
+  const directory = mkdtempSync(join(tmpdir(), 'crucible-script-'));
+  rememberDirectory(directory);
+  const [file, logFile] = [join(directory, 'reproduce.sh'), join(directory, 'output')];
+  try {
+    writeFileSync(file, text);
+    const environment = { PORTS: (await ports.take(portCount)).join(' '), TMPDIR: directory };
+    const program = { command: 'bash', argv: [file], environment };
+    const shell = new MemberProcess({ ...program, name: 'script', marker: directory, logFile });
+    await shell.start();
+    const endMs = performance.now() + LIMIT_MS;
+    while (shell.state !== 'down' && !signal?.aborted && performance.now() < endMs) await pause(50);
+    if (shell.state !== 'down') await shell.kill();
+    const [exit] = shell.unexpectedExits;
+    if (exit === undefined && signal?.aborted) return undefined;
+    const outcome = outcomes[exit?.exitCode ?? -1] ?? 'inconclusive';
+    return { outcome, output: fileTail(logFile, OUTPUT_BYTES) };
+  } catch (error) {
+    return { outcome: 'inconclusive', output: (error as Error).message };
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+    forgetDirectory(directory);
+  }
+}
+
+/** Returns the report with the outcomes of the scripts. Those of known findings are not run. */
+export async function withScriptRuns(
+  report: RunReport,
+  options: SchedulerOptions,
+): Promise<RunReport> {
+  const scheduler = new Scheduler(options);
+  const tried = new Map<PropertyResult, PropertyResult>();
+  for (const [i, { known, properties }] of diagnose(report).entries()) {
+    const candidates = properties
+      .flatMap((result) => {
+        const script = result.counterexample?.script;
+        return known === undefined && script?.text !== undefined ? { result, script } : [];
+      })
+      .sort((a, b) => a.script.text!.length - b.script.text!.length);
+    if (candidates.length === 0) continue;
+    scheduler.add({
+      name: `the script of finding ${i + 1}`,
+      kind: 'script',
+      seconds: 3,
+      run: async ({ signal }) => {
+        for (const { result, script } of candidates.slice(0, CANDIDATES_MAX)) {
+          const run = await runScript(script, signal);
+          if (run === undefined) return;
+          const counterexample = { ...result.counterexample!, script: { ...script, run } };
+          tried.set(result, { ...result, counterexample });
+          if (run.outcome === 'reproduced') return;
+        }
+      },
+    });
+  }
+  await scheduler.run();
+  return { ...report, properties: report.properties.map((one) => tried.get(one) ?? one) };
+}

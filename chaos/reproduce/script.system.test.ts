@@ -1,0 +1,77 @@
+/** A script exits with 1 where the recorded responses recur, and with 0 where they do not. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { AuthService } from '../../src/api';
+import { op } from '../../src/history';
+import { Stage } from '../stage';
+import { eventsSince } from '../suite/watches/listener';
+import { makeTarget } from '../targets/makeTarget';
+import { runScript } from './runScripts';
+import { scriptOf } from './script';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-scripts-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+const CANARY = join(directory, 'canary');
+const HOSTILE = `'"$(touch ${CANARY})\`touch ${CANARY}\`; \\`;
+
+async function open(kind: 'etcd' | 'reference') {
+  const options = { memberCount: 1, cheapHashes: true };
+  const target = await makeTarget({ kind, runtime: 'process' }, directory, options);
+  return Stage.open(target, { name: 'script', seed: '' });
+}
+
+const hasTools = ['etcd', 'etcdctl', 'curl'].every((name) => !spawnSync(name, ['--help']).error);
+if (!hasTools) it.todo('skipped: needs etcd, etcdctl and curl');
+
+for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
+  it(`repeats requests, a restart and a watch on ${kind}, and keeps text as text`, async () => {
+    await using stage = await open(kind);
+    const { client, cluster } = stage;
+    const name = `${HOSTILE}\ntouch ${CANARY}`;
+    if (kind === 'etcd') await stage.done(client.call(AuthService.roleAdd, { name }));
+    await stage.done(client.put({ key: HOSTILE, value: 'x'.repeat(5_000) }));
+    const compare = [{ key: 'b', target: 'mod', result: 'equal', value: 0 } as const];
+    await stage.done(client.txn({ compare, success: [op.put('b', 'two words')] }));
+    await stage.done(client.deleteRange({ key: 'b' }));
+    await stage.restart(stage.names);
+    await stage.until('a read', () => client.healthy());
+    const sinceMs = performance.now();
+    await eventsSince(stage, 2);
+    await stage.done(client.range({ key: HOSTILE }));
+    const script = scriptOf(cluster.transcript, { sinceMs });
+    expect(await runScript(script)).toEqual({
+      outcome: 'reproduced',
+      output: expect.any(String) as string,
+    });
+    const text = script.text!.replace(/^ *must m1 (?:del|kv\/deleterange) .*$/m, '');
+    expect((await runScript({ ...script, text }))?.outcome).toBe('not reproduced');
+    expect(existsSync(CANARY)).toBe(false);
+  });
+
+  it(`reports no crash of a healthy ${kind}, and stays away from a port in use`, async () => {
+    await using stage = await open(kind);
+    await stage.done(stage.client.put({ key: 'a', value: '1' }));
+    const script = scriptOf(stage.cluster.transcript, { logText: '' });
+    expect((await runScript(script))?.outcome).toBe('not reproduced');
+    const text = script.text!.replace(/^}$/m, 'kill -9 "$(<"$DIR/m1.member")"\n}');
+    expect((await runScript({ ...script, text }))?.outcome).toBe('reproduced');
+    const env = { ...process.env, PORTS: new URL(stage.cluster.members()[0]!.clientUrl).port };
+    expect(spawnSync('bash', ['-c', script.text!], { env }).status).toBe(2);
+    expect((await stage.done(stage.client.range({ key: 'a' }))).revision).toBe(2);
+  });
+}
+
+it('writes no script without evidence, or after a fault that a script cannot inject', async () => {
+  await using stage = await open('reference');
+  const { transcript } = stage.cluster;
+  await stage.done(stage.client.put({ key: 'a', value: '1' }));
+  expect(scriptOf(transcript, {}).whyNone).toContain('no single response');
+  stage.cluster.dataDirectory!('m1');
+  const { setup, whyNone } = scriptOf(transcript, { sinceMs: 0 });
+  expect(whyNone).toContain('files');
+  expect(setup?.commandLine).toContain('--data-dir DIR');
+});

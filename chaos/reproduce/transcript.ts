@@ -1,0 +1,109 @@
+/**
+ * Records all that is done to a cluster of processes: each call with its messages, and each start
+ * and signal. The record is bounded, and ends at the first thing that a shell script cannot repeat.
+ */
+import { sum } from '../../src/basics/lists';
+import { MIB } from '../../src/basics/sizes';
+import type { Failure } from '../../src/client';
+import type { WireTap } from '../../src/client/wireTap';
+
+export type Message = Readonly<Record<string, unknown>>;
+
+export interface TimedMessage {
+  readonly atMs: number;
+  readonly message: Message;
+}
+
+export interface RecordedCall {
+  readonly member: string;
+  /** The name of the gRPC method, such as `Put`. */
+  readonly rpc: string;
+  readonly token: string | undefined;
+  readonly requests: TimedMessage[];
+  readonly responses: TimedMessage[];
+  endMs: number;
+  error?: Failure | undefined;
+}
+
+export interface Program {
+  readonly command: string;
+  readonly argv: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  readonly workingDirectory?: string | undefined;
+}
+
+export type Action =
+  | { readonly type: 'start'; readonly program: Program }
+  | { readonly type: 'signal'; readonly signal: NodeJS.Signals }
+  | { readonly type: 'wipe' };
+
+export type RecordedAction = Action & { readonly member: string; readonly atMs: number };
+
+export interface RecordedMember {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly dataDirectory: string;
+  /** Each port by its use, followed by the port of its proxy. */
+  readonly ports: Readonly<Record<string, readonly number[]>>;
+}
+
+const MESSAGES_MAX = 4_000;
+const BYTES_MAX = 16 * MIB;
+
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string' || Buffer.isBuffer(value)) return value.length;
+  return typeof value === 'object' && value !== null ? sum(Object.values(value).map(sizeOf)) : 8;
+}
+
+export class Transcript {
+  readonly members: RecordedMember[] = [];
+  readonly calls = new Set<RecordedCall>();
+  readonly actions: RecordedAction[] = [];
+  /** When the record ended, and what the test used then. Times are those of `performance`. */
+  end: { readonly atMs: number; readonly cause: string } | undefined;
+  closedMs = Infinity;
+  private readonly size = { messages: 0, bytes: 0 };
+
+  /** `hasGateway` says whether the store is known to serve etcd's API as JSON over HTTP. */
+  constructor(readonly hasGateway: boolean) {}
+
+  /** Ends the record, because the test uses something like `a network fault`. */
+  endAt(cause: string): void {
+    this.end ??= { atMs: performance.now(), cause };
+  }
+
+  /** Notes when the cluster is removed. The signals after that are no part of the test. */
+  close(): void {
+    this.closedMs = performance.now();
+  }
+
+  act(member: string, action: Action): void {
+    // A bug report gives the flags of the first start, even if it has no script.
+    if (this.end === undefined || this.actions.length === 0)
+      this.actions.push({ ...action, member, atMs: performance.now() });
+  }
+
+  readonly tap: WireTap = ({ endpoint, path, token }) => {
+    const member = this.members.find(({ clientUrl }) => clientUrl === endpoint)?.name;
+    if (this.end !== undefined || member === undefined) return undefined;
+    const rpc = path.slice(path.lastIndexOf('/') + 1);
+    const call: RecordedCall = { member, rpc, token, requests: [], responses: [], endMs: Infinity };
+    this.calls.add(call);
+    return {
+      onRequest: (message) => this.add(call.requests, message),
+      onResponse: (message) => this.add(call.responses, message),
+      onEnd: (error, isSent) => {
+        [call.endMs, call.error] = [performance.now(), error];
+        if (!isSent) this.calls.delete(call);
+      },
+    };
+  };
+
+  private add(list: TimedMessage[], message: unknown): void {
+    if (this.end !== undefined) return;
+    this.size.bytes += sizeOf(message);
+    if (++this.size.messages > MESSAGES_MAX) this.endAt('thousands of messages');
+    else if (this.size.bytes > BYTES_MAX) this.endAt(`more than ${BYTES_MAX / MIB} MiB of data`);
+    else list.push({ atMs: performance.now(), message: message as Message });
+  }
+}

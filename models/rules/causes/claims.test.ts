@@ -1,0 +1,70 @@
+/** A finding claims only what its counterexample proves. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { readHistory, type Operation } from '../../../src/history';
+import { findingKinds } from '../../findingKinds';
+import { judge } from '../../judge/judge';
+import { ruleInputOf } from '../subject';
+import { describeWatch } from '../watchLines';
+import { attemptsOf } from './observations';
+import { selfContained } from './selfContained';
+import { ValueProofs } from './valueProofs';
+
+it.each([
+  ['overwritten-not-missing', ['wrongRevisions']],
+  ['future-revision', ['futureRevision']],
+  ['declined-compaction', []],
+])('the history %s has the findings %j', (name, kinds) => {
+  const history = readHistory(readFileSync(join(__dirname, 'testing', `${name}.jsonl`), 'utf8'));
+  const causes = judge(history).rules.filter(({ violation, follows }) => violation && !follows);
+  expect(causes.map(({ violation }) => violation!.kind?.kind)).toEqual(kinds);
+});
+
+function subjectOf(...rows: [f: string, value: string | null, call: number, end: number][]) {
+  const operations = rows.map(([f, value, call, end], id) => {
+    const data = f === 'read' ? { output: value } : { input: value ?? undefined };
+    const outcome = end === Infinity ? 'info' : 'ok';
+    return { id, process: id, f, key: 'k', ...data, call, return: end, outcome } as Operation;
+  });
+  return ruleInputOf({ meta: {}, faults: [], operations });
+}
+
+it.each<[string, boolean, ...Parameters<typeof subjectOf>]>([
+  ['a read returns an earlier value', true, ['write', 'old', 1, 2], ['read', 'old', 7, 8]],
+  ['a read finds no key', true, ['read', null, 7, 8]],
+  ['a concurrent write may have won', false, ['write', 'old', 1, 5], ['read', 'old', 7, 8]],
+  ['a deletion is still open', false, ['delete', null, 1, Infinity], ['read', null, 7, 8]],
+  ['the read overlaps the write', false, ['read', null, 5, 8]],
+  ['a later read returns it', false, ['read', null, 7, 8], ['read', 'new', 9, 10]],
+])('if %s, that a write is gone is proven: %s', (_, isProven, ...others) => {
+  const subject = subjectOf(['write', 'new', 4, 6], ...others);
+  const [write] = attemptsOf(subject.operations[0]!);
+  expect(new ValueProofs(subject).proofOf(write) !== undefined).toBe(isProven);
+});
+
+describe('a counterexample that is checked alone', () => {
+  const subject = subjectOf(...Array.from({ length: 50 }, (_, i) => ['read', null, i, i] as never));
+  const culprit = subject.operations[30]!;
+  const proof = { kind: findingKinds.stale, message: '', operations: [culprit], culprit };
+
+  it('gets the operations that it needs, and no others', () => {
+    const hasAll = ({ operations }: typeof subject) =>
+      [3, 30, 41].every((id) => operations.some((one) => one.id === id));
+    const { operations, lines } = selfContained(proof, subject, hasAll);
+    expect([operations.map(({ id }) => id), lines]).toEqual([[3, 30, 41], undefined]);
+  });
+
+  it('says so if it needs most of its history', () => {
+    const { lines } = selfContained(proof, subject, ({ operations }) => operations.length > 40);
+    expect(lines).toEqual([expect.stringContaining('the rest of the history')]);
+  });
+});
+
+it('the counterexample of a repeated event shows its first delivery, however long ago', () => {
+  const responses = [2, 3, 4, 5, 6, 7, 8, 9, 10, 3].map((rev) => {
+    return { rev, events: [{ type: 'put', key: 'k', value: 'v', rev } as const] };
+  });
+  const lines = describeWatch({ name: 'w', request: { key: 'k' }, responses });
+  expect(lines.filter((line) => line.endsWith(' at 3'))).toHaveLength(2);
+});

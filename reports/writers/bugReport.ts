@@ -1,0 +1,95 @@
+/** Writes a folder for each finding, which a user can hand to the store's maintainers as it is. */
+import { mkdirSync, rmdirSync, rmSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+import { escapeMarkdown } from '../../src/basics/escapes';
+import { counted } from '../../src/basics/words';
+import { targetText } from '../checkNames';
+import { diagnose, type RootCause } from '../diagnosis/diagnose';
+import { causeTitle, describeScript, findingDetails, scripted } from '../diagnosis/findingText';
+import { guaranteeOf } from '../diagnosis/guarantees';
+import { describeVulnerability } from '../diagnosis/vulnerability';
+import { optionValue, pastable } from '../invocation';
+import type { RunReport } from '../runReport';
+import { writeAtomically } from '../writeAtomically';
+import { codeBlock, detailLine } from './markdown';
+
+const FOLDER = 'findings';
+const [REPORT, SCRIPT] = ['report.md', 'reproduce.sh'];
+
+/** Returns the paths, relative to the run, for the finding with this number. */
+export function bugReportPaths({ vulnerability }: RootCause, number: number) {
+  const folder = `${FOLDER}/${number}${vulnerability ? '-private' : ''}`;
+  return { report: `${folder}/${REPORT}`, script: `${folder}/${SCRIPT}` };
+}
+
+function setupSection(cause: RootCause, run: RunReport): readonly string[] {
+  const { origin, counterexample, finding = cause.finding } = scripted(cause);
+  const { target, invocation } = origin ?? run;
+  const { setup } = counterexample?.script ?? {};
+  const size = setup?.memberCount ?? finding.attempt?.memberCount ?? target.memberCount;
+  const extra = invocation && optionValue(invocation, '--etcd-flags');
+  const facts = [`${targetText(target)}, ${counted(size, 'member')}`, run.environment['system']];
+  return [
+    '## Version and flags',
+    escapeMarkdown(facts.filter(Boolean).join(', on ')),
+    ...(setup === undefined
+      ? [`Only the flags that the user added are known: ${escapeMarkdown(extra ?? 'none')}.`]
+      : ['The first member was started with:', codeBlock([setup.commandLine])]),
+  ];
+}
+
+export function bugReportOf(cause: RootCause, run: RunReport): string {
+  const { vulnerability, again } = cause;
+  const { counterexample, title, finding = cause.finding } = scripted(cause);
+  const { script, lines = [] } = counterexample ?? {};
+  const guarantee = guaranteeOf(finding);
+  const details = findingDetails(cause).filter(([label]) =>
+    ['effect', 'trigger', 'upstream'].includes(label),
+  );
+  const blocks = [
+    vulnerability && `> **PRIVATE. Do not publish.** ${describeVulnerability(vulnerability)}`,
+    `# ${escapeMarkdown(causeTitle(cause))}`,
+    details.map((detail) => detailLine(cause, detail)).join('\n'),
+    ...setupSection(cause, run),
+    '## Steps',
+    finding.fault && `The last fault before the failure: ${escapeMarkdown(finding.fault.name)}.`,
+    lines.length > 0 ? codeBlock(lines) : 'The command at the end repeats the test.',
+    '## Expected result',
+    codeBlock([finding.expected ?? title]),
+    guarantee
+      ? `etcd documents this under [${guarantee.title}](${guarantee.url}).`
+      : 'etcd documents no guarantee for this.',
+    '## Actual result',
+    codeBlock([finding.actual ?? finding.observed]),
+    '## Reproduce',
+    escapeMarkdown(`Script: ${describeScript(script)}.`),
+    script?.text &&
+      `Run \`bash ${SCRIPT} [BINARY]\` in this folder. It exits with 1 if the defect occurs.`,
+    script?.run && `The end of its output:\n\n${codeBlock([script.run.output.trimEnd()])}`,
+    again && `With raft-crucible:\n\n${codeBlock([pastable(again)])}`,
+  ];
+  return `${blocks.filter(Boolean).join('\n\n')}\n`;
+}
+
+/** The numbers change with known.yaml. Any file that the user has added to a folder stays. */
+function removeBugReports(root: string): void {
+  for (const name of readdirSync(root).filter((one) => /^\d+(?:-private)?$/.test(one))) {
+    for (const file of [REPORT, SCRIPT]) rmSync(join(root, name, file), { force: true });
+    if (readdirSync(join(root, name)).length === 0) rmdirSync(join(root, name));
+  }
+}
+
+export function writeBugReports(run: RunReport, directory: string): void {
+  const causes = diagnose(run);
+  if (causes.length === 0) return;
+  mkdirSync(join(directory, FOLDER), { recursive: true });
+  removeBugReports(join(directory, FOLDER));
+  for (const [i, cause] of causes.entries()) {
+    const { report, script } = bugReportPaths(cause, i + 1);
+    const text = scripted(cause).counterexample?.script?.text;
+    mkdirSync(dirname(join(directory, report)), { recursive: true });
+    writeAtomically(join(directory, report), bugReportOf(cause, run));
+    if (text !== undefined) writeAtomically(join(directory, script), text);
+  }
+}

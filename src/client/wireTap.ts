@@ -1,0 +1,37 @@
+/** Shows the protobuf messages of each call to a listener, so that they can be sent again. */
+import type { ClientDuplexStream, StatusObject } from '@grpc/grpc-js';
+import { failure, type Failure } from './outcome';
+
+export interface TappedCall {
+  onRequest(message: unknown): void;
+  onResponse(message: unknown): void;
+  /** `isSent` is false if no part of the call has left this process. */
+  onEnd(error: Failure | undefined, isSent: boolean): void;
+}
+
+export interface CallStart {
+  readonly endpoint: string;
+  /** The gRPC method, such as `/etcdserverpb.KV/Put`. */
+  readonly path: string;
+  readonly token: string | undefined;
+}
+
+/** Called when a call begins. It returns nothing if it has no interest in that call. */
+export type WireTap = (start: CallStart) => TappedCall | undefined;
+
+export function tapStream<Request, Response>(
+  stream: ClientDuplexStream<Request, Response>,
+  call: TappedCall,
+  isSent: () => boolean,
+): void {
+  const write = stream.write.bind(stream) as (message: Request) => boolean;
+  stream.write = (message: Request) => {
+    call.onRequest(message);
+    return write(message);
+  };
+  // Unlike `on`, this does not make the stream flow before its owner listens.
+  stream.prependListener('data', (message) => call.onResponse(message));
+  stream.on('status', ({ code, details }: StatusObject) => {
+    call.onEnd(code ? failure(code, details, isSent()) : undefined, isSent());
+  });
+}
