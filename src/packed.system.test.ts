@@ -82,7 +82,8 @@ const withoutTypes = operations.map((line) => line.replace(' as const', ''));
 describe('the packed tarball', () => {
   it('contains no tests, sources or build-only files', () => {
     const unwanted = /\.(?:test|property|chaos)\.|\/testing|tsbuildinfo|\.map$/;
-    const sources = /^(?:bench|src|models|chaos(?!\/stores\/|.*\.(?:pl|sh)$)|\.)/;
+    const sources =
+      /^(?:bench|src|models|chaos(?!\/stores\/|.*\.pl$|\/reproduce\/helpers\.sh$)|\.)/;
     const packaged = files.filter((path) => !/^docs\/(?:example|recipes)\//.test(path));
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
     expect(files).toContain('chaos/targets/fileCalls/gate.pl');

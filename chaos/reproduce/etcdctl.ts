@@ -35,6 +35,7 @@ function wordsOf(rpc: string, request: unknown): readonly string[] {
   const unknown = rpc in commands ? Object.keys(options).find((name) => !flags[name]) : rpc;
   if (unknown !== undefined) throw new NotExpressible(unknown);
   const isOpen = rangeEnd === '\0';
+  if (isOpen && rpc === 'Watch' && key > '\0') throw new NotExpressible('a watch to the last key');
   const span = isOpen ? [key === '\0' ? '' : key] : [key, ...(rangeEnd ? [rangeEnd] : [])];
   // After `--`, a watch would run its next argument as a program, so no key may look like a flag.
   const operands = (rpc === 'Put' ? [key, value] : span).map(printable);

@@ -86,6 +86,7 @@ ready() {
     [ $SECONDS -lt $end ] || give_up "$1 serves no reads"
     sleep 0.2
   done
+  was_ready=yes
 }
 identify() {
   ready "$1"
@@ -107,7 +108,8 @@ essence() {
   tr -d '" ' | sed -E '/[Ee]vents:\[\{|reated:true|anceled:true/!s/([{,])revision:/\1head:/
     s/type:1/type:DELETE/g; s/,Canceled/,canceled/; s/CompactRevision/compact_revision/
     s/([{,]TTL:)[1-9][0-9]{0,8}([,}])/\1positive\2/' |
-    grep -oE "[{,]($1):(\[[^]{]*\]|[^],{}[]+)" | cut -c 2- | grep -vE ':(0|false)$' | uniq
+    grep -oE "[{,]($1):(\[[^]{]*\]|[^],{}[]+)" | cut -c 2- | grep -vE ':(0|false)$' |
+    awk '!/^head:/ || $0 != last { print } { last = $0 }'
 }
 
 # defect_if RESPONSE...: the defect needs the last response to equal this, except in ids and terms.
@@ -137,7 +139,7 @@ check_crash() {
     is_running "$file" && continue
     log=${file%.member}.log
     grep -aE -m 1 -A 14 '^panic|^fatal|"fatal"| C \| ' "$log" || tail -n 5 "$log"
-    [ "${CRASH+set}" ] && [ "$CRASH$response" ] && grep -qaF -- "$CRASH" "$log" &&
+    [ "${CRASH+set}" ] && [ "$CRASH$was_ready" ] && grep -qaF -- "$CRASH" "$log" &&
       conclude 1 'REPRODUCED: a member crashed'
     conclude 2 'INCONCLUSIVE: a member exited for another reason'
   done
@@ -150,9 +152,9 @@ clean_up() {
 }
 
 shopt -s nullglob
-BINARY=${1:-$BINARY} token='' seconds='' response=''
+BINARY=${1:-$BINARY} token='' seconds='' response='' was_ready=''
 # These variables could point a member or a client at a real cluster and its data.
-export -n token "${!ETCD_@}" "${!ETCDCTL_@}" "${!KINE_@}" NOTIFY_SOCKET
+export -n token $(compgen -e | grep -E "$STORE_VARIABLES")
 [ "$ETCD_UNSUPPORTED_ARCH" ] && export ETCD_UNSUPPORTED_ARCH
 for program in "$BINARY" "$CLIENT"; do
   command -v "$program" >/dev/null || conclude 2 "INCONCLUSIVE: $program was not found"

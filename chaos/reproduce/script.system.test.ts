@@ -9,6 +9,8 @@ import { op } from '../../src/history';
 import { Stage } from '../stage';
 import { eventsSince } from '../suite/watches/listener';
 import { makeTarget } from '../targets/makeTarget';
+import { withNamedVariables } from '../targets/programEnvironment';
+import { etcdctlWords, NotExpressible } from './etcdctl';
 import { runScript } from './runScripts';
 import { scriptOf } from './script';
 
@@ -74,4 +76,63 @@ it('writes no script without evidence, or after a fault that a script cannot inj
   const { setup, whyNone } = scriptOf(transcript, { sinceMs: 0 });
   expect(whyNone).toContain('files');
   expect(setup?.commandLine).toContain('--data-dir DIR');
+});
+
+describe('a script with other steps', () => {
+  let text = '';
+  beforeAll(async () => {
+    await using stage = await open('reference');
+    text = scriptOf(stage.cluster.transcript, { logText: '' }).text!;
+  });
+
+  function run(steps: string, variables = {}) {
+    const script = text.replace(/^}$/m, () => `}\nCLIENT=false PORTS=\nsteps() {\n${steps}\n}`);
+    const env = { ...process.env, ...variables };
+    return spawnSync('bash', ['-c', script], { env, encoding: 'utf8' });
+  }
+
+  it('does not take a member that never served for the crash', () => {
+    const steps = `request() { echo 'no response'; }; start m1 . echo unknown flag; ready m1`;
+    expect(run(steps).stdout).toContain('INCONCLUSIVE: a member exited');
+  });
+
+  it('tells one cancellation from two', () => {
+    const once = '{"canceled":true}';
+    const statuses = [once, `${once}\n${once}`].map(
+      (response) =>
+        run(`unset CRASH; response='${response}'; defect_if '${once}' '${once}'`).status,
+    );
+    expect(statuses).toEqual([0, 1]);
+  });
+
+  it('passes on no variable that names a real store', () => {
+    const names = ['ETCD_DATA_DIR', 'PGHOST', 'NATS_URL', 'KUBECONFIG', 'ETCD_UNSUPPORTED_ARCH'];
+    const variables = Object.fromEntries(names.map((name) => [name, 'inherited']));
+    expect(run('env | grep =inherited$; exit', variables).stdout).toBe(
+      'ETCD_UNSUPPORTED_ARCH=inherited\n',
+    );
+  });
+});
+
+it('does not send a watch from a key to the end as a watch of a prefix', () => {
+  const wordsFrom = (key: string) => {
+    const value = { key: Buffer.from(key), rangeEnd: Buffer.from('\0') };
+    return etcdctlWords('Watch', [{ requestUnion: { $case: 'createRequest', value } }]);
+  };
+  expect(wordsFrom('\0')).toEqual(['watch', '', '--prefix']);
+  expect(() => wordsFrom('a')).toThrow(NotExpressible);
+});
+
+it('keeps the value of an inherited variable out of the report', async () => {
+  await using stage = await open('reference');
+  const { transcript } = stage.cluster;
+  const environment = jest.replaceProperty(process, 'env', { KINE_PASSWORD: "it's hidden" });
+  const { program } = transcript!.actions.find((action) => action.type === 'start')!;
+  Object.assign(program, { command: 'sh', argv: [withNamedVariables('kine $KINE_PASSWORD')] });
+  const script = scriptOf(transcript, { logText: '' });
+  environment.restore();
+  expect(script).toEqual({
+    setup: { memberCount: 1, commandLine: "sh 'kine $KINE_PASSWORD'" },
+    whyNone: "the store's command uses a variable whose value may be a secret",
+  });
 });

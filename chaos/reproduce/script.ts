@@ -15,6 +15,7 @@ import { shellWord } from '../../src/basics/shell';
 import { shortened } from '../../src/basics/words';
 import { plainMessage } from '../../src/client';
 import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { storeVariables, withoutNamedVariables } from '../targets/programEnvironment';
 import { etcdctlWords, NotExpressible } from './etcdctl';
 import { gatewayPath, gatewayValue } from './gateway';
 import { isServed, isUnanswered, stepsOf } from './steps';
@@ -29,6 +30,8 @@ const PAUSE_MS_MIN = 50;
 const FIRST_PORT = 22_379;
 /** These calls wait for later ones, or run long enough for a fault to hit them. */
 const BLOCKING = /^(?:Lock|Campaign|Observe|Defragment|Compact|Snapshot)$/;
+/** The patterns of bash have no `(?:`. */
+const STORE_VARIABLES = storeVariables.map(({ source }) => source.replaceAll('(?:', '(')).join('|');
 
 /** Returns what identifies a crash in a log, as far as possible on other releases too. */
 export function offenceOfCrash({ function: name, line, isPanic, reason = '' }: Crash): Offence {
@@ -39,7 +42,9 @@ export function scriptOf(transcript: Transcript | undefined, offence: Offence): 
   if (transcript === undefined) return { whyNone: 'the members were not processes of this run' };
   const { actions, members } = transcript;
   const { command, argv } = actions.find((action) => action.type === 'start')!.program;
-  const words = [command, ...argv].map((word) => word.replaceAll(members[0]!.dataDirectory, 'DIR'));
+  const words = [command, ...argv].map((word) =>
+    withoutNamedVariables(word).replaceAll(members[0]!.dataDirectory, 'DIR'),
+  );
   const setup = { memberCount: members.length, commandLine: words.map(shellWord).join(' ') };
   return { setup, ...textOf(transcript, offence) };
 }
@@ -51,6 +56,9 @@ function textOf(transcript: Transcript, offence: Offence): Script {
   const steps = stepsOf(transcript, offence);
   if (steps.length === 0) return { whyNone: 'no single response shows the defect' };
   if (steps.length > STEPS_MAX) return { whyNone: `it would have ${steps.length} steps` };
+  const words = steps.flatMap((step) => (step.type === 'start' ? step.program.argv : []));
+  if (words.some((word) => withoutNamedVariables(word) !== word))
+    return { whyNone: "the store's command uses a variable whose value may be a secret" };
   try {
     const script = new Writer(transcript, offence, steps).script();
     return script.text.length > CHARACTERS_MAX ? { whyNone: 'its data is too large' } : script;
@@ -121,9 +129,10 @@ class Writer {
       `BINARY=${shellWord(command)}`,
       `CLIENT=${clientOf(transcript)}`,
       `PORTS=\${PORTS:-${ports.map((_, i) => FIRST_PORT + i).join(' ')}}`,
-      `read -r ${ports.join(' ')} <<<"$PORTS"`,
+      `read -r ${ports.join(' ')} _ <<<"$PORTS"`,
       logText === undefined ? 'unset CRASH' : `CRASH=${shellWord(logText)}`,
       `COMPARE=${isAboutAccess ? 'outcomes' : 'contents'}`,
+      `STORE_VARIABLES=${shellWord(STORE_VARIABLES)}`,
       '\nsteps() {',
       ...this.lines.map((line) => `  ${line}`),
       '}\n',
@@ -186,7 +195,8 @@ class Writer {
   private send(step: Exchange, index: number): void {
     const { member, rpc, token, atMs, endMs, responses } = step;
     // The script asks for the lease id that the store chose, so that later steps can name it.
-    const lease = rpc === 'LeaseGrant' && isServed(step) && { ID: responses[0]!['ID'] };
+    const isChosen = rpc === 'LeaseGrant' && isServed(step) && !step.requests[0]!['ID'];
+    const lease = isChosen && { ID: responses[0]!['ID'] };
     const requests = step.requests.map((request) => ({ ...request, ...lease }));
     const during = this.steps.slice(index + 1).filter((next) => next.atMs < endMs);
     const isBackground =

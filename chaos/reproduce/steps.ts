@@ -117,6 +117,7 @@ function offendingOf(calls: readonly RecordedCall[], sinceMs: number): Message |
 
 export function stepsOf(transcript: Transcript, offence: Offence): readonly ScriptStep[] {
   const { sinceMs = Infinity, logText, isAboutAccess } = offence;
+  if (sinceMs === Infinity && logText === undefined) return [];
   const untilMs = Math.min(offence.untilMs ?? performance.now(), transcript.closedMs);
   const calls = [...transcript.calls].map((call) => {
     return { ...call, requests: call.requests.filter(({ atMs }) => atMs <= untilMs) };
@@ -127,9 +128,10 @@ export function stepsOf(transcript: Transcript, offence: Offence): readonly Scri
       call.rpc === 'Watch' ? [] : call.requests.map((_, i) => exchangeOf(call, i, untilMs)),
     ),
   ];
+  const changes = plain.filter(changesState);
   const watches = calls
     .filter(({ rpc }) => rpc === 'Watch')
-    .flatMap((call) => watchesOf(call, plain.filter(changesState), untilMs));
+    .flatMap((call) => watchesOf(call, changes, untilMs));
   const all = [...plain, ...watches].sort((a, b) => a.atMs - b.atMs);
   const request = offendingOf(calls, sinceMs);
   const offending = all.findIndex(
@@ -158,5 +160,6 @@ export function stepsOf(transcript: Transcript, offence: Offence): readonly Scri
     return [{ type: 'ready', member, atMs: isKept ? atMs : step.endMs }, ...(isKept ? [step] : [])];
   });
   const ends = steps.flatMap((step) => ('isEvidence' in step && step.isEvidence ? step.endMs : []));
-  return logText === undefined ? steps.filter(({ atMs }) => atMs <= Math.max(...ends)) : steps;
+  const lastMs = logText === undefined ? Math.max(...ends) : Infinity;
+  return steps.filter(({ atMs }) => atMs <= lastMs);
 }

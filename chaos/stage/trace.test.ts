@@ -74,7 +74,7 @@ it('a long trace keeps its faults, and the writes that its offending step depend
   const { trace } = script;
   expect(trace).toEqual(expect.arrayContaining(['put "k27" = "v" -> ok', 'kill m1']));
   expect(trace).toContain('(23 other steps)');
-  expect(trace.length).toBeLessThan(45);
+  expect(trace).toHaveLength(43);
 });
 
 it('a trace shows how many bytes and items of a large request were omitted', () => {
@@ -99,6 +99,10 @@ it('a trace always shows the offending step, even among many similar or later st
   });
   const options = { from: 0, namesMembers: false, marked: actions[50] };
   const { lines } = withSteps(traceOf({ operations: [], faults: [] }, actions, options));
-  expect(lines).toContain('0.000 s  step 50  <-- offending step');
+  expect(lines).toHaveLength(104);
+  expect(lines.slice(1, 3)).toEqual([
+    '0.000 s  step 1 (96 similar steps not shown)',
+    '0.000 s  step 50  <-- offending step',
+  ]);
   expect(lines.at(-1)).toContain('step 199');
 });

@@ -141,6 +141,7 @@ async function buildTarget(
   const optionFlags = flags(['--snapshot-count', snapshotCount], quotaFlag);
   const etcd = { ...common, argvExtra: [...optionFlags, ...drawn] };
   const catchUpFlag = ['--snapshot-catchup-entries', catchUpEntries] as const;
+  // Use cheap password hashes with auth: clients log in again after restarts, which is slow.
   const hashing = { cheapHashes: cheapHashes ?? options.access !== undefined };
   const costFlag = ['--bcrypt-cost', hashing.cheapHashes ? 4 : undefined] as const;
   const reference = { ...common, argvExtra: [...etcd.argvExtra, ...flags(catchUpFlag, costFlag)] };
@@ -154,7 +155,6 @@ async function buildTarget(
       const { binary, newer } = choice;
       const binaries = { ...(binary && { binary }), ...(newer && { newer }) };
       const versionedOptions = { progressSeconds, leaseCheckpoints };
-      // Use cheap password hashes with auth: clients log in again after restarts, which is slow.
       // Repeat the timing flags after the user's flags, since the last value of a flag wins.
       const timingFlags = flags(
         ['--election-timeout', electionMs],

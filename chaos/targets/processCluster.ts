@@ -429,7 +429,10 @@ function describeIn(
   }
   const obstacles = {
     TLS: tls,
-    'other programs beside the store': companions?.units.length || placed[0]!.init,
+    'other programs beside the store':
+      companions?.units.length ||
+      placed[0]!.init ||
+      locations.some(({ helper }) => helper !== undefined),
     'two versions': versions,
     'existing data': fillData,
     "another API than etcd's": api,

@@ -11,7 +11,7 @@ import { shellWord } from '../../src/basics/shell';
 
 export type Environment = Readonly<Record<string, string>>;
 
-const storeVariables = [
+export const storeVariables = [
   /^ETCD(?:CTL|UTL)?_/,
   /^(?:KINE|T4)_/,
   // The Kubernetes API server reads feature gates and the address of a real cluster from these.
@@ -48,11 +48,19 @@ export function withNamedVariables(
   script: string,
   inherited: NodeJS.ProcessEnv = process.env,
 ): string {
+  return assignmentsFor(script, inherited).join('') + script;
+}
+
+/** Undoes `withNamedVariables` for a report, since an inherited value may be a secret. */
+export function withoutNamedVariables(script: string): string {
+  return assignmentsFor(script, process.env).reduce((text, one) => text.replace(one, ''), script);
+}
+
+function assignmentsFor(script: string, inherited: NodeJS.ProcessEnv): readonly string[] {
   const referencedNames = new Set([...script.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name!));
-  const assignments = [...referencedNames].filter(isStoreVariable).flatMap((name) => {
+  return [...referencedNames].filter(isStoreVariable).flatMap((name) => {
     const value = inherited[name];
     // A value that the user passed explicitly is already set, and takes precedence.
     return value === undefined ? [] : [`[ "\${${name}+set}" ] || ${name}=${shellWord(value)}; `];
   });
-  return assignments.join('') + script;
 }

@@ -3,7 +3,7 @@
  * docs/reference/known-defects.md all come from this list.
  *
  * The versions come from etcd's CHANGELOGs. For issues without a CHANGELOG entry (#9921, #13119,
- * #13554, #13676, #22376 and #22386) and for those that only `explore` finds, they come from the
+ * #13554, #22376 and #22386) and for those that only `explore` finds, they come from the
  * source code of the releases.
  */
 import { accessIssues } from './accessIssues';

@@ -75,6 +75,7 @@ it("a run gets a folder for each finding, and a second report keeps the user's f
     expect(existsSync(join(directory, 'findings', path))).toBe(true);
   }
   const text = read('findings/2/report.md');
+  expect(text).toContain('## Steps\n\n````text');
   expect(text).toMatch(/3\.7\.4, 1 member[^]*--some-flag[^]*#linearizability[^]*: reproduced/);
   expect(text.replaceAll(/^````text$[^]*?^````$/gm, '')).not.toContain('<img');
   writeFileSync(join(directory, 'findings/2/notes'), '');

@@ -45,7 +45,7 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
   const { script, lines = [] } = counterexample ?? {};
   const guarantee = guaranteeOf(finding);
   const details = findingDetails(cause).filter(([label]) =>
-    ['effect', 'trigger', 'upstream'].includes(label),
+    ['effect', 'trigger', 'where', 'upstream'].includes(label),
   );
   const blocks = [
     vulnerability && `> **PRIVATE. Do not publish.** ${describeVulnerability(vulnerability)}`,
@@ -53,13 +53,12 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
     details.map((detail) => detailLine(cause, detail)).join('\n'),
     ...setupSection(cause, run),
     '## Steps',
-    finding.fault && `The last fault before the failure: ${escapeMarkdown(finding.fault.name)}.`,
     lines.length > 0 ? codeBlock(lines) : 'The command at the end repeats the test.',
     '## Expected result',
     codeBlock([finding.expected ?? title]),
     guarantee
       ? `etcd documents this under [${guarantee.title}](${guarantee.url}).`
-      : 'etcd documents no guarantee for this.',
+      : "We know of no guarantee in etcd's documentation that covers this.",
     '## Actual result',
     codeBlock([finding.actual ?? finding.observed]),
     '## Reproduce',

@@ -13,6 +13,7 @@ import {
   type RunReport,
   type Verdict,
 } from '../../reports';
+import { pastable } from '../../reports/invocation';
 import type { NotifyOptions } from './notify';
 import { exitCodes } from '../runtime/command/exitCodes';
 import { addKnownOptions, type KnownFile } from './knownOptions';
@@ -139,7 +140,7 @@ export function renderText(report: RunReport, directory: string, hasRows: boolea
     ? `${renderRows(report, screen)}\n${renderDiagnosis(report, { ...screen, isFull: true })}`
     : renderDiagnosis(report, {
         ...screen,
-        rowsCommand: `npx crucible report ${shellWord(path)} --rows`,
+        rowsCommand: pastable(`crucible report ${shellWord(path)} --rows`),
       });
   return `${text}report: ${join(path, 'index.html')}\n`;
 }

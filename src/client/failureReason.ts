@@ -15,9 +15,9 @@ const patterns = {
   noUser: /user name is empty/,
   wrongPassword: /authentication failed/,
   staleToken: /invalid auth token|revision (?:of auth store|in header) is old/,
-  authDisabled: /authentication is not enabled/,
+  authDisabled: /is not enabled/,
   alreadyExists: /already exist/,
-  unsupported: /(?:un|not (?:yet )?)(?:supported|implemented)/i,
+  unsupported: /(?:un|not )(?:supported|implemented)/i,
 } as const;
 
 /** `blocked` means that our own `RequestGate` kept the request from being sent. */

@@ -201,7 +201,7 @@ const movedKeys: Situation = {
     await stage.untilHealed();
     const endpoint = random.integer(names.length);
     const revoke = await client.leaseRevoke(oldLease.id, { endpoint });
-    if (revoke.type !== 'ok' && revoke.reason === 'leaseNotFound') {
+    if (revoke.type !== 'ok' && /not found/.test(revoke.error)) {
       const title = 'A lease was not found after a restart, long before its TTL had elapsed';
       return violation(revoke.error, 'ok', { step: revoke, title, traits: ['negative id'] });
     }

@@ -87,12 +87,12 @@ async function searchOn(
   });
   const { name, trigger, isSentByKubernetes } = situation;
   if (crash !== undefined) return failure(findingOfDefect(defect));
+  const details = detailsOf(defect);
   const isOwnKind = kind === kinds.unauthorized;
   const finding = findingOf(isOwnKind ? checkOf(situation) : kind, {
-    ...detailsOf(defect),
+    ...details,
     // Shrinking is the control: a plan that fails without a fault must not be blamed on one.
-    ...(trigger === 'fault' &&
-      detailsOf(defect).trigger !== 'fault' && { title: kind.failureTitle }),
+    ...(trigger === 'fault' && details.trigger !== 'fault' && { title: kind.failureTitle }),
     // Any example shows the situation's one defect, so two runs must not differ in their traits.
     traits: [],
     signature: isOwnKind ? name : `${name}:${kind.kind}`,

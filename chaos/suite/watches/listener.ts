@@ -172,13 +172,14 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
   }));
   if (created) messages.push({ kind: 'created', watchId, revision, text: 'created' });
   if (canceled) {
+    const isCompacted = cancelReason === '' || cancelReason.includes('compacted');
     const text = `canceled (${cancelReason || 'compacted'})`;
     messages.push({
       kind: 'canceled',
       watchId,
       revision,
       text,
-      ...(response.compactRevision > 0n ? { reason: 'compacted' } : reasonIn(cancelReason)),
+      ...(isCompacted ? { reason: 'compacted' } : reasonIn(cancelReason)),
       ...(created && { isRejection: true }),
     });
   }

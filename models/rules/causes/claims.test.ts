@@ -7,6 +7,7 @@ import { findingKinds } from '../../findingKinds';
 import { judge } from '../../judge/judge';
 import { ruleInputOf } from '../subject';
 import { describeWatch } from '../watchLines';
+import { findFutureReads } from './futureReads';
 import { attemptsOf } from './observations';
 import { selfContained } from './selfContained';
 import { ValueProofs } from './valueProofs';
@@ -67,4 +68,25 @@ it('the counterexample of a repeated event shows its first delivery, however lon
   });
   const lines = describeWatch({ name: 'w', request: { key: 'k' }, responses });
   expect(lines.filter((line) => line.endsWith(' at 3'))).toHaveLength(2);
+});
+
+it.each([
+  [false, 'futureRevision'],
+  [true, undefined],
+])('a lower revision in a later read (serializable: %s) proves %s', (serializable, kind) => {
+  const operations = [{ revision: 9 }, { serializable }].map((input, id) => {
+    const times = { call: 2 * id, return: 2 * id + 1 };
+    return {
+      id,
+      process: id,
+      f: 'range',
+      key: 'k',
+      input,
+      ...times,
+      outcome: 'ok',
+      rev: 9 - id,
+    } as Operation;
+  });
+  const defect = findFutureReads(ruleInputOf({ meta: {}, faults: [], operations }));
+  expect(defect?.proof.kind.kind).toBe(kind);
 });

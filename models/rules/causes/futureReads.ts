@@ -3,6 +3,7 @@
 import { countWhile } from '../../../src/basics/countWhile';
 import type { Operation, RangeInput } from '../../../src/history';
 import type { FindingKind } from '../../check';
+import { isLinearizable } from '../revisions';
 import { opName, precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { withoutResponses, type SegmentDefect } from './defect';
@@ -21,7 +22,9 @@ function requestedRevisionOf({ f, input }: Operation): number {
 export function findFutureReads(subject: RuleInput): SegmentDefect | undefined {
   const served = subject.operations.filter(({ outcome }) => outcome === 'ok');
   // Some stores repeat the requested revision in the header, so only other responses count.
-  const others = served.filter((one) => one.rev && requestedRevisionOf(one) <= 0);
+  const others = served.filter(
+    (one) => one.rev && isLinearizable(one) && requestedRevisionOf(one) <= 0,
+  );
   let newest = 0;
   const ceilings = others.map(({ rev }) => (newest = Math.max(newest, rev!)));
   const proofs = new Map<Operation, Operation>();

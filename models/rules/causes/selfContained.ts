@@ -10,7 +10,7 @@ import type { Proof } from './defect';
 const ADDITIONS_MAX = 6;
 /** Each check reads the events of the whole history, so a long one allows fewer of them. */
 const CHECKED_OPERATIONS_MAX = 400_000;
-const NEEDS_HISTORY = 'These steps show the defect only together with the rest of the history.';
+const NEEDS_HISTORY = 'These steps may show the defect only together with the rest of the history.';
 
 export function selfContained(
   proof: Proof,

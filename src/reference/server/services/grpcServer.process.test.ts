@@ -103,8 +103,10 @@ describe('the gRPC services', () => {
     ['tooLarge', 'fail', 'invalidArgument', 'etcdserver: request is too large'],
   ] as const)("map the failure %s to etcd's error", async (reason, type, code, error) => {
     backend.injectedError = new NotServed(reason, true, 'a reason with its numbers');
-    expect(await client.put({ key: 'a', value: '1' })).toMatchObject({ type, code, error });
-    expect(await client.range({ key: 'a' })).toMatchObject({ type, code, error });
+    const isNamed = reason === 'noLeader' || reason === 'tooManyRequests';
+    const failure = { type, code, error, ...(isNamed && { reason }) };
+    expect(await client.put({ key: 'a', value: '1' })).toEqual(failure);
+    expect(await client.range({ key: 'a' })).toEqual(failure);
     expect((await client.range({ key: 'a', serializable: true })).type).toBe('ok');
     expect(internalErrors).toEqual([]);
   });
