@@ -161,3 +161,18 @@ it('RequestSearch compares its number of sequences, and repeats those that time 
   await search.find(sequences, timesOutOften, { sequences: 6 });
   expect([search.compared.count, playCount]).toEqual([6, 8]);
 });
+
+it.each(['call', 'range'] as const)(
+  'RequestSearch compares the data after raw calls although one %s timed out',
+  async (method) => {
+    await using store = await soloStore({}, signal);
+    const timeout = { type: 'info', code: 'deadlineExceeded', error: 'timeout' };
+    jest.spyOn(store.client, method).mockResolvedValueOnce(timeout as never);
+    const put = edgeCaseCalls()[0]![0]!;
+    const search = searchOf(store, { signal });
+    await search.find(sequences, runCalls, { sequences: 0 }, [[put, put, { f: 'restart' }]]);
+    expect(verdicts(searchResults([{ check: rawCallsCheck, search }]))).toEqual([
+      'requests-calls ok',
+    ]);
+  },
+);

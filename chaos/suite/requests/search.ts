@@ -59,6 +59,7 @@ export class RequestSearch {
   readonly compared = { count: 0, min: 0 };
   private readonly known: KnownFailures;
   private readonly startedMs: number;
+  private readonly repeated = new Set<readonly SequenceStep[]>();
   private repeats = 0;
 
   constructor(private readonly options: SearchOptions) {
@@ -94,6 +95,7 @@ export class RequestSearch {
     while (!isOver()) {
       onProgress();
       const fixedSteps = queue[0];
+      const { unanswered } = trials;
       const found = await (fixedSteps === undefined
         ? this.findRandomFailure(generator, runner, isOver)
         : this.failureOf(fixedSteps, runner));
@@ -106,12 +108,26 @@ export class RequestSearch {
           if (!isNew || this.known.hasCrash(other.trouble) || signal.aborted) continue;
           if (this.discoveries.length < findingsMax) await this.report(other, runner);
         }
-      } else if (fixedSteps === undefined || trials.stepsSent === undefined) queue.shift();
-      else queue[0] = this.known.without(fixedSteps).slice(trials.stepsSent);
+      } else if (fixedSteps !== undefined) {
+        queue.splice(0, 1, ...this.restOf(fixedSteps, trials.unanswered > unanswered));
+      }
     }
     // Fixed sequences that were left out must prevent a pass, even if no random one is needed.
     if (queue.length > 0) compared.min = Math.max(compared.min, 1);
     if (trials.isUnanswered && !trials.isSilent && !signal.aborted) await trials.retryOnce();
+  }
+
+  /** Returns what is left to run of a fixed sequence that showed no new failure. */
+  private restOf(
+    steps: readonly SequenceStep[],
+    isUnanswered: boolean,
+  ): readonly (readonly SequenceStep[])[] {
+    const { stepsSent } = this.trials;
+    if (stepsSent !== undefined) return [this.known.without(steps).slice(stepsSent)];
+    // A timeout before the first step or in the last one must not cost the whole sequence.
+    if (!isUnanswered || this.repeated.has(steps)) return [];
+    this.repeated.add(steps);
+    return [steps];
   }
 
   private async failureOf(

@@ -82,11 +82,10 @@ class CallRunner {
   }
 
   async restart(): Promise<boolean> {
-    const before = this.timeouts === 0 ? await this.unleasedKeys() : undefined;
-    this.record('all members', { f: 'restart' });
-    await restartAfter(this.store, this.lines, this.sent);
-    await this.assertAlive();
-    if (before === undefined) return true;
+    // A call that timed out may still be applied. After a first restart, it no longer can.
+    if (this.timeouts > 0) await this.restartMembers();
+    const before = await this.unleasedKeys();
+    await this.restartMembers();
     const sinceMs = performance.now();
     const after = await this.unleasedKeys();
     const offence = { sinceMs, untilMs: performance.now() };
@@ -114,6 +113,13 @@ class CallRunner {
       shows: findingKind,
     };
     return false;
+  }
+
+  private async restartMembers(): Promise<void> {
+    this.record('all members', { f: 'restart' });
+    await restartAfter(this.store, this.lines, this.sent);
+    await this.assertAlive();
+    this.timeouts = 0;
   }
 
   private record(where: string, step: SequenceStep): void {
