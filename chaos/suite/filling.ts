@@ -1,7 +1,7 @@
 /** Helpers that quickly create many keys, revisions or log entries. */
+import { isUnsupported } from '../../src/client';
 import { op } from '../../src/history';
 import { inParallel, Unsupported, type Stage } from '../stage';
-import { isUnsupported } from './validation/probeContext';
 
 export interface FillOptions {
   readonly prefix: string;

@@ -60,9 +60,9 @@ export class MemberProbe {
   async authError(): Promise<string | undefined> {
     const outcome = await this.client.range({ key: this.key });
     if (outcome.type === 'ok') return undefined;
-    const { code, error } = outcome;
+    const { code, error, reason } = outcome;
     const isAuthError = /^(?:unauthenticated|permissionDenied)$/.test(code);
-    return isAuthError || error.includes('user name is empty') ? `${code}: ${error}` : undefined;
+    return isAuthError || reason === 'noUser' ? `${code}: ${error}` : undefined;
   }
 
   /** Fallback without the Status call: derives the status from the header of a read. */

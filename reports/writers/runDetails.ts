@@ -1,4 +1,5 @@
 /** Renders a run's notes, the command that repeats it, and its long tables, which are collapsed. */
+import { pastable } from '../invocation';
 import { formatSeconds, groupDigits, memberLines, type RunReport } from '../runReport';
 import { copyable } from './findingDetails';
 import { summarizeHistory } from './json';
@@ -81,7 +82,7 @@ function configuration({ target, environment }: RunReport): Markup {
 export function runSection(report: RunReport): Markup {
   return html`<section id="run" class="folds">
     <h2>Run</h2>
-    ${copyable(report.command, 'the command that repeats the run')} ${faultTable(report)}
+    ${copyable(pastable(report.command), 'the command that repeats the run')} ${faultTable(report)}
     ${operationCountTable(report)} ${configuration(report)}
   </section>`;
 }

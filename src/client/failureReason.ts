@@ -17,7 +17,7 @@ const patterns = {
   staleToken: /invalid auth token|revision (?:of auth store|in header) is old/,
   authDisabled: /is not enabled/,
   alreadyExists: /already exist/,
-  unsupported: /(?:un|not )(?:supported|implemented)/i,
+  unsupported: /(?:un|not (?:yet )?)(?:supported|implemented)/i,
 } as const;
 
 /** `blocked` means that our own `RequestGate` kept the request from being sent. */
@@ -34,4 +34,10 @@ export const denials: ReadonlySet<FailureReason | undefined> = new Set([
 export function reasonIn(error: string): { readonly reason?: FailureReason } {
   const entry = Object.entries(patterns).find(([, pattern]) => pattern.test(error));
   return entry === undefined ? {} : { reason: entry[0] as FailureReason };
+}
+
+/** Whether the store lacks the call itself, as opposed to rejecting this request. */
+export function isUnsupported(failure: { code: string; reason?: FailureReason }): boolean {
+  const { code, reason } = failure;
+  return code === 'unimplemented' || reason === 'unsupported' || reason === 'isLearner';
 }

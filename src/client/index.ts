@@ -15,7 +15,7 @@ export { failure, failureCode } from './outcome';
 export type { Failure, Ok, RequestOutcome } from './outcome';
 export { isWithin, usageOf } from './reach';
 export type { Interval, RequestUsage } from './reach';
-export { denials, reasonIn, type FailureReason } from './failureReason';
+export { denials, isUnsupported, reasonIn, type FailureReason } from './failureReason';
 export type { Admission, RequestGate } from './requestGate';
 export { FROM_KEY, namespaceOf, prefixEnd, toBuffer, toText } from './keys';
 export type { Namespace } from './keys';

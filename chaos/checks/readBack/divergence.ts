@@ -28,9 +28,8 @@ export class DivergenceProbe {
 
   constructor(private readonly options: DivergenceOptions) {}
 
-  /** Call after each rejected read. Returns the member's revision once divergence is proven. */
-  async afterRejection(error: string): Promise<number | undefined> {
-    if (!error.includes('future revision')) return undefined;
+  /** Call after each "future revision". Returns the member's revision once divergence is proven. */
+  async afterRejection(): Promise<number | undefined> {
     const { client, scope, endpoint, revision, limitMs } = this.options;
     const read = await client.range({ key: scope.keyPrefix || '\0' }, { endpoint });
     if (read.type !== 'ok' || read.revision === 0) return undefined;

@@ -14,6 +14,7 @@
  * that case the keys are compared instead.
  */
 import type { EtcdClient } from '../../../src/client';
+import { isUnsupported, type Failure } from '../../../src/client';
 import { describeDivergence, DivergenceProbe } from './divergence';
 import { describeStoredKeys, type StoredKeys } from './memberDifference';
 import {
@@ -170,10 +171,11 @@ async function readingOf(
         const response = await read(endpoint, options);
         if ('fingerprint' in response) return response;
         lastError = response;
-        const { error, wasCompacted = false } = response;
+        const wasCompacted = response.reason === 'compacted';
         if (response.isFinal)
-          return { fingerprint: undefined, reason: `${by}: ${error}`, wasCompacted };
-        const at = await divergence.afterRejection(error);
+          return { fingerprint: undefined, reason: `${by}: ${response.error}`, wasCompacted };
+        if (response.reason !== 'futureRevision') return undefined;
+        const at = await divergence.afterRejection();
         if (at === undefined) return undefined;
         const reason = describeDivergence(at, revision);
         return { fingerprint: undefined, reason, stuckAt: at, divergedAt: at };
@@ -196,7 +198,7 @@ async function readingOf(
 interface ReadError {
   readonly error: string;
   readonly isFinal: boolean;
-  readonly wasCompacted?: boolean;
+  readonly reason?: Failure['reason'];
 }
 
 /** Calls HashKV. Ignores the header, which has the member's newest revision, not the hashed one. */
@@ -206,7 +208,7 @@ async function hashOf(
 ): Promise<MemberReading | ReadError> {
   const storeRevision = revisionInStore(scope, revision);
   const outcome = await client.hashKv(storeRevision, { endpoint });
-  if (outcome.type !== 'ok') return readError(outcome.code, outcome.error);
+  if (outcome.type !== 'ok') return readError(outcome);
   const { hash, compactRevision, hashRevision } = outcome.value;
   // etcd reports `hashRevision` since 3.6.
   if (hashRevision > 0n && hashRevision !== BigInt(storeRevision)) {
@@ -224,7 +226,7 @@ async function rangeOf(
     { ...rangeOfScope(scope), revision: revisionInStore(scope, revision), serializable: true },
     { endpoint },
   );
-  if (outcome.type !== 'ok') return readError(outcome.code, outcome.error);
+  if (outcome.type !== 'ok') return readError(outcome);
   const fingerprint = outcome.value.kvs
     .map((kv) => JSON.stringify([kv.key, kv.value, kv.mod]))
     .join(';');
@@ -232,16 +234,8 @@ async function rangeOf(
   return { fingerprint, keys };
 }
 
-function readError(code: string, error: string): ReadError {
-  const wasCompacted = /has been compacted/.test(error);
-  return {
-    error: `${code}: ${error}`,
-    isFinal: wasCompacted || isUnsupported(code, error),
-    wasCompacted,
-  };
-}
-
-/** Whether an error means that the call is not implemented, in any store's wording. */
-function isUnsupported(code: string, error: string): boolean {
-  return code === 'unimplemented' || /not (?:yet )?(?:implemented|supported)/i.test(error);
+function readError(failure: Failure): ReadError {
+  const { code, error, reason } = failure;
+  const isFinal = reason === 'compacted' || isUnsupported(failure);
+  return { error: `${code}: ${error}`, isFinal, reason };
 }

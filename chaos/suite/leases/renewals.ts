@@ -1,4 +1,5 @@
 /** Scripted lease tests: paused leaders, leader changes, and keys that move between leases. */
+import { isUnsupported } from '../../../src/client';
 import {
   violation,
   pass,
@@ -13,7 +14,6 @@ import {
 import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { cutOff } from '../snapshots/leftBehind';
-import { isUnsupported } from '../validation/probeContext';
 import { leaseExpirySituations } from './expiry';
 import { grant, readValue, valueAt, type LeasedKey } from './leasedKeys';
 import { revokedWhileRenewed } from './revocations';

@@ -1,11 +1,11 @@
 /** Tests that a lease is gone on every member once its revocation has been acknowledged. */
+import { isUnsupported } from '../../../src/client';
 import { op } from '../../../src/history';
 import { inParallel, pass, suspiciousVerdict, Unsupported, violation } from '../../stage';
 import type { FailVerdict, Stage, TestVerdict } from '../../stage';
 import { fillKeys } from '../filling';
 import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
-import { isUnsupported } from '../validation/probeContext';
 import { readValue, valueAt } from './leasedKeys';
 
 /** A transaction with this many reads of this many keys outlasts a revocation by far. */

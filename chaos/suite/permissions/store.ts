@@ -1,7 +1,7 @@
 /** A store with authentication enabled and a few keys, for scripts that need users and roles. */
 import { ROOT_ROLE, type Grant } from '../../../models/etcd/permissions';
 import { AuthService } from '../../../src/api';
-import { FROM_KEY, type RequestOptions, type RequestOutcome } from '../../../src/client';
+import { FROM_KEY, type RequestOptions, type RequestOutcome, denials } from '../../../src/client';
 import { isStale } from '../../../src/client/login';
 import { op, type EtcdRequest } from '../../../src/history';
 import type { Stage } from '../../stage';
@@ -23,7 +23,6 @@ const LOGIN_LIMIT_MS = 10_000;
 /** Attempts for each request by root; some time out after a kill or on a busy machine. */
 const ROOT_TRIES_MAX = 4;
 const ALREADY_APPLIED = /already exists|not found|not granted/;
-const DENIALS = /permission denied|user name is empty|invalid auth token|revision of auth|is old/;
 
 type Send<T> = (options: RequestOptions) => Promise<RequestOutcome<T>>;
 
@@ -75,7 +74,8 @@ export class GuardedStore {
     });
     if (outcome.type === 'ok') return { type: 'served', text: 'served' };
     const other = outcome.type === 'info' ? 'lost' : 'refused';
-    return { type: DENIALS.test(outcome.error) ? 'denied' : other, text: outcome.error };
+    const isDenied = denials.has(outcome.reason) || outcome.reason === 'staleToken';
+    return { type: isDenied ? 'denied' : other, text: outcome.error };
   }
 
   /** Returns all keys as root sees them, one per line. */

@@ -14,6 +14,8 @@ export interface ResponseDiff {
   readonly sent: readonly SequenceStep[];
   /** Short name of the mismatch. Shrinking uses it to tell whether the failure is the same. */
   readonly wrong: string;
+  /** The result of `mismatchIn`, if the response was compared with the model. */
+  readonly field?: string;
   /** The general kind of defect (such as `lost` or `stale`) that this difference proves, if any. */
   readonly shows?: keyof typeof findingKinds | undefined;
   /** The member that got the last request. */

@@ -94,9 +94,9 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
   };
 }
 
-function responseKindOf({ sent, wrong, isRejected }: SequenceFailure): FindingKind {
-  if (wrong.startsWith('served')) return wronglyAccepted;
-  if (wrong.startsWith('error') || isRecurring(wrong)) return responsesCheck;
+function responseKindOf({ sent, wrong, field, isRejected }: SequenceFailure): FindingKind {
+  if (field === 'served') return wronglyAccepted;
+  if (field === 'error' || isRecurring(wrong)) return responsesCheck;
   if (isRejected) return wronglyRejected;
   const { f } = sent.at(-1)!;
   if (f === 'watch') return { ...responsesCheck, category: 'events' };
@@ -107,7 +107,8 @@ function responseKindOf({ sent, wrong, isRejected }: SequenceFailure): FindingKi
 }
 
 /** Returns the request features, sorted, that distinguish this defect from others of its kind. */
-function triggersOf({ sent, wrong, shows, isRejected }: SequenceFailure): readonly string[] {
+function triggersOf(failure: SequenceFailure): readonly string[] {
+  const { sent, wrong, field, shows, isRejected } = failure;
   if (shows === 'compactionIgnored') return [];
   if (isRecurring(wrong)) return [wrong];
   const last = sent.at(-1)!;
@@ -120,7 +121,7 @@ function triggersOf({ sent, wrong, shows, isRejected }: SequenceFailure): readon
   const features = [...new Set(isLastOnly ? stepFeatures.at(-1) : stepFeatures.flat())].sort();
   if (shows !== undefined) return features.filter((feature) => feature !== 'watch');
   if (features.length > 0) return features;
-  if (wrong.startsWith('served')) return [nameOf(last), ...rejectionOf(sent)];
+  if (field === 'served') return [nameOf(last), ...rejectionOf(sent)];
   return [isRejected ? `rejected ${nameOf(last)}` : `${wrong} of ${nameOf(last)}`];
 }
 

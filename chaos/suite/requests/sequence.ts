@@ -12,9 +12,8 @@ import {
   OracleRejection,
   type OracleResponse,
 } from '../../../models/oracle/naiveModel';
-import { type Failure, type Ok, type RequestOutcome } from '../../../src/client';
+import { type Failure, type Ok, type RequestOutcome, isUnsupported } from '../../../src/client';
 import { op, type OutputOf } from '../../../src/history';
-import { isUnsupported } from '../validation/probeContext';
 import { describeResponse, mismatchIn } from './comparison';
 import {
   ALL_VERSIONS,
@@ -310,6 +309,7 @@ class SequenceRunner {
     if (wrong !== undefined && !this.isLeftOut(wrong)) {
       this.wrongResponse = received;
       return this.recordMismatch(describeResponse(wanted), describeResponse(received), wrong, {
+        field: wrong,
         shows: wrong === 'version' ? 'versions' : undefined,
         isRejected: received instanceof OracleRejection,
       });
@@ -326,7 +326,7 @@ class SequenceRunner {
     expected: string,
     actual: string,
     field: string,
-    details: Pick<ResponseDiff, 'shows' | 'isRejected'> = {},
+    details: Pick<ResponseDiff, 'field' | 'shows' | 'isRejected'> = {},
   ): false {
     const last = this.steps.at(-1);
     // Report the initial revision separately: many stores can read every revision but that one.
@@ -345,7 +345,7 @@ class SequenceRunner {
     if (difference === undefined) return;
     const last = steps.at(-1)!;
     const involvesCompaction =
-      last.f === 'compact' || (difference.wrong.startsWith('served') && model.compacted > 0);
+      last.f === 'compact' || (difference.field === 'served' && model.compacted > 0);
     if (involvesCompaction && (await ignoresCompaction(store, sandbox))) {
       this.difference = { ...difference, wrong: 'compaction', shows: 'compactionIgnored' };
       return;

@@ -5,11 +5,11 @@
 import {
   prefixEnd,
   type EtcdClient,
-  type Failure,
   type RequestOutcome,
   type Keyed,
   type RequestOptions,
   type WatchEnd,
+  isUnsupported,
 } from '../../../src/client';
 import { etcdErrors } from '../../../src/client/etcdErrors';
 import { op, type EtcdKeyValue, type PutInput } from '../../../src/history';
@@ -183,11 +183,6 @@ export async function detectWriteMode(ctx: ProbeContext): Promise<WriteMode> {
   } catch {
     return 'transactions';
   }
-}
-
-/** Whether the store lacks the call itself, as opposed to rejecting this request. */
-export function isUnsupported({ code, reason }: Failure): boolean {
-  return code === 'unimplemented' || reason === 'unsupported' || reason === 'isLearner';
 }
 
 /** Returns `difference` unless the condition is true. */

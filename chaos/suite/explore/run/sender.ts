@@ -14,13 +14,13 @@ import {
   type EtcdClient,
   type Failure,
   denials,
+  isUnsupported,
 } from '../../../../src/client';
 import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../../src/client';
 import { mapOutcome } from '../../../../src/client/outcome';
 import { op, type EtcdRequest, type OutputOf } from '../../../../src/history';
 import { hasResponse } from '../../../stage';
 import { rpcs } from '../../requests/calls/rpcs';
-import { isUnsupported } from '../../validation/probeContext';
 import { passwords, type Request } from '../plan/plan';
 import { nameOfGrant, type Call } from './expected';
 
