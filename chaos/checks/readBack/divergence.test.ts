@@ -8,6 +8,7 @@ const futureRevisionError: Failure = {
   type: 'fail',
   code: 'outOfRange',
   error: 'etcdserver: mvcc: required revision is a future revision',
+  reason: 'futureRevision',
 };
 const timeout: Failure = { type: 'info', code: 'deadlineExceeded', error: 'no response' };
 

@@ -1,6 +1,7 @@
 /** Tests that members are compared at one revision despite concurrent writes and compactions. */
 import type { EtcdClient, Failure, RequestOutcome } from '../../../src/client';
 import type { HashKVResponse } from '../../../src/api';
+import { reasonIn } from '../../../src/client/failureReason';
 import type { RangeOutput } from '../../../src/history';
 import { compareMembers, type ComparisonOptions } from './memberComparison';
 import { wholeStoreScope } from '../../storeScope';
@@ -8,7 +9,8 @@ import { checkMembersAgree } from '../agreement';
 
 const ok = { type: 'ok', memberId: 1n, clusterId: 1n, raftTerm: 1 } as const;
 const rejection = (text: string): Failure => {
-  return { type: 'fail', code: 'outOfRange', error: `etcdserver: mvcc: required revision ${text}` };
+  const error = `etcdserver: mvcc: required revision ${text}`;
+  return { type: 'fail', code: 'outOfRange', error, ...reasonIn(error) };
 };
 const compacted = rejection('has been compacted');
 const liveScope = { keyPrefix: 'crucible/x/', root: 'crucible/', revisionOffset: 100 };
