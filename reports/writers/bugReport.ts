@@ -27,7 +27,8 @@ function setupSection(cause: RootCause, run: RunReport): readonly string[] {
   const { origin, counterexample, finding = cause.finding } = scripted(cause);
   const { target, invocation } = origin ?? run;
   const { setup } = counterexample?.script ?? {};
-  const size = setup?.memberCount ?? finding.attempt?.memberCount ?? target.memberCount;
+  const ownSize = finding.attempt?.memberCount ?? finding.counts?.['clusterSize'];
+  const size = setup?.memberCount ?? ownSize ?? target.memberCount;
   const extra = invocation && optionValue(invocation, '--etcd-flags');
   const facts = [`${targetText(target)}, ${counted(size, 'member')}`, run.environment['system']];
   return [

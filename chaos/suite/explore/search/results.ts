@@ -39,7 +39,8 @@ function triggerOf(steps: readonly Step[]): Trigger {
       ? triggerOfStep(step) === 'client'
       : isEtcdRequest(step) ||
         ['watch', 'scan', 'wait', 'fill', 'progress', 'unwatch'].includes(step.f);
-  return steps.every(isOrdinary) ? 'client' : 'administrator';
+  // Without a step, the failure comes from the cluster's settings.
+  return steps.length > 0 && steps.every(isOrdinary) ? 'client' : 'administrator';
 }
 
 /** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
