@@ -30,6 +30,7 @@ export type { RegisteredModel } from './registry';
 export { set } from './objects/set';
 export { multiRegister } from './objects/multiRegister';
 export { versionedRegister } from './objects/versionedRegister';
+export { listAppend } from './listAppend/listAppend';
 export { longFork } from './jepsen/longFork';
 export { revisionedKv } from './objects/revisionedKv';
 export { versionedKv } from './objects/versionedKv';

@@ -60,7 +60,7 @@ function matchLinearizable<State>(
   const reason = vacuous ?? result.verdict.reason;
   const why = result.counterexamples[0]?.message ?? explanation?.message;
   const subject = `the history of ${counted(operations, 'operation')}`;
-  const quality = model.guarantee === undefined ? 'linearizable' : 'valid';
+  const quality = model.guarantee === undefined ? 'linearizable' : 'valid per key';
   switch (verdict) {
     case 'ok':
       return {

@@ -10,6 +10,7 @@ import type { Check } from './check';
 import { checkLinearizable, splitCheck } from './checker/linearizability';
 import type { CheckOptions, SplitCheck, Verdict } from './checker/linearizability';
 import { describeOperation } from './checker/explain';
+import { isListAppendWorkload, listAppend } from './listAppend/listAppend';
 import { answeringCounter, addsReturnSums, isCounterOperation } from './objects/answeringCounter';
 import { etcd } from './etcd/etcd';
 import { counterexamples } from './explain/counterexample';
@@ -198,6 +199,13 @@ export const registeredModels: readonly RegisteredModel[] = [
     summary: 'registers that transactions read and write together',
     needs: isMultiRegisterOperation,
   }),
+  registerModel(listAppend(), {
+    summary: "Jepsen's list-append: transactions on lists are strictly serializable",
+    historyNeeds: isListAppendWorkload,
+    tooStrict:
+      'the history may still satisfy a weaker isolation level; Elle checks those: ' +
+      'elle-cli --model list-append --consistency-models LEVEL',
+  }),
   registerModel(map(), {
     summary: 'maps in which a put returns the previous value',
     historyNeeds: (operations) => writesReturningOldValues(operations).size > 0,
@@ -305,7 +313,6 @@ export const registeredModels: readonly RegisteredModel[] = [
   }),
   registerModel(monotonicReads(), {
     summary: 'no process reads an older value of a key than it has read before',
-    easy: 'no value is written twice',
   }),
   registerModel(readYourWrites(), {
     summary: 'no process reads an older value of a key than it has written',

@@ -12,7 +12,7 @@ import { checkLinearizable as check, etcd, etcdRegister, kv, register } from '..
 import { lease, lock, multiRegister, queue, reentrantLock, revisionedKv, set } from '../models';
 import { versionedKv, versionedRegister } from '../models';
 import { answeringCounter, map } from '../models';
-import { bank, counter, longFork, mutex, setFull, totalQueue } from '../models';
+import { bank, counter, listAppend, longFork, mutex, setFull, totalQueue } from '../models';
 import { monotonicReads, readYourWrites, sequential } from '../models';
 import { explainFailure as explain, guardedModel } from '../models';
 import type { CheckOptions, Counterexample, CounterexampleOptions } from '../models';
@@ -44,6 +44,7 @@ export const models = {
   counter,
   bank,
   longFork,
+  listAppend,
   sequential,
   monotonicReads,
   readYourWrites,

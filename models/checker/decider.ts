@@ -7,6 +7,7 @@
  */
 
 import type { Operation } from '../../src/history';
+import type { FindingKind } from '../check';
 import type { Budget } from './budget';
 
 /** Stands in for the return position of an operation that never returned. */
@@ -58,6 +59,8 @@ export interface Explanation {
   readonly context?: readonly Operation[] | undefined;
   /** Whether the violation is a write that took effect twice. */
   readonly isDoubled?: true;
+  /** Set by a checker that classifies its own violations, and keeps their values short. */
+  readonly anomaly?: FindingKind;
 }
 
 export type Decision =

@@ -70,7 +70,8 @@ export function pictureOf<State>(
   const describe = model.describeOperation;
   const descriptions = history.operations.map((operation) => describe?.(operation) ?? '');
   const hasOrder = model.criterion === undefined;
-  return { model: model.name, verdict: verdict.verdict, hasOrder, parts, descriptions };
+  const name = model.guarantee === undefined ? model.name : `${model.name} (per key)`;
+  return { model: name, verdict: verdict.verdict, hasOrder, parts, descriptions };
 }
 
 function searchedOrder<State>(

@@ -48,6 +48,7 @@ function kindOf(
   history: History,
 ): FindingKind | undefined {
   const { culprit, context } = example;
+  if (verdict.explanation?.anomaly) return verdict.explanation.anomaly;
   if (verdict.explanation?.isDoubled) return findingKinds.doubled;
   if (context.some(({ outcome }) => outcome === 'fail')) return findingKinds.phantom;
   if (isStale(example, history)) return findingKinds.stale;

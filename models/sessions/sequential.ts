@@ -9,7 +9,7 @@
 
 import { INITIAL, NONE, sessionsOf, type Access, type SessionCheck } from './accesses';
 import { backtrack, type Puzzle } from './backtrack';
-import { checkReadYourWrites } from './readYourWrites';
+import { checkOlderReads } from './olderReads';
 import { checkBlockOrder } from './sequentialGraph';
 
 /** Counts, for one value, the accesses that are not in the order yet. */
@@ -137,7 +137,7 @@ const TIMELY_NODES_PER_ACCESS = 200;
 export const checkSequential: SessionCheck = (accesses, budget) => {
   const byBlocks = checkBlockOrder(accesses);
   if (byBlocks !== 'unknown') return byBlocks;
-  const bySession = checkReadYourWrites(accesses, budget);
+  const bySession = checkOlderReads(accesses, budget);
   if (bySession !== 'ok') return bySession;
   const timely = budget.attempt(TIMELY_NODES_PER_ACCESS * accesses.length, (attemptBudget) =>
     backtrack(new Interleaving(accesses, true), attemptBudget),

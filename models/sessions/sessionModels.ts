@@ -15,8 +15,7 @@ import { registerValue, type RegisterValue } from '../registers/registerValue';
 import { responseEvidence } from '../rules/rule';
 import { accessesOf, NONE, readNames, valuesOf, type SessionCheck } from './accesses';
 import { minimize, type MinimalViolation } from './minimize';
-import { checkMonotonicReads } from './monotonicReads';
-import { checkReadYourWrites } from './readYourWrites';
+import { checkMonotonicReads, checkReadYourWrites } from './ownView';
 import { checkSequential } from './sequential';
 
 export interface SessionOptions {
@@ -38,11 +37,14 @@ export function sequential(options: SessionOptions = {}): Model<null> {
   const check = defineCheck({
     ...common,
     id: 'sequential',
-    title: 'The operations of each key are sequentially consistent',
-    failureTitle: 'The operations of a key are not sequentially consistent',
+    title: 'The operations are sequentially consistent per key',
+    failureTitle: 'The operations are not sequentially consistent per key',
     effect: 'Clients disagree about the order of writes, or see a key go back to an older value.',
   });
-  return sessionModel({ check, term: 'sequential consistency', decide: checkSequential }, options);
+  return sessionModel(
+    { check, term: 'sequential consistency per key', decide: checkSequential },
+    options,
+  );
 }
 
 /** Monotonic reads: no client reads a value that is older than one it has already read. */

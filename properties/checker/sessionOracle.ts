@@ -10,12 +10,8 @@ const isRead = ({ f }: Operation): boolean => f === 'read';
 const writtenBy = ({ f, input }: Operation): unknown =>
   f === 'cas' ? (input as readonly unknown[])[1] : input;
 
-/** Whether some order explains all reads. `accepts` may limit the write that a read returns. */
-function hasOrder(
-  left: readonly Operation[],
-  accepts: (read: Operation, source: Operation | undefined) => boolean = () => true,
-  last?: Operation,
-): boolean {
+/** Whether some order explains all reads. */
+function hasOrder(left: readonly Operation[], last?: Operation): boolean {
   if (left.every(({ outcome }) => outcome === 'info')) return true;
   const value = last === undefined ? null : writtenBy(last);
   return left.some((next, i) => {
@@ -23,9 +19,9 @@ function hasOrder(
       .slice(0, i)
       .some(({ process, outcome }) => process === next.process && outcome === 'ok');
     if (isBlocked) return false;
-    if (isRead(next) && (next.output !== value || !accepts(next, last))) return false;
+    if (isRead(next) && next.output !== value) return false;
     if (next.f === 'cas' && (next.input as readonly unknown[])[0] !== value) return false;
-    return hasOrder(left.toSpliced(i, 1), accepts, isRead(next) ? last : next);
+    return hasOrder(left.toSpliced(i, 1), isRead(next) ? last : next);
   });
 }
 
@@ -42,32 +38,24 @@ function unconditional(operations: readonly Operation[]): readonly Operation[] {
 
 export const isSequential: SessionOracle = (operations) => hasOrder(effective(operations));
 
-/** The reads of each process, as a process of their own, are sequential with all writes. */
+/** Gives a write a process of its own, so that it may take any place in the order. */
+const unordered = (op: Operation): Operation => ({ ...op, process: 2_000 + op.id });
+
+/** The reads of each process are sequential with the writes in some order. */
 export const hasMonotonicReads: SessionOracle = (recorded) => {
   const operations = unconditional(recorded);
-  const writes = operations.filter((op) => !isRead(op));
-  return [...new Set(operations.map(({ process }) => process))].every((process) => {
-    const reads = operations.filter((op) => isRead(op) && op.process === process);
-    return hasOrder([...writes, ...reads.map((read) => ({ ...read, process: -1 }))]);
-  });
+  const writes = operations.filter((op) => !isRead(op)).map(unordered);
+  return [...new Set(operations.map(({ process }) => process))].every((process) =>
+    hasOrder([...operations.filter((op) => isRead(op) && op.process === process), ...writes]),
+  );
 };
 
-/** Each read has a source that fits all writes, and each read before its process's last write. */
+/** Each read alone is sequential with the writes, of which only its own process's are ordered. */
 export const readsItsWrites: SessionOracle = (recorded) => {
   const operations = unconditional(recorded);
-  const writes = operations.filter((op) => !isRead(op));
   return operations.filter(isRead).every((read) => {
-    const own = operations.filter(({ process, id }) => process === read.process && id < read.id);
-    const lastWrite = own.findLastIndex((op) => !isRead(op) && op.outcome === 'ok');
-    const earlierReads = own.slice(0, lastWrite + 1).filter(isRead);
-    return [undefined, ...writes].some((source) =>
-      [read, ...earlierReads].every((other) =>
-        hasOrder(
-          operations.filter((op) => !isRead(op) || op === read || op === other),
-          (reader, from) => reader !== read || from === source,
-        ),
-      ),
-    );
+    const kept = operations.filter((op) => !isRead(op) || op === read);
+    return hasOrder(kept.map((op) => (op.process === read.process ? op : unordered(op))));
   });
 };
 

@@ -73,7 +73,14 @@ describe.each([
 
   test('finds one old read in a long history, and shows it with a few operations', () => {
     const operations = replicaHistory({ seed: 2, length: 10_000, deletes: 0.1 });
-    const { process, input } = operations.find((op) => op.f === 'write' && op.input !== null)!;
+    // A value that the process has both written and read is old under every guarantee.
+    const isReadBack = (write: Operation): boolean =>
+      operations.some(
+        (op) => op.f === 'read' && op.process === write.process && op.output === write.input,
+      );
+    const { process, input } = operations.find(
+      (op) => op.f === 'write' && op.input !== null && isReadBack(op),
+    )!;
     const at = operations.findLastIndex((op) => op.process === process && op.f === 'read');
     const planted = operations.with(at, { ...operations[at]!, output: input });
     const [example] = explainFailure(planted, model).counterexamples;

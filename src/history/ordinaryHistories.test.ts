@@ -215,9 +215,9 @@ describe('checking a Jepsen history', () => {
     expect(verdict(read(1))).toBe('ok by register');
     expect(verdict(read(2))).toBe('fail by register');
     const parts = [['append', 5, 1]];
-    expect(() => verdict(event(0, 'invoke', 'txn', parts))).toThrow('elle-cli --model list-append');
-    expect(() => verdict('{:type :invoke, :process 0, :value [[:append 5 1]]}')).toThrow(
-      'elle-cli',
+    expect(verdict(event(0, 'invoke', 'txn', parts))).toBe('unknown by list-append');
+    expect(verdict('{:type :invoke, :process 0, :value [[:append 5 1]]}')).toBe(
+      'unknown by list-append',
     );
   });
 

@@ -37,8 +37,10 @@ export interface ReadOptions {
   readonly initial?: unknown;
   /** Whether values are `[key value]` pairs of Jepsen's independent keys. Default: detected. */
   readonly independent?: boolean | undefined;
-  /** Whether to read Elle-style transactions instead of rejecting them. Default false. */
+  /** Whether to read rw-register transactions instead of rejecting them. Default false. */
   readonly keepsTransactions?: boolean | undefined;
+  /** Whether to read Jepsen workloads that fit no built-in model. Default false. */
+  readonly hasOwnModel?: boolean | undefined;
   /** Whether to add a write of the value read if a history has only equal reads. Default true. */
   readonly addsWhatWasRead?: boolean | undefined;
   /**

@@ -25,7 +25,7 @@ export function explanationLines(
     .slice(0, PARTS_SHOWN_MAX)
     .map((example) => contradictionOf(example, model.describeOperation, secondsOf))
     .flatMap((item) => contradictionLines(item, { placed: unit === 's' ? 'clock' : 'line' }))
-    .map(elideMiddle);
+    .map((line) => (verdict.explanation?.anomaly ? line : elideMiddle(line)));
   const keys = verdict.partitions.flatMap(({ key, verdict: result }) =>
     result === 'fail' && key !== undefined ? [key] : [],
   );

@@ -22,7 +22,8 @@ export function notesOn(
   const isOwnRun = meta['judge'] !== undefined;
   const unchecked = isOwnRun ? [] : (modelResult?.model.unjudged(history) ?? []);
   const mistakes = model?.mistakesIn?.(history) ?? [];
-  const notes = [...readings, ...unchecked, ...mistakes];
+  const scope = model?.guarantee ? [`${model.name} was checked per key, not across keys`] : [];
+  const notes = [...scope, ...readings, ...unchecked, ...mistakes];
   if (modelResult?.verdict.verdict !== 'fail') return notes;
   const { tooStrict } = modelResult.model;
   const hints = [...hintsOn(history, modelResult, initial, now), secondRunHint(history), tooStrict];

@@ -45,14 +45,15 @@ export async function resolveOptions(
 }
 
 function readOptionsFor(model: RegisteredModel | undefined, options: ReadFlags): ReadOptions {
-  // Transactions are kept whole only if the user chose the model that checks them.
-  const keepsTransactions = model?.name === 'multi-register';
+  const hasOwnModel = model?.module !== undefined;
+  const keepsTransactions = hasOwnModel || model?.name === 'multi-register';
   // Infer missing writes from reads only if the model has a `write` operation.
   const addsWhatWasRead = model === undefined || model.operations.includes('write');
   try {
     return {
       ...readOptionsOf(options),
       addsWhatWasRead,
+      hasOwnModel,
       ...(keepsTransactions ? { keepsTransactions } : {}),
     };
   } catch (error) {

@@ -8,7 +8,13 @@ const read = (client: number, value: number | null) => ({ client, op: 'read', ke
 
 test.each([
   ['a stale read', [write(0, 1), read(1, null)], 'ok ok ok'],
-  ['a read that goes back', [write(0, 1), write(0, 2), read(1, 2), read(1, 1)], 'fail fail ok'],
+  [
+    'a read that goes back',
+    [write(0, 1), write(0, 2), read(1, 1), read(1, 2), read(1, 1)],
+    'fail fail ok',
+  ],
+  ['reordered writes', [write(0, 1), write(0, 2), read(1, 2), read(1, 1)], 'fail ok ok'],
+  ['a write before its cause', [write(0, 1), read(1, 1), write(1, 2), read(1, 1)], 'fail ok ok'],
   ['a read that misses its own write', [write(0, 1), read(0, null)], 'fail ok fail'],
   [
     'two clients that see different orders',
@@ -41,4 +47,16 @@ test('the value of --initial is older than every write', async () => {
 test('a process with two operations in flight is no violation', async () => {
   const lines = sequential({ ...write(0, 1), end: 50 }, read(0, null));
   expect((await check(lines, { model: 'read-your-writes' })).verdict).not.toBe('fail');
+});
+
+test('a pass of the sequential model says that it is per key', async () => {
+  const flag = { key: 'flag' };
+  const lines = [
+    write(0, 1),
+    { ...write(0, 1), ...flag },
+    { ...read(1, 1), ...flag },
+    read(1, null),
+  ];
+  const { verdict, out } = await check(sequential(...lines), { model: 'sequential' });
+  expect([verdict, out]).toEqual(['ok', expect.stringContaining('per key')]);
 });

@@ -132,9 +132,7 @@ describe('Jepsen histories', () => {
     expect(verdict(failedCas(log('INFO  jepsen.util - ')))).toBe('fail');
   });
 
-  test('are rejected with a pointer to Elle if they contain transactions', () => {
-    const appends = '{:process 0 :type :invoke :f :txn :value [[:append 1 1] [:r 2 nil]]}';
-    expect(() => readHistory(appends)).toThrow('list-append workload, which Elle checks');
+  test('are rejected with a pointer to Elle if they contain rw-register transactions', () => {
     const writes = '{:process 0 :type :invoke :f :txn :value [[:w 1 1]]}';
     expect(() => readHistory(writes)).toThrow('run elle-cli --model rw-register');
   });

@@ -8,36 +8,21 @@ import type { Operation } from '../../types';
 import { isBlank, isTransaction } from './independent';
 import { isEdnLiteral, sameValue } from '../../values';
 
-/** Returns the name of an Elle micro-operation: `[:append k v]`, `[:r k nil]` or `[:w k v]`. */
-function microOpName(value: unknown): string | undefined {
-  const name: unknown = Array.isArray(value) && value.length === 3 ? value[0] : undefined;
-  return typeof name === 'string' && /^:?(?:append|r|w)$/.test(name)
-    ? name.replace(':', '')
-    : undefined;
+/** Whether a value has a write of the rw-register workload, perhaps under an independent key. */
+function hasRegisterWrite(value: unknown, depth = 0): boolean {
+  if (!Array.isArray(value) || depth > 2) return false;
+  const isWrite = value.length === 3 && (value[0] === 'w' || value[0] === ':w');
+  return isWrite || value.some((part) => hasRegisterWrite(part, depth + 1));
 }
 
-function microOpNames({ f, input }: Operation): readonly string[] {
-  if (f !== 'txn' || !Array.isArray(input)) return [];
-  // With Jepsen's independent keys, the input is a pair `[key, transaction]`.
-  const parts: readonly unknown[] =
-    microOpName(input[0]) === undefined && Array.isArray(input[1]) && input.length === 2
-      ? input[1]
-      : input;
-  const names = parts.map(microOpName);
-  return names.every((name) => name !== undefined) ? names : [];
-}
-
-/** @throws HistoryError for list-append and rw-register transactions, which need Elle. */
+/** @throws HistoryError for rw-register transactions, which need Elle. */
 export function rejectTransactions(operations: readonly Operation[], file: string): void {
-  const names = new Set(operations.flatMap(microOpNames));
-  if (names.size === 0) return;
-  const workload = names.has('append') ? 'list-append' : 'rw-register';
-  const hint =
-    workload === 'rw-register' ? '; --model multi-register checks for one total order instead' : '';
+  if (!operations.some(({ f, input }) => f === 'txn' && hasRegisterWrite(input))) return;
   throw new HistoryError(
     'unknownFormat',
-    `${file}: contains transactions of Jepsen's ${workload} workload, which Elle checks and ` +
-      `crucible does not: run elle-cli --model ${workload} on the run's history.edn${hint}`,
+    `${file}: contains transactions of Jepsen's rw-register workload, which Elle checks and ` +
+      "crucible does not: run elle-cli --model rw-register on the run's history.edn; " +
+      '--model multi-register checks for one total order instead',
   );
 }
 

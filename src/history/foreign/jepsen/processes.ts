@@ -20,8 +20,9 @@ export const NO_EFFECT = 'no effect';
 export interface JepsenOptions {
   /** Whether values are `[key value]` pairs of independent keys. Default: detected. */
   readonly independent?: boolean | undefined;
-  /** Whether to read Elle-style transactions instead of rejecting them. Default false. */
+  /** Whether to read rw-register transactions instead of rejecting them. Default false. */
   readonly keepsTransactions?: boolean | undefined;
+  readonly hasOwnModel?: boolean | undefined;
   /** Whether an error like "not found" counts as a read of the state. Default false (Jepsen). */
   readonly errorsRevealState?: boolean | undefined;
 }
@@ -115,7 +116,7 @@ export class ProcessPairing {
     for (const operation of paired) completeArgument(operation);
     if (this.options.keepsTransactions !== true) rejectTransactions(paired, this.file);
     const keyNotice = splitByKey(paired, this.options.independent, this.file);
-    rejectUnsupportedReads(paired, this.file);
+    if (this.options.hasOwnModel !== true) rejectUnsupportedReads(paired, this.file);
     const notices = normalizeOperations(paired);
     const operations = this.withoutNonFinalReads(paired);
     const dropped = operations === paired ? undefined : 'only the reads marked :final? are checked';

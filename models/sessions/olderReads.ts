@@ -1,5 +1,5 @@
 /**
- * Read your writes: after an acknowledged write, a session never reads a value that is older.
+ * A quick test that sequential consistency implies: after its write, no session reads an older one.
  *
  * Without a clock, a write is older only if the session knew of it when it wrote: the initial
  * value, its own earlier writes, the writes that it had read, and the earlier writes of their
@@ -59,7 +59,7 @@ class Knowledge {
   }
 }
 
-export const checkReadYourWrites: SessionCheck = (accesses) => {
+export const checkOlderReads: SessionCheck = (accesses) => {
   const writers = writersOf(accesses);
   for (const session of sessionsOf(accesses)) {
     const knowledge = new Knowledge(session[0]!.session, writers);
