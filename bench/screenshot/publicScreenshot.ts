@@ -14,6 +14,8 @@ import { palettePng } from './palettePng';
 
 /** The text stays legible when a README shows this width at 850 px. */
 const WIDTH = 1_000;
+/** A longer list of findings is cut off. */
+const HEIGHT_MAX = 900;
 /** Pixels of the picture per CSS pixel, so that the text stays sharp when it is scaled. */
 const SCALE = 1.5;
 const BYTES_MAX = 120_000;
@@ -70,7 +72,8 @@ export async function publicScreenshot(report: RunReport): Promise<Screenshot> {
     const [text = ''] = (await shown.allInnerTexts()).join('\n').split(/^failed check$/m);
     const [path] = LOCAL_PATH.exec(text) ?? [];
     if (path !== undefined) throw new Error(`the picture would show the local path ${path}`);
-    const clip = { x: 0, y: 0, width: WIDTH, height: Math.ceil(box.y + box.height) + 12 };
+    const height = Math.min(HEIGHT_MAX, Math.ceil(box.y + box.height) + 12);
+    const clip = { x: 0, y: 0, width: WIDTH, height };
     const pixels = await pixelsOf(page, await page.screenshot({ clip, fullPage: true }));
     const png = palettePng(pixels, WIDTH * SCALE);
     if (png.length > BYTES_MAX) {
