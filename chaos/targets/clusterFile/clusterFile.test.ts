@@ -46,6 +46,14 @@ describe('a cluster file', () => {
     expect(missing?.get('leader')).toBe('this store has no leader');
   });
 
+  it('reads every number and boolean from YAML, also those of helpers', () => {
+    const flags = { singlePort: true, listensOnOwnEntry: true, samePorts: true, oneByOne: false };
+    const helpers = { guard: { command: 'guard', count: 2 } };
+    const fields = { ...flags, helpers, command: 'store', members: 3, readySeconds: 5 };
+    const file = write('fields.yaml', JSON.stringify({ ...fields, leader: true }));
+    expect(readClusterFile(file)).toMatchObject({ ...fields, hasLeader: true });
+  });
+
   it('passes arguments and variables as they were typed', () => {
     const words = ['store', '3.10', '0700', '1e3', '0x1F', 'null', 'True', '{port}'];
     const items = words.map((word) => `  - ${word}\n`).join('');

@@ -291,7 +291,7 @@ class FieldReader {
   }
 
   number(name: string, min: number, max: number): number | undefined {
-    const value = this.fields[name];
+    const value = this.scalar(name);
     if (value === undefined) return undefined;
     if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) {
       return value;
@@ -300,7 +300,7 @@ class FieldReader {
   }
 
   flag(name: string): boolean | undefined {
-    const value = this.fields[name];
+    const value = this.scalar(name);
     if (value === undefined || typeof value === 'boolean') return value;
     throw this.error(name, `must be true or false, got ${JSON.stringify(value)}`);
   }
@@ -335,5 +335,13 @@ class FieldReader {
     return Object.fromEntries(
       entries.map(([key, value]) => [key, this.word(`${name}.${key}`, value)]),
     );
+  }
+
+  /** YAML arrives as it was typed, so only the reader of a field knows that it is not text. */
+  private scalar(name: string): unknown {
+    const value = this.fields[name];
+    if (typeof value !== 'string' || value.trim() === '') return value;
+    if (/^(?:true|false)$/i.test(value)) return value.toLowerCase() === 'true';
+    return Number.isFinite(Number(value)) ? Number(value) : value;
   }
 }

@@ -2,10 +2,8 @@
  * Parses the YAML of a cluster file, keeping values as they were typed. YAML itself would read
  * `3.10` as 3.1, `0700` as 700, and the placeholder `{port}` as a mapping.
  */
-import { isPair, isScalar, parseDocument, Scalar, visit } from 'yaml';
+import { parseDocument, Scalar, visit } from 'yaml';
 
-/** The fields whose values are numbers or booleans. */
-const typedFields: readonly unknown[] = ['members', 'readySeconds', 'leader', 'oneByOne'];
 const PLACEHOLDER_AT_START = /(?:^\s*-|:|[[,])\s*\{[A-Za-z][\w.-]*\}/;
 
 /** @throws Error if the text is not valid YAML. */
@@ -22,10 +20,8 @@ export function parseAsTyped(text: string): unknown {
   visit(document, {
     Scalar(position, node, path) {
       // The path leads from the document through its mapping to the pair of a top-level field.
-      const field = path[2];
-      const name = isPair(field) && isScalar(field.key) ? field.key.value : undefined;
       const isEmptyField = node.value === null && position === 'value' && path.length === 3;
-      if (!typedFields.includes(name) && !isEmptyField) node.value = node.source ?? node.value;
+      if (!isEmptyField) node.value = node.source ?? node.value;
     },
     Map(position, { flow, items, range }) {
       const isPlaceholder = flow === true && items.length === 1 && items[0]!.value === null;
