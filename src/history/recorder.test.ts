@@ -98,3 +98,9 @@ describe('HistoryRecorder', () => {
     expect(() => recorder.history()).toThrow('more than 2 events');
   });
 });
+
+test.each(['Error: 404', 'Error: Not Found'])('a get that throws %s has read nothing', (error) => {
+  const live = new HistoryRecorder({ clock: () => 0 });
+  live.complete(live.invoke({ process: 0, f: 'get', key: 'x' }), { type: 'info', error });
+  expect(live.history().operations).toMatchObject([{ outcome: 'info' }]);
+});

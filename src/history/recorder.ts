@@ -74,7 +74,8 @@ export class HistoryRecorder {
   private readonly clock: () => number | bigint;
   private readonly eventsKeptMax: number;
   private readonly keepsReferences: boolean;
-  private readonly pairing = new Pairing();
+  /** The caller states each outcome. An error such as "404" may come from a proxy. */
+  private readonly pairing = new Pairing(false);
   private readonly faults: FaultRecord[] = [];
   private readonly watched: WatchedChange[] = [];
   private readonly watches: WatchLog[] = [];
