@@ -46,3 +46,7 @@ test('a history that appends one element twice gets no verdict', async () => {
   const lines = concurrent('[:append 0 1]', '[:append 0 1]', '[:r 0 [1 1]]');
   expect((await check(lines)).verdict).toBe('unknown');
 });
+
+test('a history that only reads empty lists is refused, not failed', async () => {
+  expect((await check(concurrent('[:r 0 []]'))).verdict).toBe('error');
+});
