@@ -1,7 +1,7 @@
 /** A store with authentication enabled and a few keys, for scripts that need users and roles. */
 import { ROOT_ROLE, type Grant } from '../../../models/etcd/permissions';
 import { AuthService } from '../../../src/api';
-import { FROM_KEY, type RequestOptions, type RequestOutcome, denials } from '../../../src/client';
+import { FROM_KEY, type RequestOptions, type RequestOutcome } from '../../../src/client';
 import { isStale } from '../../../src/client/login';
 import { op, type EtcdRequest } from '../../../src/history';
 import type { Stage } from '../../stage';
@@ -74,7 +74,8 @@ export class GuardedStore {
     });
     if (outcome.type === 'ok') return { type: 'served', text: 'served' };
     const other = outcome.type === 'info' ? 'lost' : 'refused';
-    const isDenied = denials.has(outcome.reason) || outcome.reason === 'staleToken';
+    const { reason } = outcome;
+    const isDenied = reason === 'denied' || reason === 'noUser' || reason === 'staleToken';
     return { type: isDenied ? 'denied' : other, text: outcome.error };
   }
 
