@@ -4,7 +4,7 @@
  */
 
 import { shortened } from '../../src/basics/words';
-import { formatValue, sameValue, valueText, type Operation } from '../../src/history';
+import { formatValue, sameValue, valueKey, type Operation } from '../../src/history';
 import { ModelError } from '../modelError';
 
 export type MicroOperation = readonly [f: string, key: unknown, value: unknown];
@@ -39,8 +39,6 @@ const VALUE_CHARACTERS_MAX = 40;
 export const shortValue = (value: unknown): string =>
   shortened(formatValue(value), VALUE_CHARACTERS_MAX);
 export const isAppend = ([f]: MicroOperation): boolean => f === 'append' || f === ':append';
-const identityOf = (value: unknown): unknown =>
-  typeof value === 'number' ? value : valueText(value);
 
 function isMicroOperation(step: unknown): step is MicroOperation {
   if (!Array.isArray(step) || step.length !== 3) return false;
@@ -53,7 +51,7 @@ export function isTransaction(value: unknown): value is readonly MicroOperation[
 }
 
 /** Returns the steps of a transaction, without the reads that have no result. */
-export function stepsOf(operation: Operation): readonly MicroOperation[] {
+function stepsOf(operation: Operation): readonly MicroOperation[] {
   const { input, output, outcome } = operation;
   if (!isTransaction(input))
     throw new ModelError(operation, 'its value is not a list of [append or r, key, value]');
@@ -93,9 +91,8 @@ export class List {
     }
     this.last = { by, element: step[2], previous: own, next: undefined, isSeen: false };
     if (own !== undefined) own.next = this.last;
-    const twin = this.appends.get(identityOf(step[2]));
-    if (twin === undefined || this.hasFailed(twin))
-      this.appends.set(identityOf(step[2]), this.last);
+    const twin = this.appends.get(valueKey(step[2]));
+    if (twin === undefined || this.hasFailed(twin)) this.appends.set(valueKey(step[2]), this.last);
     else if (!this.hasFailed(this.last)) this.repeated = twin;
   }
 
@@ -120,16 +117,14 @@ export class List {
       if (elements[i] === other || sameValue(elements[i], other)) continue;
       const rest = `at position ${i + 1}, where another read has ${shortValue(other)}`;
       // A foreign element is the more specific anomaly, so every position is looked up first.
-      const causes = [read, longest].flatMap((one) =>
-        one.elements.flatMap((element) => this.checkWriter(one, element) ?? []),
-      );
+      const causes = elements.flatMap((element) => this.checkWriter(read, element) ?? []);
       return causes[0] ?? this.anomaly('incompatible order', read, elements[i], rest, longest);
     }
     return undefined;
   }
 
   private checkWriter(read: Read, element: unknown): Anomaly | undefined {
-    const append = this.appends.get(identityOf(element));
+    const append = this.appends.get(valueKey(element));
     if (append === undefined)
       return this.anomaly('unwritten element', read, element, 'although nothing appended it');
     if (!this.hasFailed(append)) return undefined;
@@ -139,7 +134,7 @@ export class List {
   private extendOrder(read: Read): Anomaly | undefined {
     for (let i = this.order.length; i < read.elements.length; i++) {
       const element = read.elements[i];
-      const append = this.appends.get(identityOf(element));
+      const append = this.appends.get(valueKey(element));
       if (append === undefined || this.hasFailed(append)) return this.checkWriter(read, element);
       if (append.isSeen) return this.anomaly('duplicate element', read, element, 'twice', append);
       const before = this.order.at(-1);
@@ -186,7 +181,7 @@ export function listsOf(operations: readonly Operation[]): readonly List[] {
   const lists = new Map<unknown, List>();
   for (const [by, operation] of operations.entries()) {
     for (const step of stepsOf(operation)) {
-      const identity = identityOf(step[1]);
+      const identity = valueKey(step[1]);
       if (!lists.has(identity)) lists.set(identity, new List(step[1], operations));
       lists.get(identity)!.add(by, step);
     }

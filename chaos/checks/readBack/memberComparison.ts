@@ -13,8 +13,7 @@
  * before the compaction, or after a restart that of the remaining data, and 3.4 returns neither. In
  * that case the keys are compared instead.
  */
-import type { EtcdClient } from '../../../src/client';
-import { isUnsupported, type Failure } from '../../../src/client';
+import { isUnsupported, type EtcdClient, type Failure } from '../../../src/client';
 import { describeDivergence, DivergenceProbe } from './divergence';
 import { describeStoredKeys, type StoredKeys } from './memberDifference';
 import {
