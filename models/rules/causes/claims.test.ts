@@ -44,6 +44,37 @@ it.each<[string, boolean, ...Parameters<typeof subjectOf>]>([
   expect(new ValueProofs(subject).proofOf(write) !== undefined).toBe(isProven);
 });
 
+describe('one read that misses a write', () => {
+  const { operations } = subjectOf(
+    ['write', 'old', 1, 2],
+    ['read', 'old', 3, 4],
+    ['write', 'new', 5, 6],
+    ['read', 'old', 7, 8],
+  );
+  const isProven = (changes: Record<number, object>, more = {}) => {
+    const changed = operations.map((one, i) => ({ ...one, mod: 2, ...changes[i] }));
+    const subject = { ...ruleInputOf({ meta: {}, faults: [], operations: changed }), ...more };
+    return new ValueProofs(subject).proofOf(attemptsOf(changed[2]!)[0]) !== undefined;
+  };
+
+  it('proves a loss only while the revisions of the store are sound', () => {
+    expect([isProven({}), isProven({ 3: { mod: 9 } })]).toEqual([true, false]);
+  });
+
+  it('proves a loss in spite of wrong revisions if it is the final read', () => {
+    expect(isProven({ 3: { mod: 9 } }, { facts: { firstFinalProcess: 3 } })).toBe(true);
+  });
+
+  it('proves no loss if its value comes from a rejected write, which may have been late', () => {
+    expect(isProven({ 0: { outcome: 'fail' } })).toBe(false);
+  });
+
+  it('proves no loss if a watch that began afterwards delivered the write', () => {
+    const responses = [{ rev: 3, events: [{ type: 'put', key: 'k', value: 'new', rev: 3 }] }];
+    expect(isProven({}, { watches: [{ name: 'w', call: 9, responses }] })).toBe(false);
+  });
+});
+
 describe('a counterexample that is checked alone', () => {
   const subject = subjectOf(...Array.from({ length: 50 }, (_, i) => ['read', null, i, i] as never));
   const culprit = subject.operations[30]!;

@@ -29,17 +29,19 @@ export function lossOf(changes: readonly KnownChange[]): Pick<Proof, 'kind' | 'c
   return { kind: { ...findingKinds.lost, failureTitle }, counts: { lost } };
 }
 
-/** Blames the revisions for a write that a rule misses, unless the values miss it too. */
+/** Blames revisions or one read for a write that a rule misses, unless values show it is gone. */
 export function asProven(proof: Proof, subject: RuleInput): Proof {
-  const { missing, incomplete, wrongRevisions } = findingKinds;
+  const { missing, incomplete, stale, wrongRevisions } = findingKinds;
   if (proof.kind.kind !== missing.kind && proof.kind.kind !== incomplete.kind) return proof;
   const values = new ValueProofs(subject);
   const writes = proof.operations
     .filter((one) => one !== proof.culprit)
     .flatMap(attemptsOf)
     .filter(({ outcome }) => outcome !== 'rejected');
-  const isProven = writes.length === 0 || writes.some((write) => values.isMissed(write));
-  return isProven ? proof : { ...proof, kind: wrongRevisions };
+  if (writes.length === 0) return proof;
+  if (!writes.some((write) => values.isMissed(write))) return { ...proof, kind: wrongRevisions };
+  const isKept = proof.kind.kind === missing.kind && !writes.some((one) => values.proofOf(one));
+  return isKept ? { ...proof, kind: stale } : proof;
 }
 
 export function proofOfRollbacks(rollbacks: readonly Rollback[], subject: RuleInput): Proof {

@@ -21,6 +21,8 @@ export interface Sighting {
   readonly operation?: Operation;
   /** The name of the watch that delivered the value, if one did. */
   readonly watch?: string;
+  /** For the previous value of an event: the value that replaced it. */
+  readonly successor?: string;
 }
 
 export class SightingIndex {
@@ -93,7 +95,13 @@ export class SightingIndex {
           const seen = { key, from, to, watch };
           this.record({ ...seen, value: type === 'put' ? value : null, rev, source: 'event' });
           if (prev?.mod)
-            this.record({ ...seen, value: prev.value, rev: prev.mod, source: 'previous' });
+            this.record({
+              ...seen,
+              value: prev.value,
+              rev: prev.mod,
+              source: 'previous',
+              successor: value,
+            });
         }
       }
     }

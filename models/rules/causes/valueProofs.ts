@@ -4,12 +4,15 @@
  */
 
 import { countWhile } from '../../../src/basics/countWhile';
+import { groupBy } from '../../../src/basics/lists';
 import type { Operation } from '../../../src/history';
+import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { eventsOf } from '../watchExpectations';
 import { knownChangesOf } from './knownChanges';
+import { isMisnumbered } from './misnumbering';
 import { coversKey, isInKeyRange, type WriteAttempt } from './observations';
-import type { SightingIndex } from './sightings';
+import type { Sighting, SightingIndex } from './sightings';
 
 /** An operation that found a key with some value, or without one. */
 interface Observation {
@@ -18,13 +21,21 @@ interface Observation {
   readonly source: Operation | undefined;
 }
 
+interface KeyObservations {
+  /** In call order: the time of each observation, and the one from it on with the oldest source. */
+  readonly oldestSince: readonly (readonly [number, Observation])[];
+  readonly finals: readonly Observation[];
+  readonly overwrites: readonly Observation[];
+}
+
 const endOf = (source: Operation | undefined): number => source?.return ?? -Infinity;
 const later = (a: Operation | undefined, b: Operation | undefined) => (endOf(a) < endOf(b) ? b : a);
 
 export class ValueProofs {
   private readonly sightings: SightingIndex;
-  /** Per key and in call order: each observation, and the one from it on with the oldest source. */
-  private readonly byKey = new Map<string, readonly (readonly [number, Observation])[]>();
+  private readonly byKey = new Map<string, KeyObservations>();
+  private readonly untimely = new Map<WriteAttempt, boolean>();
+  private hasWrongRevisions: boolean | undefined;
   private loggedUntil: number | undefined;
 
   constructor(private readonly subject: RuleInput) {
@@ -35,10 +46,12 @@ export class ValueProofs {
   proofOf(write: WriteAttempt | undefined): readonly Operation[] | undefined {
     if (write === undefined) return undefined;
     const seen = this.sightings.sightingsOf(write);
-    // An observation proves nothing if a later read returned the value after all.
-    const reads = (seen ?? []).filter(({ source }) => source === 'read');
-    const since = reads.reduce((time, { from }) => Math.max(time, from), this.appliedAt(write));
-    const { operation, source } = this.missOf(write, since) ?? {};
+    // An observation proves nothing if the store had the value again afterwards.
+    const since = (seen ?? []).reduce(
+      (time, one) => Math.max(time, this.heldAt(one)),
+      this.appliedAt(write),
+    );
+    const { operation, source } = this.lastingMissOf(write, since) ?? {};
     if (operation) return source ? [source, operation] : [operation];
     const isUnlogged = seen?.every((one) => one.source !== 'log') === true;
     return isUnlogged && since < this.lastLoggedCall() ? [] : undefined;
@@ -53,13 +66,70 @@ export class ValueProofs {
     return this.sightings.attempts.some((one) => one.outcome !== 'rejected' && this.isMissed(one));
   }
 
+  /** Returns a time at or after which the store still had a value. */
+  private heldAt({ source, key, from, successor }: Sighting): number {
+    if (source === 'log') return -Infinity;
+    const [next, other] = this.sightings.writersOf(key, successor ?? '');
+    return Math.max(from, next && !other ? next.operation.call : -Infinity);
+  }
+
+  private isFinal({ process }: Operation): boolean {
+    return process >= (this.subject.facts.firstFinalProcess ?? Infinity);
+  }
+
+  /**
+   * Finds an observation that is more than a stale read: all final reads, or a write that replaced
+   * an older value. Any other read needs revisions as further evidence, so those must be sound.
+   */
+  private lastingMissOf(write: WriteAttempt, since: number): Observation | undefined {
+    const miss = this.missOf(write, since);
+    if (miss === undefined) return undefined;
+    this.hasWrongRevisions ??= isMisnumbered(this.sightings);
+    if (!this.hasWrongRevisions && !this.isFinal(miss.operation) && !this.isLogged(write))
+      return miss;
+    const { finals, overwrites } = this.observationsOf(write.key);
+    const isOlder = ({ operation, source }: Observation): boolean =>
+      operation.call > since && endOf(source) < write.operation.call;
+    return finals.length > 0 && finals.every(isOlder) ? finals[0] : overwrites.find(isOlder);
+  }
+
+  /** Whether the history that was read at the end has the write, or a deletion in its place. */
+  private isLogged(write: WriteAttempt): boolean {
+    const { sightings, subject } = this;
+    const { key, text, operation } = write;
+    if (text !== null)
+      return sightings.sightingsOf(write)?.some(({ from }) => from === Infinity) === true;
+    if (subject.facts.hasWholePast !== true) return false;
+    let isDeleted = false;
+    for (const { key: changed, value } of subject.replay?.events ?? []) {
+      if (changed !== key) continue;
+      const writer = value === undefined ? undefined : sightings.writersOf(key, value)[0];
+      if (writer && precedes(operation, writer.operation)) break;
+      isDeleted ||= value === undefined;
+      if (writer && precedes(writer.operation, operation)) isDeleted = false;
+    }
+    return isDeleted;
+  }
+
+  /** Whether a write took effect at an unknown time, because it was rejected or applied twice. */
+  private isUntimely(write: WriteAttempt): boolean {
+    if (!this.untimely.has(write)) {
+      const seen = this.sightings.sightingsOf(write) ?? [];
+      const events = seen.filter(({ source }) => source === 'log' || source === 'event');
+      const streams = [...groupBy(events, ({ watch }) => watch).values()];
+      const isDoubled = streams.some((all) => all.some(({ rev }) => rev !== all[0]!.rev));
+      this.untimely.set(write, isDoubled || (write.outcome === 'rejected' && seen.length > 0));
+    }
+    return this.untimely.get(write)!;
+  }
+
   private appliedAt(write: WriteAttempt): number {
     const seen = this.sightings.sightingsOf(write) ?? [];
     return seen.reduce((time, { to }) => Math.min(time, to), write.operation.return);
   }
 
   private missOf({ key, operation }: WriteAttempt, since: number): Observation | undefined {
-    const all = this.observationsOf(key);
+    const all = this.observationsOf(key).oldestSince;
     const oldest = all[countWhile(all, ([call]) => call <= since)]?.[1];
     return endOf(oldest?.source) < operation.call ? oldest : undefined;
   }
@@ -67,32 +137,35 @@ export class ValueProofs {
   /** Returns when the last write of the full history was sent, unless that history drops values. */
   private lastLoggedCall(): number {
     if (this.loggedUntil !== undefined) return this.loggedUntil;
-    const { firstFinalProcess = Infinity } = this.subject.facts;
     let until = -Infinity;
     for (const write of this.sightings.attempts) {
       const seen = this.sightings.sightingsOf(write) ?? [];
       if (seen.some(({ source }) => source === 'log'))
         until = Math.max(until, write.operation.call);
-      else if (seen.some(({ operation }) => (operation?.process ?? -1) >= firstFinalProcess))
+      else if (seen.some(({ operation }) => operation && this.isFinal(operation)))
         return (this.loggedUntil = -Infinity);
     }
     return (this.loggedUntil = until);
   }
 
-  private observationsOf(key: string): readonly (readonly [number, Observation])[] {
+  private observationsOf(key: string): KeyObservations {
     if (!this.byKey.has(key)) {
       let oldest: Observation | undefined;
-      const newestFirst = this.observe(key).sort((a, b) => b.operation.call - a.operation.call);
+      const { reads, overwrites } = this.observe(key);
+      const newestFirst = [...reads, ...overwrites].sort(
+        (a, b) => b.operation.call - a.operation.call,
+      );
       const entries = newestFirst.map((one) => {
         if (oldest === undefined || endOf(one.source) <= endOf(oldest.source)) oldest = one;
         return [one.operation.call, oldest] as const;
       });
-      this.byKey.set(key, entries.reverse());
+      const finals = reads.filter(({ operation }) => this.isFinal(operation));
+      this.byKey.set(key, { oldestSince: entries.reverse(), finals, overwrites });
     }
     return this.byKey.get(key)!;
   }
 
-  private observe(key: string): Observation[] {
+  private observe(key: string): Record<'reads' | 'overwrites', readonly Observation[]> {
     const { sightings, subject } = this;
     const writes = sightings.attempts.filter((write) => isInKeyRange(write, key));
     const appends = writes.filter(({ operation }) => operation.f === 'append');
@@ -109,6 +182,7 @@ export class ValueProofs {
       const exact = sightings.writersOf(key, value);
       const sources =
         exact.length > 0 ? exact : appends.filter(({ text }) => value.endsWith(text!));
+      if (sources.some((one) => this.isUntimely(one))) return [];
       const source = sources.map((one) => one.operation).reduce(later, undefined);
       return source === undefined ? [] : [{ operation, source }];
     };
@@ -126,6 +200,6 @@ export class ValueProofs {
       const [writer, other] = event.key === key ? sightings.writersOf(key, event.value ?? '') : [];
       return writer && !other ? showing(writer.operation, event.prev?.value) : [];
     });
-    return [...reads, ...overwrites];
+    return { reads, overwrites };
   }
 }
