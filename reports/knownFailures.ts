@@ -5,7 +5,7 @@
  * one check, whatever makes it fail. Both also cover the failures that follow from theirs, except
  * crashes, which need their own entry. Known failures are still shown, with their reason.
  */
-import { diagnose, type RootCause } from './diagnosis/diagnose';
+import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
 import type { KnownFailure } from './knownEntry';
 import { readKnownFile } from './knownFile';
@@ -96,7 +96,7 @@ function defectNamesIn(report: MarkableReport) {
   const failures = new Map(failuresOf(report).map((failure) => [failure.property, failure]));
   const isCrash = (one: PropertyResult): boolean => failures.get(one)?.finding.crash !== undefined;
   const names = new Map<PropertyResult, readonly string[]>();
-  for (const cause of diagnose(report)) {
+  for (const cause of separateCauses(report)) {
     const causeNames = namesOf(cause);
     for (const result of cause.properties) names.set(result, causeNames);
     for (const one of cause.symptoms) {

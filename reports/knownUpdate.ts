@@ -7,7 +7,7 @@
  */
 import { isMap, isSeq, parseDocument, type Document, type Scalar, type YAMLSeq } from 'yaml';
 
-import { diagnose, type RootCause } from './diagnosis/diagnose';
+import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { hasTargets } from './diagnosis/overview';
 import { issuesFoundBy, upstreamOf } from './diagnosis/upstream';
 import { upstreamIssues } from './diagnosis/upstreamIssues';
@@ -37,7 +37,7 @@ export function updateKnown(text: string, run: MarkableReport, today: string): K
   // Use today's date, so that new entries do not expire early if the run is old.
   const report = { ...withoutKnownMarks(run), startedAt: today };
   const messages: string[] = [];
-  const causes = diagnose(report);
+  const causes = separateCauses(report);
   let updatedText = text;
   // Edit from the end, so that the positions of the other entries stay valid.
   for (const parsed of readKnownFile(text).entries.toReversed()) {
@@ -52,7 +52,7 @@ export function updateKnown(text: string, run: MarkableReport, today: string): K
   }
   const known = parseKnownFailures(updatedText);
   const addedEntries = new Map<string, KnownFailure>();
-  for (const cause of diagnose(withKnown(report, known, today))) {
+  for (const cause of separateCauses(withKnown(report, known, today))) {
     if (cause.known !== undefined) continue;
     const expiredEntry = entriesFor(known, {
       property: cause.witness,

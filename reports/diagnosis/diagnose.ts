@@ -14,6 +14,7 @@ import type { PropertyResult } from '../runReport';
 import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
 import { hasTargets } from './overview';
 import { reproduceCommand } from './reproduceCommand';
+import { withOneRestartLoss } from './restartLoss';
 import { issueWithId, type Upstream } from './upstream';
 import { publicTitle, vulnerabilityOf, type PossibleVulnerability } from './vulnerability';
 import { shortened } from '../../src/basics/words';
@@ -206,8 +207,8 @@ function withOwnTitle(cause: RootCause, _: number, all: readonly RootCause[]): R
     : cause;
 }
 
-/** Returns the root causes of all failed checks: most severe first, known failures last. */
-export function diagnose(run: DiagnosisInput): readonly RootCause[] {
+/** Returns the root causes as known.yaml matches them, where a guess must not hide a failure. */
+export function separateCauses(run: DiagnosisInput): readonly RootCause[] {
   const failures = failuresOf(run).toSorted(byRank);
   const roots = rootsOf(failures);
   const isRoot = (failure: CheckFailure): boolean => roots.get(failure) === failure;
@@ -217,9 +218,12 @@ export function diagnose(run: DiagnosisInput): readonly RootCause[] {
     failures.filter((failure) => !isRoot(failure)),
     (failure) => defectOf(roots.get(failure)!),
   );
-  const causes = [...groups]
-    .map(([key, group]) => causeOf(group, symptoms.get(key) ?? [], run))
-    .map(withOwnTitle);
+  return [...groups].map(([key, group]) => causeOf(group, symptoms.get(key) ?? [], run));
+}
+
+/** Returns the root causes of all failed checks: most severe first, known failures last. */
+export function diagnose(run: DiagnosisInput): readonly RootCause[] {
+  const causes = withOneRestartLoss(separateCauses(run)).map(withOwnTitle);
   if (!hasTargets(run.properties)) return causes;
   return causes.map((cause) => ({ ...cause, target: cause.witness.target }));
 }

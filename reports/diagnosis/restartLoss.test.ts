@@ -1,0 +1,47 @@
+/** A store that loses its writes at every restart has one finding for that. */
+import { findingOf } from '../../models/check';
+import { findingKinds } from '../../models/findingKinds';
+import { withKnown } from '../knownFailures';
+import { diagnose } from './diagnose';
+import { legacyFailure, reportWith } from './testing';
+
+function failure(id: string, kind: keyof typeof findingKinds, details = {}) {
+  const fault = { name: 'kill all', isActive: false };
+  const common = { observed: '', signature: id, trigger: 'fault', fault } as const;
+  const finding = findingOf(findingKinds[kind], { ...common, ...details });
+  return legacyFailure(id, '', { finding });
+}
+
+const attempt = { scenario: 'crashes', point: 'writes:kill', memberCount: 1 };
+const byKill = failure('sweep', 'lost', { traits: ['writes', 'no-power-failure'], attempt });
+const byPower = failure('sweep', 'lost', { traits: ['writes', 'power'], attempt });
+const consequences = [
+  failure('kv/durable', 'lost'),
+  failure('kv/reads', 'incomplete'),
+  failure('explore/restart', 'missing', { traits: ['kill'] }),
+];
+
+it('losses after restarts join the loss by a plain kill, and keep their known.yaml entries', () => {
+  const causes = diagnose(reportWith(byKill, ...consequences));
+  expect(causes.map(({ symptoms, knownYaml }) => [symptoms.length, knownYaml.length])).toEqual([
+    [3, 4],
+  ]);
+});
+
+it('a loss by a power failure explains no other finding', () => {
+  expect(diagnose(reportWith(byPower, ...consequences))).toHaveLength(4);
+});
+
+it.each([
+  failure('explore/partition', 'missing', { traits: ['kill', 'partition'] }),
+  failure('txn/durable', 'lost', { trigger: 'client', fault: undefined }),
+  failure('txn/reads', 'incomplete'),
+])('$id stays a finding of its own', (other) => {
+  expect(diagnose(reportWith(byKill, ...consequences, other))).toHaveLength(2);
+});
+
+it('accepting the loss by a kill does not accept the joined findings', () => {
+  const known = [{ finding: 'sweep', reason: 'accepted', until: '2030-01-01' }];
+  const { properties } = withKnown(reportWith(byKill, ...consequences), known, '2027-01-01');
+  expect(properties.filter((one) => one.known).map(({ id }) => id)).toEqual(['sweep']);
+});
