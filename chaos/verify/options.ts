@@ -9,6 +9,8 @@ export interface VerifyOptions {
   readonly target: TargetChoice;
   /** Whether to run only the four steps of `quick.ts`. Default false. */
   readonly isQuick?: boolean;
+  /** The steps of a quick run. Default: all. */
+  readonly steps?: readonly string[] | undefined;
   readonly amounts: Amounts;
   readonly workloads: readonly string[];
   /** Names of the situations to run. Default: all. */

@@ -9,7 +9,7 @@ import { counted, listed } from '../../src/basics/words';
 import { faults } from '../faults/faults';
 import { OPERATIONS_MIN, type ChaosResult } from '../options';
 import { profiles } from '../profile';
-import { reportOf } from '../report';
+import { emptyReport, reportOf } from '../report';
 import type { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
@@ -27,6 +27,8 @@ import { workloads } from '../workloads';
 import type { PartOptions } from './options';
 import { RequestsJob } from './requestsJob';
 import { describeWork } from './workloadJobs';
+
+export const quickSteps = ['requests', 'kill', 'lag', 'memory'];
 
 function killScenario({ profile = 'etcd', clients }: PartOptions): Scenario {
   return scenarioOf({
@@ -52,42 +54,55 @@ export async function quickReport(
   options: PartOptions,
   command: string,
 ): Promise<RunReport> {
-  const { target, signal, progress } = options;
-  const requests = new RequestsJob(scheduler, options);
+  const { target, signal, progress, steps = quickSteps } = options;
+  const requests = steps.includes('requests') ? new RequestsJob(scheduler, options) : undefined;
+  // The longest step starts first.
+  const all = Object.entries({ memory: quickMemory, kill: killScenario(options), lag: quickLag });
+  const selected = all.filter(([name]) => steps.includes(name));
   const scenarioResults = queueScenarios(scheduler, {
     ...options,
-    // The longest step starts first.
-    scenarios: [quickMemory, killScenario(options), quickLag],
+    scenarios: selected.map(([, scenario]) => scenario),
     makeCluster: (place, cluster) => makeTarget(target, place, cluster, signal),
     onNotice: (text) => progress.line(text),
     onScenario: ({ name }, [result]) => options.announce(name, result!.properties),
   });
   await scheduler.run();
-  const [memory, kill, lag] = scenarioResults() as [ChaosResult, ChaosResult, ChaosResult];
-  const compared = requireEvidence(requests.results);
-  const title = `verify ${kill.target.name === 'none' ? target.kind : kill.target.name}`;
-  const report = reportOf([kill, lag, memory], { title, command });
+  const { memory, kill, lag } = Object.fromEntries(
+    scenarioResults().map((result, i) => [selected[i]![0], result]),
+  );
+  const results = [kill, lag, memory].filter((result) => result !== undefined);
+  const compared = requireEvidence(requests?.results ?? []);
+  const { name = 'none' } = results[0]?.target ?? {};
+  const title = `verify ${name === 'none' ? target.kind : name}`;
+  const heading = { title, command, isNested: true };
+  const report =
+    results.length > 0
+      ? reportOf(results, heading)
+      : emptyReport(heading, target.kind, 'without workloads');
   const properties = [...compared, ...report.properties];
   const isStopped = signal.aborted || scheduler.secondsLeft <= 0;
   const hasVerdicts = properties.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
-  if (!hasVerdicts && !isStopped && kill.history.file === undefined)
+  if (!hasVerdicts && !isStopped && kill && kill.history.file === undefined)
     throw new TargetError('notReady', kill.properties[0]!.reason!);
-  const steps = [
-    stepNote('fast-check against the model', compared, { [RANDOM_SEQUENCES]: RANDOM_SEQUENCES }),
-    killNote(kill),
-    stepNote(
-      'a follower lags past the catch-up window and recovers from a snapshot',
-      lag.properties,
-      {
-        'entries behind': 'entries behind',
-      },
-    ),
-    stepNote('bounded memory', memory.properties, {
-      'MiB written': 'MiB written',
-      'MiB at most': 'MiB of memory at most',
-    }),
-  ].map((note, i) => `step ${i + 1}, ${note}`);
-  return { ...report, properties, notes: [...report.notes, ...steps, fullRunNote(options)] };
+  const notes = [
+    requests &&
+      stepNote('fast-check against the model', compared, { [RANDOM_SEQUENCES]: RANDOM_SEQUENCES }),
+    kill && killNote(kill),
+    lag &&
+      stepNote(
+        'a follower lags past the catch-up window and recovers from a snapshot',
+        lag.properties,
+        {
+          'entries behind': 'entries behind',
+        },
+      ),
+    memory &&
+      stepNote('bounded memory', memory.properties, {
+        'MiB written': 'MiB written',
+        'MiB at most': 'MiB of memory at most',
+      }),
+  ].flatMap((note, i) => (note ? `step ${i + 1}, ${note}` : []));
+  return { ...report, properties, notes: [...report.notes, ...notes, fullRunNote(options)] };
 }
 
 /** Describes a step by its verdict and by the counts of its evidence that have a label. */

@@ -207,9 +207,9 @@ describe('the reproduce command', () => {
     expect(commandOf(chaos, 'memory-lag/alive')).toBe('crucible chaos memory');
   });
 
-  it('repeats a quick run whole, since its steps cannot be selected', () => {
+  it('repeats only the failed step of a quick run', () => {
     const quick = { ...verify, options: [{ flag: '--quick' }] };
-    expect(commandOf(quick, 'kill/durable')).toBe('crucible verify --quick');
+    expect(commandOf(quick, 'kill/durable')).toBe('crucible verify --quick --step kill');
   });
 
   it('stays the same when runs are merged, as do the names of stores and checks', async () => {

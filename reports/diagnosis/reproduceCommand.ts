@@ -54,8 +54,8 @@ function narrowTo(
 ): CliInvocation {
   const { name, operands } = invocation;
   if (name === 'verify') {
-    // The steps of a quick run cannot be selected, and take only a minute together.
-    if (invocation.options.some(({ flag }) => flag === '--quick')) return invocation;
+    if (invocation.options.some(({ flag }) => flag === '--quick' || flag === '--step'))
+      return withOptions(invocation, { '--step': part });
     const clearedFlags = Object.fromEntries(selectingFlags.map((flag) => [flag, undefined]));
     return withOptions(withOptions(invocation, clearedFlags), verifyOptions(part, property));
   }

@@ -12,6 +12,7 @@ import {
   type Amount,
   type Amounts,
 } from '../../../chaos';
+import { quickSteps } from '../../../chaos/verify/quick';
 import { onInterrupt } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { listOption, listTests } from '../listTests';
@@ -34,6 +35,7 @@ interface VerifyOptions extends ApiServerFlags, RunFlags {
   readonly seconds?: number;
   readonly minutes?: number;
   readonly quick?: boolean;
+  readonly step?: readonly string[];
   readonly simulationSeconds?: number;
   readonly requestSeconds?: number;
   readonly list?: boolean;
@@ -74,7 +76,7 @@ const helpSections = [
 const optionGroups = {
   'Common options':
     '--target --endpoints --quick --minutes --profile --known --update-known --seed --out',
-  'What to run': '--list --only --workload --situation --clients --apiserver',
+  'What to run': '--list --only --step --workload --situation --clients --apiserver',
   'Work of each part':
     '--cases --simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
 };
@@ -82,6 +84,7 @@ const optionGroups = {
 export function verifyCommand(): Command {
   const command = new Command('verify')
     .addOption(quickOption())
+    .addOption(stepOption())
     .option(
       '--minutes <time>',
       'deadline of the run; leaves out situations that do not fit, and fills spare time ' +
@@ -128,6 +131,12 @@ function quickOption(): Option {
   const selections = ['only', 'workload', 'situation', 'apiserver', 'cases'];
   const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
   return new Option('--quick', help).conflicts([...selections, ...amounts]);
+}
+
+function stepOption(): Option {
+  return new Option('--step <names>', `steps of --quick to run: ${quickSteps.join(', ')}`)
+    .argParser(nameListParser('step', quickSteps))
+    .implies({ quick: true });
 }
 
 function addTimeOptions(command: Command): Command {
@@ -197,6 +206,7 @@ async function verify(options: VerifyOptions, command: Command): Promise<void> {
   const request: VerifyRequest = {
     target: targetFromOptions(options, (line) => progress.line(line)),
     isQuick: options.quick === true,
+    steps: options.step,
     amounts: amountsOf(options),
     deadlineSeconds: options.minutes === undefined ? undefined : options.minutes * 60,
     situations: options.situation,
