@@ -90,6 +90,10 @@ describe('the packed tarball', () => {
     expect(files).toContain('chaos/reproduce/helpers.sh');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json']));
+    for (const name of ['testcontainers', '@grpc/grpc-js', 'lmdb']) {
+      const sbom = readFileSync(join(packageDir, 'dist/node_modules', name, 'bom.json'), 'utf8');
+      expect(sbom).toContain(`"name": "${name}"`);
+    }
   });
 
   it('has no install scripts for npm to run or warn about', () => {

@@ -30,6 +30,14 @@ jobs:
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.
         env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1' }
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - run: npm ci && .ci/audit
   core:
     runs-on: ubuntu-latest
     timeout-minutes: 120

@@ -1,5 +1,5 @@
 # Publishes the npm package and the container image when a version tag such as v0.1.0 is pushed.
-# The repository needs the secret NPM_TOKEN; see "Releasing" in CONTRIBUTING.md.
+# npm must list this file as a trusted publisher; see "Releasing" in CONTRIBUTING.md.
 name: release
 on:
   push:
@@ -17,10 +17,11 @@ jobs:
       - name: Check that the tag matches package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci && npm test && npm run test:process
+      - run: .ci/audit
       - run: npx jest src/packed.system.test.ts
       - run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }
-  # Publish the image first, because an image tag can be pushed again and an npm version cannot.
+  # The image's version tag comes first, because it can be pushed again and an npm version cannot.
   image:
     needs: test
     runs-on: ubuntu-latest
@@ -28,9 +29,9 @@ jobs:
     permissions: { contents: read, packages: write }
     steps:
       - uses: actions/checkout@v6
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
-      - uses: docker/login-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
+      - uses: docker/login-action@v4
         with:
           registry: ghcr.io
           username: ${{ github.actor }}
@@ -40,7 +41,7 @@ jobs:
           image="ghcr.io/${GITHUB_REPOSITORY,,}"
           docker buildx build --push --platform linux/amd64,linux/arm64 \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
-            --tag "$image:${GITHUB_REF_NAME#v}" --tag "$image:latest" .
+            --tag "$image:${GITHUB_REF_NAME#v}" .
   package:
     needs: image
     runs-on: ubuntu-latest
@@ -49,14 +50,26 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22 }
+        # Trusted publishing needs npm 11.5.1, which Node 22 lacks.
+        with: { node-version: 24 }
       - run: npm ci
       # Provenance requires package.json to name the repository that it was built from.
       - name: Publish
         run: |
           npm pkg set "repository.type=git" "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
           npm publish --provenance --access public
-        env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+  # `latest` moves last, so that it never names a version that npm does not have.
+  latest:
+    needs: package
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    permissions: { packages: write }
+    steps:
+      - uses: docker/login-action@v4
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      - run: |
+          image="ghcr.io/${GITHUB_REPOSITORY,,}"
+          docker buildx imagetools create --tag "$image:latest" "$image:${GITHUB_REF_NAME#v}"

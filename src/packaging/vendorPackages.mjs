@@ -14,20 +14,31 @@ import { fileURLToPath } from 'node:url';
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const require = createRequire(import.meta.url);
 
-/** Returns the license notices of all packages in a bundle, as their licenses require. */
-function licenses(inputs) {
-  const folders = new Set();
-  for (const path of Object.keys(inputs)) {
-    const [, folder] = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(path) ?? [];
-    if (folder !== undefined) folders.add(folder);
-  }
-  return [...folders].sort().map((folder) => {
-    const manifest = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
-    const names = ['LICENSE', 'LICENSE.md', 'LICENSE.txt', 'LICENCE', 'license', 'License'];
-    const file = names.map((name) => join(root, folder, name)).find(existsSync);
-    const text = file === undefined ? `License: ${manifest.license}` : readFileSync(file, 'utf8');
-    return `${manifest.name} ${manifest.version}\n\n${text.trim()}\n`;
+/** Returns the manifest and the folder of each package that has code in a bundle. */
+function packagesIn(inputs) {
+  const folders = Object.keys(inputs).flatMap(
+    (path) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? [],
+  );
+  return [...new Set(folders)].sort().map((folder) => {
+    return { ...JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')), folder };
   });
+}
+
+/** Returns the license notice of a package, which its license requires in a bundle. */
+function noticeOf({ name, version, license, folder }) {
+  const names = ['LICENSE', 'LICENSE.md', 'LICENSE.txt', 'LICENCE', 'license', 'License'];
+  const file = names.map((one) => join(root, folder, one)).find(existsSync);
+  const text = file === undefined ? `License: ${license}` : readFileSync(file, 'utf8');
+  return `${name} ${version}\n\n${text.trim()}\n`;
+}
+
+/** Returns a CycloneDX SBOM, since scanners cannot see what a bundle contains. */
+function sbomOf(packages) {
+  const components = packages.map(({ name, version, folder }) => {
+    const purl = `pkg:npm/${name.replace('@', '%40')}@${version}`;
+    return { type: 'library', 'bom-ref': folder, name, version, purl };
+  });
+  return { bomFormat: 'CycloneDX', specVersion: '1.5', version: 1, components };
 }
 
 async function vendor(name) {
@@ -36,7 +47,11 @@ async function vendor(name) {
   );
   const folder = join(root, 'dist', 'node_modules', name);
   const manifest = join(folder, 'package.json');
-  if (existsSync(manifest) && JSON.parse(readFileSync(manifest, 'utf8')).version === version)
+  const sbom = join(folder, 'bom.json');
+  if (
+    [manifest, sbom].every(existsSync) &&
+    JSON.parse(readFileSync(manifest, 'utf8')).version === version
+  )
     return;
   const { build } = require('esbuild');
   mkdirSync(folder, { recursive: true });
@@ -56,7 +71,9 @@ async function vendor(name) {
     minifySyntax: true,
     legalComments: 'none',
   });
-  writeFileSync(join(folder, 'LICENSES.txt'), licenses(metafile.inputs).join('\n---\n\n'));
+  const packages = packagesIn(metafile.inputs);
+  writeFileSync(sbom, `${JSON.stringify(sbomOf(packages), undefined, 2)}\n`);
+  writeFileSync(join(folder, 'LICENSES.txt'), packages.map(noticeOf).join('\n---\n\n'));
   // Write the manifest last, since its presence marks the bundle as complete.
   const packageJson = { name, version, license, main: 'index.js' };
   writeFileSync(manifest, `${JSON.stringify(packageJson, undefined, 2)}\n`);
