@@ -3,6 +3,7 @@
  * revision as compacted, which makes clients list again, but it must not omit data silently.
  */
 import { findingKinds } from '../../../models';
+import { findingKinds } from '../../../models/findingKinds';
 import { prefixEnd } from '../../../src/client';
 import { pass, violation, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { ObjectWriter, type Change } from '../objects';
@@ -70,6 +71,11 @@ const pagesOfABusyKey: Situation = {
     let page = await stage.done(client.range({ ...everyKey, limit: PAGE_SIZE }));
     const { revision } = page;
     const listed = [...page.value.kvs];
+    // Nothing has changed yet, so this failure must not be blamed on the changes.
+    if (!page.value.more && listed.length < names.length) {
+      const kind = findingKinds.incomplete;
+      return violation('a last page that lacks keys', 'more pages', { step: page, kind });
+    }
     await changeKeys(writer);
     while (page.value.more && page.value.kvs.length > 0 && listed.length <= names.length) {
       const key = `${listed.at(-1)!.key}\0`;

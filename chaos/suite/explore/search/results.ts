@@ -90,8 +90,11 @@ export function findingOfDefect(defect: Defect): Finding {
   const needs = replays.failures === 0 ? [] : [...ingredientsOf(used), ...optionsOf(failure)];
   const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
   const words = [...subject, ...needs];
+  // The faults of a plan that was not shrunk may be irrelevant. Only lost data is blamed on them.
+  const { trigger, ...untriggered } = details;
+  const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
   return findingOf(kind, {
-    ...details,
+    ...(isUnproven ? untriggered : details),
     signature: ['explore', symptom, needs.join('+')]
       .filter(Boolean)
       .join(':')
