@@ -58,6 +58,8 @@ interface Layer {
   readonly node: boolean | readonly string[];
   /** npm packages that the layer may use. */
   readonly packages: readonly string[];
+  /** The most lines that the layer may have, without tests. */
+  readonly budget: number;
 }
 
 /** Returns the code spans in a table cell. */
@@ -67,8 +69,8 @@ function codeSpans(cell: string): readonly string[] {
 
 /** Parses the layer table in ARCHITECTURE.md. */
 function readLayers(text: string): readonly Layer[] {
-  const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\|$/gm);
-  return [...rows].map(([, folder, content, from, outside]): Layer => {
+  const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\| ([\d,]+) \|$/gm);
+  return [...rows].map(([, folder, content, from, outside, budget]): Layer => {
     const files = /`node:` in (.*)$/.exec(outside!.trim())?.[1];
     const own = codeSpans(files ?? '').map((file) => `${folder}/${file}`);
     const modules = codeSpans(outside!).filter((name) => !name.endsWith('.ts'));
@@ -78,6 +80,7 @@ function readLayers(text: string): readonly Layer[] {
       from: codeSpans(from!),
       node: files === undefined ? modules.includes('node:') : own,
       packages: modules.filter((name) => name !== 'node:'),
+      budget: Number(budget!.replaceAll(',', '')),
     };
   });
 }
@@ -307,6 +310,12 @@ describe('pull requests', () => {
 });
 
 describe('files', () => {
+  it.each(layers)('$folder stays within its budget of $budget lines', (layer) => {
+    const files = product.filter(({ path }) => layerOf(path) === layer);
+    const lines = files.reduce((sum, { text }) => sum + text.split('\n').length - 1, 0);
+    expect(lines).toBeLessThanOrEqual(layer.budget);
+  });
+
   it(`no file has more than ${LINES_MAX} lines`, () => {
     const long = sources
       .map((source) => ({ path: source.path, lines: source.text.split('\n').length }))
