@@ -85,7 +85,7 @@ function robustnessTable(releases: Releases): string {
     const time = measured ?? recorded[0];
     return [
       `[#${number}](https://github.com/etcd-io/etcd/issues/${number})`,
-      title ?? issueWithId(id)!.title,
+      title ?? issueWithId(id)!.title + (entry === number ? '' : ` (#${entry} in our reports)`),
       command === undefined ? '' : code(command),
       ...(typeof time === 'object' ? [time.release, String(time.seconds)] : ['', time ?? '']),
     ];

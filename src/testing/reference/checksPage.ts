@@ -205,7 +205,8 @@ function faultBlocks(): readonly string[] {
     '## Faults',
     'Chaos tests create these faults with the `faults` export. All parameters are optional. ' +
       '`aim` selects the affected members: `leader`, `follower`, `minority`, `majority`, `all`, ' +
-      "`random` or `{ member: 'm1' }`. Network faults affect only traffic between members. " +
+      "`random`, a list such as `['m1', 'm2']`, or `{ member: 'm1' }`. " +
+      'Network faults affect only traffic between members. ' +
       'A companion is a process that the members depend on, such as a database.',
     faultTable(),
     '### Capabilities',
