@@ -65,6 +65,15 @@ describe('one read that misses a write', () => {
     expect(isProven({ 3: { mod: 9 } }, { facts: { firstFinalProcess: 3 } })).toBe(true);
   });
 
+  it.each([
+    [2, false],
+    [3, true],
+  ])('at revision %i of one member of three proves a loss at the end: %s', (rev, expected) => {
+    const members = { 0: { member: 'm1' }, 1: { member: 'm1' }, 2: { member: 'm2', rev: 3 } };
+    const facts = { firstFinalProcess: 3 };
+    expect(isProven({ ...members, 3: { member: 'm3', rev } }, { facts })).toBe(expected);
+  });
+
   it('proves no loss if its value comes from a rejected write, which may have been late', () => {
     expect(isProven({ 0: { outcome: 'fail' } })).toBe(false);
   });

@@ -31,11 +31,16 @@ interface KeyObservations {
 const endOf = (source: Operation | undefined): number => source?.return ?? -Infinity;
 const later = (a: Operation | undefined, b: Operation | undefined) => (endOf(a) < endOf(b) ? b : a);
 
+function memberCountOf(operations: readonly Operation[]): number {
+  return new Set(operations.map(({ member }) => member)).size;
+}
+
 export class ValueProofs {
   private readonly sightings: SightingIndex;
   private readonly byKey = new Map<string, KeyObservations>();
   private readonly untimely = new Map<WriteAttempt, boolean>();
   private hasWrongRevisions: boolean | undefined;
+  private memberCount: number | undefined;
   private loggedUntil: number | undefined;
 
   constructor(private readonly subject: RuleInput) {
@@ -90,7 +95,16 @@ export class ValueProofs {
     const { finals, overwrites } = this.observationsOf(write.key);
     const isOlder = ({ operation, source }: Observation): boolean =>
       operation.call > since && endOf(source) < write.operation.call;
-    return finals.length > 0 && finals.every(isOlder) ? finals[0] : overwrites.find(isOlder);
+    const isGone = finals.length > 0 && finals.every(isOlder) && !this.mayLag(finals, write);
+    return isGone ? finals[0] : overwrites.find(isOlder);
+  }
+
+  /** Whether these reads come from a minority of the members, which admits that it is behind. */
+  private mayLag(reads: readonly Observation[], write: WriteAttempt): boolean {
+    const operations = reads.map(({ operation }) => operation);
+    const isBehind = operations.every(({ rev }) => rev && rev < (write.operation.rev ?? 0));
+    this.memberCount ??= memberCountOf(this.subject.operations);
+    return isBehind && 2 * memberCountOf(operations) < this.memberCount;
   }
 
   /** Whether the history that was read at the end has the write, or a deletion in its place. */
