@@ -1,6 +1,7 @@
 /** Detects lost and diverged data from the final reads, which a run makes on every member. */
 
 import { groupBy } from '../../../src/basics/lists';
+import type { Operation } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
 import type { RuleInput } from '../subject';
 import { SYSTEMATIC_MIN, withoutResponses, type SegmentDefect } from './defect';
@@ -16,11 +17,15 @@ export interface FinalReadMiss extends MissedChange {
 /** Maximum member count. Each member's final reads use one of this many process numbers. */
 const MEMBERS_MAX = 100;
 
+export function isFinalRead({ process }: Operation, { facts }: RuleInput): boolean {
+  const { firstFinalProcess: first = Infinity } = facts;
+  return process >= first && process < first + MEMBERS_MAX;
+}
+
 function finalViewsOf(subject: RuleInput): readonly ReadView[] {
-  const { firstFinalProcess: first = Infinity } = subject.facts;
-  return knownChangesOf(subject).sightings.views.filter(({ operation: { process }, state }) => {
-    return process >= first && process < first + MEMBERS_MAX && state === 'current';
-  });
+  return knownChangesOf(subject).sightings.views.filter(
+    ({ operation, state }) => isFinalRead(operation, subject) && state === 'current',
+  );
 }
 
 function lastAtEachMember(views: readonly ReadView[], key: string): readonly ReadView[] {

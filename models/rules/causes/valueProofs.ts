@@ -9,6 +9,7 @@ import type { Operation } from '../../../src/history';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { eventsOf } from '../watchExpectations';
+import { isFinalRead } from './finalReads';
 import { knownChangesOf } from './knownChanges';
 import { isMisnumbered } from './misnumbering';
 import { coversKey, isInKeyRange, type WriteAttempt } from './observations';
@@ -78,10 +79,6 @@ export class ValueProofs {
     return Math.max(from, next && !other ? next.operation.call : -Infinity);
   }
 
-  private isFinal({ process }: Operation): boolean {
-    return process >= (this.subject.facts.firstFinalProcess ?? Infinity);
-  }
-
   /**
    * Finds an observation that is more than a stale read: all final reads, or a write that replaced
    * an older value. Any other read needs revisions as further evidence, so those must be sound.
@@ -90,7 +87,11 @@ export class ValueProofs {
     const miss = this.missOf(write, since);
     if (miss === undefined) return undefined;
     this.hasWrongRevisions ??= isMisnumbered(this.sightings);
-    if (!this.hasWrongRevisions && !this.isFinal(miss.operation) && !this.isLogged(write))
+    if (
+      !this.hasWrongRevisions &&
+      !isFinalRead(miss.operation, this.subject) &&
+      !this.isLogged(write)
+    )
       return miss;
     const { finals, overwrites } = this.observationsOf(write.key);
     const isOlder = ({ operation, source }: Observation): boolean =>
@@ -156,7 +157,7 @@ export class ValueProofs {
       const seen = this.sightings.sightingsOf(write) ?? [];
       if (seen.some(({ source }) => source === 'log'))
         until = Math.max(until, write.operation.call);
-      else if (seen.some(({ operation }) => operation && this.isFinal(operation)))
+      else if (seen.some(({ operation }) => operation && isFinalRead(operation, this.subject)))
         return (this.loggedUntil = -Infinity);
     }
     return (this.loggedUntil = until);
@@ -173,7 +174,7 @@ export class ValueProofs {
         if (oldest === undefined || endOf(one.source) <= endOf(oldest.source)) oldest = one;
         return [one.operation.call, oldest] as const;
       });
-      const finals = reads.filter(({ operation }) => this.isFinal(operation));
+      const finals = reads.filter(({ operation }) => isFinalRead(operation, this.subject));
       this.byKey.set(key, { oldestSince: entries.reverse(), finals, overwrites });
     }
     return this.byKey.get(key)!;
