@@ -17,7 +17,11 @@ interface QueuedChunk {
 }
 
 /** Most bytes to buffer: roughly the bandwidth-delay product of a long, fast link. */
-const HELD_BYTES_MAX = 1_048_576;
+export const HELD_BYTES_MAX = 1_048_576;
+
+export function latencyMs({ delayMs = 0, jitterMs = 0 }: FlowShape, random: () => number): number {
+  return Math.max(0, delayMs + (2 * random() - 1) * jitterMs);
+}
 
 export class LinkFlow {
   private readonly queue: QueuedChunk[] = [];
@@ -80,7 +84,7 @@ export class LinkFlow {
     const nowMs = performance.now();
     const { delayMs = 0, jitterMs = 0, bytesPerSecond = Infinity } = this.shape;
     this.hasDelayedBytes ||= delayMs + jitterMs > 0 || bytesPerSecond < Infinity;
-    const latency = Math.max(0, delayMs + (2 * this.random() - 1) * jitterMs);
+    const latency = latencyMs(this.shape, this.random);
     this.freeAtMs = Math.max(this.freeAtMs, nowMs) + (chunk.length / bytesPerSecond) * 1_000;
     // Preserve order: no chunk is delivered before its predecessor.
     const dueMs = Math.max(this.freeAtMs + latency, this.queue.at(-1)?.dueMs ?? 0);

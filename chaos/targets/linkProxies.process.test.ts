@@ -1,5 +1,6 @@
 /** Tests the link proxies, which must reject a network fault that would have no effect. */
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { waitFor } from '../wait';
@@ -127,4 +128,72 @@ describe('the TCP proxies between members', () => {
     proxies.cut('a', 'b');
     expect(ownersOf.mock.calls[0]![0]).toHaveLength(3);
   });
+});
+
+describe.each(['a proxied port', 'any port'])('UDP that a member sends from %s', (source) => {
+  if (!canIdentifySockets()) return void it.todo('skipped: needs Linux');
+  let proxies: LinkProxies;
+  let a: UdpSocket;
+  let b: UdpSocket;
+  let proxyOfB: number;
+  let proxyOfA: number;
+
+  const send = (from: UdpSocket, port: number, text: string) => from.send(text, port, '127.0.0.1');
+  const receive = async (at: UdpSocket) => {
+    const [datagram, { port }] = (await once(at, 'message')) as [Buffer, RemoteInfo];
+    return { text: String(datagram), port };
+  };
+  const untilHit = (from: string, to: string) =>
+    waitFor(() => proxies.wasHit(from, to) || undefined, { what: 'a hit', limitMs: 60_000 });
+
+  beforeEach(async () => {
+    const ports = await freePorts(4);
+    const routes = ['a', 'b'].map((to, i) => {
+      return { from: undefined, to, port: ports[i]!, proxyPort: ports[i + 2]! };
+    });
+    const unit = { pid: process.pid, pids: () => [process.pid] };
+    const members = new MemberSockets([{ name: 'a', clientPort: 1, peerPort: 1, ports: {}, unit }]);
+    proxies = await LinkProxies.forRoutes(routes, members);
+    await proxies.listenForDatagrams();
+    a = createSocket('udp4').bind(source === 'any port' ? 0 : ports[0], '127.0.0.1');
+    b = createSocket('udp4').bind(ports[1], '127.0.0.1');
+    await once(b, 'listening');
+    proxyOfB = ports[3]!;
+    send(a, proxyOfB, 'hello');
+    proxyOfA = (await receive(b)).port;
+  });
+
+  afterEach(() => [proxies, a, b].forEach((one) => one.close()));
+
+  it('is dropped only in the direction of a cut, and so are the replies', async () => {
+    proxies.cut('a', 'b');
+    send(a, proxyOfB, 'dropped');
+    await untilHit('a', 'b');
+    send(b, proxyOfA, 'reply');
+    expect(await receive(a)).toEqual({ text: 'reply', port: proxyOfB });
+    proxies.healAll();
+    proxies.cut('b', 'a');
+    send(b, proxyOfA, 'dropped');
+    send(a, proxyOfB, 'healed');
+    expect((await receive(b)).text).toBe('healed');
+    await untilHit('b', 'a');
+  });
+
+  it('is delayed on a slow link', async () => {
+    proxies.shape('a', 'b', { delayMs: 600_000 });
+    send(a, proxyOfB, 'slow');
+    await untilHit('a', 'b');
+    proxies.shape('a', 'b', { delayMs: 1 });
+    send(a, proxyOfB, 'fast');
+    expect((await receive(b)).text).toBe('fast');
+  });
+
+  if (source === 'any port')
+    it('does not cross a cut if the sender has closed its socket', async () => {
+      proxies.cut('a', 'b');
+      const socket = "dgram.createSocket('udp4').bind(0, '127.0.0.1')";
+      const script = `${socket}.send('x', ${proxyOfB}, '127.0.0.1', () => process.exit())`;
+      spawnSync(process.execPath, ['-e', script]);
+      await untilHit('a', 'b');
+    });
 });

@@ -1,5 +1,5 @@
 /**
- * Unprivileged TCP proxies between members, and between members and their companions.
+ * Unprivileged proxies between members, and between members and their companions.
  *
  * Each side is given a proxy's address, so all traffic passes through here. When members share a
  * proxy, the dialling member is found in the system's socket table (source port to socket to
@@ -7,15 +7,16 @@
  *
  * A cut behaves like dropped packets: data in flight stalls without errors, new connections hang,
  * and after healing the bytes arrive late but intact. Links can also be slowed and connections
- * reset. Packet-level faults are not possible at this layer.
+ * reset. Packet-level faults are not possible at this layer. Cuts and delays also apply to UDP.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 import { TargetError, TestMistake } from '../target';
+import { DatagramProxies, type Owner } from './datagramProxies';
 import { LinkFlow, type FlowShape } from './linkFlow';
 import type { MemberSockets } from './memberSockets';
 import { acceptSocks } from './socks';
-import { SocketReader, socketsOf, tcpSockets, type TcpSocket } from './socketTable';
+import { SocketReader, socketsOf, tcpSockets, udpSocketsAt, type TcpSocket } from './socketTable';
 
 /** A proxied route to one process. */
 export interface LinkRoute {
@@ -53,6 +54,17 @@ export class LinkProxies {
   /** Directions (`from>to`) in which a fault has affected traffic since the last heal. */
   private readonly hits = new Set<string>();
 
+  private readonly datagrams = new DatagramProxies({
+    isAnyActive: () => this.cuts.size + this.shapes.size > 0,
+    between: (from, to) => this.faultOfDatagram(from, to),
+    ownerOf: (port) => {
+      const [inode] = udpSocketsAt(port);
+      const name = inode && this.members?.ownersOf([inode]).get(inode)?.name;
+      // The socket may have been closed during the lookup.
+      return name ?? (inode && udpSocketsAt(port).includes(inode) ? undefined : null);
+    },
+    random: () => this.random(),
+  });
   private readonly reader = new SocketReader();
   /** The local ports of all connections that the proxies have opened. */
   private readonly sourcePorts = new Set<number | undefined>();
@@ -84,6 +96,12 @@ export class LinkProxies {
     return proxies;
   }
 
+  /** Opens a UDP proxy for each route. */
+  async listenForDatagrams(): Promise<void> {
+    for (const { proxyPort, to, port, host } of this.routes)
+      await this.datagrams.listen(proxyPort, to, port, host);
+  }
+
   /** Opens a SOCKS proxy for one member. It leads to the same routes, also by their real ports. */
   listenForSocks(from: string, socksPort: number): Promise<void> {
     const routeTo = (wanted: number | undefined) =>
@@ -104,7 +122,7 @@ export class LinkProxies {
   /** Delays or throttles traffic from `from` to `to`. Throws if members bypass the proxies. */
   shape(from: string, to: string, shape: FlowShape): void {
     this.assertNotBypassed();
-    this.shapes.set(`${from}>${to}`, shape);
+    this.shapes.set(`${from}>${to}`, { ...shape });
     this.applyToAll();
   }
 
@@ -139,8 +157,18 @@ export class LinkProxies {
   /** Closes all connections and stops listening. */
   close(): void {
     this.reader.close();
+    this.datagrams.close();
     for (const server of this.servers) server.close();
     for (const link of this.links) this.closeLink(link);
+  }
+
+  private faultOfDatagram(from: Owner, to: Owner): 'cut' | FlowShape | undefined {
+    // A sender that has closed its socket could be any member, and no datagram may cross a cut.
+    const anyCut = from === null ? [...this.cuts].find((cut) => cut.endsWith(`>${to}`)) : undefined;
+    const direction = anyCut ?? `${from}>${to}`;
+    const fault = this.cuts.has(direction) ? 'cut' : this.shapes.get(direction);
+    if (fault !== undefined) this.hits.add(direction);
+    return fault;
   }
 
   private recordHits({ from, route: { to }, flows }: Link): void {
@@ -179,7 +207,8 @@ export class LinkProxies {
     const table = tcpSockets();
     const ownSockets = new Set(socketsOf(process.pid));
     const inodes = links.flatMap((link) => diallingSocket(link, table)?.inode ?? []);
-    return this.wasUsed && inodes.every((inode) => ownSockets.has(inode));
+    const wasUsed = this.wasUsed || this.datagrams.wasUsed;
+    return wasUsed && inodes.every((inode) => ownSockets.has(inode));
   }
 
   /**

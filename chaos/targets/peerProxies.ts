@@ -32,6 +32,7 @@ export async function openPeerProxies(
       locations.map((location, i) => ({ ...location, unit: processes[i]!.unit })),
     );
     proxies = await LinkProxies.forRoutes(routes, sockets);
+    if (isCustom) await proxies.listenForDatagrams();
     for (const { name, socksPort } of locations)
       if (socksPort !== undefined) await proxies.listenForSocks(name, socksPort);
     const bypassWatch = isCustom ? new BypassWatch(sockets, proxies, processes) : undefined;

@@ -1,4 +1,4 @@
-/** The TCP sockets of this machine and the processes that own them, as Linux shows them. */
+/** The sockets of this machine and the processes that own them, as Linux shows them. */
 import { once } from 'node:events';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
@@ -42,6 +42,14 @@ function tableFiles(): readonly string[] {
 export function tcpSockets(rowPattern = OPEN_ROW): readonly TcpSocket[] {
   const rows = tableFiles().flatMap((table) => readFileSync(table, 'utf8').split('\n'));
   return rows.filter((row) => rowPattern.test(row)).map(parseRow);
+}
+
+/** Returns the inodes of the UDP sockets that are bound to a port. */
+export function udpSocketsAt(port: number): readonly string[] {
+  const rows = ['udp', 'udp6'].flatMap(
+    (name) => tryReadFile(`/proc/net/${name}`)?.split('\n') ?? [],
+  );
+  return rows.map(parseRow).flatMap(({ local, inode }) => (local === port ? inode : []));
 }
 
 function parseRow(row: string): TcpSocket {
