@@ -261,6 +261,10 @@ describe('the start of a custom store', () => {
       expect(contents()).toEqual(['rewritten', '1']);
       await cluster.during(faults.kill(), () => cluster.control.wipe('m1'));
       expect(contents()).toEqual(['rewritten', '1']);
+      await cluster.during(faults.kill(), () => paths.forEach((path) => rmSync(path)));
+      expect(paths.map(existsSync)).toEqual([false, false]);
+      await cluster.during(faults.kill(), () => cluster.control.wipe('m1'));
+      expect(paths.map(existsSync)).toEqual([false, true]);
     })();
   });
 

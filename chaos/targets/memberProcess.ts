@@ -8,13 +8,13 @@
  */
 import { spawn, type StdioOptions } from 'node:child_process';
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
-import { resolve as resolvePath } from 'node:path';
+import { resolve as resolvePath, sep } from 'node:path';
 import type { Duplex } from 'node:stream';
 
 import type { Action } from '../reproduce/transcript';
 import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
-import { writeMissingFiles } from './configFiles';
+import { writeFiles } from './configFiles';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
@@ -39,7 +39,7 @@ export interface MemberProcessOptions {
   readonly stopSignal?: NodeJS.Signals;
   /** Working directory, created if missing. Default: that of this process. */
   readonly workingDirectory?: string;
-  /** Configuration files, which are written before a start if they are missing. Default none. */
+  /** Configuration files, which are written before the first start. Default none. */
   readonly files?: FileContents;
   /** The gate that the member's file system calls go through. Default none. */
   readonly gate?: FileGate | undefined;
@@ -66,10 +66,13 @@ export class MemberProcess implements MemberUnit {
 
   private argv: readonly string[];
   private command: string;
+  /** Each file is written once, because a store may rewrite or delete it. */
+  private unwrittenFiles: FileContents;
 
   constructor(private readonly options: MemberProcessOptions) {
     this.argv = options.argv;
     this.command = options.command;
+    this.unwrittenFiles = options.files ?? new Map();
   }
 
   get state(): MemberState {
@@ -102,6 +105,14 @@ export class MemberProcess implements MemberUnit {
     this.command = command;
   }
 
+  /** Makes the next start write the configuration files of a wiped directory again. */
+  restoreFilesIn(directory: string): void {
+    const wiped = [...(this.options.files ?? [])].filter(([path]) =>
+      path.startsWith(directory + sep),
+    );
+    this.unwrittenFiles = new Map([...this.unwrittenFiles, ...wiped]);
+  }
+
   allowExit(isAllowed = true): void {
     this.exitIsExpected = isAllowed;
   }
@@ -129,7 +140,8 @@ export class MemberProcess implements MemberUnit {
     const program = { ...this.program, environment, workingDirectory };
     this.options.onAction?.({ type: 'start', program });
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
-    if (this.options.files) writeMissingFiles(this.options.files);
+    writeFiles(this.unwrittenFiles);
+    this.unwrittenFiles = new Map();
     const log = openSync(logFile, 'a');
     try {
       const cwd = resolvePath(workingDirectory ?? '');

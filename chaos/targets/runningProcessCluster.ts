@@ -131,9 +131,10 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   async wipe(name: string): Promise<void> {
-    const { dataDirectory } = this.memberNamed(name);
+    const { dataDirectory, unit } = this.memberNamed(name);
     this.transcript?.act(name, { type: 'wipe' });
     await rm(dataDirectory, { recursive: true, force: true });
+    unit.restoreFilesIn(dataDirectory);
   }
 
   async startAnew(name: string, initialCluster: string): Promise<void> {
