@@ -5,11 +5,14 @@
  * The library is loaded lazily: that takes longer than starting a process cluster, and most runs
  * never need it.
  */
+import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { networkInterfaces } from 'node:os';
 
 import type * as Testcontainers from 'testcontainers';
 
 import { TargetError } from '../../target';
+import { tryReadFile } from '../systemFiles';
 import { dockerHostFromContext } from './dockerContext';
 import { withTimeout } from './withTimeout';
 
@@ -29,6 +32,7 @@ export interface ContainerRuntime {
 
 /** Time limit for connecting to the engine. It is generous because the engine may be busy. */
 const CONNECT_LIMIT_MS = 20_000;
+const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d+){3}|::1|\[::1\])$/i;
 
 function loadTestcontainers(): typeof Testcontainers {
   return createRequire(__filename)('testcontainers') as typeof Testcontainers;
@@ -76,14 +80,39 @@ export async function connectContainerRuntime(
     });
   }
   const { host } = client.info.containerRuntime;
-  const isLocal = ['localhost', '127.0.0.1', '::1'].includes(host);
-  return {
-    library,
-    client,
-    engine: client.container.dockerode,
-    host: isLocal ? '127.0.0.1' : host,
-    isLocal,
-  };
+  const engine = client.container.dockerode;
+  const isLocal = LOOPBACK_HOST.test(host) || sharesLoopback(engine, host);
+  if (!isLocal) warnOfExposure(host);
+  return { library, client, engine, host: isLocal ? '127.0.0.1' : host, isLocal };
+}
+
+/**
+ * Whether the engine is in the network namespace of this process. Inside a container,
+ * Testcontainers names the gateway of the engine's bridge even then.
+ */
+function sharesLoopback(engine: Engine, host: string): boolean {
+  const interfaces = Object.values(networkInterfaces()).flat();
+  if (interfaces.some((own) => own?.address === host)) return true;
+  // Podman has no bridge until a container runs. The kernel lists only this namespace's sockets.
+  const { socketPath } = engine.modem as { readonly socketPath?: unknown };
+  if (typeof socketPath !== 'string' || !existsSync(socketPath)) return false;
+  // With an override, the socket may be a tunnel to the machine that the user has named.
+  if (process.env['TESTCONTAINERS_HOST_OVERRIDE'] === host) return false;
+  const listed = tryReadFile('/proc/net/unix')?.match(/(?<= )\/.*/g) ?? [];
+  const realPath = realpathSync(socketPath);
+  return listed.some((path) => existsSync(path) && realpathSync(path) === realPath);
+}
+
+const exposedHosts = new Set<string>();
+
+function warnOfExposure(host: string): void {
+  if (exposedHosts.has(host)) return;
+  exposedHosts.add(host);
+  process.stderr.write(
+    `warning: Testcontainers reaches containers at ${host}, so the members' ports will be ` +
+      "published on all interfaces of the engine's machine, by default without passwords. If " +
+      'that is this machine, set TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1 to use only loopback.\n',
+  );
 }
 
 /** Whether the engine has an image locally. */
