@@ -13,10 +13,26 @@ const kinds = {
   'a number of 0 or more': (value) => Number.isFinite(value) && Number(value) >= 0,
 } satisfies Record<string, (value: unknown) => boolean>;
 
-/** The type of each option, or the list of its allowed values. */
-export type Schema<Options> = Readonly<
-  Record<keyof Options, keyof typeof kinds | readonly string[]>
->;
+/** A type, a list of allowed values, or a function that says what is wrong with a value. */
+type Kind = keyof typeof kinds | readonly string[] | ((value: unknown) => string | undefined);
+
+export type Schema<Options> = Readonly<Record<keyof Options, Kind>>;
+
+/** Returns a phrase such as `must be a list, got 3`; undefined if the value is valid. */
+export function problemWith(value: unknown, kind: Kind): string | undefined {
+  if (typeof kind === 'function') return kind(value);
+  if (typeof kind === 'string' ? kinds[kind](value) : kind.includes(value as string))
+    return undefined;
+  const expected = typeof kind === 'string' ? kind : `one of ${kind.join(', ')}`;
+  return `must be ${expected}, got ${inspect(value)}`;
+}
+
+export function integerUpTo(max: number): Kind {
+  return (value) =>
+    kinds['a positive integer'](value) && Number(value) > max
+      ? `must be from 1 to ${max}, got ${inspect(value)}`
+      : problemWith(value, 'a positive integer');
+}
 
 /** @throws TypeError naming the invalid option, its expected type and its actual value. */
 export function checkOptions<Options extends object>(
@@ -36,9 +52,7 @@ export function checkOptions<Options extends object>(
     }
     const value: unknown = options[name];
     if (value === undefined && !required.includes(name)) continue;
-    const kind: keyof typeof kinds | readonly string[] = schema[name];
-    if (typeof kind === 'string' ? kinds[kind](value) : kind.includes(value as string)) continue;
-    const expected = typeof kind === 'string' ? kind : `one of ${kind.join(', ')}`;
-    throw new TypeError(`${caller}: "${name}" must be ${expected}, got ${inspect(value)}`);
+    const problem = problemWith(value, schema[name]);
+    if (problem !== undefined) throw new TypeError(`${caller}: "${name}" ${problem}`);
   }
 }

@@ -12,15 +12,16 @@ import { ContainerCluster } from '../targets/containerCluster';
 import { probedEndpoints } from '../targets/endpoints';
 import { etcdProcess } from '../targets/etcdProcess';
 import type { CustomApi, HelperOptions } from '../targets/customStore';
-import { helperKindProblem, portNamesProblem } from '../targets/memberSetup';
 import type { MemberCommand, MemberFiles } from '../targets/memberSetup';
 import { ProcessCluster } from '../targets/processCluster';
 import { referenceProcess } from '../targets/referenceProcess';
+import { layoutNames, layoutOf, processCount, setupSchema } from '../targets/setupSchema';
+import type { PortLayout } from '../targets/setupSchema';
 import { withUsers, type UserAccess } from '../targets/users';
 import { checkOptions, type Schema } from '../checkOptions';
 
 /** The store to test. Without `binary`, `image`, `command` or `cluster`: the reference store. */
-export interface StoreOptions extends Partial<CustomApi> {
+export interface StoreOptions extends Partial<CustomApi>, PortLayout {
   /** Path or name of a program that takes etcd's flags. */
   readonly binary?: string;
   /**
@@ -58,14 +59,6 @@ export interface StoreOptions extends Partial<CustomApi> {
    * Neither are the settings of other known stores.
    */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Uses one port for clients and peers. Needs `command`. Default false. */
-  readonly singlePort?: boolean;
-  /** Names of additional ports of each member, all of them proxied. Needs `command`. */
-  readonly ports?: readonly string[];
-  /** Makes `peers[index]` the address to listen on. Needs `command`. Default false. */
-  readonly listensOnOwnEntry?: boolean;
-  /** Members listen at 127.0.0.2, on their proxies' ports. Needs `command`. Default false. */
-  readonly samePorts?: boolean;
   /**
    * Election timeout, passed as an etcd flag. Default 500.
    *
@@ -95,16 +88,10 @@ export const storeSchema: Schema<StoreOptions> = {
   command: 'a function',
   files: 'a function',
   init: 'a function',
-  helpers: 'an object',
-  name: 'a string',
+  ...setupSchema,
   cluster: 'a string',
-  members: 'a positive integer',
   flags: 'a list',
   environment: 'an object',
-  singlePort: 'a boolean',
-  ports: 'a list',
-  listensOnOwnEntry: 'a boolean',
-  samePorts: 'a boolean',
   ready: 'a function',
   leader: 'a function',
   electionMs: 'a positive integer',
@@ -118,22 +105,14 @@ export const storeSchema: Schema<StoreOptions> = {
 };
 
 const helperSchema: Schema<HelperOptions> = {
-  count: 'a positive integer',
+  count: processCount,
   command: 'a function',
   files: 'a function',
   ready: 'a function',
   image: 'a string',
 };
 
-const HELPERS_MAX = 9;
-const needCommand = [
-  'files',
-  'helpers',
-  'singlePort',
-  'ports',
-  'listensOnOwnEntry',
-  'samePorts',
-] as const;
+const needCommand = ['files', 'helpers', ...layoutNames] as const;
 
 type OptionName = keyof StoreOptions;
 
@@ -172,19 +151,13 @@ export function validateStoreOptions(store: StoreOptions): void {
   if (orphan) throw new TypeError(`withCluster: "${orphan}" needs "command"${hint}`);
   if (store.name && !store.command && !store.image)
     throw new TypeError(`withCluster: "name" needs "command" or "image"${hint}`);
-  const portsProblem = portNamesProblem(store.ports ?? []);
-  if (portsProblem) throw new TypeError(`withCluster: "ports" ${portsProblem}`);
   validateHelpers(store);
 }
 
 function validateHelpers({ helpers = {}, image }: StoreOptions): void {
   for (const [kind, helper] of Object.entries(helpers)) {
-    const problem = helperKindProblem(kind);
-    if (problem) throw new TypeError(`withCluster: "helpers" ${problem}`);
     const caller = `withCluster: helpers.${kind}`;
     checkOptions(caller, helper, helperSchema, ['command']);
-    if ((helper.count ?? 1) > HELPERS_MAX)
-      throw new TypeError(`${caller}: "count" must be at most ${HELPERS_MAX}, got ${helper.count}`);
     if (helper.image && !image)
       throw new TypeError(`${caller}: "image" needs members that run in containers too`);
   }
@@ -243,10 +216,7 @@ function clusterOptions(store: StoreOptions) {
     files: store.files,
     init: store.init,
     helpers: store.helpers,
-    singlePort: store.singlePort,
-    ports: store.ports,
-    listensOnOwnEntry: store.listensOnOwnEntry,
-    samePorts: store.samePorts,
+    ...layoutOf(store),
     api: ready && { ready, leader },
     electionMs,
     heartbeatMs: Math.ceil(electionMs / 10),

@@ -3,6 +3,7 @@ import { withTimeout } from './containers/withTimeout';
 import type { Capability, Member, MemberStatus } from '../target';
 import type { Address, MemberInfo } from '../addresses';
 import type { MemberCommand, MemberFiles } from './memberSetup';
+import type { PortLayout } from './setupSchema';
 
 export type { Address };
 
@@ -35,19 +36,11 @@ export interface HelperOptions {
   readonly image?: string;
 }
 
-export interface CustomStoreOptions {
+export interface CustomStoreOptions extends PortLayout {
   /** Builds each member's command line. Default: the program with etcd's flags. */
   readonly memberCommand?: MemberCommand | undefined;
   /** Builds each member's configuration files. Default none. */
   readonly files?: MemberFiles | undefined;
-  /** Whether members use one port for both clients and peers, as Redis does. Default false. */
-  readonly singlePort?: boolean | undefined;
-  /** The names of each member's additional ports. Default none. */
-  readonly ports?: readonly string[] | undefined;
-  /** Whether a member's own entry in `peers` is the address that it listens on. Default false. */
-  readonly listensOnOwnEntry?: boolean | undefined;
-  /** Whether members listen on the port numbers of their proxies, at another loopback address. */
-  readonly samePorts?: boolean | undefined;
   /** The kinds of helpers, by name. Default none. */
   readonly helpers?: Readonly<Record<string, Partial<HelperOptions>>> | undefined;
   /** Runs with the first member once all members respond, before a leader is awaited. */

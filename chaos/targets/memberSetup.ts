@@ -81,20 +81,6 @@ export function rolesOf(
   ];
 }
 
-/** Explains what is wrong with the names of ports; undefined if they are valid. */
-export function portNamesProblem(names: readonly unknown[]): string | undefined {
-  const isValid = (name: unknown, i: number): boolean =>
-    typeof name === 'string' && /^[A-Za-z]\w*$/.test(name) && names.indexOf(name) === i;
-  if (names.every(isValid)) return undefined;
-  return `must list distinct names such as "election", got ${JSON.stringify(names)}`;
-}
-
-/** Explains what is wrong with the name of a kind of helper; undefined if it is valid. */
-export function helperKindProblem(kind: string): string | undefined {
-  if (/^[A-Za-z]{2,}$/.test(kind)) return undefined;
-  return `has "${kind}": name a kind of helper with two or more letters, as in "sentinel"`;
-}
-
 export function setupOf(
   own: MemberLocation,
   all: readonly MemberLocation[],

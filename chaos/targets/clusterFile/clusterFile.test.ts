@@ -2,6 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { readPage } from '../../../src/testing/manual';
 import { clusterFileNamed, clusterFromFile, readClusterFile } from './clusterFile';
 import type { RunningDocument } from './document';
 
@@ -46,12 +48,29 @@ describe('a cluster file', () => {
     expect(missing?.get('leader')).toBe('this store has no leader');
   });
 
-  it('reads every number and boolean from YAML, also those of helpers', () => {
-    const flags = { singlePort: true, listensOnOwnEntry: true, samePorts: true, oneByOne: false };
-    const helpers = { guard: { command: 'guard', count: 2 } };
-    const fields = { ...flags, helpers, command: 'store', members: 3, readySeconds: 5 };
-    const file = write('fields.yaml', JSON.stringify({ ...fields, leader: true }));
-    expect(readClusterFile(file)).toMatchObject({ ...fields, hasLeader: true });
+  it('can set every documented field in YAML, and has no other', () => {
+    const program = { command: 'other', stopSignal: 'SIGINT', ready: 'true' };
+    const db = { ...program, prepare: 'true', environment: { A: '1' } };
+    const fields = {
+      ...{ command: 'store {flags}', name: 'mine', members: 3, url: '{host}:{port}' },
+      ...{ cluster: '{name}', environment: { B: 'true' }, stopSignal: 'SIGHUP', readySeconds: 5 },
+      ...{ oneByOne: true, without: ['hash'], flags: ['-x'], files: { id: '1' }, init: 'true' },
+      ...{ ports: ['gossip'], singlePort: true, listensOnOwnEntry: true, samePorts: true },
+      helpers: { guard: { ...program, count: 2, files: { id: '2' } } },
+    };
+    const all = { ...fields, leader: false, companions: { db } };
+    const derived = { hasLeader: false, hasPeers: true, companions: [{ ...db, name: 'db' }] };
+    expect(readClusterFile(write('all.yaml', stringify(all)))).toEqual({ ...fields, ...derived });
+
+    const [table] = /\| `command` \|.*?\n\n/s.exec(readPage('docs/reference/formats.md'))!;
+    const documented = table
+      .match(/^\|[^|]+/gm)!
+      .join()
+      .match(/\w+/g)!;
+    expect(Object.keys(all).sort()).toEqual(documented.sort());
+    expect(() => readClusterFile(write('other.yaml', 'other: 1'))).toThrow(
+      new RegExp(`valid fields:(?: \\w+,?){${documented.length}}$`),
+    );
   });
 
   it('passes arguments and variables as they were typed', () => {

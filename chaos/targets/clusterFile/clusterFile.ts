@@ -14,6 +14,7 @@ import type { CustomApi } from '../customStore';
 import type { DiskKind } from '../processAbilities';
 import { ProcessCluster, type ProcessClusterOptions } from '../processCluster';
 import type { Environment } from '../programEnvironment';
+import { layoutOf } from '../setupSchema';
 import { expandCommand, RunningCompanions } from './companions';
 import {
   ClusterFileError,
@@ -131,10 +132,7 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     helpers: Object.fromEntries(
       Object.entries(document.helpers).map(([kind, { count }]) => [kind, { count }]),
     ),
-    ports: document.ports,
-    singlePort: document.singlePort,
-    listensOnOwnEntry: document.listensOnOwnEntry,
-    samePorts: document.samePorts,
+    ...layoutOf(document),
     init: options.init,
     ...(disks === undefined ? {} : { disks }),
     ...(fakeClock === undefined ? {} : { fakeClock }),

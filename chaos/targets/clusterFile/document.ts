@@ -2,8 +2,9 @@
  * Parses and validates a cluster file before anything is started. An unknown field is an error that
  * lists the valid ones, because a misspelled field would silently do nothing.
  */
+import { integerUpTo, problemWith, type Schema } from '../../checkOptions';
 import { capabilities, type Capability } from '../../target';
-import { helperKindProblem, portNamesProblem } from '../memberSetup';
+import { layoutOf, processCount, setupSchema, type PortLayout } from '../setupSchema';
 import { controlActions, controllers, type ControlCommands, type Sidecar } from './control';
 import { expandTemplate, type Variables } from './template';
 
@@ -38,7 +39,7 @@ export interface HelperDocument extends PeerDocument {
   readonly ready: CommandText | undefined;
 }
 
-export interface ClusterDocument extends ProgramDocument, PeerDocument {
+export interface ClusterDocument extends ProgramDocument, PeerDocument, PortLayout {
   readonly name: string;
   readonly members: number;
   /** Template of a member's client URL. */
@@ -47,11 +48,6 @@ export interface ClusterDocument extends ProgramDocument, PeerDocument {
   readonly cluster: string | undefined;
   /** Whether any template gives the address of a peer. */
   readonly hasPeers: boolean;
-  /** The names of each member's additional ports. */
-  readonly ports: readonly string[];
-  readonly singlePort: boolean;
-  readonly listensOnOwnEntry: boolean;
-  readonly samePorts: boolean;
   /** Command that is run once all members respond, and again until it exits with 0. */
   readonly init: CommandText | undefined;
   readonly helpers: Readonly<Record<string, HelperDocument>>;
@@ -73,31 +69,38 @@ export class ClusterFileError extends Error {}
 type Fields = Readonly<Record<string, unknown>>;
 
 export const FLAGS_PLACEHOLDER = '{flags}';
-const MEMBERS_MAX = 9;
 const PEER_PLACEHOLDER = /\{[A-Za-z]+\d\.(?:peerPort\}|ports\.)|\{socksPort\}/;
 const READY_SECONDS_DEFAULT = 60;
+
+/** The fields that are used as they are. The others hold commands and templates. */
+interface Settings extends PortLayout {
+  readonly name?: string;
+  readonly members?: number;
+  readonly helpers?: Fields;
+  readonly leader?: boolean;
+  readonly readySeconds?: number;
+  readonly oneByOne?: boolean;
+}
+
+const settingsSchema: Schema<Settings> = {
+  ...setupSchema,
+  leader: 'a boolean',
+  readySeconds: integerUpTo(3_600),
+  oneByOne: 'a boolean',
+};
 const clusterFields = [
-  'name',
-  'members',
+  ...Object.keys(settingsSchema),
   'command',
   'environment',
   'stopSignal',
   'url',
   'cluster',
-  'leader',
   'without',
-  'readySeconds',
-  'oneByOne',
   'companions',
   'files',
   'init',
-  'helpers',
-  'ports',
-  'singlePort',
-  'listensOnOwnEntry',
-  'samePorts',
   'flags',
-] as const;
+];
 const helperFields = ['count', 'command', 'files', 'stopSignal', 'ready'] as const;
 const companionFields = ['command', 'environment', 'stopSignal', 'prepare', 'ready'] as const;
 
@@ -171,33 +174,27 @@ function commandsIn(fields: FieldReader): ControlCommands {
 /** Parses a cluster file. `file` is used in error messages. */
 export function clusterDocument(file: string, raw: unknown): ClusterDocument {
   const fields = new FieldReader(file, '', raw, clusterFields);
-  const members = fields.number('members', 1, MEMBERS_MAX) ?? 1;
+  const settings = fields.read<Settings>(settingsSchema);
   const cluster = fields.text('cluster');
   const program = { ...programOf(fields), files: fields.stringMap('files') };
-  const helpers = helpersOf(file, fields);
+  const helpers = helpersOf(file, settings.helpers ?? {});
   const hasPeers =
     cluster !== undefined || PEER_PLACEHOLDER.test(JSON.stringify([program, helpers]));
-  const ports = fields.list('ports');
-  const portsProblem = portNamesProblem(ports);
-  if (portsProblem !== undefined) throw fields.error('ports', portsProblem);
   return {
     ...program,
     hasPeers,
     helpers,
-    ports: ports as readonly string[],
-    singlePort: fields.flag('singlePort') ?? false,
-    listensOnOwnEntry: fields.flag('listensOnOwnEntry') ?? false,
-    samePorts: fields.flag('samePorts') ?? false,
+    ...layoutOf(settings),
     init: fields.command('init'),
-    name: fields.text('name') ?? file,
-    members,
+    name: settings.name ?? file,
+    members: settings.members ?? 1,
     cluster,
-    url: fields.text('url') ?? `http://${fields.flag('samePorts') ? '{host}' : '127.0.0.1'}:{port}`,
-    hasLeader: fields.flag('leader') ?? hasPeers,
+    url: fields.text('url') ?? `http://${settings.samePorts ? '{host}' : '127.0.0.1'}:{port}`,
+    hasLeader: settings.leader ?? hasPeers,
     without: missingCapabilitiesOf(fields),
     flags: flagsOf(fields, program.command),
-    readySeconds: fields.number('readySeconds', 1, 3_600) ?? READY_SECONDS_DEFAULT,
-    oneByOne: fields.flag('oneByOne') ?? false,
+    readySeconds: settings.readySeconds ?? READY_SECONDS_DEFAULT,
+    oneByOne: settings.oneByOne ?? false,
     companions: companionsOf(file, fields),
   };
 }
@@ -232,13 +229,11 @@ function missingCapabilitiesOf(fields: FieldReader): readonly Capability[] {
   throw fields.error('without', `has ${JSON.stringify(invalid)}, which is not one of ${valid}`);
 }
 
-function helpersOf(file: string, fields: FieldReader): ClusterDocument['helpers'] {
-  const entries = Object.entries(fields.map('helpers')).map(([kind, raw]) => {
-    const problem = helperKindProblem(kind);
-    if (problem !== undefined) throw fields.error('helpers', problem);
+function helpersOf(file: string, helpers: Fields): ClusterDocument['helpers'] {
+  const entries = Object.entries(helpers).map(([kind, raw]) => {
     const reader = new FieldReader(file, `helpers.${kind}.`, raw, helperFields);
     const { command, stopSignal } = programOf(reader);
-    const count = reader.number('count', 1, MEMBERS_MAX) ?? 1;
+    const { count = 1 } = reader.read<{ count?: number }>({ count: processCount });
     const [files, ready] = [reader.stringMap('files'), reader.command('ready')];
     return [kind, { command, stopSignal, count, files, ready }] as const;
   });
@@ -290,19 +285,16 @@ class FieldReader {
     throw this.error(name, `must be a string, got ${JSON.stringify(value)}`);
   }
 
-  number(name: string, min: number, max: number): number | undefined {
-    const value = this.scalar(name);
-    if (value === undefined) return undefined;
-    if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) {
-      return value;
-    }
-    throw this.error(name, `must be from ${min} to ${max}, got ${JSON.stringify(value)}`);
-  }
-
-  flag(name: string): boolean | undefined {
-    const value = this.scalar(name);
-    if (value === undefined || typeof value === 'boolean') return value;
-    throw this.error(name, `must be true or false, got ${JSON.stringify(value)}`);
+  /** Returns the fields that the schema lists, and leaves out those that are empty. */
+  read<Values>(schema: Schema<Values>): Values {
+    const entries = (Object.keys(schema) as (keyof Values & string)[]).flatMap((name) => {
+      const value = schema[name] === 'a string' ? this.fields[name] : this.scalar(name);
+      if (value === undefined || value === null) return [];
+      const problem = problemWith(value, schema[name]);
+      if (problem !== undefined) throw this.error(name, problem);
+      return [[name, value]];
+    });
+    return Object.fromEntries(entries) as Values;
   }
 
   command(name: string): CommandText | undefined {

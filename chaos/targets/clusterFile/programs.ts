@@ -96,7 +96,7 @@ function expandProgram(
 
 /** Expands the templates with made-up addresses. @throws TemplateError if one is invalid. */
 export function validatePrograms(document: ClusterDocument): void {
-  const ports: NamedPorts = Object.fromEntries(document.ports.map((name) => [name, 1]));
+  const ports: NamedPorts = Object.fromEntries(document.ports?.map((name) => [name, 1]) ?? []);
   const address = { host: '127.0.0.1', port: 1, ports };
   const all = rolesOf(document.members, document.helpers).map((role): MemberLocation => {
     return { ...role, host: address.host, clientPort: 1, peerPort: 1, ports, advertised: address };
