@@ -10,6 +10,7 @@ import { withTimeout } from '../targets/containers/withTimeout';
 import { chaosDefaults } from '../options';
 import type { Random } from '../random';
 import { Undecided, type Stage } from '../stage';
+import { disablingCrash } from '../stage/liveness';
 import { memberAddressOf, type Address } from '../targets/customStore';
 import { pause, WaitTimeout } from '../wait';
 import { defineCheck, findingKinds, findingOf, findLostWrites, type Model } from '../../models';
@@ -49,7 +50,18 @@ export interface Turn {
   readonly index: number;
 }
 
-export interface OwnWorkload<Client extends object, State> {
+// A model both takes and returns its state, so only `any` accepts all models, and all clients.
+// oxlint-disable-next-line typescript/no-explicit-any
+type Untyped = any;
+
+/** The methods of an untyped client take untyped arguments, not unknown ones. */
+type MethodsOf<Client> = {
+  [Name in keyof Client]: unknown extends Client[Name]
+    ? (...args: Untyped[]) => unknown
+    : Client[Name];
+};
+
+export interface OwnWorkload<Client extends object = Untyped, State = Untyped> {
   /** The model to check, such as `models.kv()` or the weaker `models.sequential()`. */
   readonly model: Model<State>;
   /**
@@ -61,7 +73,7 @@ export interface OwnWorkload<Client extends object, State> {
    * For each client method to record, a function from its arguments to `{ f, key, value }`. An
    * error is recorded as an indeterminate outcome, unless it is `Refused`.
    */
-  readonly record: WrappedMethods<NoInfer<Client>>;
+  readonly record: WrappedMethods<NoInfer<MethodsOf<Client>>>;
   /** Sends the client's next request; `turn` provides `random`, `unique()` and `index`. */
   readonly step: (client: NoInfer<Client>, turn: Turn) => unknown;
   /**
@@ -138,10 +150,10 @@ export class CustomClients<Client extends object, State> {
     if (this.checkResults) throw new Error('these clients were already stopped by toHold()');
     const startCount = this.okCount;
     for (let prev = startCount; prev < startCount + count; prev = this.okCount) {
-      await this.stage.becomesTrue(
-        limitMs,
-        () => this.okCount > prev || this.testBug !== undefined,
-      );
+      await this.stage.becomesTrue(limitMs, () => {
+        this.stage.assertNotDisabled();
+        return this.okCount > prev || this.testBug !== undefined;
+      });
       if (this.testBug) throw this.testBug.error;
       if (this.okCount > prev) continue;
       const progress = `${prev - startCount} of ${count} operations were acknowledged`;
@@ -241,7 +253,7 @@ export class CustomClients<Client extends object, State> {
     const recorded = wrapClient(
       countingRecorder,
       plain,
-      workload.record,
+      workload.record as WrappedMethods<Client>,
       () => this.processCount++,
       outcomeOf,
     );
@@ -273,7 +285,13 @@ export class CustomClients<Client extends object, State> {
     };
     const evidence = { counts: { members: members.length } };
     try {
-      const isServed = await stage.becomesTrue(limitMs, isRead);
+      let isServed = false;
+      // Nothing restarts a crashed member, so waiting for it is pointless.
+      const isHopeless = (): boolean =>
+        disablingCrash(stage.cluster) !== undefined ||
+        (isDownAfterCrash(stage.cluster) &&
+          !unread.some(({ member }) => stage.running.includes(member.name)));
+      await stage.becomesTrue(limitMs, async () => (isServed = await isRead()) || isHopeless());
       const isMajority = 2 * silent().length < slots.length;
       this.recorder.addMeta({ firstFinalProcess: isMajority ? firstFinalProcess : null });
       if (isServed) return passed(servesFinalReads, evidence);

@@ -1,13 +1,13 @@
 /** Tests the `withCluster` lifecycle. Members only run `sleep`; clients use an in-process store. */
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import * as fileGate from '../targets/fileCalls/fileGate';
 import { commandLine } from '../targets/processTable';
-import { ILLEGAL, type Model } from '../../models';
+import { ILLEGAL, register, type Model } from '../../models';
 import { faults, makeFault, Refused, withCluster } from '.';
-import type { ClusterOptions, Fault, OwnWorkload, TestCluster } from '.';
+import type { ClusterOptions, Fault, OwnWorkload, TestClients, TestCluster } from '.';
 
 let out: string;
 let pids: readonly number[];
@@ -123,6 +123,43 @@ describe('withCluster', () => {
     const command = () => ['sh', '-c', 'echo no such flag; exit 2'];
     expect(await runTest(() => 0, { command, ready: () => false })).toMatch(
       /exit code 2.*no such flag/s,
+    );
+  });
+
+  it('reports a member that exits while `init` waits for it', async () => {
+    const script = `until test -e "$0/go"; do sleep 0.02; done; echo bad seed; exit 2`;
+    const init = () => new Promise(() => writeFileSync(join(out, 'go'), ''));
+    const options = { command: () => ['sh', '-c', script, out], init, readyLimitMs: 1e9 };
+    expect(await runTest(() => 0, options)).toMatch(/^m\d exited .*code 2\): bad seed/);
+  });
+
+  it.each<[string, (cluster: TestCluster, clients: TestClients) => unknown]>([
+    ['recovery', (cluster) => cluster.during(faults.kill(), () => 0)],
+    [
+      'clients',
+      (cluster, clients) => cluster.during(faults.restart(), () => clients.acknowledged(1e9)),
+    ],
+  ])('reports a member that refuses to restart without waiting for %s', async (_, body) => {
+    const script = 'test -e "$0/lock" && echo locked && exit 3; touch "$0/lock"; exec sleep 1000';
+    let isUp = true;
+    const ready = () => isUp && existsSync(join(out, 'lock'));
+    const read = () => (isUp ? null : Promise.reject(new Error('down')));
+    const workload: OwnWorkload<{ read(): unknown }> = {
+      model: register(),
+      connect: () => ({ read }),
+      record: { read: () => ({}) },
+      step: (client) => client.read(),
+      readBack: (client) => client.read(),
+    };
+    const test = async (cluster: TestCluster): Promise<void> => {
+      const clients = cluster.clients(workload);
+      await clients.acknowledged(50);
+      isUp = false;
+      await body(cluster, clients);
+    };
+    const options = { command: () => ['sh', '-c', script, out], members: 1, healLimitMs: 1e9 };
+    expect(await runTest(test, { ...options, ready })).toContain(
+      'm1 crashed (exit code 3): locked',
     );
   });
 

@@ -5,10 +5,13 @@
 import type { Random } from '../random';
 import {
   membersAndHelpers,
+  TargetError,
   type Capability,
   type MemberState,
   type RunningCluster,
 } from '../target';
+import { describeExit, exitReason, lastLine } from '../targets/exitReason';
+import { endOfLog } from '../targets/memberProcess';
 import { waitFor } from '../wait';
 
 /**
@@ -75,7 +78,8 @@ export function defineFault({ colour, verifyHealed, ...parts }: FaultParts): Fau
     ...parts,
     shading: { label: parts.name, colour },
     verifyHealed:
-      verifyHealed ?? ((cluster, _, options) => untilAllFollowOneLeader(cluster, options)),
+      verifyHealed ??
+      ((cluster, members, options) => untilAllFollowOneLeader(cluster, options, members)),
   };
 }
 
@@ -119,17 +123,39 @@ export function namesIn(aim: Exclude<Aim, string>): readonly string[] {
   return 'member' in aim ? [aim.member] : [];
 }
 
+/** Describes a process that has exited by itself, and so will never respond. */
+function describeDeadProcess(
+  cluster: RunningCluster,
+  healed: readonly string[],
+): string | undefined {
+  for (const { name } of membersAndHelpers(cluster).filter(({ state }) => state === 'down')) {
+    const exit = cluster.unexpectedExits().findLast(({ member }) => member === name);
+    if (exit !== undefined) return describeExit(exit);
+    // Some faults allow their members to exit, so that no crash is recorded.
+    const logFile = healed.includes(name) ? cluster.log(name) : undefined;
+    if (logFile === undefined) continue;
+    const log = endOfLog(logFile);
+    return `${name} is down after healing: ${exitReason(log) ?? (lastLine(log) || 'its log is empty')}`;
+  }
+  return undefined;
+}
+
 /**
  * Waits until all processes respond and the members agree on the leader, if there is one. Probing
  * only the targeted members would miss that the others still follow another leader.
+ * @throws TargetError at once if a process has crashed, or if one of `healed` is down.
  */
 export async function untilAllFollowOneLeader(
   cluster: RunningCluster,
   { limitMs, signal }: HealedOptions,
+  healed: readonly string[] = [],
 ): Promise<void> {
   const members = cluster.members();
+  let death: string | undefined;
   await waitFor(
     async () => {
+      death = describeDeadProcess(cluster, healed);
+      if (death !== undefined) throw new TargetError('notReady', death);
       const statuses = await Promise.all(
         membersAndHelpers(cluster).map(({ name }) => cluster.status(name, 1_000)),
       );
@@ -144,6 +170,7 @@ export async function untilAllFollowOneLeader(
       limitMs,
       intervalMs: 50,
       signal,
+      isFinal: () => death !== undefined,
     },
   );
 }

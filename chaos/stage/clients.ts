@@ -133,10 +133,10 @@ export class Clients {
     if (this.stopping.signal.aborted) throw new Error('these clients have already been stopped');
     const initialCount = this.successes;
     for (let seen = initialCount; seen < initialCount + count; seen = this.successes) {
-      await this.session.becomesTrue(
-        limitMs,
-        () => this.successes > seen || this.error !== undefined,
-      );
+      await this.session.becomesTrue(limitMs, () => {
+        this.session.assertNotDisabled();
+        return this.successes > seen || this.error !== undefined;
+      });
       if (this.error !== undefined) throw this.error;
       if (this.successes > seen) continue;
       const progress = `${seen - initialCount} of ${count} operations were acknowledged`;

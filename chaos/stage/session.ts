@@ -210,6 +210,12 @@ export class Session {
     return true;
   }
 
+  /** @throws MemberCrash if crashes have left the store unable to respond. */
+  assertNotDisabled(): void {
+    const exit = disablingCrash(this.cluster);
+    if (exit !== undefined) throw new MemberCrash(describeCrash(crashOf(exit)));
+  }
+
   /** Waits until all members respond and follow the same leader. */
   untilHealed(limitMs = this.healLimitMs): Promise<void> {
     return untilAllFollowOneLeader(this.cluster, { limitMs, signal: this.signal });

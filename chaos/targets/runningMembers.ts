@@ -16,8 +16,8 @@ import {
   type UnexpectedExit,
   type LogTail,
 } from '../target';
-import { WaitTimeout, waitFor } from '../wait';
-import { withTimeout } from './containers/withTimeout';
+import { pause, WaitTimeout, waitFor } from '../wait';
+import { exitReason, lastLine } from './exitReason';
 import { leaderAmong } from './leader';
 import { fileTail } from './memberProcess';
 import type { MemberUnit } from './memberUnit';
@@ -66,6 +66,7 @@ export interface ClusterParts<Placed> {
 }
 
 const LOG_TAIL_BYTES = 2_048;
+const EXIT_POLL_MS = 100;
 
 export abstract class RunningMembers<
   Unit extends MemberUnit,
@@ -213,8 +214,7 @@ export abstract class RunningMembers<
     const { name, init } = members[0]!;
     if (init === undefined) return;
     for (const member of members) await this.untilUp(member.name, limitMs, signal);
-    const attempt = (): Promise<unknown> =>
-      withTimeout(limitMs, 'it to return', Promise.resolve(init(this.info(name))));
+    const attempt = (): Promise<unknown> => Promise.resolve(init(this.info(name)));
     await this.retryDuringStart('`init` to succeed', attempt, limitMs, signal);
   }
 
@@ -223,7 +223,9 @@ export abstract class RunningMembers<
     const exit = this.unexpectedExits()[0];
     if (!exit) return;
     const status = exit.signal === null ? `exit code ${exit.exitCode}` : exit.signal;
-    throw new TargetError('notReady', `${exit.member} exited during startup (${status})`);
+    const reason = exitReason(exit.logTail) ?? lastLine(exit.logTail);
+    const message = `${exit.member} exited during startup (${status})${reason && `: ${reason}`}`;
+    throw new TargetError('notReady', message);
   }
 
   /** Returns the last lines of every log, for an error message. */
@@ -268,9 +270,17 @@ export abstract class RunningMembers<
     limitMs: number,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const attempt = (): Promise<true> => {
+    const attempt = async (): Promise<true> => {
       this.assertNoneExited();
-      return work().then(() => true);
+      // `init` may wait for a member that exits meanwhile.
+      const working = work().then(() => true);
+      const endMs = performance.now() + limitMs;
+      while (!(await Promise.race([working, pause(EXIT_POLL_MS)]))) {
+        this.assertNoneExited();
+        signal?.throwIfAborted();
+        if (performance.now() > endMs) throw new WaitTimeout('it to return', limitMs);
+      }
+      return true;
     };
     const isFinal = (error: unknown): boolean => error instanceof TargetError;
     try {
