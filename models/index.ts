@@ -18,6 +18,7 @@ export { register } from './objects/register';
 export { etcdRegister } from './etcd/etcdRegister';
 export { etcd } from './etcd/etcd';
 export { kv } from './objects/kv';
+export { Dependence, type Moment } from './judge/dependence';
 export { findLostWrites } from './judge/lostWrites';
 export {
   builtInModelLike,

@@ -128,7 +128,7 @@ export class CaseRunner<State> {
   }
 
   /** @throws NoEvidence if the runs passed but checked too little. */
-  requireEvidence(): void {
+  requireEvidence(hasGeneratedPlans: boolean): void {
     const { evidence, run } = this.property;
     const { runs } = evidence;
     if (runs === 0) {
@@ -143,7 +143,8 @@ export class CaseRunner<State> {
     if (this.uncheckableRuns >= runs) {
       throw new NoEvidence(`no history had anything to check: ${this.lastReason}`);
     }
-    const { missingEvidence } = evidence;
+    const missingEvidence =
+      evidence.missingEvidence ?? (hasGeneratedPlans ? evidence.shortfall : undefined);
     if (missingEvidence !== undefined) throw new NoEvidence(missingEvidence);
   }
 
@@ -156,6 +157,7 @@ export class CaseRunner<State> {
   private async attempt(plan: Plan): Promise<CheckedRun> {
     const { evidence, isDeterministic } = this.property;
     let run: CheckedRun;
+    evidence.beginRun();
     try {
       run = await this.runAndCheck(plan, new RunTrace(!isDeterministic));
     } catch (error) {
@@ -166,6 +168,7 @@ export class CaseRunner<State> {
     if (run.result.hasRealTimers === true && this.timerSearchesLeft-- > 0)
       await this.requireVirtualTimers(plan);
     if (run.hasFailed || this.latestFailure !== undefined) return run;
+    evidence.recordHistory(run.result, this.property.model);
     if (isCalm(plan)) evidence.recordCalmRun(run.result.operations);
     if (this.firstPlans.length < PLANS_KEPT) this.firstPlans.push(plan);
     if (this.replaysLeft === 0) return run;

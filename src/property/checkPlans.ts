@@ -17,6 +17,8 @@ import { completePlan, type WrittenPlan } from './writtenPlan';
 
 /** Number of plans that run twice, to detect a store that uses the real clock or randomness. */
 const REPLAYS_MAX = 3;
+/** A short property goes on for up to this many runs, so that it lacks no evidence by chance. */
+const runsForEvidence = { virtual: 300, real: 30 };
 
 export async function checkPlans<State>(property: PropertyUnderTest<State>): Promise<void> {
   const { run, evidence } = property;
@@ -40,7 +42,7 @@ async function search<State>(
   property: PropertyUnderTest<State>,
   cases: CaseRunner<State>,
 ): Promise<void> {
-  const { run, operationNames, faultNames } = property;
+  const { run, evidence, operationNames, faultNames } = property;
   const complete = (plan: WrittenPlan): Plan => completePlan(plan, operationNames, faultNames);
   if (run.path?.startsWith('{') === true) {
     await tryExamples(property, cases, [complete(parsePlan(run.path))]);
@@ -56,12 +58,18 @@ async function search<State>(
   if (numRuns > 0) {
     const replays = property.isDeterministic ? Math.min(REPLAYS_MAX, numRuns >> 2) : 0;
     cases.replaysLeft = replays;
+    const endMs = performance.now() + (run.timeLimitMs ?? Infinity);
     await tryPlans(property, cases, { numRuns: numRuns - replays });
-    if (property.isDeterministic && property.evidence.needsCalmRuns)
+    const runsMax = runsForEvidence[property.isDeterministic ? 'virtual' : 'real'];
+    for (let runs = numRuns; runs < runsMax && performance.now() < endMs; runs++) {
+      if (evidence.shortfall === undefined || evidence.neverSucceeded.length > 0) break;
+      await tryPlans(property, cases, { numRuns: 1, path: String(runs - replays) });
+    }
+    if (property.isDeterministic && evidence.needsCalmRuns)
       await tryExamples(property, cases, cases.firstPlans.map(calmPlan));
   }
   try {
-    cases.requireEvidence();
+    cases.requireEvidence(numRuns > 0);
   } catch (error) {
     // A store that waits for a real timer never responds, and that cause is the better message.
     for (const plan of cases.firstPlans.slice(0, 1)) await cases.requireVirtualTimers(plan);

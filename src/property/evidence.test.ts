@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 
 import { kv } from '../../models';
-import { linearizable, Refused, type Environment, type Reached } from '.';
+import { linearizable, PropertyFailure, Refused, type Environment, type Reached } from '.';
 
 const key = fc.constantFrom('x', 'y');
 const common = { model: kv(), operations: { get: key, put: key }, seed: 1, numRuns: 50 };
@@ -123,5 +123,31 @@ describe('the coverage of a property test', () => {
     await expect(
       linearizable({ ...idle, operations: { get: key }, numRuns: 400, faults: { lost: true } }),
     ).rejects.toThrow('the fault "lost" never fired in 400 runs');
+  });
+});
+
+describe('a property test with a single run', () => {
+  const start = () => {
+    const data = new Map<string, string>();
+    return { data, get: data.get.bind(data), put: (k: string, v: string) => void data.set(k, v) };
+  };
+  const short = { ...common, start, numRuns: 1 };
+
+  it.each([1, 2, 3, 4, 5])('goes on until it could have failed (seed %d)', async (seed) => {
+    await linearizable({ ...short, seed, faults: { idle: () => undefined } });
+    const wipe = ({ data }: ReturnType<typeof start>) => data.clear();
+    const lossy = { ...short, seed, faults: { wipe }, diagram: false } as const;
+    const failure = (await linearizable(lossy).catch((error: unknown) => error)) as PropertyFailure;
+    expect(failure).toBeInstanceOf(PropertyFailure);
+    await expect(linearizable({ ...lossy, path: failure.path })).rejects.toThrow(PropertyFailure);
+  });
+
+  it.each<[string, object]>([
+    ['the fault "lost" never fired', { faults: { lost: true } }],
+    ['"get" never succeeded', { start: () => ({ ...start(), get: () => new Promise(() => {}) }) }],
+    ['no write was read', { operations: { put: key } }],
+    ['no write was read', { operations: { put: key, get: fc.constant('other') } }],
+  ])('fails if %s', async (message, options) => {
+    await expect(linearizable({ ...short, ...options })).rejects.toThrow(message);
   });
 });

@@ -2,12 +2,14 @@
  * Collects coverage across all runs of a property.
  *
  * Invariant: a property passes only with evidence. An operation that never succeeded, a fault that
- * never fired or a state that was never reached fails the property and is reported by name.
+ * never fired or a state that was never reached fails the property and is reported by name. For
+ * each fault, some run must have read a write from before it.
  */
 
+import { Dependence, type Model } from '../../models';
 import { sum } from '../basics/lists';
 import { counted } from '../basics/words';
-import type { Operation } from '../history';
+import type { History, Operation } from '../history';
 import type { OperationResponse } from './vocabulary';
 
 /** Outcome counts for one kind of operation. */
@@ -45,14 +47,14 @@ export interface ExpectedEvidence {
   /** Faults that the test enabled explicitly. */
   readonly faults: readonly string[];
   readonly marks: readonly string[];
+  /** Whether the test has checks of its own, so that it proves something without reads. */
+  readonly hasInvariants: boolean;
   /** Whether coverage is reported. If so, `sometimes` states are counted in every run. */
   readonly isReported: boolean;
 }
 
 /** After this many attempts without success, faults cannot explain all of the failures. */
 const ATTEMPTS_MAX = 10;
-/** After this many runs, a fault that never fired fails the property. */
-const RUNS_FOR_ALL_FAULTS = 300;
 /** If this share of all outcomes is unknown, the store is also tested without faults. */
 const SUSPECT_UNKNOWN_SHARE = 1 / 3;
 /** Number of operations without faults that give a reliable share of unknown outcomes. */
@@ -69,6 +71,11 @@ export class RunEvidence {
   private readonly faultCounts = new Map<string, FaultCounts>();
   /** For each named state, the number of runs that reached it and the last such run. */
   private readonly marks = new Map<string, { runs: number; latest: number }>();
+  private readonly firedInRun = new Set<string>();
+  /** The faults after which some run has read an earlier write. */
+  private readonly survivedFaults = new Set<string>();
+  private hasWrite = false;
+  private hasReadOfWrite = false;
 
   constructor(private readonly expected: ExpectedEvidence) {
     const zeroCounts = (): OutcomeCounts => ({ ok: 0, refused: 0, unknown: 0 });
@@ -79,6 +86,10 @@ export class RunEvidence {
   /** Stops counting after a failure, because the runs made while shrinking add no coverage. */
   close(): void {
     this.isClosed = true;
+  }
+
+  beginRun(): void {
+    this.firedInRun.clear();
   }
 
   recordRun(): void {
@@ -93,6 +104,23 @@ export class RunEvidence {
     else if (outcome === 'fail') counts.refused++;
     else counts.unknown++;
     if (error !== undefined) counts.latestError = error;
+  }
+
+  /** Notes which writes the latest run has read. Its history must be legal. */
+  recordHistory<State>({ operations, faults }: Omit<History, 'meta'>, model: Model<State>): void {
+    const { firedInRun, survivedFaults, expected } = this;
+    const open = expected.faults.filter(
+      (name) => firedInRun.has(name) && !survivedFaults.has(name),
+    );
+    if (expected.hasInvariants || (this.hasReadOfWrite && open.length === 0)) return;
+    const dependence = new Dependence(operations, model);
+    const { writes } = dependence;
+    this.hasWrite ||= writes.length > 0;
+    this.hasReadOfWrite ||= writes.some((write) => dependence.isWriteRead({ time: write.return }));
+    for (const { fault, phase, time } of faults) {
+      if (phase === 'injected' && open.includes(fault) && dependence.isWriteRead({ time }))
+        survivedFaults.add(fault);
+    }
   }
 
   recordCalmRun(operations: readonly Operation[]): void {
@@ -114,6 +142,7 @@ export class RunEvidence {
   }
 
   fired(fault: string): void {
+    this.firedInRun.add(fault);
     if (!this.isClosed) this.faultCountsOf(fault).fired++;
   }
 
@@ -162,6 +191,25 @@ export class RunEvidence {
     return responseError ?? this.faultCoverageError ?? this.stateCoverageError;
   }
 
+  /** Describes what generated plans must cover, and what a few of them may miss by chance. */
+  get shortfall(): string | undefined {
+    const runs = counted(this.runs, 'run');
+    const [f] = [...this.outcomes].find(([, { ok }]) => ok === 0) ?? [];
+    if (f !== undefined) return `"${f}" never succeeded in ${runs}`;
+    const idle = [...this.faultCounts].find(
+      ([name, { fired, failed }]) => fired <= failed && this.expected.faults.includes(name),
+    );
+    if (idle !== undefined) return `the fault "${idle[0]}" never fired in ${runs}`;
+    if (!this.hasWrite) return undefined;
+    const advice =
+      'Add a read of the written keys to "operations", use fewer keys, or raise numRuns';
+    if (!this.hasReadOfWrite) return `no write was read in ${runs}. ${advice}`;
+    const unread = this.expected.faults.find((name) => !this.survivedFaults.has(name));
+    return (
+      unread && `no write from before the fault "${unread}" was read after it in ${runs}. ${advice}`
+    );
+  }
+
   private get unknownOutcomesError(): string | undefined {
     const { total, unknown, latestError } = this.calm;
     if (total < ATTEMPTS_MAX || 2 * unknown <= total) return undefined;
@@ -192,9 +240,6 @@ export class RunEvidence {
   private get faultCoverageError(): string | undefined {
     for (const name of this.expected.faults) {
       const { fired = 0, failed = 0, latestError = '' } = this.faultCounts.get(name) ?? {};
-      if (fired === 0 && this.runs >= RUNS_FOR_ALL_FAULTS) {
-        return `the fault "${name}" never fired in ${this.runs} runs`;
-      }
       if (failed >= ATTEMPTS_MAX && failed === fired) {
         const times = `${failed} of ${counted(fired, 'time')}`;
         return `the fault "${name}" failed ${times}; last error: ${latestError}`;

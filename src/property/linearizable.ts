@@ -130,6 +130,7 @@ async function check<State, Store>(
     operations: operationNames,
     faults: sizes.faults > 0 ? faults.explicitlyEnabled : [],
     marks: [...Object.keys(sometimes), ...marksOf(always)],
+    hasInvariants: Boolean(always ?? eventually),
     isReported: Boolean(options.report),
   });
   const timeoutMs = options.timeoutMs ?? kind.timeoutMs;
@@ -181,6 +182,7 @@ async function checkClients<State>(
     operations: operationNames,
     faults: sizes.faults > 0 ? explicitlyEnabled : [],
     marks: Object.keys(sometimes),
+    hasInvariants: Boolean(options.always ?? options.eventually),
     isReported: Boolean(options.report),
   });
   const timeoutMs = options.timeoutMs ?? realTimeDefaults.timeoutMs;

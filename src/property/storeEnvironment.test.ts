@@ -126,9 +126,9 @@ describe('the global clock, timers and Math.random', () => {
         return {};
       };
       members(2, boot);
-      return { get: () => null, put: () => new Promise<void>((done) => setTimeout(done, 20)) };
+      return { get: () => new Promise<void>((done) => setTimeout(done, 20)) };
     };
-    const operations = { put: key, get: fc.constant('z') };
+    const operations = { get: key };
     const faults = { clockJump: true, slowClock: true };
     await linearizable({ ...common, operations, start, faults, numRuns: 300 });
     expect([...differences].some((ms) => ms > 0)).toBe(true);
