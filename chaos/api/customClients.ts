@@ -22,11 +22,19 @@ import {
   requireEvidence,
   type CheckResult,
 } from '../../reports';
-import { requireModel, type History, type HistoryRecorder } from '../../src/history';
+import {
+  requireModel,
+  type History,
+  type HistoryRecorder,
+  type Operation,
+} from '../../src/history';
 import { wrapClient, type WrappedMethods } from '../../src/history/wrapClient';
 import { Refused } from '../../src/property/methods';
 import { checkOptions } from '../checkOptions';
 import { checkAgainstModel, metaOf, registered } from './customChecks';
+import { awaitProgress } from './evidence';
+import { findCustomGap } from './readEvidence';
+import type { TestedFault } from './testedFaults';
 
 export interface ClientsOptions {
   /** Number of concurrent clients. Default 10. */
@@ -78,7 +86,7 @@ export interface OwnWorkload<Client extends object = Untyped, State = Untyped> {
   readonly step: (client: NoInfer<Client>, turn: Turn) => unknown;
   /**
    * Optionally reads all data from each member at the end, to find lost writes. All members but one
-   * may throw `Refused`.
+   * may throw `Refused`. It can also run after a restart of all members.
    */
   readonly readBack?: (client: NoInfer<Client>) => unknown;
   /** Optionally closes a client. */
@@ -90,6 +98,8 @@ interface ClientSlot<Client> {
   readonly member: Address;
   /** Error of the last failed attempt. */
   error?: unknown;
+  /** Identifies the running call of `step`; undefined during `readBack`. */
+  step?: number | undefined;
   connection?: Promise<{ readonly plain: Client; readonly recorded: Client }> | undefined;
 }
 
@@ -97,6 +107,8 @@ interface ClientSlot<Client> {
 const ERROR_PAUSE_MS = 100;
 
 const READ_AFTER_FAILURE_MS = 3_000;
+/** `readBack` sends many requests, so it may take this many times `timeoutMs`. */
+const READ_BACK_TIMEOUTS = 5;
 
 const servesFinalReads = defineCheck({
   ...findingKinds.hang,
@@ -115,9 +127,17 @@ export class CustomClients<Client extends object, State> {
   private readonly storeErrors = new Set<unknown>();
   private lastError = 'the step called none of the client methods listed in `record`';
   private testBug: { readonly error: unknown } | undefined;
-  private okCount = 0;
+  okCount = 0;
+  private stepCount = 0;
+  /** The call of `step` that sent each operation, by the operation's id. */
+  private readonly steps = new Map<number, number>();
+  /** When the last successful `readBack` began, or else when the clients did. */
+  private readBackAt: number;
+  private overwrites = false;
   private processCount = 0;
   private valueCount = 0;
+  /** A response that arrives after the check is no evidence. */
+  private checkedHistory: History | undefined;
   private checkResults: Promise<readonly CheckResult[]> | undefined;
 
   constructor(
@@ -137,13 +157,14 @@ export class CustomClients<Client extends object, State> {
     };
     checkOptions('clients', workload, schema, ['model', 'connect', 'record', 'step']);
     this.recorder = stage.record(name, metaOf(requireModel(workload.model)));
+    this.readBackAt = stage.recordings.clock();
     this.members = stage.cluster.members().map(memberAddressOf);
     const length = options.clients ?? chaosDefaults.clients;
     this.clientLoops = Promise.all(Array.from({ length }, (_, index) => this.run(index)));
   }
 
   history(): History {
-    return this.recorder.history();
+    return this.checkedHistory ?? this.recorder.history();
   }
 
   async acknowledged(count: number, limitMs = this.stage.healLimitMs): Promise<void> {
@@ -165,7 +186,16 @@ export class CustomClients<Client extends object, State> {
   async properties(): Promise<readonly CheckResult[]> {
     if (this.stage.faults.faultedMembers.length > 0)
       throw new Error('call toHold() after during() returns, not inside it');
-    return (this.checkResults ??= this.finish(this.stage.healLimitMs));
+    return (this.checkResults ??= this.runOn().then(() => this.finish(this.stage.healLimitMs)));
+  }
+
+  findGap(faults: readonly TestedFault[]): string | undefined {
+    return findCustomGap(this.history(), this.workload.model, this.steps, faults);
+  }
+
+  async findLaterLosses(): Promise<readonly CheckResult[]> {
+    const results = await this.finish(this.stage.healLimitMs);
+    return results.filter(({ finding }) => finding?.kind === findingKinds.lost.kind);
   }
 
   /** Like `properties`, but does not wait long for a store that the test has given up on. */
@@ -188,6 +218,46 @@ export class CustomClients<Client extends object, State> {
     return this.options.timeoutMs ?? chaosDefaults.timeoutMs;
   }
 
+  /** Without `readBack`, only further steps can read what the last fault has left. */
+  private async runOn(): Promise<void> {
+    const { stage, workload, okCount } = this;
+    const hasFaults = stage.faults.count + stage.scriptedFaults.length > 0;
+    if (hasFaults && !workload.readBack && !this.stopController.signal.aborted)
+      await awaitProgress(stage, () => this.okCount - okCount);
+  }
+
+  /** Whether all members have restarted, and a step could overwrite the only trace of a loss. */
+  private mustReadBack(now: number): boolean {
+    const {
+      stage,
+      workload: { readBack, model },
+    } = this;
+    const coldStart = stage.coldStarts.at(-1) ?? -Infinity;
+    if (!readBack || coldStart < this.readBackAt) return false;
+    const mayOverwrite = (operation: Operation): boolean =>
+      model.effect ? model.effect(operation) === 'overwrite' : !model.criterion;
+    this.overwrites ||= this.history().operations.some(mayOverwrite);
+    // The members of these clients may never serve `readBack`, so give up in time for the steps.
+    if (this.overwrites && now - coldStart < (stage.healLimitMs / 2) * 1e6) return true;
+    this.readBackAt = now;
+    return false;
+  }
+
+  private async takeTurn(slot: ClientSlot<Client>, turn: Turn): Promise<boolean> {
+    const { workload, timeoutMs } = this;
+    const now = this.stage.recordings.clock();
+    slot.step = this.mustReadBack(now) ? undefined : this.stepCount++;
+    if (slot.step !== undefined)
+      return this.attempt(slot, (client) => workload.step(client, turn), timeoutMs);
+    const limitMs = READ_BACK_TIMEOUTS * timeoutMs;
+    // `readBack` may assume a healthy store. A bug in it shows again in the final reads.
+    const isRead = await this.attempt(slot, workload.readBack!, limitMs).catch(() =>
+      this.disconnect(slot).then(() => false),
+    );
+    if (isRead) this.readBackAt = Math.max(this.readBackAt, now);
+    return isRead;
+  }
+
   private async run(index: number): Promise<void> {
     const { pauseMs = chaosDefaults.pauseMs } = this.options;
     const random = this.stage.random.stream(`${this.name}/${index}`);
@@ -196,11 +266,7 @@ export class CustomClients<Client extends object, State> {
     const stop = AbortSignal.any([this.stopController.signal, this.stage.signal]);
     try {
       while (!stop.aborted) {
-        const isDone = await this.attempt(
-          slot,
-          (client) => this.workload.step(client, turn),
-          this.timeoutMs,
-        );
+        const isDone = await this.takeTurn(slot, turn);
         await pause(random.around(isDone ? pauseMs : ERROR_PAUSE_MS), stop);
       }
     } catch (error) {
@@ -217,7 +283,7 @@ export class CustomClients<Client extends object, State> {
     limitMs: number,
   ): Promise<boolean> {
     try {
-      slot.connection ??= this.connect(slot.member);
+      slot.connection ??= this.connect(slot);
       const { recorded } = await withTimeout(limitMs, 'a connection', slot.connection);
       await withTimeout(limitMs, 'a response', Promise.resolve(work(recorded)));
       return true;
@@ -230,10 +296,15 @@ export class CustomClients<Client extends object, State> {
     }
   }
 
-  private async connect(member: Address): NonNullable<ClientSlot<Client>['connection']> {
+  private async connect(slot: ClientSlot<Client>): NonNullable<ClientSlot<Client>['connection']> {
     const { recorder, workload } = this;
+    const { member } = slot;
     const countingRecorder: Pick<HistoryRecorder, 'invoke' | 'complete'> = {
-      invoke: (invocation) => recorder.invoke({ ...invocation, member: member.name }),
+      invoke: (invocation) => {
+        const id = recorder.invoke({ ...invocation, member: member.name });
+        if (slot.step !== undefined) this.steps.set(id, slot.step);
+        return id;
+      },
       complete: (id, completion) => {
         recorder.complete(id, completion);
         if (completion.type === 'ok') this.okCount += 1;
@@ -278,7 +349,7 @@ export class CustomClients<Client extends object, State> {
     const silent = () => unread.filter(({ error }) => !(error instanceof Refused));
     const isRead = async (): Promise<boolean> => {
       const readSucceeded = await Promise.all(
-        unread.map((client) => this.attempt(client, read, 5 * this.timeoutMs)),
+        unread.map((client) => this.attempt(client, read, READ_BACK_TIMEOUTS * this.timeoutMs)),
       );
       unread = unread.filter((_, i) => !readSucceeded[i]);
       return unread.length < slots.length && silent().length === 0;
@@ -312,7 +383,8 @@ export class CustomClients<Client extends object, State> {
       const result = await this.readBack(readBack, limitMs);
       const leftMs = endMs - performance.now();
       const mayCatchUp = model.guarantee !== undefined && leftMs > 0;
-      if (!mayCatchUp || !findLostWrites(this.history(), registered(model))) return [result];
+      if (!mayCatchUp || !findLostWrites(this.recorder.history(), registered(model)))
+        return [result];
       await this.stage.sleep(Math.min(pauseMs, leftMs));
     }
   }
@@ -321,8 +393,7 @@ export class CustomClients<Client extends object, State> {
     const { stage, workload } = this;
     await this.stop();
     const availability = await this.readUntilCaughtUp(limitMs);
-    this.recorder.close();
-    const history = this.history();
+    const history = (this.checkedHistory = this.recorder.history());
     const { operations } = history;
     const racingCount = countDuringFaults(operations, faultWindows(history.faults));
     const faults = history.faults.filter(({ phase }) => phase === 'injected').length;

@@ -56,15 +56,20 @@ it('the Jest examples in the manual pass', async () => {
   expect(statuses.sort()).toEqual(['passed', 'passed', 'passed', sweep]);
 }, 600_000);
 
-it('Jest reports an unsupported test as skipped and a hanging test as timed out', async () => {
+it('Jest skips an unsupported test, and fails one that hangs or never runs', async () => {
   project.write(
     'a.test.js',
     `${PREAMBLE}
     test('skips', withCluster(store, (cluster) => cluster.require('loss')));
     test('hangs', withCluster(store, () => new Promise(() => {})), 300);
+    test('awaits', async () => { await withCluster(store, () => {}); });
+    test('returns', () => withCluster(store, () => {}));
+    test('drops', () => { withCluster(store, () => {}); });
     test('passes', withCluster(store, () => {}));`,
   );
-  const { skips, hangs, passes } = await project.jest().results;
+  const { skips, hangs, passes, awaits, returns, drops } = await project.jest().results;
+  for (const unrun of [awaits, returns, drops])
+    expect(unrun!.failureMessages).toEqual([expect.stringContaining('not called and awaited')]);
   expect([skips!.status, hangs!.status, passes!.status]).toEqual(['pending', 'failed', 'passed']);
   expect(hangs!.failureMessages).toEqual([expect.stringMatching(/timed out after 300 ms.*Seed/s)]);
 });

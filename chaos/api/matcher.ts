@@ -39,7 +39,8 @@ export interface ChaosMatchers {
    * fails both `toHold` and `not.toHold`.
    *
    * On clients, it stops them, reads the data back from each member and checks their history. Each
-   * kind of operation of a custom workload must have succeeded at least once.
+   * kind of operation of a custom workload must have succeeded at least once. For each fault,
+   * writes that were acknowledged before it must have been read after it.
    *
    * On the cluster, it checks recovery and the memory limit. With etcd's API, it also checks that
    * the members' hashes match and that each bulk write was applied once. Memory growth is checked

@@ -38,7 +38,7 @@ interface JestEntry {
   readonly fn?: unknown;
   readonly children?: readonly JestEntry[];
   readonly concurrent?: boolean;
-  readonly errors?: readonly unknown[];
+  readonly errors?: unknown[];
   readonly startedAt?: number;
   timeout?: number | undefined;
 }
@@ -84,6 +84,25 @@ export function takeOverJestTimeout(test: unknown): void {
       entry.timeout = Math.min(limitMs + CLEAN_UP_MS, TIMER_MS_MAX);
     }
   });
+}
+
+/** For each running Jest test, the errors of its test functions that have not run to their end. */
+const unfinished = new WeakMap<JestEntry, Set<Error>>();
+
+/** Fails the running Jest test, if any, unless the returned function is called before it ends. */
+export function failUnlessFinished(error: Error): () => void {
+  const entry = jestState()?.currentlyRunningTest;
+  if (!entry || entry.concurrent) return () => undefined;
+  const errors = unfinished.get(entry) ?? new Set();
+  unfinished.set(entry, errors.add(error));
+  // Jest sets the duration when the test is done, before it reads the errors.
+  const set = (value: unknown): void => {
+    Object.defineProperty(entry, 'duration', { value, writable: true });
+    if (entry.errors?.length === 0) entry.errors.push(...errors);
+    unfinished.delete(entry);
+  };
+  Object.defineProperty(entry, 'duration', { set, configurable: true });
+  return () => void errors.delete(error);
 }
 
 /** Returns the adapter for the runner that called this test, and registers `toHold` with it. */

@@ -155,11 +155,9 @@ export class TestCluster {
             options,
           );
     if (group instanceof CustomClients) state.customClients.push(group);
-    if (!options.loadOnly) {
-      state.clientsToCheck.push(
-        group instanceof CustomClients ? group : builtInGroup(group, this.stage),
-      );
-    }
+    const checked = group instanceof CustomClients ? group : builtInGroup(group, this.stage);
+    if (!options.loadOnly) state.clientsToCheck.push(checked);
+    state.evidence.add(checked, options.loadOnly === true);
     const clients: TestClients = {
       history: () => group.history(),
       acknowledged: (count, limitMs) => {
@@ -167,7 +165,11 @@ export class TestCluster {
         return state.step(`acknowledged(${count})`, () => group.acknowledged(count, limitMs));
       },
     };
-    return registerSubject(clients, state, group);
+    return registerSubject(clients, state, {
+      name: group.name,
+      history: () => group.history(),
+      properties: () => state.evidence.check(checked),
+    });
   }
 
   /**
@@ -192,6 +194,7 @@ export class TestCluster {
       throw new TypeError(`during takes a fault and a function, as in ${example}`);
     }
     return this.state.step(`during(${fault.name})`, async () => {
+      await this.state.evidence.beforeFault(fault.needs);
       // Wait for an election, or else the fault would hit a random member instead of that role.
       if (fault.aim === 'leader' || fault.aim === 'follower') await this.stage[fault.aim]();
       return this.stage.during(this.asNestable(fault), (members) => work(members as Struck));
@@ -206,7 +209,10 @@ export class TestCluster {
    */
   sweepCrashPoints(work: () => unknown, options: SweepOptions = {}): Promise<SweepResult> {
     checkSweepArguments(work, options);
-    return this.state.step('sweepCrashPoints()', () => sweepCrashPoints(this.stage, work, options));
+    return this.state.step('sweepCrashPoints()', async () => {
+      await this.state.evidence.beforeFault([]);
+      return sweepCrashPoints(this.stage, work, options);
+    });
   }
 
   /**

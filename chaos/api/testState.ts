@@ -4,6 +4,7 @@ import { MemberCrash, type Stage } from '../stage';
 import { pause } from '../wait';
 import type { CheckResult } from '../../reports';
 import type { History } from '../../src/history';
+import { TestEvidence, type Witness } from './evidence';
 
 /** Something that `toHold` can check. */
 export interface CheckSubject {
@@ -12,7 +13,9 @@ export interface CheckSubject {
   history(): History;
 }
 
-export interface ClientGroup extends CheckSubject {
+export interface ClientGroup extends CheckSubject, Witness {
+  /** Repeats the final reads after `properties`, and returns only the reports of lost writes. */
+  findLaterLosses?(): Promise<readonly CheckResult[]>;
   /** Checks what can still be checked after the test has failed, perhaps on a dead cluster. */
   propertiesAfterFailure(): Promise<readonly CheckResult[]>;
 }
@@ -39,8 +42,11 @@ export class TestState {
   private readonly failedSteps = new Map<StepPromise<unknown>, unknown>();
   private readonly steps = new Set<{ readonly what: string; readonly frames: string }>();
   private readonly unmetConditions = new Set<Condition>();
+  readonly evidence: TestEvidence;
 
-  constructor(readonly stage: Stage) {}
+  constructor(readonly stage: Stage) {
+    this.evidence = new TestEvidence(stage);
+  }
 
   /** The steps that are still running, outermost first. */
   get pending(): readonly string[] {

@@ -6,6 +6,7 @@ import { findingKinds } from '../../models';
 import { overallVerdict, type CheckResult } from '../../reports';
 import { withCause, withParagraphs } from './failure';
 import { messageOf } from './matcher';
+import { findBuiltInGap } from './readEvidence';
 import type { ClientGroup, TestState } from './testState';
 
 const ADVICE =
@@ -17,6 +18,10 @@ const HEAL_AFTER_TIMEOUT_MS = 5_000;
 export function builtInGroup(clients: Clients, { faults }: Stage): ClientGroup {
   return {
     name: clients.name,
+    get okCount() {
+      return clients.successes;
+    },
+    findGap: (tested) => findBuiltInGap(clients.history(), tested),
     history: () => clients.history(),
     properties: () => clients.properties(),
     async propertiesAfterFailure() {
@@ -40,11 +45,11 @@ export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<
   const hasSucceeded = (clients: ClientGroup): boolean =>
     clients.history().operations.some(({ outcome }) => outcome === 'ok');
   const unchecked = uncheckedClients(state).filter((group) => !isSkipped || hasSucceeded(group));
-  if (unchecked.length === 0) return;
+  if (unchecked.length === 0) return checkLaterFault(state);
   // The final reads need the members that the test stopped or cut off through `control`.
   await healEverything(state.stage.cluster);
   for (const clients of unchecked) {
-    const results = await clients.properties();
+    const results = await state.evidence.check(clients);
     state.checkResults.set(clients.name, results);
     const verdict = overallVerdict(results);
     if (verdict === 'ok') continue;
@@ -52,6 +57,21 @@ export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<
     if (verdict === 'fail' || !hasSucceeded(clients)) throw new Error(message);
     if (!isSkipped) process.stderr.write(`${message}\n`);
   }
+}
+
+/** The test may have its own assertions for a fault after `toHold`, so only a loss fails it. */
+async function checkLaterFault(state: TestState): Promise<void> {
+  const { stage, checkResults } = state;
+  const clients = state.clientsToCheck.at(-1);
+  if (!clients || overallVerdict(checkResults.get(clients.name) ?? []) !== 'ok') return;
+  const fault = state.evidence.faultAfterChecks();
+  if (fault === undefined) return;
+  const advice = `"${fault}" came after toHold(). Call it after the last fault.`;
+  const canRead = stage.running.length === stage.names.length;
+  const losses = (canRead ? await clients.findLaterLosses?.() : undefined) ?? [];
+  if (losses.length === 0) return void process.stderr.write(`warning: ${advice}\n`);
+  checkResults.set(clients.name, losses);
+  throw new Error(`${messageOf(losses, state)}\n\n${advice}`);
 }
 
 /**

@@ -22,6 +22,7 @@ import { TestMistake } from '../target';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { asError, describeCluster, withParagraphs, writeReport } from './failure';
 import { checkOptions, type Schema } from '../checkOptions';
+import { failUnlessFinished } from './runners';
 import { takeOverJestTimeout, exitWithParent, runnerOf, type TestRunner } from './runners';
 import { explainMistake, isSkip } from './skips';
 import { validateStoreOptions, storeSchema, buildTestTarget, type StoreOptions } from './store';
@@ -80,16 +81,27 @@ export function withCluster(first: ClusterOptions | TestBody, second?: TestBody)
   checkOptions('withCluster', options, schema);
   validateStoreOptions(options);
   if (typeof body !== 'function') throw new TypeError('withCluster: the test must be a function');
+  const notRun = new TypeError(
+    'withCluster returns a test function, which was not called and awaited. Pass it to the ' +
+      "runner, as in test('name', withCluster(...)), or write await withCluster(...)()",
+  );
+  const onFinished = failUnlessFinished(notRun);
   // Declare no parameter: Jest would treat it as `done`, and Vitest as a list of fixtures.
   const test = function (): Promise<void> {
     // oxlint-disable-next-line prefer-rest-params
     const runner = runnerOf(test, arguments[0]);
-    const testPromise = new TestRun(options, runner).run(body).finally(exitWithParent());
+    const run = async (): Promise<void> => new TestRun(options, runner).run(body);
+    const testPromise = run().finally(exitWithParent()).finally(onFinished);
     runner.waitFor(testPromise);
     return testPromise;
   };
   takeOverJestTimeout(test);
-  return test;
+  // Awaiting the function itself, or returning it from a test, would pass without running it.
+  const then = (_: unknown, reject: (error: Error) => void): void => {
+    onFinished();
+    reject(notRun);
+  };
+  return Object.assign(test, { then });
 }
 
 class TestRun {

@@ -135,7 +135,8 @@ function describeDeadProcess(
     const logFile = healed.includes(name) ? cluster.log(name) : undefined;
     if (logFile === undefined) continue;
     const log = endOfLog(logFile);
-    return `${name} is down after healing: ${exitReason(log) ?? (lastLine(log) || 'its log is empty')}`;
+    const reason = exitReason(log) ?? (lastLine(log) || 'its log is empty');
+    return `${name} is down after healing: ${reason}`;
   }
   return undefined;
 }

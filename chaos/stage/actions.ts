@@ -85,23 +85,40 @@ const faultsByMethod: Readonly<Record<string, readonly [name: string, ...healers
   cutPower: ['power loss', 'replug'],
 };
 
+/** A fault that the script injected through the methods of the cluster. */
+export interface ScriptedFault extends PrecedingFault {
+  readonly start: number;
+  readonly healedAt: number | undefined;
+  readonly isOnDisk: boolean;
+}
+
+export function scriptedFaults(steps: readonly TraceStep[]): readonly ScriptedFault[] {
+  const actions = steps.flatMap(({ action, time }) => (action ? { ...action, time } : []));
+  return actions.flatMap(({ method, subject, time }, i) => {
+    const [name, ...healers] = faultsByMethod[method] ?? [];
+    if (name === undefined) return [];
+    const isLinkFault = healers.includes('mendAll');
+    const healing = actions
+      .slice(i + 1)
+      .find((next) => healers.includes(next.method) && (isLinkFault || next.subject === subject));
+    return {
+      name: isLinkFault ? name : `${name} (${subject})`,
+      isActive: healers.length > 0 && healing === undefined,
+      start: time,
+      healedAt: healing?.time,
+      isOnDisk: method in diskLabels(subject),
+    };
+  });
+}
+
 /** Returns the last injected fault still active at `time`, or else the last one injected. */
 export function precedingFault(
   steps: readonly TraceStep[],
   time: number,
 ): PrecedingFault | undefined {
-  const actions = steps.flatMap((step) => (step.time <= time && step.action) || []);
-  const faults = actions.flatMap(({ method, subject }, i) => {
-    const [name, ...healers] = faultsByMethod[method] ?? [];
-    if (name === undefined) return [];
-    const isLinkFault = healers.includes('mendAll');
-    const isHealed = actions
-      .slice(i + 1)
-      .some((next) => healers.includes(next.method) && (isLinkFault || next.subject === subject));
-    const isActive = healers.length > 0 && !isHealed;
-    return [{ name: isLinkFault ? name : `${name} (${subject})`, isActive }];
-  });
-  return faults.findLast(({ isActive }) => isActive) ?? faults.at(-1);
+  const faults = scriptedFaults(steps.filter((step) => step.time <= time));
+  const fault = faults.findLast(({ isActive }) => isActive) ?? faults.at(-1);
+  return fault && { name: fault.name, isActive: fault.isActive };
 }
 
 export function loggedCluster(

@@ -61,7 +61,7 @@ export class Clients {
   /** Number of operations invoked so far. */
   operations = 0;
   readonly liveness: Liveness;
-  private successes = 0;
+  successes = 0;
   private error: Error | undefined;
   private readonly recorder: HistoryRecorder;
   private readonly startMs = performance.now();

@@ -10,8 +10,9 @@ import { chaosDefaults } from '../options';
 import { Random } from '../random';
 import { clientOf } from '../storeClient';
 import { unsupportedReason, type Capability, type Cluster, type RunningCluster } from '../target';
+import { RunningMembers } from '../targets/runningMembers';
 import { pause, withGracePeriod, waitFor } from '../wait';
-import { loggedCluster } from './actions';
+import { loggedCluster, scriptedFaults, type ScriptedFault } from './actions';
 import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
 import { failureContextOf, type StepMark, type FailureContext } from './offence';
@@ -286,6 +287,16 @@ export class Session {
   /** The test script's most recent action on the cluster, such as a kill; never a request. */
   get lastAction(): TraceStep | undefined {
     return this.actions.at(-1);
+  }
+
+  get scriptedFaults(): readonly ScriptedFault[] {
+    return scriptedFaults(this.actions);
+  }
+
+  /** When a member was started while all were down, on the clock of the histories. */
+  get coldStarts(): readonly number[] {
+    const times = this.cluster instanceof RunningMembers ? this.cluster.coldStartsMs : [];
+    return times.map((ms) => (ms - this.recordings.startMs) * 1e6);
   }
 
   /** The members that the script restarted, except those that it allowed to exit. */

@@ -75,6 +75,8 @@ export abstract class RunningMembers<
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly access: StoreAccess;
+  /** When a member was started while all were down, on the clock of `performance`. */
+  readonly coldStartsMs: number[] = [];
   /** The members, followed by the helpers. */
   protected readonly placed: readonly Placed[];
   private readonly probes: ReadonlyMap<string, StatusProbe>;
@@ -165,6 +167,8 @@ export abstract class RunningMembers<
   async start(name: string): Promise<void> {
     // A test that timed out may still be running, and must not start a member that would leak.
     if (this.disposal) throw new TargetError('wrongState', `cannot start ${name}: cluster closed`);
+    if (this.members().every(({ state }) => state === 'down'))
+      this.coldStartsMs.push(performance.now());
     await this.memberNamed(name).unit.start();
   }
 

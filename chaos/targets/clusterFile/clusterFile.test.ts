@@ -52,10 +52,23 @@ describe('a cluster file', () => {
     const program = { command: 'other', stopSignal: 'SIGINT', ready: 'true' };
     const db = { ...program, prepare: 'true', environment: { A: '1' } };
     const fields = {
-      ...{ command: 'store {flags}', name: 'mine', members: 3, url: '{host}:{port}' },
-      ...{ cluster: '{name}', environment: { B: 'true' }, stopSignal: 'SIGHUP', readySeconds: 5 },
-      ...{ oneByOne: true, without: ['hash'], flags: ['-x'], files: { id: '1' }, init: 'true' },
-      ...{ ports: ['gossip'], singlePort: true, listensOnOwnEntry: true, samePorts: true },
+      command: 'store {flags}',
+      name: 'mine',
+      members: 3,
+      url: '{host}:{port}',
+      cluster: '{name}',
+      environment: { B: 'true' },
+      stopSignal: 'SIGHUP',
+      readySeconds: 5,
+      oneByOne: true,
+      without: ['hash'],
+      flags: ['-x'],
+      files: { id: '1' },
+      init: 'true',
+      ports: ['gossip'],
+      singlePort: true,
+      listensOnOwnEntry: true,
+      samePorts: true,
       helpers: { guard: { ...program, count: 2, files: { id: '2' } } },
     };
     const all = { ...fields, leader: false, companions: { db } };

@@ -1,0 +1,174 @@
+/**
+ * Breaks a correct chaos test in random ways. The member only runs `sleep`; the store is in this
+ * process, and may forget everything whenever the member is down.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import fc from 'fast-check';
+
+import { models } from '../../src';
+import { loopDiskSkipReason } from '../targets/loopDisk';
+import { assertHolds, faults, withCluster, type OwnWorkload, type TestCluster } from '.';
+
+const out = mkdtempSync(join(tmpdir(), 'crucible-evidence-'));
+afterAll(() => rmSync(out, { recursive: true }));
+const store = { command: () => ['sleep', 1_000], ready: () => true, members: 1, out, seed: 1 };
+
+/** The parts of a test. The first choice of each is the correct one. */
+const choices = {
+  step: ['mixed', 'writes', 'reads', 'reads own write', 'reads other keys'],
+  readBack: ['all', 'none', 'other keys', 'nothing', 'rewrites first'],
+  record: ['both', 'put', 'get'],
+  keys: [8, 1],
+  values: ['unique', 'constant', 'empty'],
+  model: ['kv', 'sequential', 'custom', 'accepts all'],
+  fault: ['kill', 'restart', 'control'],
+  order: [
+    'start work fault work check',
+    'start fault check',
+    'fault start work check',
+    'start work check fault check',
+    'start work check fault start work check',
+  ],
+} as const;
+type Parts = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
+const correct = Object.fromEntries(
+  Object.entries(choices).map(([name, [first]]) => [name, first]),
+) as Parts;
+
+const { init, step, partition } = models.kv();
+const modelsByName = {
+  kv: models.kv(),
+  sequential: models.sequential(),
+  custom: { name: 'custom', init, step, partition: partition! },
+  'accepts all': { name: 'any', init, step: () => null },
+};
+
+function workloadOf(cluster: TestCluster, parts: Parts, isLossy: boolean): OwnWorkload {
+  const lives = new Map<number, Map<string, string>>();
+  const data = (): Map<string, string> => {
+    const { pid } = cluster.control.members()[0]!;
+    if (pid === undefined) throw new Error('down');
+    const life = isLossy ? pid : 0;
+    return lives.get(life) ?? lives.set(life, new Map()).get(life)!;
+  };
+  const client = {
+    get: (key: string) => data().get(key),
+    put: (key: string, value: string) => void data().set(key, value),
+  };
+  const keys = Array.from({ length: parts.keys }, (_, i) => `k${i}`);
+  const readBack = ({ get, put }: typeof client): void => {
+    for (const key of parts.readBack === 'nothing' ? [] : keys) {
+      if (parts.readBack === 'rewrites first') put(key, 'last');
+      get(parts.readBack === 'other keys' ? `/${key}` : key);
+    }
+  };
+  return {
+    model: modelsByName[parts.model],
+    connect: () => client,
+    record: {
+      ...(parts.record !== 'put' && { get: (key: string) => ({ key }) }),
+      ...(parts.record !== 'get' && { put: (key: string, value: string) => ({ key, value }) }),
+    },
+    step: ({ get, put }: typeof client, { random, unique }) => {
+      const key = random.pick(keys);
+      const value = { unique: `v${unique()}`, constant: 'v', empty: '' }[parts.values];
+      const isRead = parts.step === 'reads' || (parts.step === 'mixed' && random.chance(0.5));
+      // An error of an unrecorded method would fail the test for another reason.
+      if (parts.record !== 'both' && cluster.control.members()[0]!.pid === undefined) return;
+      if (!isRead) put(key, value);
+      if (isRead || parts.step === 'reads own write') get(key);
+      if (parts.step === 'reads other keys') get(`/${key}`);
+    },
+    ...(parts.readBack !== 'none' && { readBack }),
+  };
+}
+
+/** Returns the failure message, or undefined on a pass. */
+function runTest(
+  changes: Partial<Parts>,
+  isLossy: boolean,
+  order: string = changes.order ?? correct.order,
+) {
+  const parts = { ...correct, ...changes };
+  // A failure is expected in any case, so it need not wait for members that catch up.
+  const test = withCluster({ ...store, ...(isLossy && { healLimitMs: 300 }) }, async (cluster) => {
+    const { control } = cluster;
+    let clients!: ReturnType<TestCluster['clients']>;
+    for (const action of order.split(' ')) {
+      if (action === 'start')
+        clients = cluster.clients(workloadOf(cluster, parts, isLossy), { clients: 4, pauseMs: 1 });
+      else if (action === 'work') await clients.acknowledged(50);
+      else if (action === 'check') await assertHolds(clients);
+      else if (parts.fault === 'control') await control.kill('m1').then(() => control.start('m1'));
+      else await cluster.during(faults[parts.fault](), () => cluster.sleep(5));
+    }
+  });
+  return test().catch(({ message }: Error) => message);
+}
+
+describe('a chaos test', () => {
+  it('never passes on a store that loses its data, however it is broken', () => {
+    const entries = Object.entries(choices).map(
+      ([name, all]) =>
+        [name, fc.oneof(fc.constant(all[0]), fc.constantFrom<unknown>(...all))] as const,
+    );
+    const broken = fc.record(Object.fromEntries(entries)) as fc.Arbitrary<Parts>;
+    const property = fc.asyncProperty(
+      broken,
+      async (parts) => (await runTest(parts, true)) !== undefined,
+    );
+    return fc.assert(property, { numRuns: Number(process.env['PROPERTY_RUNS'] ?? 25) });
+  });
+
+  it.each<Partial<Parts>>([
+    { order: 'start fault check', readBack: 'none' },
+    { keys: 1, step: 'writes' },
+    { keys: 1, model: 'sequential', fault: 'restart' },
+    { keys: 1, model: 'custom', fault: 'control' },
+  ])('passes on a correct store with %j', async (changes) => {
+    expect(await runTest(changes, false)).toBeUndefined();
+  });
+
+  it('can use new clients for each fault', async () => {
+    expect(await runTest({}, false, 'start fault check start fault check')).toBeUndefined();
+  });
+
+  it.each<[Partial<Parts>, string]>([
+    [{ record: 'put' }, 'list its method in `record`'],
+    [{ step: 'writes', readBack: 'other keys' }, 'every key that `step` writes'],
+    [{ step: 'reads' }, 'no write was acknowledged before "kill random"'],
+    [{ step: 'reads own write', readBack: 'none' }, 'before they are overwritten'],
+    [{ order: 'fault start work check' }, 'Start them before the first fault'],
+    [{ order: 'start work check fault check' }, 'Call it after the last fault'],
+  ])('with %j is told what to add', async (changes, advice) => {
+    expect(await runTest(changes, false)).toContain(advice);
+  });
+
+  it('fails for a fault after its last check only if writes were lost', async () => {
+    expect(await runTest({}, false, 'start work check fault')).toBeUndefined();
+    expect(await runTest({}, true, 'start work check fault')).toContain('writes were lost');
+  });
+
+  it('only gets a warning if it relies on its own assertions', async () => {
+    expect(await runTest({ record: 'put' }, true, 'start work fault')).toBeUndefined();
+  });
+
+  const skipReason = loopDiskSkipReason();
+  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+
+  it(
+    'passes a power failure only if the store wrote to that disk',
+    withCluster({ ...store, disks: 'own' }, async (cluster) => {
+      const start = () => cluster.clients(workloadOf(cluster, correct, false), { pauseMs: 1 });
+      const onDisk = start();
+      writeFileSync(join(cluster.members[0]!.dataDirectory!, 'log'), 'entry');
+      const elsewhere = start();
+      await cluster.during(faults.powerFailure(), () => undefined);
+      await assertHolds(onDisk);
+      await expect(assertHolds(elsewhere)).rejects.toThrow('changed no file');
+    }),
+  );
+});
