@@ -1,6 +1,7 @@
 /** The file system calls and Raft messages that a test can intercept on their way. */
+import type { CrashState } from './crashState';
 
-/** The calls that change a file. `sync` stands for fsync and fdatasync. */
+/** The calls that change a file. `sync` stands for fsync and all related calls. */
 export const fileCallKinds = [
   'create',
   'write',
@@ -25,6 +26,8 @@ export interface FileCall {
    * file, as in `sync:member/wal/N-N.wal:write`.
    */
   readonly point: string;
+  /** Whether the call would make a change durable that this state loses. */
+  readonly prevents: (state: CrashState) => boolean;
   readonly proceed: () => void;
   /** Makes the call return this error without being executed. */
   readonly fail: (error: 'EIO' | 'ENOSPC') => void;

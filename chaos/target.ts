@@ -8,6 +8,7 @@
 
 import type { EtcdClientOptions } from '../src/client';
 import type { MemberInfo, NamedPorts } from './addresses';
+import type { UnsyncedLog } from './crashState';
 import type { FileCallHandler, MessageHandler } from './intercepted';
 import type { Transcript } from './reproduce/transcript';
 
@@ -35,6 +36,8 @@ export const capabilities = {
   reorder: 'packets of a link can be reordered',
   /** Processes on Linux, as root with `CAP_SYS_ADMIN`. */
   disk: 'each member has its own disk, which can fill up, hang, fail or lose power',
+  /** Processes with `fileCalls` or `disk`. */
+  power: 'a member can lose what it has not synced',
   /** Processes on Linux, as root with `CAP_SYS_ADMIN` and cgroups. */
   slowDisk: 'writes to the disk of a member can be slowed down',
   /** Processes on Linux, as root with cgroups. */
@@ -53,6 +56,8 @@ export const capabilities = {
   /** Cluster files that define a companion. */
   companion: 'a dependency of the members, such as a database, can be stopped and partitioned',
   rejoin: 'a member can be removed, lose its data, and join the cluster again',
+  /** Processes that start together, without `init`, users, companions or a second version. */
+  firstStart: 'all members can lose their data, and start again as a new cluster',
   compaction: 'old revisions of the whole store may be compacted',
   defragment: 'a member may be asked to defragment its database, and stop responding meanwhile',
   moveLeader: 'the leader may be asked to transfer leadership to another member',
@@ -308,6 +313,12 @@ export interface RunningCluster extends AsyncDisposable {
    * ends that, and lets all waiting calls proceed. Needs the capability `fileCalls`.
    */
   interceptFileCalls?(name: string, handler: FileCallHandler): () => void;
+  /** Returns why the gate misses some of a member's calls, and its log if it keeps one. */
+  gateOf?(
+    name: string,
+  ):
+    | { readonly blindReason: string | undefined; readonly log?: UnsyncedLog | undefined }
+    | undefined;
   /**
    * Passes all Raft messages to `handler`, until the returned function is called. Needs the
    * capability `messages`.

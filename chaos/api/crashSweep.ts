@@ -1,16 +1,33 @@
 /** A crash sweep over the work of a user's test. The test's own checks decide on the result. */
+import { posix } from 'node:path';
+
+import { diskModels, everything, nameOfState, typicalLosses } from '../crashState';
+import type { DiskModel, UnsyncedLog } from '../crashState';
 import { resolveAim } from '../faults/aim';
-import { atFileCall } from '../faults/aimedFaults';
+import { atFileCall, type FileCallOptions } from '../faults/aimedFaults';
 import type { Aim } from '../faults/fault';
-import { callFaults, tracePoints, type CallFault } from '../faults/fileCallTrap';
+import { callFaults, crashMember, traceCalls, wipeAll } from '../faults/fileCallTrap';
+import type { CallFault, CallTrace } from '../faults/fileCallTrap';
+import { startStopped } from '../faults/healing';
 import type { Stage } from '../stage';
+import { membersAndHelpers, TestMistake } from '../target';
 import { checkOptions } from '../checkOptions';
 
 export interface SweepOptions {
   /** Selects the one member that gets the faults. Default `random`. */
   readonly aim?: Aim;
-  /** The faults to inject at each point: `kill`, `power`, `hold` or `error`. Default `['kill']`. */
+  /**
+   * The faults to inject at each point: `kill`, `power`, `hold` or `error`. Default `['kill']`, or
+   * with `disk`, `['power']`.
+   */
   readonly faults?: readonly CallFault[];
+  /** With `posix`, power failures also leave states that ext4 and XFS cannot. Default `journal`. */
+  readonly disk?: DiskModel;
+  /**
+   * Sweeps a start of the member instead of `work`, which then runs after each recovery and must
+   * succeed. Before each `first-start`, all members lose their data. Default: sweeps `work`.
+   */
+  readonly activity?: 'first-start' | 'recovery';
 }
 
 export interface SweepResult {
@@ -20,7 +37,11 @@ export interface SweepResult {
   readonly visited: number;
   /** The faults whose point did not come again. Nothing is known about those. */
   readonly missed: readonly { readonly point: string; readonly fault: CallFault }[];
+  /** What power failures have not tested: directories without a sync, and writes through mmap. */
+  readonly warnings: readonly string[];
 }
+
+type Target = FileCallOptions & { readonly fault: CallFault };
 
 /** How long a call is held, or a member runs on after an error. */
 const AFTER_HIT_MS = 200;
@@ -32,21 +53,28 @@ export function checkSweepArguments(work: unknown, options: SweepOptions): void 
     throw new TypeError('sweepCrashPoints takes a function, as in () => clients.acknowledged(50)');
   // `resolveAim` checks the aim.
   const aim = typeof options.aim === 'string' ? 'a string' : 'an object';
-  checkOptions('sweepCrashPoints', options, { aim, faults: 'a list' });
+  checkOptions('sweepCrashPoints', options, {
+    aim,
+    faults: 'a list',
+    disk: diskModels,
+    activity: ['first-start', 'recovery'],
+  });
   for (const fault of options.faults ?? [])
     checkOptions('sweepCrashPoints', { fault }, { fault: Object.keys(callFaults) });
+  if (options.disk && options.faults?.includes('power') === false)
+    throw new TypeError(`sweepCrashPoints: "disk" needs 'power' among the "faults"`);
 }
 
 /** Runs `work` once with a fault at the point. Returns whether the member came to the point. */
 async function visit(
   stage: Stage,
   member: string,
-  target: SweepResult['missed'][number],
+  target: Target,
   work: () => unknown,
 ): Promise<boolean> {
   const { ineffectiveFaults } = stage.faults;
   const missedBefore = ineffectiveFaults.length;
-  const fault = atFileCall({ member }, target);
+  const fault = atFileCall({ member }, { ...target, afterErrorMs: AFTER_HIT_MS });
   let failure: { readonly error: unknown } | undefined;
   let working: Promise<unknown> = Promise.resolve();
   // The fault is healed while `work` goes on, because it may need the member to finish.
@@ -57,7 +85,7 @@ async function visit(
       .catch((error: unknown) => (failure = { error }))
       .finally(() => (isDone = true));
     while (!isDone && !(await fault.hasStruck!(stage.cluster, [member]))) await stage.sleep(0);
-    if (target.fault === 'hold' || target.fault === 'error') await stage.sleep(AFTER_HIT_MS);
+    if (target.fault === 'hold') await stage.sleep(AFTER_HIT_MS);
   });
   await working;
   const isMissed = ineffectiveFaults.splice(missedBefore).length > 0;
@@ -66,33 +94,118 @@ async function visit(
   return !isMissed;
 }
 
+/** Lists the faults for a trace. Single losses come first, so that a failure shows a small one. */
+function targetsOf(
+  { points, unsynced }: CallTrace,
+  faults: readonly CallFault[],
+  disk: DiskModel,
+  log: UnsyncedLog | undefined,
+): readonly Target[] {
+  // What has been unsynced since before the trace would be durable after any other power failure.
+  const old = everything(log?.unsynced(disk) ?? new Map()).filter(
+    ({ label }) => !unsynced[disk].has(label),
+  );
+  const single = [...unsynced[disk]].flatMap((change) => typicalLosses(...change));
+  const states = [old, ...single.map((loss) => [loss])]
+    .filter(({ length }) => length > 0 && faults.includes('power'))
+    .map((losses) => nameOfState({ model: disk, losses }));
+  return [
+    ...states.map((state) => ({ fault: 'power', state }) as const),
+    ...[...points.keys()]
+      .sort()
+      .flatMap((point) => faults.map((fault) => ({ point, fault, disk }))),
+  ];
+}
+
+function warningsOf(
+  points: readonly string[],
+  mappedFiles: readonly string[],
+  disk: DiskModel,
+): readonly string[] {
+  const filesOf = (...calls: string[]): string[] =>
+    points
+      .map((point) => point.split(':'))
+      .flatMap(([call, file]) => (calls.includes(call!) ? file! : []));
+  const named = disk === 'posix' ? [] : [...new Set(filesOf('create', 'rename', 'link', 'mkdir'))];
+  const unsynced = named.filter((file) => !filesOf('sync').includes(posix.dirname(file)));
+  return [
+    ...unsynced.map((file) => `the directory of ${file} was not synced; try { disk: 'posix' }`),
+    ...mappedFiles.map((file) => `writes through mmap to ${file} always survive`),
+  ];
+}
+
+/** Passes what is swept to `use`: `work` itself, or a start that `work` follows. */
+async function runActivity<T>(
+  stage: Stage,
+  member: string,
+  { work, activity }: { work: () => unknown; activity: SweepOptions['activity'] },
+  use: (swept: () => unknown) => Promise<T>,
+): Promise<T> {
+  if (activity === undefined) return use(work);
+  const { cluster } = stage;
+  if (activity === 'recovery') await crashMember(cluster, member);
+  else if (stage.histories().every(({ history }) => history.operations.length === 0))
+    await wipeAll(cluster);
+  else {
+    throw new TestMistake(
+      'a sweep of the first start removes all data, so no request may be recorded before it ' +
+        'ends: use your own client and assertions in it',
+    );
+  }
+  const result = await use(async () => {
+    await startStopped(
+      cluster,
+      membersAndHelpers(cluster).map(({ name }) => name),
+    );
+    await stage.untilHealed();
+  });
+  await work();
+  return result;
+}
+
 export async function sweepCrashPoints(
   stage: Stage,
   work: () => unknown,
-  { aim = 'random', faults = ['kill'] }: SweepOptions,
+  options: SweepOptions,
 ): Promise<SweepResult> {
+  const { aim = 'random', disk = 'journal', activity } = options;
+  const { faults = [options.disk ? 'power' : 'kill'] } = options;
+  const { cluster } = stage;
   stage.require(faults.flatMap((fault) => callFaults[fault]));
+  if (activity === 'first-start') stage.require(['firstStart']);
   if (aim === 'leader' || aim === 'follower') stage.require(['leader']);
   const pickMember = async (): Promise<string> =>
-    (await resolveAim(aim, stage.cluster, stage.random, stage.signal))[0]!;
+    (await resolveAim(aim, cluster, stage.random, stage.signal))[0]!;
   const traced = await pickMember();
-  // A role can move to another member after each fault.
-  const nextMember = (): Promise<string> =>
-    aim === 'leader' || aim === 'follower' ? pickMember() : Promise.resolve(traced);
-  const points: string[] = [];
+  const run = async <T>(use: (member: string, swept: () => unknown) => Promise<T>): Promise<T> => {
+    // A role can move to another member after each fault.
+    const member = aim === 'leader' || aim === 'follower' ? await pickMember() : traced;
+    return runActivity(stage, member, { work, activity }, (swept) => use(member, swept));
+  };
+  const seen = new Set<string>();
+  const tried = new Set<string>();
   const missed: SweepResult['missed'][number][] = [];
   for (let traces = 0; traces < TRACES_MAX; traces += 1) {
-    const member = traces === 0 ? traced : await nextMember();
-    const seen = [...(await tracePoints(stage.cluster, member, work)).keys()];
-    const fresh = seen.filter((point) => !points.includes(point)).sort();
+    const targets = await run(async (member, swept) => {
+      const trace = await traceCalls(cluster, member, swept);
+      for (const point of trace.points.keys()) seen.add(point);
+      return targetsOf(trace, faults, disk, activity ? undefined : cluster.gateOf?.(member)?.log);
+    });
     const missedBefore = missed.length;
-    points.push(...fresh);
-    for (const target of fresh.flatMap((point) => faults.map((fault) => ({ point, fault })))) {
-      if (!(await visit(stage, await nextMember(), target, work))) missed.push(target);
+    for (const target of targets) {
+      const { fault, point = `@${target.state}` } = target;
+      if (tried.has(fault + point)) continue;
+      tried.add(fault + point);
+      if (!(await run((member, swept) => visit(stage, member, target, swept))))
+        missed.push({ point, fault });
     }
     if (missed.length === missedBefore) break;
   }
-  const visited = points.length * faults.length - missed.length;
-  if (visited > 0) return { points: points.sort(), visited, missed };
-  throw new Error(`the sweep injected no fault: ${traced} did not change its files repeatably`);
+  const points = [...seen].sort();
+  const { blindReason, log } = cluster.gateOf?.(traced) ?? {};
+  const warnings = log && faults.includes('power') ? warningsOf(points, log.mappedFiles, disk) : [];
+  const visited = tried.size - missed.length;
+  if (visited > 0) return { points, visited, missed, warnings };
+  const reason = blindReason ?? log?.blindReason ?? `${traced} did not change its files repeatably`;
+  throw new Error(`the sweep injected no fault: ${reason}`);
 }

@@ -13,6 +13,7 @@ import type { TestState } from './testState';
 
 const LOG_LINES = 5;
 const TRACE_LINES = 12;
+const STATE_LINES = 30;
 const COLUMNS_MAX = 200;
 
 export function asError(thrown: unknown): Error {
@@ -68,8 +69,18 @@ export function describeCluster(stage: Stage): readonly string[] {
     const lines = (text || '(empty)').split('\n');
     return paragraph(`Log of ${name} (${status})`, exit ? lines : lines.slice(-LOG_LINES));
   });
+  // A loss is noticed only at the end, long after the power failure that caused it.
+  const states = stage.recorder
+    .history()
+    .faults.flatMap(({ phase, time, fault, detail }) =>
+      phase === 'healed' && typeof detail === 'string'
+        ? `${(time / 1e9).toFixed(3)} s  ${fault}; ${detail}`
+        : [],
+    );
+  const more = states.length > STATE_LINES ? ['(the history has the others)'] : [];
   return [
     ...paragraph('Not healed', notHealed),
+    ...paragraph('Crash states', [...states.slice(0, STATE_LINES), ...more]),
     ...paragraph('Last steps', stage.story().slice(-TRACE_LINES)),
     ...logs,
   ];

@@ -73,7 +73,7 @@ export interface StoreOptions extends Partial<CustomApi>, PortLayout {
   readonly disks?: 'shared' | 'own';
   /** Runs member processes under libfaketime, which `clockJump` needs. Default false. */
   readonly fakeClock?: boolean;
-  /** Intercepts file system calls, for `atFileCall` and `sweepCrashPoints`. Default false. */
+  /** Intercepts file system calls, for crash points and power failures. Default false. */
   readonly fileCalls?: boolean;
   /** Intercepts Raft messages, for `atMessage`. Default false. */
   readonly messages?: boolean;
@@ -206,6 +206,7 @@ function clusterOptions(store: StoreOptions) {
     leader,
     readyLimitMs,
   } = store;
+  const noPowerReason = "power failures need the option `fileCalls: true` or `disks: 'own'`";
   const noDiskReason = "disk faults need the option `disks: 'own'`";
   return {
     memberCount: store.members ?? 3,
@@ -221,13 +222,14 @@ function clusterOptions(store: StoreOptions) {
     electionMs,
     heartbeatMs: Math.ceil(electionMs / 10),
     tls: store.tls ?? false,
-    disks,
+    disks: disks === 'shared' && fileCalls ? ('logged' as const) : disks,
     fakeClock,
     fileCalls,
     messages,
     ...(readyLimitMs !== undefined && { readyLimitMs }),
     known: {
       ...(disks === 'shared' && { disk: noDiskReason, slowDisk: noDiskReason }),
+      ...(disks === 'shared' && !fileCalls && { power: noPowerReason }),
       ...(!fakeClock && { clock: 'clock faults need the option `fakeClock: true`' }),
     },
   };

@@ -3,6 +3,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { checkOptions } from '../checkOptions';
+import { diskModels, everything, failedPages, stateNamed, type DiskModel } from '../crashState';
 import { fileCallKinds, isRepeatable, messageKinds } from '../intercepted';
 import type { FileCall, FileCallKind, MessageKind, RaftMessage } from '../intercepted';
 import { Random } from '../random';
@@ -10,7 +11,13 @@ import { TargetError, type RunningCluster } from '../target';
 import { pause, waitFor } from '../wait';
 import { wipeAndRejoin } from './adminFaults';
 import { defineFault, describeAim, forEachMember, type Aim, type Fault } from './fault';
-import { callFaults, crashMember, FileCallTrap, type CallFault } from './fileCallTrap';
+import {
+  assertCanLosePower,
+  callFaults,
+  crashMember,
+  FileCallTrap,
+  type CallFault,
+} from './fileCallTrap';
 import { damageFile, damageKinds, dataFiles, type DamageKind } from './fileDamage';
 import { startStopped } from './healing';
 
@@ -19,6 +26,8 @@ const COLOUR = '#b0569a';
 const HIT_LIMIT_MS = 2_000;
 /** How long the member's other threads go on before a crash at a call. */
 const CRASH_DELAY_MS = 5;
+/** How long a member goes on while the syncs of a crash state are held. */
+const UNSYNCED_MS = 200;
 /** How much of a member's work a rollback undoes. */
 const ROLLBACK_MS = 1_000;
 const CATCH_UP_LIMIT_MS = 30_000;
@@ -42,6 +51,12 @@ export interface FileCallOptions {
   readonly file?: string | RegExp;
   /** The exact crash point, as a sweep names it. Default: any. */
   readonly point?: string;
+  /** What a power failure loses, as a sweep names it. Default: everything that is unsynced. */
+  readonly state?: string;
+  /** Which changes count as unsynced, if there is no `state`. Default `journal`. */
+  readonly disk?: DiskModel;
+  /** How long a member runs on after an `error` before it is killed. Default: until healing. */
+  readonly afterErrorMs?: number;
 }
 
 /**
@@ -54,30 +69,63 @@ export function atFileCall(aim: Aim = 'random', options: FileCallOptions = {}): 
     call: fileCallKinds,
     file: 'a string or a RegExp',
     point: 'a string',
+    state: 'a string',
+    disk: diskModels,
+    afterErrorMs: 'a number of 0 or more',
   });
-  const { fault = 'kill', call, file, point } = options;
+  const {
+    fault = 'kill',
+    call,
+    file,
+    point,
+    disk: model = 'journal',
+    afterErrorMs = Infinity,
+  } = options;
+  const state = stateNamed(options.state ?? '');
+  if (options.state !== undefined && (state === undefined || fault !== 'power'))
+    throw new TypeError(`atFileCall: "state" needs the fault 'power', and a name like 'rename:db'`);
   const matches = (next: FileCall): boolean =>
     next.call === (call ?? next.call) &&
     next.point === (point ?? next.point) &&
     matchesFile(next.file, file);
   const place = point ?? [call ?? 'any call', ...(file ? ['on', String(file)] : [])].join(' ');
+  const lossAt = (cluster: RunningCluster, name: string) => {
+    if (fault === 'power') return state ?? { model, losses: everything };
+    return fault === 'error' && cluster.gateOf?.(name)?.log
+      ? { model, losses: failedPages }
+      : undefined;
+  };
   let traps: readonly FileCallTrap[] = [];
+  let outcomes: readonly string[] = [];
   return defineFault({
-    name: `${fault} ${describeAim(aim)} at ${place}`,
+    name: `${fault} ${describeAim(aim)} at ${place}${state ? `, losing ${options.state}` : ''}`,
     needs: callFaults[fault],
     aim,
     colour: COLOUR,
     inject: (cluster, members) => {
-      const trap = { fault, matches, delayMs: CRASH_DELAY_MS };
-      traps = members.map((name) => new FileCallTrap(cluster, name, trap));
+      if (fault === 'power')
+        assertCanLosePower(cluster, members, state !== undefined || model === 'posix');
+      const at = (call ?? file ?? point) === undefined ? (state ?? matches) : matches;
+      const delayMs =
+        fault === 'error' ? afterErrorMs : at === state ? UNSYNCED_MS : CRASH_DELAY_MS;
+      traps = members.map(
+        (name) =>
+          new FileCallTrap(cluster, name, { fault, at, delayMs, loss: lossAt(cluster, name) }),
+      );
       return Promise.resolve();
     },
+    outcome: () => outcomes.join('. '),
     hasStruck: () => becomesTrue(() => traps.some(({ hit }) => hit !== undefined)),
     heal: async (cluster, members) => {
-      await Promise.all(traps.map((trap) => trap.remove()));
-      // A member that got an error may keep running without serving.
-      const failed = members.filter((_, i) => fault === 'error' && traps[i]?.hit !== undefined);
-      await forEachMember(failed, (name) => crashMember(cluster, name, 'kill'));
+      const crashes = traps.map(async (trap, i) => {
+        if (fault !== 'error' || trap.hit === undefined || afterErrorMs < Infinity)
+          return trap.remove();
+        // A member that got an error may keep running without serving.
+        return crashMember(cluster, members[i]!, lossAt(cluster, members[i]!)).finally(() =>
+          trap.remove(),
+        );
+      });
+      outcomes = (await Promise.all(crashes)).flatMap((built) => built?.description ?? []);
       await startStopped(cluster, members);
     },
   });
@@ -102,7 +150,7 @@ export function atMessage(aim: Aim = 'leader', options: MessageOptions = {}): Fa
   if (action === 'repeat' && !isRepeatable(kind))
     throw new TypeError(`atMessage: Raft need not tolerate a repeated ${kind}`);
   let hits: RaftMessage[] = [];
-  let killing = Promise.resolve();
+  let killing: Promise<unknown> = Promise.resolve();
   let stop = (): void => undefined;
   return defineFault({
     name: `${action} ${kind} of ${describeAim(aim)}`,
@@ -116,7 +164,7 @@ export function atMessage(aim: Aim = 'leader', options: MessageOptions = {}): Fa
         hits.push(message);
         if (action !== 'hold' && action !== 'drop') message.deliver();
         if (hits.length > 1 || !action.startsWith('kill')) return;
-        killing = crashMember(cluster, message[action === 'killSender' ? 'from' : 'to'], 'kill');
+        killing = crashMember(cluster, message[action === 'killSender' ? 'from' : 'to']);
         // An error is thrown by `heal`.
         killing.catch(() => undefined);
       });

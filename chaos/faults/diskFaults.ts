@@ -1,5 +1,8 @@
 /** Disk faults. Only a power failure tests durability, since unsynced writes survive a kill. */
+import { checkOptions } from '../checkOptions';
+import { diskModels, drawLosses, everything, type DiskModel, type Unsynced } from '../crashState';
 import { describeAim, forEachMember, defineFault, type Aim, type Fault } from './fault';
+import { assertCanLosePower, crashMember } from './fileCallTrap';
 import { freeDiskSpace, inOrder, liftLimits, startStopped, thawDisks } from './healing';
 
 const COLOUR = '#a0522d';
@@ -64,13 +67,28 @@ export function diskFails(aim: Aim = 'follower'): Fault {
 }
 
 /** Simulates a power cut, which discards unsynced writes. All targeted members fail at once. */
-export function powerFailure(aim: Aim = 'all'): Fault {
+export function powerFailure(aim: Aim = 'all', disk: DiskModel = 'journal'): Fault {
+  checkOptions('powerFailure', { disk }, { disk: diskModels });
+  let outcomes: readonly string[] = [];
+  let count = 0;
   return defineFault({
     name: `power failure ${describeAim(aim)}`,
-    needs: ['disk', 'kill', 'pause'],
+    needs: ['power', 'kill', 'pause'],
     aim,
     colour: '#b0569a',
-    inject: (cluster, members) => forEachMember(members, (name) => cluster.disk(name).cutPower()),
+    inject: async (cluster, members, random) => {
+      assertCanLosePower(cluster, members, disk === 'posix');
+      if (cluster.capabilities.has('disk'))
+        return forEachMember(members, (name) => cluster.disk(name).cutPower());
+      // The first loses everything, so that a test with only one cannot miss an absent sync.
+      const losses =
+        count++ > 0 && random ? (all: Unsynced) => drawLosses(all, random) : everything;
+      const crashes = members.map((name) => crashMember(cluster, name, { model: disk, losses }));
+      outcomes = (await Promise.all(crashes)).map(
+        (state, i) => `${members[i]}: ${state!.description}`,
+      );
+    },
+    outcome: () => outcomes.join('. '),
     heal: startStopped,
   });
 }

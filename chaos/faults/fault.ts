@@ -44,6 +44,7 @@ export interface FaultParts {
   readonly inject: Fault['inject'];
   readonly heal: Fault['heal'];
   readonly hasStruck?: NonNullable<Fault['hasStruck']>;
+  readonly outcome?: NonNullable<Fault['outcome']>;
   /** Waits for recovery. Default: until all members respond and follow one leader. */
   readonly verifyHealed?: Fault['verifyHealed'];
 }
@@ -65,6 +66,8 @@ export interface Fault {
   hasStruck?(cluster: RunningCluster, members: readonly string[]): boolean | Promise<boolean>;
   /** Undoes the fault. Members that the fault did not affect are left alone. */
   heal(cluster: RunningCluster, members: readonly string[]): Promise<void>;
+  /** Called after `heal`: says what the fault did, if that differs from one time to the next. */
+  outcome?(): string;
   /** Resolves once the cluster has recovered; rejects after the time limit. */
   verifyHealed(
     cluster: RunningCluster,

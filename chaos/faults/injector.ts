@@ -75,8 +75,14 @@ export class Injector {
     const { cluster, recorder } = this;
     recorder.fault({ fault: fault.name, phase: 'heal', targets });
     await fault.heal(cluster, targets);
-    if (isLast()) await fault.verifyHealed(cluster, targets, this.healOptions);
-    recorder.fault({ fault: fault.name, phase: 'healed', targets });
+    const detail = fault.outcome?.();
+    try {
+      if (isLast()) await fault.verifyHealed(cluster, targets, this.healOptions);
+    } catch (error) {
+      if (detail) (error as Error).message += `\nAfter ${fault.name}; ${detail}`;
+      throw error;
+    }
+    recorder.fault({ fault: fault.name, phase: 'healed', targets, ...(detail && { detail }) });
   }
 
   /** Records an error in injecting or healing. After an abort it does not count as a failure. */

@@ -51,7 +51,8 @@ export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileNam
 
 function settingsOf(options: RunTestOptions): RunSettings {
   const { seed, seconds = 0, isShort = false, profile = 'etcd', memberCount, point } = options;
-  return { seed, seconds, isShort, profile, memberCount, point, planFile: options.planFile };
+  const { planFile, disk } = options;
+  return { seed, seconds, isShort, profile, memberCount, point, planFile, disk };
 }
 
 export function clusterOptionsOf(

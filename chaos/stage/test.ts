@@ -2,6 +2,7 @@
 import type { Finding, FindingKind } from '../../models';
 import type { TraceLine } from '../../reports';
 import type { Script } from '../../reports/runReport';
+import type { DiskModel } from '../crashState';
 import type { ProfileName } from '../profile';
 import type { Capability, Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
@@ -34,6 +35,8 @@ export interface RunSettings {
   readonly memberCount?: number | undefined;
   /** The one attempt of a search that the user wants repeated; see `Scenario.isPoint`. */
   readonly point?: string | undefined;
+  /** The crash states that the user chose: those of an undo log, or that of a loop disk. */
+  readonly disk?: DiskModel | 'loop' | undefined;
   /** The file of the one plan that the user wants `explore` to run. */
   readonly planFile?: string | undefined;
 }

@@ -42,6 +42,8 @@ export function containerAbilities(
     duplicate: noNetem,
     reorder: noNetem,
     disk: NO_DISK,
+    power: NO_DISK,
+    firstStart: 'the first start is repeated only for members that run as processes',
     slowDisk: NO_DISK,
     memory: "a container's memory limit cannot be below its usage; run members as processes",
     clock: "containers share the host's clock",

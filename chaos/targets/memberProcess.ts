@@ -289,6 +289,7 @@ export class MemberProcess implements MemberUnit {
       return;
     }
     forgetChild(child.pid!);
+    this.options.gate?.detach();
     this.child = undefined;
     this.current = 'down';
     if (!this.exitIsExpected) {

@@ -1,5 +1,5 @@
 /** Capabilities of process clusters on this machine, and the reasons for missing ones. */
-import type { Capability } from '../target';
+import type { Capability, StoreAccess } from '../target';
 import { fakeClockLibrary, fakeClockSkipReason } from './fakeClock';
 import { fileGateSkipReason } from './fileCalls/fileGate';
 import { limitSkipReason } from './limits';
@@ -10,12 +10,20 @@ import { rolesOf } from './memberSetup';
 import { unsupportedByCustomStore, type CustomStoreOptions } from './customStore';
 
 /**
- * `shared`: the machine's disk. `own`: a disk per member that can be made to fail. `lying`: like
- * `own`, but it ignores every sync, to test that data loss is detected.
+ * `shared`: the machine's disk. `own`: a loop disk per member that can be made to fail. `logged`:
+ * the machine's disk with an undo log, which needs `fileCalls`. `lying` and `logged-lying` ignore
+ * every sync, to test that data loss is detected.
  */
-export type DiskKind = 'shared' | 'own' | 'lying';
+export type DiskKind = 'shared' | 'own' | 'lying' | 'logged' | 'logged-lying';
+
+/** The options with which a first start takes more than starting all members. */
+const setUpSteps = ['init', 'oneByOne', 'fillData', 'startCompanions', 'versions'] as const;
 
 export interface AbilityOptions extends CustomStoreOptions {
+  readonly oneByOne?: unknown;
+  readonly fillData?: unknown;
+  readonly startCompanions?: unknown;
+  readonly access?: StoreAccess | undefined;
   /** The program that members run. */
   readonly command: string;
   readonly partitions?: boolean;
@@ -46,14 +54,17 @@ export function onThisMachine(reason: string | undefined): MissingReason {
 }
 
 const NO_PACKET_FAULTS = 'members are linked by TCP proxies, which cannot affect single packets';
+export const HAS_SET_UP =
+  'the first start of this cluster has further steps, which cannot be repeated';
 const NO_GATE = 'faults at file system calls need the option `fileCalls: true`';
 const NO_MESSAGE_PROXIES = 'faults at Raft messages need the option `messages: true`';
 
 export function processAbilities(options: AbilityOptions): Abilities {
   const { partitions = canIdentifySockets(), disks = 'shared' } = options;
   const noProxies = partitions ? undefined : noProxiesReason();
+  const noGate = options.fileCalls ? onThisMachine(fileGateSkipReason()) : NO_GATE;
   const noDisk =
-    disks === 'shared'
+    disks !== 'own' && disks !== 'lying'
       ? 'members share the disk of this machine'
       : onThisMachine(loopDiskSkipReason());
   const noPlainText = options.tls ? 'Raft messages cannot be read through TLS' : undefined;
@@ -71,6 +82,10 @@ export function processAbilities(options: AbilityOptions): Abilities {
     duplicate: NO_PACKET_FAULTS,
     reorder: NO_PACKET_FAULTS,
     disk: noDisk,
+    // The log stands in for a loop disk that cannot be mounted.
+    power: noDisk && disks !== 'shared' && options.fileCalls ? noGate : noDisk,
+    firstStart:
+      setUpSteps.some((step) => options[step]) || options.access?.login ? HAS_SET_UP : undefined,
     slowDisk: noDisk ?? onThisMachine(limitSkipReason('blkio')),
     memory: onThisMachine(limitSkipReason('memory')),
     cpu: onThisMachine(limitSkipReason('cpu')),
@@ -78,7 +93,7 @@ export function processAbilities(options: AbilityOptions): Abilities {
       ? noFakeClock(options.command)
       : 'members share the clock of this machine',
     files: undefined,
-    fileCalls: options.fileCalls ? onThisMachine(fileGateSkipReason()) : NO_GATE,
+    fileCalls: noGate,
     messages: options.messages ? (noPlainText ?? noProxies) : NO_MESSAGE_PROXIES,
     ...(options.versions === undefined ? {} : { upgrade: undefined }),
     ...unsupportedByCustomStore(options),

@@ -32,7 +32,7 @@ import {
 } from './clusterStart';
 import { helpOf, type VersionedBinary } from './binaryVersions';
 import { clockEnvironment } from './fakeClock';
-import { FileGate } from './fileCalls/fileGate';
+import { gateFor } from './fileCalls/fileGate';
 import { LoopDisk } from './loopDisk';
 import { MemberProcess } from './memberProcess';
 import { openPeerProxies, type PeerProxies } from './peerProxies';
@@ -319,7 +319,7 @@ export class ProcessCluster implements Cluster {
       const setup = setupOf(own, all, paths, options.listensOnOwnEntry);
       const { files, ready, init, ...program } =
         options.programOf?.({ own, all, setup, companions }) ?? this.program(layout, own, setup);
-      const gate = this.capabilities.has('fileCalls') ? new FileGate(dataDirectory) : undefined;
+      const gate = gateFor(dataDirectory, this.capabilities, options.disks);
       if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
       const contents = buildMemberFiles(files, setup);
       if (contents.size > 0) layout.transcript.endAt('configuration files');

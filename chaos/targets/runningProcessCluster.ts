@@ -167,6 +167,10 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     return gate.intercept(handler);
   }
 
+  gateOf(name: string): FileGate | undefined {
+    return this.memberNamed(name).gate;
+  }
+
   async interceptMessages(handler: MessageHandler): Promise<() => void> {
     const { messageProxies } = this;
     // The members have elected a leader, so they have exchanged messages by now.
@@ -189,11 +193,12 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     this.transcript?.close();
     await this.bypassWatch?.close();
     await Promise.all(
-      this.placed.map(async ({ unit, disk, name }) => {
+      this.placed.map(async ({ unit, disk, gate, name }) => {
         await disk?.thaw();
         await unit.untilStarted();
         if (unit.state !== 'down') await unit.kill();
         this.limits.get(name)?.clear(undefined);
+        gate?.log?.clear();
         await disk?.remove();
       }),
     );

@@ -44,7 +44,7 @@ function scenarioCommand({ options }: CliInvocation, name: string, flags: readon
 function repeatAttempt(invocation: CliInvocation, attempt: Attempt): CliInvocation {
   const { scenario, point, memberCount } = attempt;
   const options = { '--members': String(memberCount), '--point': point };
-  return withOptions(scenarioCommand(invocation, scenario, ['--seed']), options);
+  return withOptions(scenarioCommand(invocation, scenario, ['--seed', '--disk']), options);
 }
 
 function narrowTo(

@@ -1,8 +1,9 @@
 /** The work that a member is doing when a fault hits it. Clients write throughout. */
 import type { RequestOutcome } from '../../../src/client';
 import { MIB } from '../../../src/basics/sizes';
+import { startStopped } from '../../faults/healing';
 import { inParallel } from '../../stage';
-import { unsupportedReason, type Capability } from '../../target';
+import { membersAndHelpers, unsupportedReason, type Capability } from '../../target';
 import type { Testbed } from '../search/testbed';
 
 export interface Activity {
@@ -13,11 +14,9 @@ export interface Activity {
   readonly isForFollowers?: true;
   /** Set if it takes a request that Kubernetes does not send. */
   readonly needsFullApi?: true;
-  /** Its share of the time, relative to the other activities. */
-  readonly weight: number;
   /**
-   * The duration of one attempt, if that is several seconds. Such an activity begins later in a
-   * sweep, and leaves out the points that plain writes reach too.
+   * The duration of one attempt, if that is several seconds. Such an activity gets fewer
+   * attempts, and leaves out the points that plain writes reach too.
    */
   readonly slowMs?: number;
   prepare?(testbed: Testbed, victim: number): Promise<void>;
@@ -88,42 +87,55 @@ export const activities = {
   writes: {
     description: 'writes',
     needs: [],
-    weight: 1,
     run: ({ stage }) => stage.sleep(WRITING_MS),
   },
   backup: {
     description: 'a snapshot save',
     needs: [],
     needsFullApi: true,
-    weight: 2.5,
     run: saveSnapshots,
   },
   defragmentation: {
     description: 'defragmentation',
     needs: ['defragment'],
     needsFullApi: true,
-    weight: 1,
     run: ({ ledger }, endpoint) => ledger.client.defragment({ endpoint, timeoutMs: TIMEOUT_MS }),
   },
   compaction: {
     description: 'compaction',
     needs: ['compaction'],
     needsFullApi: true,
-    weight: 0.7,
     run: compact,
   },
   recovery: {
     description: 'recovery from a kill',
     needs: [],
-    weight: 1,
     prepare: ({ stage }, victim) => stage.cluster.kill(stage.names[victim]!),
     run: bringBack,
+  },
+  shutdown: {
+    description: 'a graceful shutdown',
+    needs: ['stop'],
+    run: ({ stage }, victim) => stage.cluster.stop(stage.names[victim]!),
+  },
+  'first-start': {
+    description: 'the first start',
+    needs: ['firstStart'],
+    slowMs: 2_500,
+    prepare: (testbed) => testbed.wipe(),
+    run: async (testbed, victim) => {
+      const { cluster } = testbed.stage;
+      await startStopped(
+        cluster,
+        membersAndHelpers(cluster).map(({ name }) => name),
+      );
+      await testbed.untilWrites(victim, TIMEOUT_MS).catch(() => undefined);
+    },
   },
   'catch-up': {
     description: 'catching up from a snapshot',
     needs: ['leader'],
     isForFollowers: true,
-    weight: 1.5,
     slowMs: 2_500,
     prepare: leaveFollowerBehind,
     run: bringBack,
@@ -131,7 +143,6 @@ export const activities = {
   'large-writes': {
     description: 'large writes',
     needs: [],
-    weight: 1,
     slowMs: 8_000,
     run: async (testbed, victim) => {
       for (let i = 0; i < LARGE_WRITES; i += 1) {

@@ -1,5 +1,7 @@
 /** Carries out one attempt of the crash sweep: an activity, a fault during it, and the check. */
-import { crashMember, FileCallTrap, tracePoints } from '../../faults/fileCallTrap';
+import { drawLosses, everything } from '../../crashState';
+import type { BuiltState, DiskModel, Unsynced } from '../../crashState';
+import { crashMember, FileCallTrap, traceCalls, type CallTrace } from '../../faults/fileCallTrap';
 import type { FileCall } from '../../intercepted';
 import { Undecided, type ProvenFinding } from '../../stage';
 import type { Testbed } from '../search/testbed';
@@ -8,10 +10,8 @@ import type { Activity, ActivityName } from './activities';
 import { faultDescriptions, type CrashPlan, type PlannedFault } from './crashPlan';
 
 /** What an activity looks like without faults. */
-export interface Trace {
+export interface Trace extends CallTrace {
   readonly durationMs: number;
-  /** How often each crash point occurred; empty if file system calls cannot be intercepted. */
-  readonly points: ReadonlyMap<string, number>;
   /** The error, if the store rejected the activity's request. */
   readonly rejection: string | undefined;
 }
@@ -19,7 +19,22 @@ export interface Trace {
 export interface Visit {
   /** The faults that were injected, with their points; undefined if the first point was missed. */
   readonly injected: CrashPlan | undefined;
+  /** The state that the last power failure left, if an undo log built it. */
+  readonly state: BuiltState | undefined;
+  /** The points of the recovery from a single fault, if they were traced. */
+  readonly recovery: readonly string[];
   readonly defect: ProvenFinding | undefined;
+}
+
+interface VisitOptions {
+  readonly trace: Trace;
+  /** The model of the states that are drawn. */
+  readonly model: DiskModel;
+  readonly tracesRecovery: boolean;
+}
+
+interface InjectedFault extends PlannedFault {
+  readonly state: BuiltState | undefined;
 }
 
 const WRITERS = 4;
@@ -31,8 +46,8 @@ const delaysMs = [0, 5, 5, 10, 30];
 const LINGER_MS = 120;
 /** Time for a snapshot to arrive at a member that cannot respond, because a call is held. */
 const ARRIVAL_MS = 600;
-/** A second fault comes at one of the first so many calls of a recovery. */
-const RECOVERY_CALLS = 12;
+/** How long a member goes on while the syncs of a crash state are held. */
+const unsyncedDelaysMs = [100, 250, 500];
 const RECOVERY_MS = 200;
 
 async function pickVictim({ stage }: Testbed, activity: Activity): Promise<number> {
@@ -46,17 +61,17 @@ async function pickVictim({ stage }: Testbed, activity: Activity): Promise<numbe
 }
 
 /** Runs `work` while clients write. Returns the result of the check that follows it. */
-function underWrites(
+async function underWrites(
   testbed: Testbed,
   name: ActivityName,
   work: (victim: number, activity: Activity) => Promise<void>,
 ): Promise<ProvenFinding | undefined> {
-  const { stage, ledger, endpoints } = testbed;
+  const { stage, endpoints } = testbed;
   const activity: Activity = activities[name];
-  return testbed.checkAfter(async () => {
+  const defect = await testbed.checkAfter(async () => {
     const victim = await pickVictim(testbed, activity);
     const writers = Array.from({ length: WRITERS }, (_, i) => (victim + i) % endpoints.length);
-    const stopWriters = ledger.startClients(writers, 'write');
+    const stopWriters = testbed.startWriters(writers);
     try {
       await stage.sleep(20 + stage.random.integer(60));
       await activity.prepare?.(testbed, victim);
@@ -66,6 +81,11 @@ function underWrites(
       stopWriters();
     }
   });
+  if (name !== 'first-start') return defect;
+  if (defect === undefined) return void (await testbed.fill());
+  // A defect of the first start must not hide one of a cluster that has data.
+  const { finding } = defect;
+  return { ...defect, finding: { ...finding, signature: `${finding.signature}:${name}` } };
 }
 
 /** Runs an activity without faults, to find its points and its duration. */
@@ -74,7 +94,7 @@ export async function traceActivity(
   name: ActivityName,
 ): Promise<{ readonly trace: Trace | undefined; readonly defect: ProvenFinding | undefined }> {
   const { stage } = testbed;
-  let trace: Trace | undefined;
+  let trace = undefined as Trace | undefined;
   const defect = await underWrites(testbed, name, async (victim, activity) => {
     let [durationMs, rejection] = [0, undefined as string | undefined];
     const work = async (): Promise<void> => {
@@ -88,19 +108,20 @@ export async function traceActivity(
       }
       await stage.sleep(LINGER_MS);
     };
-    const points = stage.cluster.capabilities.has('fileCalls')
-      ? await tracePoints(stage.cluster, stage.names[victim]!, work)
-      : await work().then(() => new Map<string, number>());
-    trace = { durationMs, points, rejection };
+    const calls = await traceCalls(stage.cluster, stage.names[victim]!, work);
+    trace = { ...calls, durationMs, rejection };
   });
-  return { trace, defect };
+  if (name !== 'first-start' || !defect || !trace) return { trace, defect };
+  // The store may keep state outside its data directories, so that a wipe is no first start.
+  return { trace: { ...trace, rejection: defect.finding.observed }, defect: testbed.retire() };
 }
 
 /** Other work that goes on while a call is held. A member catches up twice, to race with itself. */
 async function workDuringHold(testbed: Testbed, victim: number, name: ActivityName): Promise<void> {
   const { stage } = testbed;
   const { cluster, random } = stage;
-  const canLag = cluster.capabilities.has('reset') && stage.names.length > 2;
+  const canLag =
+    cluster.capabilities.has('reset') && stage.names.length > 2 && name !== 'first-start';
   if (canLag && (name === 'catch-up' || random.chance(0.4))) {
     for (let left = name === 'catch-up' ? 1 : 2; left > 0; left -= 1) {
       await leaveFollowerBehind(testbed, victim);
@@ -132,19 +153,31 @@ interface Moment {
 async function injectInto(
   testbed: Testbed,
   victim: number,
-  { fault, activity }: { readonly fault: PlannedFault['fault']; readonly activity: ActivityName },
+  { fault, state, activity, model }: PlannedFault & { activity: ActivityName; model: DiskModel },
   { matches, afterMs }: Moment,
   work: () => Promise<unknown>,
-): Promise<PlannedFault | undefined> {
+): Promise<InjectedFault | undefined> {
   const { stage } = testbed;
   const { cluster, random } = stage;
   const name = stage.names[victim]!;
-  const delayMs = random.pick(delaysMs);
+  const at = matches ?? state;
+  // A store that ignores an error goes on acknowledging writes, which a power failure then loses.
+  const isError = fault === 'error';
+  const delayMs = isError ? LINGER_MS : random.pick(at && !matches ? unsyncedDelaysMs : delaysMs);
+  const losses = isError ? everything : (unsynced: Unsynced) => drawLosses(unsynced, random);
+  const losesPower = fault === 'power' || (isError && cluster.capabilities.has('power'));
+  const loss = losesPower ? (state ?? { model, losses }) : undefined;
   const onHit = ({ call, file }: FileCall): void =>
     stage.noteFault(
-      `${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`,
+      matches
+        ? `${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`
+        : `the disk of ${name} delays the syncs of a change for ${delayMs} ms`,
     );
-  const trap = matches && new FileCallTrap(cluster, name, { fault, matches, delayMs, onHit });
+  const injected = (built: BuiltState | undefined, point?: string): InjectedFault => {
+    if (built) stage.noteFault(`cut the power of ${name}; ${built.description}`);
+    return { fault, point, state: built };
+  };
+  const trap = at && new FileCallTrap(cluster, name, { fault, at, delayMs, loss, onHit });
   let endMs = Infinity;
   const working = work().finally(() => (endMs = performance.now() + LINGER_MS));
   working.catch(() => undefined);
@@ -152,18 +185,12 @@ async function injectInto(
     if (trap === undefined) {
       await stage.sleep(afterMs);
       await stage.becomesTrue(stage.healLimitMs, () => !testbed.isDown(victim) || endMs < Infinity);
-      await crashMember(cluster, name, fault === 'power' ? fault : 'kill');
-      return { fault };
+      return injected(await crashMember(cluster, name, loss));
     }
     await stage.becomesTrue(Infinity, () => trap.hit !== undefined || performance.now() > endMs);
     if (trap.hit === undefined) return undefined;
     if (fault === 'hold') await workDuringHold(testbed, victim, activity);
-    if (fault === 'error') {
-      // A store that ignores the error goes on acknowledging writes, which a crash then loses.
-      await stage.becomesTrue(LINGER_MS, () => testbed.isDown(victim));
-      await crashMember(cluster, name, cluster.capabilities.has('disk') ? 'power' : 'kill');
-    }
-    return { fault, point: trap.hit.point };
+    return injected(await trap.remove(), matches && trap.hit.point);
   } finally {
     await trap?.remove();
     if (fault === 'hold' && trap?.hit) stage.note('the call proceeds');
@@ -171,42 +198,56 @@ async function injectInto(
   }
 }
 
-/** Returns a test for the call at `point` that skips its first occurrences, or for any call. */
-function callAfter(skipped: number, point?: string): (call: FileCall) => boolean {
+/** Returns a test for the call at `point` that skips its first occurrences. */
+function callAfter(skipped: number, point: string | undefined): Moment['matches'] {
   let left = skipped;
-  return (call) => (point === undefined || call.point === point) && left-- === 0;
+  return point === undefined ? undefined : (call) => call.point === point && left-- === 0;
 }
 
-export async function visit(testbed: Testbed, plan: CrashPlan, trace: Trace): Promise<Visit> {
-  const { random, cluster } = testbed.stage;
+export async function visit(
+  testbed: Testbed,
+  plan: CrashPlan,
+  { trace, model, tracesRecovery }: VisitOptions,
+): Promise<Visit> {
+  const { random, cluster, names } = testbed.stage;
   const { activity: name, first, second } = plan;
-  let injected: CrashPlan | undefined;
+  const hits: (InjectedFault | undefined)[] = [];
+  const recovery = new Set<string>();
+  let stopTracing: (() => void) | undefined;
   const defect = await underWrites(testbed, name, async (victim, activity) => {
-    const { point } = first;
-    const skipped = random.integer(Math.ceil((trace.points.get(point ?? '') ?? 1) / 2));
+    const inject = (fault: PlannedFault, moment: Moment, work: () => Promise<unknown>) =>
+      injectInto(testbed, victim, { ...fault, activity: name, model }, moment, work);
+    const skipped = random.integer(Math.ceil((trace.points.get(first.point ?? '') ?? 1) / 2));
     const moment = {
-      matches: point === undefined ? undefined : callAfter(skipped, point),
+      matches: callAfter(skipped, first.point),
       afterMs: random.fraction() * trace.durationMs,
     };
-    const run = () => activity.run(testbed, victim);
-    const hit = await injectInto(testbed, victim, { ...first, activity: name }, moment, run);
-    injected = hit && { activity: name, first: hit };
-    if (injected === undefined) return;
+    hits.push(await inject(first, moment, () => activity.run(testbed, victim)));
+    if (hits[0] === undefined) return;
     if (first.fault === 'hold') {
       // Damage to the files shows only when the member reads them again.
       await bringBack(testbed, victim);
       if (testbed.stage.unexpectedExits.length > 0) return;
-      await crashMember(cluster, testbed.stage.names[victim]!, 'kill');
+      await crashMember(cluster, names[victim]!);
     }
-    if (second === undefined) return;
-    const nth = second.point === undefined ? random.integer(RECOVERY_CALLS) : 0;
-    const later = {
-      matches: cluster.capabilities.has('fileCalls') ? callAfter(nth, second.point) : undefined,
-      afterMs: random.fraction() * RECOVERY_MS,
-    };
-    const recover = () => bringBack(testbed, victim);
-    const again = await injectInto(testbed, victim, { ...second, activity: name }, later, recover);
-    injected = { ...injected, second: again };
-  });
-  return { injected, defect };
+    if (second !== undefined) {
+      const later = {
+        matches: callAfter(0, second.point),
+        afterMs: random.fraction() * RECOVERY_MS,
+      };
+      hits.push(await inject(second, later, () => bringBack(testbed, victim)));
+    } else if (tracesRecovery && cluster.capabilities.has('fileCalls')) {
+      stopTracing = cluster.interceptFileCalls!(names[victim]!, ({ point, proceed }) => {
+        recovery.add(point);
+        proceed();
+      });
+    }
+  }).finally(() => stopTracing?.());
+  const injected = hits[0] && { activity: name, first: hits[0], second: hits[1] };
+  return {
+    injected,
+    state: hits[1]?.state ?? hits[0]?.state,
+    recovery: defect ? [] : [...recovery],
+    defect,
+  };
 }

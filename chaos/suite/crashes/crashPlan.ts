@@ -3,7 +3,10 @@
  *
  * A name is `ACTIVITY:FAULT:POINT`, as in `writes:kill:sync:member/wal/N-N.wal:write`. Without the
  * point, the fault comes at a random moment. `+FAULT:POINT` adds a second fault during recovery.
+ * `@STATE` after a fault says what its power failure loses; without a point, it also chooses the
+ * moment.
  */
+import { nameOfState, stateNamed, type CrashState } from '../../crashState';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
 import { activities, type ActivityName } from './activities';
 
@@ -11,6 +14,8 @@ export interface PlannedFault {
   readonly fault: CallFault;
   /** The crash point; see `FileCall`. Undefined for a moment that is drawn from the seed. */
   readonly point?: string | undefined;
+  /** What the power failure loses. Undefined for a state that is drawn from the seed. */
+  readonly state?: CrashState | undefined;
 }
 
 export interface CrashPlan {
@@ -28,8 +33,9 @@ export const faultDescriptions: Readonly<Record<CallFault, string>> = {
 };
 
 export function nameOfPlan({ activity, first, second }: CrashPlan): string {
-  const steps = [first, ...(second ? [second] : [])].map(({ fault, point }) =>
-    point === undefined ? fault : `${fault}:${point}`,
+  const steps = [first, ...(second ? [second] : [])].map(
+    ({ fault, point, state }) =>
+      fault + (point ? `:${point}` : '') + (state ? `@${nameOfState(state)}` : ''),
   );
   return `${activity}:${steps.join('+')}`;
 }
@@ -38,10 +44,13 @@ export function nameOfPlan({ activity, first, second }: CrashPlan): string {
 export function planNamed(name: string): CrashPlan | undefined {
   const [, activity = '', rest = ''] = /^([\w-]+):(.*)$/.exec(name) ?? [];
   const steps = rest.split('+').map((step): PlannedFault | undefined => {
-    const [, fault = '', point] = /^(\w+)(?::([\w-]+:[\w./-]+:[\w-]+))?$/.exec(step) ?? [];
+    const [, fault = '', point, stateName] =
+      /^(\w+)(?::([\w-]+:[\w./-]+:[\w-]+))?(?:@(.+))?$/.exec(step) ?? [];
+    const state = stateNamed(stateName ?? '');
+    if (stateName && !(state && (fault === 'power' || fault === 'error'))) return undefined;
     const isCrash = fault === 'kill' || fault === 'power';
     const isValid = Object.hasOwn(callFaults, fault) && (isCrash || point !== undefined);
-    return isValid ? { fault: fault as CallFault, point } : undefined;
+    return isValid ? { fault: fault as CallFault, point, state } : undefined;
   });
   const [first, second] = steps;
   const isWellFormed = steps.length <= 2 && !steps.includes(undefined) && second?.fault !== 'hold';
@@ -50,7 +59,10 @@ export function planNamed(name: string): CrashPlan | undefined {
   return { activity: activity as ActivityName, first, second };
 }
 
-function describeFault({ fault, point }: PlannedFault): string {
+function describeFault({ fault, point, state }: PlannedFault): string {
+  const changes = state?.losses.map(({ label }) => label.replace(':', ' ')) ?? [];
+  if (point === undefined && changes.length > 0)
+    return `${faultDescriptions[fault]} with an unsynced change (${changes.join(', ')})`;
   if (point === undefined) return `${faultDescriptions[fault]} at a random moment`;
   const [call = '', file] = point.split(':');
   const target = call.endsWith('-header') ? `the header of ${file}` : file;

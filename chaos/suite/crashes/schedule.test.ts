@@ -1,7 +1,9 @@
+import { everything } from '../../crashState';
 import { Random } from '../../random';
 import type { ActivityName } from './activities';
 import { nameOfPlan, planNamed, type CrashPlan } from './crashPlan';
 import { Schedule } from './schedule';
+import { Shrinker } from './shrinker';
 
 const methods = ['kill', 'power', 'hold', 'error', 'random', 'twice'] as const;
 const WAL = 'sync:wal/N.wal:write';
@@ -11,34 +13,46 @@ const pointsByActivity: Partial<Record<ActivityName, readonly string[]>> = {
   'catch-up': [WAL, 'create:snap/N.db:none'],
 };
 
-beforeEach(() => jest.useFakeTimers());
-afterEach(() => jest.useRealTimers());
+const unsyncedByActivity: Partial<Record<ActivityName, Record<string, number>>> = {
+  writes: { 'append:small': 2, 'append:large': 99 },
+  'catch-up': { 'append:small': 3, 'create:new': 1, 'rename:db': 1 },
+};
+const recovery = Array.from({ length: 14 }, (_, i) => `sync:file${i}:none`);
 
-/** Runs a sweep in which every attempt takes a second, and `isReached` decides on each point. */
+/** Runs a sweep in which `isReached` decides on each point. */
 function sweep(attempts: number, isReached: (plan: CrashPlan) => boolean = () => true) {
   const names = [...Object.keys(pointsByActivity), 'backup'] as ActivityName[];
-  const schedule = new Schedule(names, methods, new Random('schedule'));
+  const schedule = new Schedule(
+    { activities: names, methods, model: 'journal' },
+    new Random('schedule'),
+  );
   const plans: CrashPlan[] = [];
   while (plans.length < attempts) {
     const activity = schedule.nextTrace();
     if (activity !== undefined) {
       const points = new Map(pointsByActivity[activity]?.map((point) => [point, 1]));
       const rejection = activity === 'backup' ? 'not implemented' : undefined;
-      schedule.addTrace(activity, { durationMs: 100, points, rejection });
+      const journal = new Map(Object.entries(unsyncedByActivity[activity] ?? {}));
+      const unsynced = { journal, posix: journal };
+      schedule.addTrace(activity, { durationMs: 100, points, unsynced, rejection });
       continue;
     }
     const { plan, done } = schedule.next();
     plans.push(plan);
-    jest.advanceTimersByTime(1_000);
-    done(isReached(plan));
+    done({ injected: isReached(plan) ? plan : undefined, recovery });
   }
   return { schedule, plans };
 }
 
-it('a long sweep visits every point with every fault, and tries two faults in a row', () => {
-  const { schedule, plans } = sweep(200);
+it('a long sweep visits every point with every fault, and every point of each recovery', () => {
+  const { schedule, plans } = sweep(600);
   // A slow activity leaves out the point that it shares with plain writes.
-  expect(schedule.coverage()).toEqual({ points: 5, visited: 20, missed: 0, untried: 0 });
+  expect(schedule.coverage()).toEqual({
+    points: 5,
+    visited: 20 + 3 * recovery.length,
+    missed: 0,
+    untried: 0,
+  });
   const names = plans.map(nameOfPlan);
   expect(names).toContain('defragmentation:error:rename:db:sync');
   expect(names).toContain('catch-up:kill');
@@ -48,14 +62,54 @@ it('a long sweep visits every point with every fault, and tries two faults in a 
 });
 
 it('a point that does not come is counted as missed, never as visited', () => {
-  const { schedule } = sweep(200, ({ first }) => first.point !== 'rename:db:sync');
-  expect(schedule.coverage()).toEqual({ points: 5, visited: 16, missed: 4, untried: 0 });
+  const { schedule } = sweep(600, ({ first }) => first.point !== 'rename:db:sync');
+  expect(schedule.coverage(methods.slice(0, 4))).toEqual({
+    points: 5,
+    visited: 16,
+    missed: 4,
+    untried: 0,
+  });
 });
 
 it('a short sweep says how much it has left', () => {
   const { visited, untried } = sweep(4).schedule.coverage();
   expect(visited).toBeGreaterThan(0);
   expect(untried).toBeGreaterThan(0);
+});
+
+it('power failures visit renames, new files, large writes and small ones, in that order', () => {
+  const { schedule, plans } = sweep(100);
+  const labels = plans.flatMap(({ first }) => first.state?.losses[0]!.label ?? []);
+  expect([...new Set(labels)]).toEqual(['rename:db', 'create:new', 'append:large', 'append:small']);
+  expect(schedule.describeRisks()).toContain('1 of 1 other unsynced changes');
+  expect(sweep(2).schedule.describeRisks().slice(0, 2)).toEqual([
+    '1 of 1 unsynced renames',
+    '0 of 1 unsynced new files',
+  ]);
+});
+
+it('a crash state shrinks to the one page that matters', () => {
+  const unsynced = new Map([
+    ['rename:db', 1],
+    ['append:log', 4],
+    ['write:db', 9],
+  ]);
+  const built = {
+    model: 'journal',
+    losses: everything(unsynced),
+    unsynced,
+    description: '',
+  } as const;
+  const shrinker = new Shrinker('lost', planNamed('writes:power')!, built);
+  let smallest = '';
+  for (let plan = shrinker.next(); plan; plan = shrinker.next()) {
+    const { losses } = plan.first.state!;
+    if (!losses.some(({ label, first, last }) => label === 'append:log' && first <= 2 && last >= 2))
+      continue;
+    shrinker.accept({ ...built, losses });
+    smallest = nameOfPlan(plan);
+  }
+  expect(smallest).toBe('writes:power@append:log=2-2');
 });
 
 it('the name of every plan leads back to it', () => {
@@ -70,4 +124,6 @@ it.each([
   'writes:hold',
   'writes:kill:sync',
   'toString:kill',
+  'writes:kill@none',
+  'writes:power@append:log=3-2',
 ])('the name "%s" is rejected', (name) => expect(planNamed(name)).toBeUndefined());

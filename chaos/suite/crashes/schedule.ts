@@ -3,13 +3,16 @@
  *
  * Each combination of an activity and a kind of fault gets a share of the attempts, so a short
  * sweep samples all of them. Within a combination, every point is visited before any is repeated.
+ * Power failures at unsynced changes take turns with all of that; see `Risks`.
  */
 import { sum } from '../../../src/basics/lists';
+import type { DiskModel } from '../../crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
 import type { Random } from '../../random';
 import { activities, type Activity, type ActivityName } from './activities';
-import type { Trace } from './crashAttempt';
-import type { CrashPlan } from './crashPlan';
+import type { Trace, Visit } from './crashAttempt';
+import type { CrashPlan, PlannedFault } from './crashPlan';
+import { riskKinds, Risks } from './risks';
 
 /** A fault at each point, or `random` for a crash at any moment, or `twice` for two in a row. */
 export type Method = CallFault | 'random' | 'twice';
@@ -34,6 +37,19 @@ const REPEAT_SHARE = 0.25;
 const ATTEMPT_MS = 700;
 /** A point that was not reached in this many attempts is given up. */
 const MISSES_MAX = 3;
+/** The time for unsynced changes, relative to that of all combinations. */
+const riskShares = { urgent: 1, later: 0.3, portability: 0.06 };
+/** What each combination of an activity is charged for a hang. */
+const HANG_MS = 10_000;
+
+export interface ScheduleOptions {
+  readonly activities: readonly ActivityName[];
+  readonly methods: readonly Method[];
+  /** The crash states that can fail the store. */
+  readonly model: DiskModel;
+  /** Shares of the time. Default 1, or 2 if an activity renames files that plain writes do not. */
+  readonly shares?: Partial<Record<ActivityName, number>>;
+}
 
 interface Progress {
   /** The points that were neither visited nor given up, in the order of their visits. */
@@ -45,20 +61,22 @@ interface Progress {
 interface Combination extends Progress {
   readonly activity: ActivityName;
   readonly method: Method;
+  readonly share: number;
+  /** For `twice`: each point of a recovery, and a first fault that has led to it. */
+  readonly firstFaults: Map<string, PlannedFault>;
   spentMs: number;
 }
 
 /** An attempt to make. `done` must be called after it. */
 export interface Turn {
   readonly plan: CrashPlan;
-  readonly trace: Trace;
-  readonly done: (isReached: boolean) => void;
+  readonly done: (visit: Pick<Visit, 'injected' | 'recovery'>) => void;
 }
 
 export interface Coverage {
   /** Distinct points, counted once for each activity in which they occur. */
   readonly points: number;
-  /** The following count combinations of a point and a fault. */
+  /** The following count combinations of a point and a fault, and pairs of faults. */
   readonly visited: number;
   readonly missed: number;
   readonly untried: number;
@@ -75,10 +93,9 @@ function slowMsOf(name: ActivityName): number | undefined {
   return activity.slowMs;
 }
 
-/** The time that a combination will have used after its next attempt, relative to its share. */
-function loadOf({ activity, method, spentMs }: Omit<Combination, keyof Progress>): number {
-  const nextMs = slowMsOf(activity) ?? ATTEMPT_MS;
-  return (spentMs + nextMs) / (activities[activity].weight * weights[method]);
+/** The usual time is charged, not the measured one, so that every machine tries the same things. */
+function costMsOf(activity: ActivityName): number {
+  return slowMsOf(activity) ?? ATTEMPT_MS;
 }
 
 export class Schedule {
@@ -88,92 +105,164 @@ export class Schedule {
   private readonly combinations: Combination[] = [];
   /** The activities that the sweep has not come to yet. */
   readonly untraced: ActivityName[];
+  /** The unsynced changes of the chosen model, and then those of `posix` for warnings. */
+  private readonly lanes: readonly { readonly risks: Risks; spentMs: number }[];
+  private combinationsMs = 0;
+  private readonly retryAtMs = new Map<ActivityName, number>();
 
   constructor(
-    private readonly names: readonly ActivityName[],
-    private readonly methods: readonly Method[],
+    private readonly options: ScheduleOptions,
     private readonly random: Random,
   ) {
-    this.untraced = [...names];
+    this.untraced = [...options.activities];
+    const models = [...new Set([options.model, 'posix'] as const)];
+    this.lanes = models.map((model) => ({ risks: new Risks(model, random), spentMs: 0 }));
   }
 
-  /** Returns the activity that must be traced now, if any. */
+  /** Returns the activity that must be traced now, if any. The traces decide what comes first. */
   nextTrace(): ActivityName | undefined {
-    const [activity] = this.untraced;
     // Another cluster may still be busy with the first trace.
-    if (this.combinations.length === 0) return this.untraced.shift() ?? this.names[0];
-    if (activity === undefined) return undefined;
-    const isDue = loadOf({ activity, method: 'kill', spentMs: 0 }) <= this.load(this.leastLoaded());
-    return isDue ? this.untraced.shift() : undefined;
+    if (this.combinations.length === 0) return this.untraced.shift() ?? this.options.activities[0];
+    return this.combinationsMs >= (this.retryAtMs.get(this.untraced[0]!) ?? 0)
+      ? this.untraced.shift()
+      : undefined;
   }
 
   /** Adds the combinations of an activity. Without a trace, the activity is traced again later. */
   addTrace(activity: ActivityName, trace: Trace | undefined): void {
     if (this.traces.has(activity)) return;
+    this.retryAtMs.set(activity, this.combinationsMs + FULL_SHARE_MS);
     if (trace === undefined) return void this.untraced.push(activity);
     if (trace.rejection !== undefined) return void this.rejected.set(activity, trace.rejection);
-    const common = slowMsOf(activity) === undefined ? undefined : this.traces.get('writes')?.points;
-    const points = new Map([...trace.points].filter(([point]) => !common?.has(point)));
+    const { methods, shares } = this.options;
+    const own = [...trace.points].filter(
+      ([point]) => !this.traces.get('writes')?.points.has(point),
+    );
+    const points = slowMsOf(activity) === undefined ? trace.points : new Map(own);
+    const renames = activity !== 'writes' && own.some(([point]) => point.startsWith('rename:'));
+    const share = shares?.[activity] ?? (renames ? 2 : 1);
     this.traces.set(activity, { ...trace, points });
-    for (const method of this.methods) {
+    if (methods.includes('power'))
+      for (const { risks } of this.lanes) risks.add(activity, trace.unsynced[risks.model]);
+    for (const method of methods) {
       const hasPoints = visitsPoints(method);
       if (hasPoints && points.size === 0) continue;
       const queue = hasPoints ? visitOrder([...points.keys()], this.random) : [];
       const state = { queue, visited: new Set<string>(), misses: new Map<string, number>() };
-      this.combinations.push({ activity, method, ...state, spentMs: 0 });
+      this.combinations.push({
+        activity,
+        method,
+        share,
+        firstFaults: new Map(),
+        ...state,
+        spentMs: 0,
+      });
     }
   }
 
   next(): Turn {
-    const chosen = this.leastLoaded();
-    const { activity, queue, visited, misses } = chosen;
-    const trace = this.traces.get(activity)!;
-    const unvisited = queue.shift();
-    const done = (isReached: boolean): void => {
-      // Charge the usual time, not the measured one, so that every machine tries the same things.
-      chosen.spentMs += slowMsOf(activity) ?? ATTEMPT_MS;
-      if (unvisited === undefined) return;
-      if (isReached) return void visited.add(unvisited);
-      misses.set(unvisited, (misses.get(unvisited) ?? 0) + 1);
-      if (misses.get(unvisited)! < MISSES_MAX) queue.push(unvisited);
+    const { urgent, later, portability } = riskShares;
+    const lane = this.lanes.find(({ risks, spentMs }, i) => {
+      const share = i > 0 ? portability : risks.isUrgent ? urgent : later;
+      return risks.all.length > 0 && spentMs + ATTEMPT_MS <= share * this.combinationsMs;
+    });
+    if (lane === undefined) return this.nextCombination();
+    const { risk, plan } = lane.risks.next();
+    lane.spentMs += costMsOf(plan.activity);
+    const done: Turn['done'] = (visit) => {
+      risk.isVisited ||= Boolean(visit.injected?.first.state?.losses.length);
+      if (lane === this.lanes[0]) this.addRecovery(visit);
     };
-    return { plan: this.planOf(chosen, trace, unvisited), trace, done };
+    return { plan, done };
   }
 
-  coverage(): Coverage {
+  /** Gives the other activities a lead over one that has made a member hang. */
+  postpone(activity: ActivityName): void {
+    for (const one of this.combinations) if (one.activity === activity) one.spentMs += HANG_MS;
+    for (const { risks } of this.lanes) risks.postpone(activity);
+  }
+
+  /** Counts the combinations of these methods, by default of all. */
+  coverage(methods = this.options.methods): Coverage {
     const pointsOf = (activity: ActivityName): number => this.traces.get(activity)!.points.size;
-    const swept = this.combinations.filter(({ method }) => visitsPoints(method));
+    const swept = this.combinations.filter(({ method }) => methods.includes(method));
     const visited = sum(swept.map((one) => one.visited.size));
     const missed = sum(
       swept.map((one) => [...one.misses.values()].filter((count) => count >= MISSES_MAX).length),
     );
-    const total = sum(swept.map(({ activity }) => pointsOf(activity)));
+    const total = sum(
+      swept.map((one) =>
+        visitsPoints(one.method) ? pointsOf(one.activity) : one.firstFaults.size,
+      ),
+    );
     const points = sum([...this.traces.keys()].map(pointsOf));
     return { points, visited, missed, untried: total - visited - missed };
   }
 
+  /** Says how many of each kind of unsynced change a power failure has undone. */
+  describeRisks(): readonly string[] {
+    return riskKinds.flatMap((kind, rank) => {
+      const risks = this.lanes[0]!.risks.all.filter((risk) => risk.rank === rank);
+      const visited = risks.filter(({ isVisited }) => isVisited);
+      return risks.length === 0 ? [] : `${visited.length} of ${risks.length} ${kind}`;
+    });
+  }
+
+  private nextCombination(): Turn {
+    const chosen = this.leastLoaded();
+    const { activity, method, queue, visited, misses } = chosen;
+    const unvisited = queue.shift();
+    const done: Turn['done'] = (visit) => {
+      chosen.spentMs += costMsOf(activity);
+      this.combinationsMs += costMsOf(activity);
+      this.addRecovery(visit);
+      if (unvisited === undefined) return;
+      if (method === 'twice' ? visit.injected?.second : visit.injected)
+        return void visited.add(unvisited);
+      misses.set(unvisited, (misses.get(unvisited) ?? 0) + 1);
+      if (misses.get(unvisited)! < MISSES_MAX) queue.push(unvisited);
+    };
+    return { plan: this.planOf(chosen, unvisited), done };
+  }
+
+  /** Queues the new points of a recovery. Those that no other recovery had come first. */
+  private addRecovery({ injected, recovery }: Parameters<Turn['done']>[0]): void {
+    const pairs = this.combinations.filter(({ method }) => method === 'twice');
+    const own = pairs.find(({ activity }) => activity === injected?.activity);
+    if (injected === undefined || own === undefined) return;
+    for (const point of this.random.shuffled(recovery.filter((one) => !own.firstFaults.has(one)))) {
+      if (pairs.some(({ firstFaults }) => firstFaults.has(point))) own.queue.push(point);
+      else own.queue.unshift(point);
+      own.firstFaults.set(point, injected.first);
+    }
+  }
+
+  /** The time that a combination will have used after its next attempt, relative to its share. */
   private load(combination: Combination): number {
     // Where there are no points, every crash at a random moment is new.
     const hasNoPoints = this.traces.get(combination.activity)!.points.size === 0;
-    const { queue, spentMs } = combination;
+    const { activity, method, share, queue, spentMs } = combination;
     const isFresh = queue.length > 0 || spentMs < FULL_SHARE_MS || hasNoPoints;
-    return loadOf(combination) / (isFresh ? 1 : REPEAT_SHARE);
+    return (
+      (spentMs + costMsOf(activity)) / (share * weights[method] * (isFresh ? 1 : REPEAT_SHARE))
+    );
   }
 
   private leastLoaded(): Combination {
     return this.combinations.reduce((best, one) => (this.load(one) < this.load(best) ? one : best));
   }
 
-  private planOf({ activity, method }: Combination, trace: Trace, point?: string): CrashPlan {
-    const { random, methods } = this;
-    const points = [...trace.points.keys()];
-    const anyPoint = (): string | undefined =>
-      points.length > 0 ? random.pick(points) : undefined;
-    const crash = () => (methods.includes('power') && random.chance(0.5) ? 'power' : 'kill');
+  private planOf({ activity, method, firstFaults }: Combination, point?: string): CrashPlan {
+    const { random, options } = this;
+    const { points } = this.traces.get(activity)!;
+    const anyOf = (all: ReadonlyMap<string, unknown>): string | undefined =>
+      all.size > 0 ? random.pick([...all.keys()]) : undefined;
     if (method === 'random') return { activity, first: { fault: 'kill' } };
     if (method !== 'twice')
-      return { activity, first: { fault: method, point: point ?? anyPoint() } };
+      return { activity, first: { fault: method, point: point ?? anyOf(points) } };
     // After a kill, recovery reads unsynced data, which a second fault can still take away.
-    return { activity, first: { fault: 'kill', point: anyPoint() }, second: { fault: crash() } };
+    const first = firstFaults.get(point ?? '') ?? { fault: 'kill', point: anyOf(points) };
+    const fault = options.methods.includes('power') && random.chance(0.5) ? 'power' : 'kill';
+    return { activity, first, second: { fault, point: point ?? anyOf(firstFaults) } };
   }
 }

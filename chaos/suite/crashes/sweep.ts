@@ -4,11 +4,11 @@
  * file system calls cannot be intercepted, it crashes members at random moments.
  */
 import { defineCheck, findingKinds } from '../../../models';
-import { skipped, type CheckResult } from '../../../reports';
+import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
 import { MIB } from '../../../src/basics/sizes';
 import { counted, listed } from '../../../src/basics/words';
-import { callFaults, type CallFault } from '../../faults/fileCallTrap';
+import { assertCanLosePower, callFaults, type CallFault } from '../../faults/fileCallTrap';
 import { noVerdict, pass, stopReasonOf, Unsupported } from '../../stage';
 import type { RunSettings, Stage, TestContext } from '../../stage';
 import { unsupportedReason } from '../../target';
@@ -19,10 +19,10 @@ import type { AttemptResult, SearchResult } from '../search/search';
 import type { Testbed } from '../search/testbed';
 import type { Situation } from '../situation';
 import { shortLog } from '../snapshots/leftBehind';
-import { activities, isPossible, type Activity, type ActivityName } from './activities';
-import { traceActivity, visit, type Trace } from './crashAttempt';
-import { describePlan, nameOfPlan, planNamed, type CrashPlan } from './crashPlan';
-import { Schedule, visitsPoints, type Coverage, type Method } from './schedule';
+import { activities, type Activity, type ActivityName } from './activities';
+import { planNamed, type CrashPlan } from './crashPlan';
+import type { Coverage, Schedule } from './schedule';
+import { Observations, Sweeper, type SweeperOptions } from './sweeper';
 
 const SCENARIO = 'crashes';
 /** No sweep passes with fewer crashes than this. */
@@ -42,20 +42,27 @@ const faultTitles: Readonly<Record<CallFault, string>> = {
   error: 'I/O errors at file system calls',
 };
 
+const methodNames = {
+  kill: 'kills',
+  power: 'power failures',
+  hold: 'holds',
+  error: 'I/O errors',
+  twice: 'second crashes during a recovery',
+};
+
 /** What a sweep tries, if the target supports it. */
-interface Scope {
-  readonly activities: readonly ActivityName[];
-  readonly methods: readonly Method[];
+interface Scope extends Omit<SweeperOptions, 'model' | 'only'> {
   /** The least number of crashes. A test with a time goes on until that is up. */
   readonly crashCount: number;
-  readonly cluster: Pick<TargetOptions, 'disks' | 'diskBytes' | 'partitions'>;
+  readonly cluster: Pick<TargetOptions, 'disks' | 'partitions'>;
 }
 
 const fullScope: Scope = {
   activities: Object.keys(activities) as ActivityName[],
   methods: ['kill', 'power', 'hold', 'error', 'random', 'twice'],
   crashCount: CRASHES_MIN,
-  cluster: { disks: 'own', diskBytes: 1_024 * MIB },
+  hasChurn: true,
+  cluster: { disks: 'logged' },
 };
 
 /** The activities and faults that take well under a second for each attempt. */
@@ -63,91 +70,60 @@ const shortScope: Scope = {
   activities: ['writes', 'backup', 'defragmentation'],
   methods: ['kill', 'random'],
   crashCount: 2 * CRASHES_MIN,
+  // Snapshot saves race with the writes, and a race takes many attempts.
+  shares: { backup: 2.5, defragmentation: 1 },
+  hasChurn: false,
   cluster: { partitions: false },
 };
 
 /** Some bugs need a single member, and others need peers, so a sweep uses one cluster of each. */
-function clustersOf({ cluster }: Scope, { memberCount }: RunSettings): readonly TargetOptions[] {
+function clustersOf(
+  { cluster }: Scope,
+  { memberCount, disk }: RunSettings,
+): readonly TargetOptions[] {
+  const loop = disk === 'loop' && ({ disks: 'own', diskBytes: 1_024 * MIB } as const);
   return [memberCount ?? 3, memberCount ?? 1].map((count) => {
     const electionMs = count === 1 ? 100 : 500;
     const own = { memberCount: count, electionMs, fileCalls: true, cheapStarts: true };
-    return { ...shortLog, ...cluster, ...own };
+    return { ...shortLog, ...cluster, ...loop, ...own };
   });
 }
 
-function scheduleFor(testbed: Testbed, scope: Scope): Schedule {
-  const { target, random } = testbed.stage;
-  const isAvailable = (method: Method): boolean =>
-    !visitsPoints(method) || unsupportedReason(callFaults[method], target) === undefined;
-  return new Schedule(
-    scope.activities.filter((name) => isPossible(testbed, activities[name])),
-    scope.methods.filter(isAvailable),
-    random.stream('schedule'),
-  );
-}
-
-async function attemptAt(testbed: Testbed, plan: CrashPlan, trace: Trace): Promise<AttemptResult> {
-  const { injected, defect } = await visit(testbed, plan, trace);
-  const hasDisk = testbed.stage.cluster.capabilities.has('disk');
-  // An I/O error is followed by a power failure, where that is possible.
-  const lostPower = [injected?.first, injected?.second].some(
-    (step) => step?.fault === 'power' || (step?.fault === 'error' && hasDisk),
-  );
-  const aftermath = lostPower && injected?.first.fault === 'error' ? ', then a power failure' : '';
-  const fault = injected && describePlan(injected) + aftermath;
-  return { point: nameOfPlan(injected ?? plan), fault, traits: [plan.activity], lostPower, defect };
-}
-
-async function nextAttempt(testbed: Testbed, schedule: Schedule): Promise<AttemptResult> {
-  const activity = schedule.nextTrace();
-  if (activity !== undefined) {
-    let trace: Trace | undefined;
-    try {
-      const traced = await traceActivity(testbed, activity);
-      trace = traced.trace;
-      return { point: `${activity}:kill`, fault: undefined, defect: traced.defect };
-    } finally {
-      schedule.addTrace(activity, trace);
-    }
-  }
-  const { plan, trace, done } = schedule.next();
-  const result = await attemptAt(testbed, plan, trace).catch((error: unknown) => {
-    done(false);
-    throw error;
-  });
-  done(result.fault !== undefined);
-  return result;
-}
-
-/** Returns the function that repeats the attempt that `--point` names. */
-function repeater(stage: Stage, plan: CrashPlan): (testbed: Testbed) => Promise<AttemptResult> {
+/** @throws Unsupported unless the cluster can make the attempt that `--point` names. */
+function requireFor(stage: Stage, plan: CrashPlan): void {
   const { needs, isForFollowers }: Activity = activities[plan.activity];
   stage.require(needs);
   if (isForFollowers && stage.names.length < 3) throw new Unsupported('this needs three members');
-  for (const { fault, point } of [plan.first, plan.second ?? plan.first])
+  for (const { fault, point, state } of [plan.first, plan.second ?? plan.first]) {
     stage.require(callFaults[fault].filter((need) => point !== undefined || need !== 'fileCalls'));
-  let trace: Trace | undefined;
-  return async (testbed) => {
-    if (trace !== undefined) return attemptAt(testbed, plan, trace);
-    const traced = await traceActivity(testbed, plan.activity);
-    trace = traced.trace;
-    return { point: nameOfPlan(plan), fault: undefined, defect: traced.defect };
-  };
+    if (fault === 'power' || state)
+      assertCanLosePower(stage.cluster, stage.names, state !== undefined);
+  }
 }
 
 interface SweepResult extends SearchResult {
-  /** The schedule for each number of members. */
-  readonly schedules: ReadonlyMap<number, Schedule>;
+  /** The schedule for each number of members, largest first. */
+  readonly schedules: readonly (readonly [number, Schedule])[];
+  readonly seen: Observations;
+  /** Why the sweep found no crash point, although calls were intercepted. */
+  readonly noPointReason: string | undefined;
 }
 
 async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<SweepResult> {
-  const schedules = new Map<number, Schedule>();
-  const scheduled = (testbed: Testbed): Promise<AttemptResult> => {
-    const size = testbed.endpoints.length;
-    if (!schedules.has(size)) schedules.set(size, scheduleFor(testbed, scope));
-    return nextAttempt(testbed, schedules.get(size)!);
-  };
   const plan = planNamed(context.point ?? '');
+  if (plan !== undefined) requireFor(stage, plan);
+  const options = {
+    ...scope,
+    only: plan,
+    model: context.disk === 'posix' ? 'posix' : 'journal',
+  } as const;
+  const seen = new Observations();
+  const sweepers = new Map<number, Sweeper>();
+  const attempt = (testbed: Testbed): Promise<AttemptResult> => {
+    const size = testbed.endpoints.length;
+    if (!sweepers.has(size)) sweepers.set(size, new Sweeper(testbed, options, seen));
+    return sweepers.get(size)!.attempt(testbed);
+  };
   const clusters = clustersOf(scope, context);
   const result = await search(stage, context, {
     scenario: SCENARIO,
@@ -155,9 +131,21 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
     faultName: 'crash point',
     clusters: plan === undefined ? clusters : clusters.slice(0, 1),
     faultCount: plan === undefined ? scope.crashCount : 1,
-    attempt: plan === undefined ? scheduled : repeater(stage, plan),
+    attempt,
   });
-  return { ...result, schedules };
+  const schedules = [...sweepers]
+    .map(([size, { schedule }]) => [size, schedule] as const)
+    .sort(([a], [b]) => b - a);
+  const hasNoPoint =
+    plan === undefined &&
+    result.faults > 0 &&
+    stage.target.capabilities.has('fileCalls') &&
+    schedules.every(([, schedule]) => schedule.coverage().points === 0);
+  const cause = seen.blindReason ?? 'no system call changed a file in the data directory';
+  const noPointReason = hasNoPoint
+    ? `no crash point was found, because ${cause}; only kills at random moments were tried`
+    : undefined;
+  return { ...result, schedules, seen, noPointReason };
 }
 
 function describeCoverage(memberCount: number, schedule: Schedule): readonly string[] {
@@ -173,14 +161,43 @@ function describeCoverage(memberCount: number, schedule: Schedule): readonly str
   const untraced = schedule.untraced.map((name) => activities[name].description);
   const rest = [...(untried > 0 ? [counted(untried, 'combination')] : []), ...untraced];
   const advice = rest.length === 0 ? '' : `. Use more --minutes for ${listed(rest)}.`;
-  return [coverage + advice, ...rejections];
+  const byMethod = Object.entries(methodNames).flatMap(([method, name]) => {
+    const part = schedule.coverage([method as keyof typeof methodNames]);
+    const total = part.visited + part.missed + part.untried;
+    return total === 0 ? [] : `${part.visited} of ${total} ${name}`;
+  });
+  const risks = schedule.describeRisks();
+  const undone = risks.length === 0 ? [] : [`${prefix}: power failures undid ${listed(risks)}`];
+  return [coverage + advice, `${prefix}: made ${listed(byMethod)}`, ...undone, ...rejections];
 }
 
-function unavailableFaults({ target }: Stage): readonly CheckResult[] {
+function describeObservations({
+  warnings,
+  signatures,
+  mappedFiles,
+  notes,
+}: Observations): string[] {
+  const portability = [...warnings].filter(([signature]) => !signatures.has(signature));
+  const mapped =
+    `crashes: writes through mmap to ${listed([...mappedFiles], 3)} cannot be seen, ` +
+    'so they always survive; --disk loop loses them too';
+  return [
+    ...portability.map(([, text]) => `Portability warning, for a state that POSIX allows: ${text}`),
+    ...(mappedFiles.size > 0 ? [mapped] : []),
+    ...notes,
+  ];
+}
+
+function unavailableFaults(
+  { target }: Stage,
+  { blindReason }: Observations,
+): readonly CheckResult[] {
   return (Object.keys(callFaults) as CallFault[]).flatMap((fault) => {
     const reason = unsupportedReason(callFaults[fault], target);
     const check = { id: `crash-points-${fault}`, title: faultTitles[fault] };
-    return reason === undefined ? [] : [skipped(check, reason)];
+    if (reason !== undefined) return skipped(check, reason);
+    const isBlind = fault === 'power' && blindReason && !target.capabilities.has('disk');
+    return isBlind ? inconclusive(check, {}, `${blindReason}; use --disk loop, as root`) : [];
   });
 }
 
@@ -195,8 +212,11 @@ export const crashes: Scenario = {
     tags: ['timed', 'kubernetes', 'anySize'],
     run: async (stage, context) => {
       const result = await sweep(stage, context, fullScope);
-      const schedules = [...result.schedules].sort(([a], [b]) => b - a);
-      stage.notes.push(...schedules.flatMap((entry) => describeCoverage(...entry)));
+      const { schedules, seen, noPointReason } = result;
+      stage.notes.push(
+        ...schedules.flatMap((entry) => describeCoverage(...entry)),
+        ...describeObservations(seen),
+      );
       const total = (field: keyof Coverage): number =>
         sum(schedules.map(([, schedule]) => schedule.coverage()[field]));
       const counts = {
@@ -206,7 +226,10 @@ export const crashes: Scenario = {
         'untried combinations': total('untried'),
       };
       const results = searchResults(survivesCrashes, result, total('points') > 0 ? counts : {});
-      return [...results, ...unavailableFaults(stage)];
+      const judged = results.map((one) =>
+        noPointReason && one.verdict === 'ok' ? asInconclusive(one, noPointReason) : one,
+      );
+      return [...judged, ...unavailableFaults(stage, seen)];
     },
   }),
   isPoint: (name) => planNamed(name) !== undefined,
@@ -224,9 +247,13 @@ export const shortCrashSweep: Situation = {
   seconds: 40,
   tags: ['kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
-    const { findings, faults, operations, errors } = await sweep(stage, context, shortScope);
+    const result = await sweep(stage, context, shortScope);
+    const { findings, faults, operations, errors, noPointReason } = result;
     const [first] = findings;
     if (first === undefined) {
+      // A store whose data is in a companion, such as a database, has no points on any run.
+      if (noPointReason && stage.cluster.companions) throw new Unsupported(noPointReason);
+      if (noPointReason) return noVerdict(noPointReason);
       if (faults >= CRASHES_MIN && !hasManyErrors({ errors, faults }))
         return pass({ crashes: faults, operations });
       const { signal } = stage.options;

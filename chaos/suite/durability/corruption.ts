@@ -129,7 +129,7 @@ async function checkOthers(
   const { stage, ledger, endpoints } = testbed;
   const name = stage.names[victim]!;
   const rounds = [...ledger.rounds.keys()];
-  await crashMember(stage.cluster, name, 'kill');
+  await crashMember(stage.cluster, name);
   const defect = await testbed.check(rounds, endpoints.toSpliced(victim, 1));
   if (defect !== undefined) return defect;
   if (!stage.cluster.capabilities.has('rejoin')) return testbed.retire();

@@ -7,14 +7,15 @@ import { OPERATIONS_MIN } from '../../options';
 import { Random } from '../../random';
 import type { RunSettings, Stage } from '../../stage';
 import { unsupportedReason } from '../../target';
+import { loopDiskSkipReason } from '../../targets/loopDisk';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { kubernetesWorkload, registerWorkload, txnWorkload, type Workload } from '../../workloads';
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
 import { underFaults } from '../underFaults';
 
 interface FaultRun extends Pick<LongTest, 'name' | 'promise'> {
-  readonly faults: (random: Random) => readonly Fault[];
-  readonly clusterOptions?: TargetOptions;
+  readonly faults: (random: Random, settings: RunSettings) => readonly Fault[];
+  readonly clusterOptions?: TargetOptions | ((settings: RunSettings) => TargetOptions);
   readonly workload?: () => Workload;
 }
 
@@ -24,8 +25,9 @@ function compacting(workload: Workload): Workload {
 }
 
 function faultTest(run: FaultRun): LongTest {
-  const { name, promise, workload: defaultWorkload = registerWorkload } = run;
-  const faultsOf = ({ seed }: RunSettings) => run.faults(new Random(`${seed}/${name}`));
+  const { name, promise, clusterOptions: own, workload: defaultWorkload = registerWorkload } = run;
+  const faultsOf = (settings: RunSettings) =>
+    run.faults(new Random(`${settings.seed}/${name}`), settings);
   return {
     name,
     promise,
@@ -36,7 +38,10 @@ function faultTest(run: FaultRun): LongTest {
       return reasons.includes(undefined) ? undefined : [...new Set(reasons)].join('; ');
     },
     // Start every member on the older version, since the test itself upgrades them.
-    clusterOptions: { ...run.clusterOptions, upgraded: 0 },
+    clusterOptions: (settings) => ({
+      ...(typeof own === 'function' ? own(settings) : own),
+      upgraded: 0,
+    }),
     seconds: 15,
     tags: ['timed', 'kubernetes', 'anySize'],
     run: (stage, context) => {
@@ -143,15 +148,21 @@ export const allFaultsScenario = faultScenario({
   faults: (random) => random.shuffled(allFaults()).slice(0, SINK_FAULT_KINDS),
 });
 
+/** Uses loop disks where they can be mounted, as a cross-check of the undo log of `crashes`. */
+function powerOptions(settings: RunSettings, lies: boolean): TargetOptions {
+  const isLoop = settings.disk ? settings.disk === 'loop' : loopDiskSkipReason() === undefined;
+  if (isLoop) return { disks: lies ? 'lying' : 'own' };
+  return { disks: lies ? 'logged-lying' : 'logged', fileCalls: true };
+}
+
 const powerRun: FaultRun = {
   name: 'power',
   promise: 'Acknowledged writes survive a power failure of one member or of all members at once',
-  clusterOptions: { disks: 'own' },
-  faults: () => [
-    faults.powerFailure('all'),
-    faults.powerFailure('leader'),
-    faults.powerFailure('minority'),
-  ],
+  clusterOptions: (settings) => powerOptions(settings, false),
+  faults: (_, settings) =>
+    (['all', 'leader', 'minority'] as const).map((aim) =>
+      faults.powerFailure(aim, settings.disk === 'posix' ? 'posix' : 'journal'),
+    ),
 };
 
 /** Duration of the run on disks that ignore syncs; one cluster-wide power loss is enough. */
@@ -161,7 +172,7 @@ const LYING_DISK_SECONDS = 8;
 const lyingDiskTest = faultTest({
   name: 'power-lying',
   promise: 'On disks that ignore every sync, the loss of acknowledged writes is detected',
-  clusterOptions: { disks: 'lying' },
+  clusterOptions: (settings) => powerOptions(settings, true),
   faults: () => [faults.powerFailure('all')],
 });
 

@@ -61,7 +61,7 @@ export class Network {
     const name = message[trigger.victim];
     stage.note(`a kill follows the ${describeMessage(message)}`);
     this.restart = this.restart.then(async () => {
-      await crashMember(stage.cluster, name, 'kill');
+      await crashMember(stage.cluster, name);
       await stage.cluster.start(name);
     });
     // An error is thrown by `settled`.

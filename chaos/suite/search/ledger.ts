@@ -64,6 +64,12 @@ export class Ledger {
     this.rounds.push([]);
   }
 
+  /** Makes the outcome of every earlier write unknown, because all members have been wiped. */
+  forget(): void {
+    for (const [i, round] of this.rounds.entries())
+      this.rounds[i] = round.map(({ key, valueBytes }) => ({ key, valueBytes }));
+  }
+
   async write(
     endpoint: number,
     { valueBytes = VALUE_BYTES, timeoutMs = TIMEOUT_MS } = {},

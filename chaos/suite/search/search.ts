@@ -33,6 +33,8 @@ export interface AttemptResult {
   readonly traits?: readonly string[];
   /** Whether unsynced data was discarded. A store may risk that, yet must survive a kill. */
   readonly lostPower?: boolean;
+  /** Whether the defect replaces the earlier example of its kind, because it takes less. */
+  readonly isSmaller?: boolean;
   readonly defect: ProvenFinding | undefined;
 }
 
@@ -183,7 +185,8 @@ class Search {
       if (result.fault !== undefined) for (const tally of [totals, share]) tally.faults += 1;
       share.hasHung ||= result.defect?.finding.kind === findingKinds.hang.kind;
       this.stage.progress(counted(totals.faults, 'fault'));
-      if (result.defect) return this.record(withOrigin(result, result.defect, current, options));
+      if (result.defect)
+        return this.record(withOrigin(result, result.defect, current, options), result.isSmaller);
     } while (!this.isOver(share) && !testbed.isWornOut);
   }
 
@@ -195,12 +198,16 @@ class Search {
     this.timeline.push({ ...record, phase: 'healed' });
   }
 
-  private record(found: ProvenFinding): void {
+  private record(found: ProvenFinding, isSmaller = false): void {
     const { signature, title, fault } = found.finding;
     const issues = candidateIssues(this.options.check.id, found.finding).map(({ id }) => id);
     const key = [signature, ...issues].join(' ');
     const earlier = this.findings.get(key);
-    if (earlier !== undefined) return void (earlier.count += 1);
+    if (earlier !== undefined)
+      return void this.findings.set(key, {
+        ...(isSmaller ? found : earlier),
+        count: earlier.count + 1,
+      });
     this.findings.set(key, { ...found, count: 1 });
     const cause = fault === undefined ? '' : `, after ${fault.name}`;
     this.stage.options.onNotice?.(`at ${this.elapsedSeconds.toFixed(0)} s: ${title}${cause}`);

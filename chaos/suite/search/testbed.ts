@@ -4,11 +4,13 @@ import { MIB } from '../../../src/basics/sizes';
 import type { Failure, Ok, RequestOutcome } from '../../../src/client';
 import { crashFinding, crashOf } from '../../checks/crash';
 import { membersInState } from '../../faults/fault';
+import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
 import type { UnexpectedExit } from '../../target';
 import { crashExcerpt } from '../../targets/exitReason';
 import { cutOff } from '../snapshots/leftBehind';
+import { Chain, type Read } from './churn';
 import { findDiscrepancy, staleRead, type MemberRead } from './discrepancy';
 import { Ledger } from './ledger';
 
@@ -35,6 +37,9 @@ class NoService extends Undecided {
 export class Testbed {
   private isRetired = false;
   private isCut = false;
+  private chains: Chain[] = [];
+  /** Undefined until `enableChurn` has tried it. */
+  private hasChurn: boolean | undefined;
 
   private constructor(
     readonly stage: Stage,
@@ -46,14 +51,61 @@ export class Testbed {
   /** @throws Undecided if the store does not accept the first writes. */
   static async open(stage: Stage, isForKubernetes: boolean): Promise<Testbed> {
     const testbed = new Testbed(stage, new Ledger(stage, isForKubernetes), isForKubernetes);
-    const { count, valueBytes } = initialData;
-    await inParallel(count, 20, async () => {
-      await stage.retried(() => testbed.ledger.write(0, { valueBytes }));
-    });
+    await testbed.fill();
     const wrongData = await testbed.compare([0], testbed.endpoints);
     if (wrongData !== undefined)
       throw new Undecided(`even without faults, ${wrongData.finding.observed}`);
     return testbed;
+  }
+
+  async fill(): Promise<void> {
+    const { count, valueBytes } = initialData;
+    await inParallel(count, 20, async () => {
+      await this.stage.retried(() => this.ledger.write(0, { valueBytes }));
+    });
+  }
+
+  /** Kills all members, and removes their data. */
+  async wipe(): Promise<void> {
+    await wipeAll(this.stage.cluster);
+    this.ledger.forget();
+    this.chains = [];
+  }
+
+  /** Makes one writer run a `Chain`, and returns true, if the store passes one without faults. */
+  async enableChurn(): Promise<boolean> {
+    if (this.hasChurn !== undefined) return this.hasChurn;
+    const chain = this.newChain(0);
+    // The first pass ends with a lease, and the second revokes it.
+    for (let pass = 0; pass < 2; pass += 1) {
+      for (const request of chain.requests())
+        if (!(await chain.send(0, request))) return (this.hasChurn = false);
+      const problem = await this.checkChains([chain], this.endpoints, FIRST_TIMEOUT_MS).catch(
+        () => true,
+      );
+      if (problem) return (this.hasChurn = false);
+    }
+    return (this.hasChurn = true);
+  }
+
+  /** Starts a writer for each entry of `endpoints`, and returns a function that stops them. */
+  startWriters(endpoints: readonly number[]): () => void {
+    const { ledger } = this;
+    if (!this.hasChurn) return ledger.startClients(endpoints, 'write');
+    const stopOthers = ledger.startClients(endpoints.slice(1), 'write');
+    const chain = this.newChain(ledger.rounds.length);
+    const endpoint = this.stage.random.pick(endpoints);
+    let isStopped = false;
+    const run = async (): Promise<void> => {
+      if (!isStopped && (await chain.send(endpoint))) return run();
+      ledger.writtenBytes += chain.writtenBytes;
+    };
+    this.chains.push(chain);
+    void run();
+    return () => {
+      isStopped = true;
+      stopOthers();
+    };
   }
 
   get endpoints(): readonly number[] {
@@ -120,6 +172,12 @@ export class Testbed {
         await inOrder(resumePaused, startStopped)(stage.cluster, names);
         for (const endpoint of endpoints) await this.untilWrites(endpoint);
         wrongData = await this.compare(rounds, endpoints);
+        const chainLoss = wrongData
+          ? undefined
+          : await this.checkChains(this.chains.slice(-2), endpoints);
+        // The ledger can say more exactly what kind of loss it is.
+        if (chainLoss)
+          wrongData = (await this.compare([...ledger.rounds.keys()], endpoints)) ?? chainLoss;
       }
     } catch (error) {
       if (!(error instanceof NoService)) throw error;
@@ -145,6 +203,26 @@ export class Testbed {
     if (second !== undefined) return second;
     const observed = `${first.finding.observed}; but a second read was correct`;
     return { ...first, finding: findingOf(findingKinds.impossible, { observed }) };
+  }
+
+  private newChain(number: number): Chain {
+    return new Chain(this.ledger.client, this.stage.random.stream(`chain ${number}`), number);
+  }
+
+  private async checkChains(
+    chains: readonly Chain[],
+    endpoints: readonly number[],
+    limitMs?: number,
+  ): Promise<ProvenFinding | undefined> {
+    const checks = endpoints.flatMap((endpoint) => {
+      const read: Read = async (request) => {
+        const send = (timeoutMs: number) =>
+          this.ledger.client.send(request, { endpoint, timeoutMs });
+        return (await this.served(endpoint, send, limitMs)).value;
+      };
+      return chains.map((chain) => chain.check(this.stage.names[endpoint]!, read));
+    });
+    return (await Promise.all(checks)).find((finding) => finding !== undefined);
   }
 
   private someRounds(): readonly number[] {

@@ -11,7 +11,7 @@ import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { readText } from '../../../src/runtime/textFile';
 import type { Capability, Cluster, StoreAccess } from '../../target';
 import type { CustomApi } from '../customStore';
-import type { DiskKind } from '../processAbilities';
+import { HAS_SET_UP, type DiskKind } from '../processAbilities';
 import { ProcessCluster, type ProcessClusterOptions } from '../processCluster';
 import type { Environment } from '../programEnvironment';
 import { layoutOf } from '../setupSchema';
@@ -173,6 +173,8 @@ function declaredCapabilities(
   const noPeerLinks = 'members of this store have no peer links';
   return {
     ...(binaryPathOf(document.command) === undefined ? { clock: SCRIPT_CLOCK_REASON } : {}),
+    ...(document.init && { firstStart: HAS_SET_UP }),
+    ...(without.includes('disk') && { power: 'the cluster file lists "disk" under "without"' }),
     rejoin: 'a cluster file cannot describe how a new member joins',
     ...(companions.length === 0 ? {} : { companion: undefined }),
     ...(hasLeader ? {} : { leader: 'this store has no leader', moveLeader: 'it has no leader' }),

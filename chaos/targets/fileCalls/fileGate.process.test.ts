@@ -107,6 +107,18 @@ describe('a member behind the gate', () => {
     expect(existsSync(join(data, 'stopped'))).toBe(true);
   });
 
+  if (process.arch === 'x64') {
+    it('gets EINTR from a blocked pipe, but never from a file', async () => {
+      const script = `$SIG{USR1} = sub { $signals++ }; $parent = $$;
+        $child = fork or do { kill "USR1", $parent while select(undef, undef, undef, 1e-4) + 1 };
+        open F, ">f"; syswrite(F, "a") or $errors++ while $signals < 500;
+        pipe R, W; 1 while syswrite W, "a" x 4096; kill 9, $child; print 0 + $errors, " errors"`;
+      await start(`exec perl -e '${script}'`);
+      await untilExited();
+      expect(readFileSync(join(root, 'log'), 'utf8')).toBe('0 errors');
+    });
+  } else it.todo('skipped: interrupted calls are restarted only on x86-64');
+
   it('leaves no zombie when it is killed at a held call', async () => {
     const calls: FileCall[] = [];
     gate.intercept((call) => void calls.push(call));

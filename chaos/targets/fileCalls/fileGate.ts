@@ -14,9 +14,12 @@ import type { Duplex } from 'node:stream';
 
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import type { FileCallHandler, FileCallKind } from '../../intercepted';
-import { TargetError } from '../../target';
+import { TargetError, type Capability } from '../../target';
+import type { DiskKind } from '../processAbilities';
 import { programEnvironment } from '../programEnvironment';
-import { filterArguments, isSupportedArchitecture } from './filter';
+import { filterArguments, isSupportedArchitecture, type SystemCallName } from './filter';
+import type { HeldCall } from './heldCall';
+import { UndoLog } from './undoLog';
 
 /** Keeps Perl from writing warnings about a missing locale into the member's log. */
 export const gateEnvironment = { PERL_BADLANG: '0' } as const;
@@ -50,34 +53,66 @@ export function fileGateSkipReason(): string | undefined {
 export function maskedName(file: string): string {
   const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
   const masked = file.replaceAll(uuid, 'N').replaceAll(/[\da-f]{8,}|\d+/gi, 'N');
-  return masked.replaceAll(/[^\w./-]/g, '_');
+  return masked.replace(/ \(deleted\)$/, '.deleted').replaceAll(/[^\w./-]/g, '_');
+}
+
+/** Returns a member's gate, if it gets one. It keeps a log where no loop disk can lose power. */
+export function gateFor(
+  dataDirectory: string,
+  capabilities: ReadonlySet<Capability>,
+  disks: DiskKind | undefined,
+): FileGate | undefined {
+  if (!capabilities.has('fileCalls')) return undefined;
+  if (!capabilities.has('power') || capabilities.has('disk')) return new FileGate(dataDirectory);
+  const ignoresSyncs = disks === 'lying' || disks === 'logged-lying';
+  return new FileGate(dataDirectory, new UndoLog(dataDirectory, { ignoresSyncs }));
+}
+
+/** Returns why the gate may miss writes and syncs after this call, if it may. */
+function blindReasonOf({ name, kind }: HeldCall): string | undefined {
+  if (kind === 'denied') return 'the kernel does not let other processes inspect the store';
+  if (kind !== 'async') return undefined;
+  return `the store uses ${name === 'io_submit' ? name : 'io_uring'}, whose calls cannot be seen`;
 }
 
 export class FileGate {
+  /** Why some of the member's calls cannot be seen, if so. */
+  blindReason: string | undefined;
   private handler: FileCallHandler | undefined;
   private socket: Duplex | undefined;
   /** For each call that waits, the function that lets it proceed. */
   private readonly waiting = new Set<() => void>();
 
   /** The parent of `dataDirectory` must exist when the member starts. */
-  constructor(private readonly dataDirectory: string) {}
+  constructor(
+    private readonly dataDirectory: string,
+    readonly log?: UndoLog,
+  ) {}
 
   /** Returns the words that precede a member's command line. */
   prefix(): readonly string[] {
     const { dataDirectory } = this;
     const realPath = join(realpathSync(dirname(dataDirectory)), basename(dataDirectory));
-    const isWatched = String(Number(this.handler !== undefined));
-    return ['perl', ...scriptArguments(), isWatched, dataDirectory, realPath];
+    const isWatched = String(Number((this.handler ?? this.log) !== undefined));
+    return ['perl', ...scriptArguments(), isWatched, realPath];
   }
 
   /** Connects to a gate that was just started with `socket` as its descriptor 3. */
   attach(socket: Duplex): void {
     this.socket = socket;
+    this.log?.onStart();
     // The socket breaks whenever the member is killed.
     socket.on('error', () => undefined);
     createInterface({ input: socket })
       .on('error', () => undefined)
       .on('line', (line) => this.receive(socket, line));
+  }
+
+  /** Must be called once all of the member's processes have exited. */
+  detach(): void {
+    this.socket = undefined;
+    this.waiting.clear();
+    this.log?.onExit();
   }
 
   /** Passes each call to `handler`, until the returned function is called. */
@@ -88,26 +123,41 @@ export class FileGate {
     return () => {
       if (this.handler !== handler) return;
       this.handler = undefined;
-      this.socket?.write('watch 0\n');
+      if (this.log === undefined) this.socket?.write('watch 0\n');
       for (const proceed of this.waiting) proceed();
     };
   }
 
   private receive(socket: Duplex, line: string): void {
-    const [id, name, previous, hex] = line.split(' ');
+    const [id, name, kind = '', previous, thread, args = '', hex] = line.split(' ');
+    const paths = hex?.split(',').map((path) => Buffer.from(path, 'hex')) ?? [];
+    const file = paths.findLast(({ length }) => length > 0)?.toString();
     // A gate that was killed may have sent half a line.
-    if (hex === undefined) return;
+    if (file === undefined || socket !== this.socket) return;
+    const call: HeldCall = {
+      name: name as SystemCallName,
+      kind,
+      file: maskedName(file),
+      thread: Number(thread),
+      args: args.split(',').map(Number),
+      paths: paths.map((path) => path.toString('latin1')),
+    };
     const respond = (errno: number): void => {
-      if (this.waiting.delete(proceed)) socket.write(`${id} ${errno}\n`);
+      if (!this.waiting.delete(proceed)) return;
+      this.log?.record(call, errno !== 0);
+      socket.write(`${id} ${errno}\n`);
     };
     const proceed = (): void => respond(0);
     this.waiting.add(proceed);
-    if (this.handler === undefined) return proceed();
-    const file = Buffer.from(hex, 'hex').toString();
+    const blindReason = blindReasonOf(call);
+    this.blindReason ??= blindReason;
+    if (blindReason) this.log?.giveUp(blindReason);
+    if (this.handler === undefined || blindReason || kind === 'map') return proceed();
     this.handler({
-      call: name!.replace('-header', '') as FileCallKind,
+      call: kind.replace('-header', '') as FileCallKind,
       file,
-      point: `${name}:${maskedName(file)}:${previous}`,
+      point: `${kind}:${call.file}:${previous}`,
+      prevents: (state) => this.log?.prevents(call, state) ?? false,
       proceed,
       fail: (error) => respond(constants.errno[error]),
     });

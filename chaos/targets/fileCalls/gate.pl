@@ -1,37 +1,62 @@
-# gate.pl FILTER OWN_CALLS GATED_CALLS [IS_WATCHED DIRECTORY REAL_DIRECTORY PROGRAM ARGUMENT...]
+# gate.pl FILTER OWN_CALLS GATED_CALLS [IS_WATCHED DIRECTORY PROGRAM ARGUMENT...]
 #
 # Runs an unmodified program under a seccomp filter (see filter.ts), and lets the runner decide on
-# each call that changes a file in DIRECTORY. Only the calling thread waits for the decision.
+# each call that changes or syncs a file in DIRECTORY, a real path. Only the calling thread waits.
 # Without a program, it only tests that the filter can be installed. It needs no Perl module.
 #
-# The runner is at the other end of the socket on descriptor 3. It receives "ID CALL PREVIOUS FILE",
-# with the file name in hex, and sends "ID ERRNO", where 0 lets the call proceed. "watch 0" and
-# "watch 1" turn the reports off and on. When the socket closes, the program is killed.
+# The runner is at the other end of the socket on descriptor 3. It receives "ID CALL KIND PREVIOUS
+# THREAD ARGUMENTS FILES", with the file names in hex, and sends "ID ERRNO", where 0 lets the call
+# proceed. "watch 0" and "watch 1" turn the reports off and on. When the socket closes, the program
+# is killed.
 use strict;
 
-my ($filterHex, $ownCalls, $gatedCalls, $isWatched, $directory, $realDirectory, @program) = @ARGV;
-my ($PRCTL, $SECCOMP, $IOCTL) = map { 0 + $_ } split /,/, $ownCalls;
+my ($filterHex, $ownCalls, $gatedCalls, $isWatched, $directory, @program) = @ARGV;
+my ($PRCTL, $SECCOMP, $IOCTL, $SENDMSG, $RECVMSG, $WAIT4, $SIGPROCMASK, $SIGNALFD, $PTRACE) =
+  map { 0 + $_ } split /,/, $ownCalls;
 my %calls = map { my ($number, @rest) = split /:/; ($number, \@rest) } split /,/, $gatedCalls;
 my ($SET_DEATH_SIGNAL, $SET_SUBREAPER, $SET_NO_NEW_PRIVILEGES) = (1, 36, 38);
 my ($SET_FILTER, $NEW_LISTENER, $WAIT_KILLABLE) = (1, 8, 32);
-my ($RECEIVE, $SEND, $SET_FLAGS) = (0xc0502100, 0xc0182101, 0x40082104);
-my ($SIGKILL, $WNOHANG, $AT_FDCWD, $NO_SIGPIPE) = (9, 1, -100, 0x4000);
+my ($RECEIVE, $SEND, $IS_VALID, $SET_FLAGS) = (0xc0502100, 0xc0182101, 0x80082102, 0x40082104);
+my ($SIGKILL, $SIGCHLD, $WAIT_ANY_THREAD, $AT_FDCWD) = (9, 17, 0x40000001, -100);
+my $NO_SIGPIPE = 0x4000;
+my ($O_CREAT, $O_TRUNC, $O_PATH, $PROT_WRITE, $SA_RESTART) = (0x40, 0x200, 0x200000, 2, 0x10000000);
+my ($EPERM, $EINTR, $EACCES, $ENOSYS, $ERESTARTSYS, $ERESTARTNOINTR) = (1, 4, 13, 38, 512, 513);
+my ($POKE, $CONTINUE, $GET_REGISTERS, $DETACH, $SEIZE, $LISTEN) = (6, 7, 12, 17, 0x4206, 0x4208);
+my ($FOLLOW_FORK_CLONE_EXEC, $EXEC_EVENT, $STOP_EVENT, $SIGTRAP, $RAX) = (0x1a, 4, 128, 5, 10);
 # Databases keep their header in the first pages, and a write there usually commits.
 my $HEADER_BYTES = 8192;
 
-my $filter = pack 'H*', $filterHex;
-my $filterProgram = pack 'S x6 P', length($filter) / 8, $filter;
-syscall($PRCTL, $SET_NO_NEW_PRIVILEGES, 1, 0, 0, 0) == 0 or die "prctl: $!\n";
-# From Linux 5.19 on, a signal need not interrupt a call that is held.
-my $listener = syscall($SECCOMP, $SET_FILTER, $NEW_LISTENER | $WAIT_KILLABLE, $filterProgram);
-$listener = syscall($SECCOMP, $SET_FILTER, $NEW_LISTENER, $filterProgram) if $listener < 0;
-$listener >= 0 or die "seccomp: $!\n";
-exit 0 unless @program;
-# From Linux 6.6 on, this makes the hand-over between the two processes cheaper.
-syscall($IOCTL, $listener, $SET_FLAGS, 1);
+# Puts this process under the filter, and returns the descriptor that reports its calls.
+sub installFilter {
+  my $filter = pack 'H*', $filterHex;
+  my $filterProgram = pack 'S x6 P', length($filter) / 8, $filter;
+  syscall($PRCTL, $SET_NO_NEW_PRIVILEGES, 1, 0, 0, 0) == 0 or die "prctl: $!\n";
+  # From Linux 5.19 on, a signal need not interrupt a call that the gate has received.
+  my $listener = syscall($SECCOMP, $SET_FILTER, $NEW_LISTENER | $WAIT_KILLABLE, $filterProgram);
+  $listener = syscall($SECCOMP, $SET_FILTER, $NEW_LISTENER, $filterProgram) if $listener < 0;
+  $listener >= 0 or die "seccomp: $!\n";
+  return $listener;
+}
 
-# The filter applies to this process too, so it must use send() instead of write().
+# Sends or receives a descriptor over a Unix socket (SCM_RIGHTS).
+sub transfer {
+  my ($call, $socket, $descriptor) = @_;
+  my ($byte, $control) = (pack('x'), pack('Q l l l x4', 20, 1, 1, $descriptor));
+  my $vector = pack 'P Q', $byte, 1;
+  my $message = pack 'x16 P Q P Q x8', $vector, 1, $control, length $control;
+  syscall($call, fileno $socket, $message, 0) == 1 or die "the filter was not installed\n";
+  return unpack 'x16 l', $control;
+}
+
+unless (@program) {
+  # With the listener closed, a gated call fails instead of waiting for ever.
+  open(my $listener, '<&=', installFilter());
+  close $listener;
+  exit 0;
+}
+
 open(my $runner, '+<&=', 3) or die "descriptor 3: $!\n";
+socketpair(my $gateEnd, my $childEnd, 1, 1, 0) or die "socketpair: $!\n";
 setpgrp(0, 0);
 # A wrapper script may exit before the store. The store then becomes a child of this process.
 syscall($PRCTL, $SET_SUBREAPER, 1, 0, 0, 0);
@@ -39,23 +64,60 @@ my $child = fork // die "fork: $!\n";
 if ($child == 0) {
   close $runner;
   syscall($PRCTL, $SET_DEATH_SIGNAL, $SIGKILL, 0, 0, 0);
+  transfer($SENDMSG, $childEnd, installFilter());
   exec { $program[0] } @program or die "cannot run $program[0]: $!\n";
 }
 # The gate must outlast a graceful shutdown of the store.
 $SIG{$_} = 'IGNORE' for qw(TERM INT QUIT HUP USR1 USR2);
-my $hasChildExited = 1;
-$SIG{CHLD} = sub { $hasChildExited = 1 };
+close $childEnd;
+my $listener = transfer($RECVMSG, $gateEnd, -1);
+# From Linux 6.6 on, this makes the hand-over between the two processes cheaper.
+syscall($IOCTL, $listener, $SET_FLAGS, 1);
+my $signalMask = pack 'Q', 1 << $SIGCHLD - 1;
+syscall($SIGPROCMASK, 0, $signalMask, 0, 8);
+open(my $children, '<&=', syscall($SIGNALFD, -1, $signalMask, 8, 0)) or die "signalfd: $!\n";
 
 # Once no descendant is left, exits in the same way as the program did.
 my $status = 0;
 sub reap {
-  $hasChildExited = 0;
-  my $pid;
-  while (($pid = waitpid(-1, $WNOHANG)) > 0) { $status = $? if $pid == $child }
+  my ($pid, $bytes) = (0, pack 'l', 0);
+  while (($pid = syscall($WAIT4, -1, $bytes, $WAIT_ANY_THREAD, 0)) > 0) {
+    my $news = unpack 'l', $bytes;
+    if (($news & 255) == 127) { resume($pid, $news >> 8 & 255, $news >> 16) }
+    elsif ($pid == $child) { $status = $news }
+  }
   return if $pid == 0;
   $SIG{$_} = 'DEFAULT' for keys %SIG;
   kill $status & 127, $$ if $status & 127;
   exit $status >> 8;
+}
+
+# A signal whose handler lacks SA_RESTART makes a call fail with EINTR while it waits for the gate,
+# which never happens on a disk. A process with such a handler is traced, to restart those calls.
+sub traceIfInterruptible {
+  my ($thread, $action) = @_;
+  my ($handler, $flags) = unpack 'Q2', bytesAt($thread, $action, 16);
+  return if $handler <= 1 || $flags & $SA_RESTART;
+  opendir(my $threads, "/proc/$thread/task") or return;
+  syscall($PTRACE, $SEIZE, 0 + $_, 0, $FOLLOW_FORK_CLONE_EXEC) for grep /\d/, readdir $threads;
+}
+
+# Lets a traced thread go on as it would without the gate.
+sub resume {
+  my ($thread, $signal, $event) = @_;
+  return syscall($PTRACE, $DETACH, $thread, 0, 0) if $event == $EXEC_EVENT;
+  return syscall($PTRACE, $LISTEN, $thread, 0, 0) if $event == $STOP_EVENT && $signal != $SIGTRAP;
+  return syscall($PTRACE, $CONTINUE, $thread, 0, 0) if $event;
+  my $registers = "\0" x 216;
+  syscall($PTRACE, $GET_REGISTERS, $thread, 0, $registers);
+  my ($result, $number, @arguments) = (unpack 'q*', $registers)[$RAX, 15, 14, 13, 12, 7, 9, 8];
+  if ($result == -$ERESTARTSYS && $calls{$number}) {
+    my (undef, $path) = decode($thread, $number, \@arguments);
+    # A call on a pipe or a socket can block, so the program expects it to be interrupted.
+    my $canBlock = $path =~ /^(pipe|socket):/ || -p $path;
+    syscall($PTRACE, $POKE, $thread, 8 * $RAX, -$ERESTARTNOINTR) unless $canBlock;
+  }
+  syscall($PTRACE, $CONTINUE, $thread, 0, $signal);
 }
 
 sub respond {
@@ -64,73 +126,107 @@ sub respond {
   syscall($IOCTL, $listener, $SEND, $response);
 }
 
-sub stringAt {
-  my ($thread, $address) = @_;
-  open(my $memory, '<', "/proc/$thread/mem") or return '';
-  sysseek($memory, $address, 0);
-  sysread($memory, my $bytes, 4096);
-  return unpack 'Z*', $bytes // '';
+# Set if the kernel does not let the gate inspect the thread of the current call.
+my $isDenied;
+sub unreadable {
+  $isDenied ||= $! == $EACCES || $! == $EPERM;
+  return '';
 }
 
-# Returns the name of a call, and the absolute paths that it refers to.
+sub bytesAt {
+  my ($thread, $address, $length) = @_;
+  open(my $memory, '<', "/proc/$thread/mem") or return unreadable();
+  sysseek($memory, $address, 0);
+  sysread($memory, my $bytes, $length);
+  return $bytes // '';
+}
+
+sub realPath {
+  sysopen(my $handle, $_[0], $O_PATH) or return '';
+  return readlink '/proc/self/fd/' . fileno $handle;
+}
+
+# Returns the kind of a call, and the real paths that it refers to. Replaces a pointer to the flags
+# of open() by those flags.
 sub decode {
-  my ($thread, $number, @arguments) = @_;
-  my ($name, $layout) = @{ $calls{$number} };
+  my ($thread, $number, $arguments) = @_;
+  my (undef, $kind, $layout) = @{ $calls{$number} };
+  return ($kind, $directory) unless $layout;
   my ($base, @paths) = ('cwd');
-  for my $meaning (split //, $layout) {
-    my $argument = shift @arguments;
-    my $descriptor = unpack 'l', pack 'L', $argument & 0xffffffff;
-    if ($meaning eq 'f') { push @paths, readlink("/proc/$thread/fd/$descriptor") // '' }
+  while ($layout =~ /([fdopPch])/g) {
+    my ($meaning, $i) = ($1, pos($layout) - 1);
+    my $argument = $arguments->[$i];
+    my $descriptor = unpack 'l', pack 'l', $argument;
+    if ($meaning eq 'f') { push @paths, readlink("/proc/$thread/fd/$descriptor") // unreadable() }
     elsif ($meaning eq 'd') { $base = $descriptor == $AT_FDCWD ? 'cwd' : "fd/$descriptor" }
-    elsif ($meaning eq 'o') { $name .= '-header' if $argument < $HEADER_BYTES }
-    elsif ($meaning eq 'p') {
-      my $path = stringAt($thread, $argument);
-      push @paths, $path =~ m{^/} ? $path : readlink("/proc/$thread/$base") . "/$path";
+    elsif ($meaning eq 'o') { $kind .= '-header' if $argument >= 0 && $argument < $HEADER_BYTES }
+    elsif (lc $meaning eq 'p') {
+      my $path = unpack 'Z*', bytesAt($thread, $argument, 4096);
+      $path = "/proc/$thread/$base/$path" if $path !~ m{^/};
+      $path =~ s{^/proc/(thread-)?self/|^/dev/(?=fd/)}{/proc/$thread/};
+      my ($parent, $name) = $path =~ m{^(.*/)([^/]+)/*\z}s;
+      my $whole = ($meaning eq 'P' || $name =~ /^\.\.?\z/) && realPath($path);
+      # Without its directory, the call will fail.
+      $parent = $whole || realPath($parent) or return $kind;
+      push @paths, $whole || "$parent/$name";
+    } else {
+      $arguments->[$i] = $argument = unpack 'Q', bytesAt($thread, $argument, 8) if $meaning eq 'h';
+      return $kind unless $argument & ($O_CREAT | $O_TRUNC);
+      $kind = 'truncate' unless $argument & $O_CREAT;
     }
   }
-  return ($name, @paths);
+  return ($kind, @paths);
 }
 
-# Returns a path relative to the data directory, or nothing if it lies outside or is gone.
+# Returns a path relative to the data directory, or an empty one if it lies outside.
 sub relative {
   my ($path) = @_;
-  return if $path =~ / \(deleted\)$/;
-  my @names;
-  $_ eq '..' ? pop @names : push @names, $_ for grep { $_ ne '' && $_ ne '.' } split m{/}, $path;
-  $path = join '/', '', @names, '';
-  my ($root) = grep { index($path, "$_/") == 0 } $directory, $realDirectory or return;
-  return substr($path, 1 + length $root, -1) || '.';
+  return '.' if $path eq $directory;
+  return index($path, "$directory/") == 0 ? substr($path, 1 + length $directory) : '';
 }
 
 my %previousCall;
 sub receiveCall {
   my $notification = "\0" x 80;
-  syscall($IOCTL, $listener, $RECEIVE, $notification) == 0 or return;
-  my ($id, $thread, $number, @arguments) = unpack 'Q L x4 l x12 Q6', $notification;
-  my ($name, @paths) = decode($thread, $number, @arguments);
-  my @files = map { relative($_) } @paths or return respond($id, 0);
+  # The listener stays readable while the last process exits.
+  syscall($IOCTL, $listener, $RECEIVE, $notification) == 0
+    or return select undef, undef, undef, 1e-4;
+  my ($id, $thread, $number, @arguments) = unpack 'Q L x4 l x12 q6', $notification;
+  my $name = $calls{$number}[0];
+  $isDenied = 0;
+  my ($kind, @paths) = decode($thread, $number, \@arguments);
+  traceIfInterruptible($thread, $arguments[1]) if $kind eq 'signal';
+  return respond($id, 0) if $kind eq 'signal' || $kind eq 'map' && !($arguments[2] & $PROT_WRITE);
+  # Node sets up a ring whether or not it uses it for files, and works without one.
+  return respond($id, $ENOSYS)
+    if $name eq 'io_uring_setup' && readlink("/proc/$thread/exe") =~ m{/node(js)?$};
+  # A process that is being killed cannot be inspected either, but its call is no longer valid.
+  ($kind, @paths) = ('denied', $directory)
+    if $isDenied && syscall($IOCTL, $listener, $IS_VALID, $notification) == 0;
+  my @all = map { relative($_) } @paths;
+  my @files = grep { length } @all or return respond($id, 0);
   my $previous = $previousCall{ $files[0] } // 'none';
-  delete $previousCall{ $files[0] } if $name eq 'rename' || $name eq 'delete';
-  $previousCall{ $files[-1] } = $name if $name ne 'delete';
-  return respond($id, 0) unless $isWatched;
-  send($runner, "$id $name $previous " . unpack('H*', $files[-1]) . "\n", $NO_SIGPIPE);
+  delete $previousCall{ $files[0] } if $kind eq 'rename' || $kind eq 'delete';
+  $previousCall{ $files[-1] } = $kind if $kind !~ /delete|map|async|denied/;
+  return respond($id, 0) unless $isWatched || $kind =~ /async|denied/;
+  my @lists = (join(',', @arguments), join(',', map { unpack 'H*', $_ } @all));
+  send($runner, "$id $name $kind $previous $thread @lists\n", $NO_SIGPIPE);
 }
 
 my $input = '';
 sub receiveDecisions {
   my $count = sysread($runner, $input, 4096, length $input);
-  return if !defined $count && $! == 4;    # EINTR
+  return if !defined $count && $! == $EINTR;
   kill $SIGKILL, -$$ unless $count;
   while ($input =~ s/^(\w+) (\d+)\n//) { $1 eq 'watch' ? ($isWatched = $2) : respond($1, $2) }
 }
 
 my $sources = '';
-vec($sources, $_, 1) = 1 for $listener, fileno $runner;
+vec($sources, $_, 1) = 1 for $listener, fileno $runner, fileno $children;
+reap();
 while (1) {
-  # The timeout covers a SIGCHLD that arrives just before select().
-  my $count = select(my $ready = $sources, undef, undef, 0.1);
-  reap() if $hasChildExited;
-  next if $count <= 0;
+  select(my $ready = $sources, undef, undef, undef) > 0 or next;
+  sysread($children, my $signals, 4096), reap() if vec $ready, fileno $children, 1;
   receiveDecisions() if vec $ready, fileno $runner, 1;
   receiveCall() if vec $ready, $listener, 1;
 }

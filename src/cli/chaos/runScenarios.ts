@@ -18,6 +18,7 @@ import {
   type RunContext,
   type ReportedRunPlan,
 } from '../runWithReport';
+import type { RunSettings } from '../../../chaos/stage';
 import type { ProgressLine } from '../../runtime/command/progress';
 import { UsageError } from '../../runtime/command/usageError';
 
@@ -30,6 +31,7 @@ export interface ScenariosRequest extends Omit<ReportedRunPlan, 'title' | 'targe
   readonly profile: ProfileName;
   readonly memberCount?: number | undefined;
   readonly point?: string | undefined;
+  readonly disk?: RunSettings['disk'];
   readonly planFile?: string | undefined;
   /** Whether unavailable containers are an error. Default: fall back to processes. */
   readonly isStrict?: boolean;
@@ -62,6 +64,7 @@ async function runAll(
     profile,
     memberCount: request.memberCount,
     point: request.point,
+    disk: request.disk,
     planFile: request.planFile,
     signal,
     directory,

@@ -1,8 +1,8 @@
 /** `crucible chaos`: runs fault scenarios on real clusters, and writes one report for all. */
-import { Argument, Command } from 'commander';
+import { Argument, Command, Option } from 'commander';
 import { EXPLORE, hasTag, PlanFileError, readPlan, scenarios, situations } from '../../../chaos';
 import type { ProfileName, Scenario } from '../../../chaos';
-import { runScenarios } from '../chaos/runScenarios';
+import { runScenarios, type ScenariosRequest } from '../chaos/runScenarios';
 import { onInterrupt } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { listOption, listTests } from '../listTests';
@@ -37,6 +37,7 @@ interface ChaosCommandOptions extends TargetOptions, RunFlags {
   readonly shard?: Shard;
   readonly members?: number;
   readonly point?: string;
+  readonly disk?: ScenariosRequest['disk'];
   readonly plan?: string;
 }
 
@@ -64,6 +65,7 @@ const helpSections = [
 const optionGroups = {
   'Common options':
     '--target --endpoints --all --list --minutes --short --profile --known --seed --out',
+  'Power failures': '--disk',
   'Reproducing a finding': '--plan --point',
   'In CI': '--shard --strict --update-known',
 };
@@ -83,6 +85,14 @@ export function chaosCommand(): Command {
     .addOption(membersOption('the timed scenarios (default: set by each scenario)'))
     .option('--plan <file>', `run one stored plan of ${EXPLORE}, up to 10 times or until it fails`)
     .option('--point <name>', 'repeat the attempt that a finding names, until it fails again')
+    .addOption(
+      new Option(
+        '--disk <states>',
+        'what a power failure of crashes and power may leave: the states of ext4 and XFS, all ' +
+          'that POSIX allows, or that of a real loop disk ' +
+          '(default: journal; for power as root, loop)',
+      ).choices(['journal', 'posix', 'loop']),
+    )
     .option('--short', 'write less data and shorten the waits, but run the same checks')
     .option('--strict', 'exit with code 64 if Docker is missing, instead of using processes')
     .option('--shard <i/n>', 'run every n-th scenario, starting with the i-th', parseShard)
@@ -117,12 +127,15 @@ async function chaos(
   const fixed = selected.filter(({ tests }) => !hasTag(tests[0]!, 'anySize'));
   if (members !== undefined && fixed.length > 0)
     progress.line(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);
+  if (options.disk && !selected.some(({ name }) => name === 'crashes' || name === 'power'))
+    progress.line('--disk applies only to crashes and power.');
   using interrupt = onInterrupt((text) => progress.line(text));
   const { report, directory } = await runScenarios({
     scenarios: selected,
     target,
     memberCount: members,
     point,
+    disk: options.disk,
     planFile: options.plan,
     seconds: minutes === undefined ? TIMED_MINUTES * 60 : 0,
     deadlineSeconds: minutes === undefined ? undefined : minutes * 60,
