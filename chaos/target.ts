@@ -262,6 +262,8 @@ export interface RunningCluster extends AsyncDisposable {
   helpers?(): readonly Member[];
   /** Describes a member or helper that this run has started. */
   info?(name: string): MemberInfo;
+  /** When a member was started while all were down, on the clock of `performance`. */
+  readonly coldStartsMs?: readonly number[];
   /** Returns the crashes of members and their companion processes so far, oldest first. */
   unexpectedExits(): readonly UnexpectedExit[];
   /** Queries a member's status. Rejects if it does not respond in time. */

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 
 import { models } from '../../src';
-import { loopDiskSkipReason } from '../targets/loopDisk';
+import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
 import { assertHolds, faults, withCluster, type OwnWorkload, type TestCluster } from '.';
 
 const out = mkdtempSync(join(tmpdir(), 'crucible-evidence-'));
@@ -47,16 +47,17 @@ const modelsByName = {
 };
 
 function workloadOf(cluster: TestCluster, parts: Parts, isLossy: boolean): OwnWorkload {
-  const lives = new Map<number, Map<string, string>>();
-  const data = (): Map<string, string> => {
+  const lives = new Map<unknown, Map<string, string>>();
+  const data = (method: string): Map<string, string> => {
     const { pid } = cluster.control.members()[0]!;
-    if (pid === undefined) throw new Error('down');
+    // An error of an unrecorded method would fail the test for another reason.
+    if (pid === undefined && ['both', method].includes(parts.record)) throw new Error('down');
     const life = isLossy ? pid : 0;
     return lives.get(life) ?? lives.set(life, new Map()).get(life)!;
   };
   const client = {
-    get: (key: string) => data().get(key),
-    put: (key: string, value: string) => void data().set(key, value),
+    get: (key: string) => data('get').get(key),
+    put: (key: string, value: string) => void data('put').set(key, value),
   };
   const keys = Array.from({ length: parts.keys }, (_, i) => `k${i}`);
   const readBack = ({ get, put }: typeof client): void => {
@@ -76,8 +77,6 @@ function workloadOf(cluster: TestCluster, parts: Parts, isLossy: boolean): OwnWo
       const key = random.pick(keys);
       const value = { unique: `v${unique()}`, constant: 'v', empty: '' }[parts.values];
       const isRead = parts.step === 'reads' || (parts.step === 'mixed' && random.chance(0.5));
-      // An error of an unrecorded method would fail the test for another reason.
-      if (parts.record !== 'both' && cluster.control.members()[0]!.pid === undefined) return;
       if (!isRead) put(key, value);
       if (isRead || parts.step === 'reads own write') get(key);
       if (parts.step === 'reads other keys') get(`/${key}`);
@@ -126,6 +125,7 @@ describe('a chaos test', () => {
   it.each<Partial<Parts>>([
     { order: 'start fault check', readBack: 'none' },
     { keys: 1, step: 'writes' },
+    { keys: 1, step: 'writes', fault: 'restart' },
     { keys: 1, model: 'sequential', fault: 'restart' },
     { keys: 1, model: 'custom', fault: 'control' },
   ])('passes on a correct store with %j', async (changes) => {
@@ -156,17 +156,17 @@ describe('a chaos test', () => {
     expect(await runTest({ record: 'put' }, true, 'start work fault')).toBeUndefined();
   });
 
-  const skipReason = loopDiskSkipReason();
+  const skipReason = fileGateSkipReason();
   if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
 
   it(
     'passes a power failure only if the store wrote to that disk',
-    withCluster({ ...store, disks: 'own' }, async (cluster) => {
+    withCluster({ ...store, fileCalls: true }, async (cluster) => {
       const start = () => cluster.clients(workloadOf(cluster, correct, false), { pauseMs: 1 });
       const onDisk = start();
       writeFileSync(join(cluster.members[0]!.dataDirectory!, 'log'), 'entry');
       const elsewhere = start();
-      await cluster.during(faults.powerFailure(), () => undefined);
+      await cluster.during(faults.powerFailure(), () => cluster.sleep(5));
       await assertHolds(onDisk);
       await expect(assertHolds(elsewhere)).rejects.toThrow('changed no file');
     }),

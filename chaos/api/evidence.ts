@@ -14,7 +14,7 @@ import { inconclusive, overallVerdict, type CheckResult } from '../../reports';
 import { faultsOf, type TestedFault } from './testedFaults';
 
 const check = { id: 'could-fail', title: 'The test could have noticed lost writes' };
-const diskNeeds: readonly Capability[] = ['disk', 'slowDisk'];
+const diskNeeds: readonly Capability[] = ['disk', 'power', 'slowDisk'];
 
 /** Clients get this many responses before a fault, unless that takes longer than `PROGRESS_MS`. */
 const PROGRESS_COUNT = 50;
@@ -47,12 +47,18 @@ export async function awaitProgress(stage: Stage, count: () => number): Promise<
 
 export class TestEvidence {
   private readonly lifetimes = new Map<Witness, Lifetime>();
+  private resetAt = 0;
 
   constructor(private readonly stage: Stage) {}
 
   add(group: Witness, isLoad: boolean): void {
     const start = this.stage.recordings.clock();
     this.lifetimes.set(group, { start, end: Infinity, isLoad, files: this.dataFiles() });
+  }
+
+  /** Excuses the faults so far, because they hit a cluster that had no data on purpose. */
+  reset(): void {
+    this.resetAt = this.stage.recordings.clock();
   }
 
   /** Gives new clients time to write something that the fault could lose. */
@@ -87,7 +93,7 @@ export class TestEvidence {
     const runningAt = (time: number) =>
       checked.filter(({ start, end }) => start < time && time < end);
     const faults: TestedFault[] = [];
-    for (const fault of faultsOf(this.stage)) {
+    for (const fault of faultsOf(this.stage).filter(({ start }) => start > this.resetAt)) {
       // Clients that start during a fault of some members test its healing.
       const isLate = runningAt(fault.start).length === 0 && !fault.hitsAll;
       const moments = isLate ? fault.moments.slice(-1) : fault.moments;

@@ -58,7 +58,9 @@ export function findCustomGap<State>(
     );
   };
   for (const { name, moments, coldStart } of faults) {
-    for (const moment of coldStart ? [coldStart, ...moments] : moments) {
+    // A fault such as `restart` starts the members itself, and leaves nothing to heal.
+    const earlier = moments.filter(({ time }) => time < (coldStart?.time ?? Infinity));
+    for (const moment of coldStart ? [coldStart, ...earlier] : earlier) {
       if (dependence.isWriteRead(moment)) continue;
       if (!writes.some((write) => write.return <= moment.time)) return unwritten(name);
       if (!dependence.isKeyRead(moment))

@@ -211,7 +211,9 @@ export class TestCluster {
     checkSweepArguments(work, options);
     return this.state.step('sweepCrashPoints()', async () => {
       await this.state.evidence.beforeFault([]);
-      return sweepCrashPoints(this.stage, work, options);
+      const result = await sweepCrashPoints(this.stage, work, options);
+      if (options.activity === 'first-start') this.state.evidence.reset();
+      return result;
     });
   }
 

@@ -33,7 +33,7 @@ export function faultsOf(stage: Stage): readonly TestedFault[] {
     const end = faults[i + 1]?.start ?? Infinity;
     const coldStart = coldStarts.findLast((time) => time > fault.start && time < end);
     // No request outlives all members.
-    const droppedBefore = coldStart === undefined ? -Infinity : injected;
+    const droppedBefore = coldStart === undefined ? -Infinity : Math.min(injected, coldStart);
     return {
       ...fault,
       moments: times.map((time) => ({ time, droppedBefore })),

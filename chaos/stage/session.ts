@@ -10,7 +10,6 @@ import { chaosDefaults } from '../options';
 import { Random } from '../random';
 import { clientOf } from '../storeClient';
 import { unsupportedReason, type Capability, type Cluster, type RunningCluster } from '../target';
-import { RunningMembers } from '../targets/runningMembers';
 import { pause, withGracePeriod, waitFor } from '../wait';
 import { loggedCluster, scriptedFaults, type ScriptedFault } from './actions';
 import { MemberCrash, Undecided, Unsupported } from './errors';
@@ -295,7 +294,7 @@ export class Session {
 
   /** When a member was started while all were down, on the clock of the histories. */
   get coldStarts(): readonly number[] {
-    const times = this.cluster instanceof RunningMembers ? this.cluster.coldStartsMs : [];
+    const times = this.cluster.coldStartsMs ?? [];
     return times.map((ms) => (ms - this.recordings.startMs) * 1e6);
   }
 

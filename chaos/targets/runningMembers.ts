@@ -75,7 +75,6 @@ export abstract class RunningMembers<
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly access: StoreAccess;
-  /** When a member was started while all were down, on the clock of `performance`. */
   readonly coldStartsMs: number[] = [];
   /** The members, followed by the helpers. */
   protected readonly placed: readonly Placed[];
