@@ -5,10 +5,13 @@
 import type { Random } from '../random';
 import {
   membersAndHelpers,
+  TargetError,
   type Capability,
   type MemberState,
   type RunningCluster,
 } from '../target';
+import { describeExit, exitReason, lastLine } from '../targets/exitReason';
+import { endOfLog } from '../targets/memberProcess';
 import { waitFor } from '../wait';
 
 /**
@@ -41,6 +44,7 @@ export interface FaultParts {
   readonly inject: Fault['inject'];
   readonly heal: Fault['heal'];
   readonly hasStruck?: NonNullable<Fault['hasStruck']>;
+  readonly outcome?: NonNullable<Fault['outcome']>;
   /** Waits for recovery. Default: until all members respond and follow one leader. */
   readonly verifyHealed?: Fault['verifyHealed'];
 }
@@ -62,6 +66,8 @@ export interface Fault {
   hasStruck?(cluster: RunningCluster, members: readonly string[]): boolean | Promise<boolean>;
   /** Undoes the fault. Members that the fault did not affect are left alone. */
   heal(cluster: RunningCluster, members: readonly string[]): Promise<void>;
+  /** Called after `heal`: says what the fault did, if that differs from one time to the next. */
+  outcome?(): string;
   /** Resolves once the cluster has recovered; rejects after the time limit. */
   verifyHealed(
     cluster: RunningCluster,
@@ -75,7 +81,8 @@ export function defineFault({ colour, verifyHealed, ...parts }: FaultParts): Fau
     ...parts,
     shading: { label: parts.name, colour },
     verifyHealed:
-      verifyHealed ?? ((cluster, _, options) => untilAllFollowOneLeader(cluster, options)),
+      verifyHealed ??
+      ((cluster, members, options) => untilAllFollowOneLeader(cluster, options, members)),
   };
 }
 
@@ -119,17 +126,40 @@ export function namesIn(aim: Exclude<Aim, string>): readonly string[] {
   return 'member' in aim ? [aim.member] : [];
 }
 
+/** Describes a process that has exited by itself, and so will never respond. */
+function describeDeadProcess(
+  cluster: RunningCluster,
+  healed: readonly string[],
+): string | undefined {
+  for (const { name } of membersAndHelpers(cluster).filter(({ state }) => state === 'down')) {
+    const exit = cluster.unexpectedExits().findLast(({ member }) => member === name);
+    if (exit !== undefined) return describeExit(exit);
+    // Some faults allow their members to exit, so that no crash is recorded.
+    const logFile = healed.includes(name) ? cluster.log(name) : undefined;
+    if (logFile === undefined) continue;
+    const log = endOfLog(logFile);
+    const reason = exitReason(log) ?? (lastLine(log) || 'its log is empty');
+    return `${name} is down after healing: ${reason}`;
+  }
+  return undefined;
+}
+
 /**
  * Waits until all processes respond and the members agree on the leader, if there is one. Probing
  * only the targeted members would miss that the others still follow another leader.
+ * @throws TargetError at once if a process has crashed, or if one of `healed` is down.
  */
 export async function untilAllFollowOneLeader(
   cluster: RunningCluster,
   { limitMs, signal }: HealedOptions,
+  healed: readonly string[] = [],
 ): Promise<void> {
   const members = cluster.members();
+  let death: string | undefined;
   await waitFor(
     async () => {
+      death = describeDeadProcess(cluster, healed);
+      if (death !== undefined) throw new TargetError('notReady', death);
       const statuses = await Promise.all(
         membersAndHelpers(cluster).map(({ name }) => cluster.status(name, 1_000)),
       );
@@ -144,6 +174,7 @@ export async function untilAllFollowOneLeader(
       limitMs,
       intervalMs: 50,
       signal,
+      isFinal: () => death !== undefined,
     },
   );
 }

@@ -61,7 +61,7 @@ export class Clients {
   /** Number of operations invoked so far. */
   operations = 0;
   readonly liveness: Liveness;
-  private successes = 0;
+  successes = 0;
   private error: Error | undefined;
   private readonly recorder: HistoryRecorder;
   private readonly startMs = performance.now();
@@ -133,10 +133,10 @@ export class Clients {
     if (this.stopping.signal.aborted) throw new Error('these clients have already been stopped');
     const initialCount = this.successes;
     for (let seen = initialCount; seen < initialCount + count; seen = this.successes) {
-      await this.session.becomesTrue(
-        limitMs,
-        () => this.successes > seen || this.error !== undefined,
-      );
+      await this.session.becomesTrue(limitMs, () => {
+        this.session.assertNotDisabled();
+        return this.successes > seen || this.error !== undefined;
+      });
       if (this.error !== undefined) throw this.error;
       if (this.successes > seen) continue;
       const progress = `${seen - initialCount} of ${count} operations were acknowledged`;

@@ -11,9 +11,10 @@ import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { readText } from '../../../src/runtime/textFile';
 import type { Capability, Cluster, StoreAccess } from '../../target';
 import type { CustomApi } from '../customStore';
-import type { DiskKind } from '../processAbilities';
+import { HAS_SET_UP, type DiskKind } from '../processAbilities';
 import { ProcessCluster, type ProcessClusterOptions } from '../processCluster';
 import type { Environment } from '../programEnvironment';
+import { layoutOf } from '../setupSchema';
 import { expandCommand, RunningCompanions } from './companions';
 import {
   ClusterFileError,
@@ -131,10 +132,7 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     helpers: Object.fromEntries(
       Object.entries(document.helpers).map(([kind, { count }]) => [kind, { count }]),
     ),
-    ports: document.ports,
-    singlePort: document.singlePort,
-    listensOnOwnEntry: document.listensOnOwnEntry,
-    samePorts: document.samePorts,
+    ...layoutOf(document),
     init: options.init,
     ...(disks === undefined ? {} : { disks }),
     ...(fakeClock === undefined ? {} : { fakeClock }),
@@ -175,6 +173,8 @@ function declaredCapabilities(
   const noPeerLinks = 'members of this store have no peer links';
   return {
     ...(binaryPathOf(document.command) === undefined ? { clock: SCRIPT_CLOCK_REASON } : {}),
+    ...(document.init && { firstStart: HAS_SET_UP }),
+    ...(without.includes('disk') && { power: 'the cluster file lists "disk" under "without"' }),
     rejoin: 'a cluster file cannot describe how a new member joins',
     ...(companions.length === 0 ? {} : { companion: undefined }),
     ...(hasLeader ? {} : { leader: 'this store has no leader', moveLeader: 'it has no leader' }),
