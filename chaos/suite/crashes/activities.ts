@@ -19,6 +19,8 @@ export interface Activity {
    * attempts, and leaves out the points that plain writes reach too.
    */
   readonly slowMs?: number;
+  /** How much other work comes first, if even its trace would use up a short sweep. Default 0. */
+  readonly beginsAtMs?: number;
   prepare?(testbed: Testbed, victim: number): Promise<void>;
   /** Ends when the work is done or the member is dead. Returns a request's outcome, if any. */
   run(testbed: Testbed, victim: number): Promise<RequestOutcome<unknown> | void>;
@@ -40,6 +42,7 @@ const SAVERS = 5;
 const MISSED_WRITES = 160;
 /** Enough to fill a log segment of 64 MiB, a common size. */
 const LARGE_WRITES = 68;
+const LARGE_WRITERS = 4;
 
 async function saveSnapshots(testbed: Testbed, endpoint: number): Promise<RequestOutcome<unknown>> {
   const endMs = performance.now() + WRITING_MS;
@@ -144,12 +147,14 @@ export const activities = {
     description: 'large writes',
     needs: [],
     slowMs: 8_000,
+    beginsAtMs: 20_000,
     run: async (testbed, victim) => {
-      for (let i = 0; i < LARGE_WRITES; i += 1) {
-        const outcome = await testbed.ledger.writeFiller(victim, MIB);
-        if (outcome.type !== 'ok') return outcome;
-      }
-      return undefined;
+      let failure: RequestOutcome<unknown> | undefined;
+      await inParallel(LARGE_WRITES, LARGE_WRITERS, async () => {
+        const outcome = failure ?? (await testbed.ledger.writeFiller(victim, MIB));
+        if (outcome.type !== 'ok') failure = outcome;
+      });
+      return failure;
     },
   },
 } as const satisfies Record<string, Activity>;

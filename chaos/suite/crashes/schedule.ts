@@ -123,9 +123,11 @@ export class Schedule {
   nextTrace(): ActivityName | undefined {
     // Another cluster may still be busy with the first trace.
     if (this.combinations.length === 0) return this.untraced.shift() ?? this.options.activities[0];
-    return this.combinationsMs >= (this.retryAtMs.get(this.untraced[0]!) ?? 0)
-      ? this.untraced.shift()
-      : undefined;
+    const due = this.untraced.findIndex((name) => {
+      const { beginsAtMs = 0 }: Activity = activities[name];
+      return this.combinationsMs >= (this.retryAtMs.get(name) ?? beginsAtMs);
+    });
+    return due < 0 ? undefined : this.untraced.splice(due, 1)[0];
   }
 
   /** Adds the combinations of an activity. Without a trace, the activity is traced again later. */

@@ -29,9 +29,10 @@ const reference: MakeCluster = (place, options) =>
   makeTarget({ kind: 'reference', runtime: 'process' }, place, options);
 
 function planted(defect: PlantedDefect): MakeCluster {
-  return (place, { memberCount, electionMs = 1_000, fileCalls = false, messages = false }) => {
+  return (place, { memberCount, electionMs = 1_000, ...rest }) => {
+    const { fileCalls = false, messages = false, disks = 'shared' } = rest;
     const timings = { electionMs, heartbeatMs: electionMs / 10 };
-    const options = { ...timings, fileCalls, messages, directory: place };
+    const options = { ...timings, fileCalls, messages, disks, directory: place };
     return Promise.resolve(clusterWithDefect(defect, directory, memberCount, options));
   };
 }
@@ -80,6 +81,18 @@ describe('the crash sweep', () => {
         again: `crucible chaos crashes --members 1 --point ${point}`,
       },
     ]);
+  });
+
+  it('rebuilds a crash state, and says what it lost', async () => {
+    const neverSyncs = {
+      ...writesLate,
+      first: 'return Object.assign(right.apply(this, given), { sync: setImmediate });',
+    };
+    const state = 'recovery:power@append:member/wal/N.wal';
+    const options = { makeCluster: planted(neverSyncs), memberCount: 1, point: state };
+    const [result] = await results(crashes, { ...options, seconds: SEARCH_SECONDS });
+    expect(result!.finding?.attempt?.point).toBe(state);
+    expect(result!.counterexample!.lines.join()).toContain('lost: append member/wal/N.wal');
   });
 
   it('finds nothing in the reference store at the same point', async () => {

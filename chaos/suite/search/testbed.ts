@@ -7,7 +7,7 @@ import { membersInState } from '../../faults/fault';
 import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
-import type { UnexpectedExit } from '../../target';
+import { MachineLimit, type UnexpectedExit } from '../../target';
 import { crashExcerpt } from '../../targets/exitReason';
 import { cutOff } from '../snapshots/leftBehind';
 import { Chain, type Read } from './churn';
@@ -127,6 +127,8 @@ export class Testbed {
     try {
       await work();
     } catch (error) {
+      // A fault that the machine could not complete may have left the files in any state.
+      if (error instanceof MachineLimit) throw error;
       const defect = this.stage.signal.aborted ? undefined : await this.check();
       if (defect === undefined) throw error;
       return defect;

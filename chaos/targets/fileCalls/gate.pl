@@ -95,7 +95,9 @@ sub reap {
 # A signal whose handler lacks SA_RESTART makes a call fail with EINTR while it waits for the gate,
 # which never happens on a disk. A process with such a handler is traced, to restart those calls.
 sub traceIfInterruptible {
-  my ($thread, $action) = @_;
+  my ($thread, $signal, $action) = @_;
+  # A thread raises SIGILL to SIGFPE and SIGSEGV by itself, so they interrupt no call.
+  return if $signal >= 4 && $signal <= 8 || $signal == 11;
   my ($handler, $flags) = unpack 'Q2', bytesAt($thread, $action, 16);
   return if $handler <= 1 || $flags & $SA_RESTART;
   opendir(my $threads, "/proc/$thread/task") or return;
@@ -195,7 +197,7 @@ sub receiveCall {
   my $name = $calls{$number}[0];
   $isDenied = 0;
   my ($kind, @paths) = decode($thread, $number, \@arguments);
-  traceIfInterruptible($thread, $arguments[1]) if $kind eq 'signal';
+  traceIfInterruptible($thread, @arguments) if $kind eq 'signal';
   return respond($id, 0) if $kind eq 'signal' || $kind eq 'map' && !($arguments[2] & $PROT_WRITE);
   # Node sets up a ring whether or not it uses it for files, and works without one.
   return respond($id, $ENOSYS)

@@ -12,6 +12,7 @@ import { basename, dirname } from 'node:path';
 
 import { MIB } from '../../../src/basics/sizes';
 import type { BuiltState, CrashState, DiskModel, Unsynced, UnsyncedLog } from '../../crashState';
+import { MachineLimit } from '../../target';
 import { decide, describeUnits, isAtRisk, isSamePlace, PAGE_BYTES, pathOf } from './changes';
 import type { Change, Edit, Inode } from './changes';
 import { ChangeSet, pagesOf, zeroPage } from './changeSet';
@@ -131,6 +132,9 @@ export class UndoLog implements UnsyncedLog {
     const units = decide(changes.all, state);
     try {
       undo(units, directory);
+    } catch (cause) {
+      const message = `a crash state could not be written: ${(cause as Error).message}`;
+      throw new MachineLimit(message, { cause });
     } finally {
       this.clear();
     }
@@ -218,12 +222,13 @@ export class UndoLog implements UnsyncedLog {
   private logWrite(call: HeldCall, inode: Inode): void {
     const { size } = fstatSync(inode.descriptor);
     const write = writeOf(call, size);
+    const [append, overwrite] = [`append:${call.file}`, `${call.kind}:${call.file}`];
     this.hasWritten = true;
     for (const [offset, page] of pagesOf(inode, write.from, write.to)) {
       const [from, to] = [Math.max(offset, write.from), Math.min(offset + PAGE_BYTES, write.to)];
       this.changes.add({
         type: 'write',
-        label: `${to > size ? 'append' : call.kind}:${call.file}`,
+        label: to > size ? append : overwrite,
         bytes: PAGE_BYTES,
         inode,
         from,
