@@ -37,6 +37,8 @@ class NoService extends Undecided {
 export class Testbed {
   private isRetired = false;
   private isCut = false;
+  /** How often the connection to each endpoint was replaced. */
+  private readonly reconnects: number[] = [];
   private chains: Chain[] = [];
   /** Undefined until `enableChurn` has tried it. */
   private hasChurn: boolean | undefined;
@@ -263,13 +265,17 @@ export class Testbed {
     const exitCount = stage.unexpectedExits.length;
     for (;;) {
       const waitedMs = performance.now() - startMs;
+      const connection = this.reconnects[endpoint] ?? 0;
       const outcome = await send(Math.min(TIMEOUT_MS_MAX, FIRST_TIMEOUT_MS + waitedMs / 2));
       if (outcome.type === 'ok') return outcome;
       await stage.sleep(POLL_MS);
       const hasExited = this.isDown(endpoint) || stage.unexpectedExits.length > exitCount;
       if (hasExited || waitedMs > limitMs) throw new NoService(stage.names[endpoint]!, outcome);
       // A new connection avoids the backoff after a refused one.
-      if (outcome.type === 'fail') this.ledger.client.reconnect(endpoint);
+      // Requests that wait side by side must not keep closing each other's connections.
+      if (outcome.type !== 'fail' || connection !== (this.reconnects[endpoint] ?? 0)) continue;
+      this.reconnects[endpoint] = connection + 1;
+      this.ledger.client.reconnect(endpoint);
     }
   }
 
