@@ -62,6 +62,14 @@ describe('a sweep with an undo log', () => {
     expect(sweep(bug, options)).rejects.toThrow(text),
   );
 
+  it(
+    'finds the directories of a new reference member synced',
+    withCluster({ out, members: 1, fileCalls: true }, ({ control }) => {
+      const labels = [...control.gateOf!('m1')!.log!.unsynced('posix').keys()];
+      expect(labels.filter((label) => /^(mkdir|rename):/.test(label))).toEqual([]);
+    }),
+  );
+
   it('covers the first start, and only warns of a directory without a sync', () =>
     onStore('directory', async (cluster) => {
       const options = { activity: 'first-start', faults: ['power'] } as const;

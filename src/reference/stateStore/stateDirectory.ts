@@ -22,7 +22,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { DurableTable } from '../kv';
-import { makeDirectories } from '../../runtime/makeDirectories';
+import { FileDisk } from '../storage/fileDisk';
 import { LmdbTable } from './lmdbTable';
 import type { Lmdb } from './loadLmdb';
 
@@ -41,7 +41,9 @@ export class StateDirectory {
     /** Called when a transaction starts. The returned function is called once it is durable. */
     private readonly committing: () => () => void = () => () => undefined,
   ) {
-    makeDirectories(path, 0o700);
+    new FileDisk().createDirectory(path, 0o700);
+    // After a kill the pointer may be unsynced, and the table that it replaced is removed below.
+    syncPath(path);
     this.current = this.readPointer();
     for (const name of readdirSync(path)) {
       const number = TABLE_NAME.exec(name)?.[1];
@@ -132,6 +134,7 @@ export class StateDirectory {
     // LMDB does not sync a new table until its first transaction. Sync it now, so that after a
     // power failure the pointer cannot refer to a lost file.
     syncPath(join(this.path, name));
+    syncPath(this.path);
     writeFileSync(`${pointer}.new`, `${name}\n`, { flush: true });
     renameSync(`${pointer}.new`, pointer);
     this.current = name;

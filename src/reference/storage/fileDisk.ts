@@ -23,9 +23,9 @@ export class FileDisk implements Disk {
     return fs.existsSync(name);
   }
 
-  createDirectory(directory: string): void {
-    const first = wrapErrors(directory, () => makeDirectories(directory));
-    if (first === undefined) return;
+  createDirectory(directory: string, mode?: number): void {
+    // An earlier process may have been killed between creating the directory and syncing it.
+    const first = wrapErrors(directory, () => makeDirectories(directory, mode)) ?? directory;
     // A new directory is durable only once its parent directory is synced.
     const existingParent = path.dirname(path.resolve(first));
     for (let parent = path.dirname(path.resolve(directory)); ; parent = path.dirname(parent)) {

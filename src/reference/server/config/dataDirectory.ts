@@ -8,8 +8,8 @@
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { makeDirectories } from '../../../runtime/makeDirectories';
+import { dirname, join } from 'node:path';
+import { FileDisk } from '../../storage/fileDisk';
 import { ConfigError } from './clusterConfig';
 
 export interface DataDirectory {
@@ -57,7 +57,7 @@ export class RemovedMemberError extends Error {
 export function openDataDirectory(path: string, owner: DirectoryOwner): DataDirectory {
   const memberDir = join(path, 'member');
   try {
-    makeDirectories(memberDir, 0o700);
+    new FileDisk().createDirectory(memberDir, 0o700);
   } catch (error) {
     throw new ConfigError(`--data-dir ${path}: ${(error as Error).message}`);
   }
@@ -87,6 +87,7 @@ function writeIdentity(path: string, identity: Identity): void {
   const text = JSON.stringify({ format: FORMAT, ...identity }, null, 2);
   writeFileSync(temporaryPath, `${text}\n`, { flush: true });
   renameSync(temporaryPath, path);
+  new FileDisk().syncDirectoryNow(dirname(path));
 }
 
 function readIdentity(path: string, owner: DirectoryOwner): Identity | undefined {
