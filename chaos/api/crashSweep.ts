@@ -194,8 +194,10 @@ export async function sweepCrashPoints(
     const missedBefore = missed.length;
     for (const target of targets) {
       const { fault, point = `@${target.state}` } = target;
-      if (tried.has(fault + point)) continue;
-      tried.add(fault + point);
+      // A torn end has another number in each trace.
+      const key = fault + point.replace(/\d+-$/, '');
+      if (tried.has(key)) continue;
+      tried.add(key);
       if (!(await run((member, swept) => visit(stage, member, target, swept))))
         missed.push({ point, fault });
     }

@@ -27,6 +27,7 @@ import { Observations, Sweeper, type SweeperOptions } from './sweeper';
 const SCENARIO = 'crashes';
 /** No sweep passes with fewer crashes than this. */
 const CRASHES_MIN = 60;
+const NO_CHURN = 'crashes: left out deletes and leases, which failed even without faults';
 
 const survivesCrashes = defineCheck({
   ...findingKinds.lost,
@@ -175,7 +176,7 @@ function describeObservations({
   warnings,
   signatures,
   mappedFiles,
-  notes,
+  churn,
 }: Observations): string[] {
   const portability = [...warnings].filter(([signature]) => !signatures.has(signature));
   const mapped =
@@ -184,7 +185,7 @@ function describeObservations({
   return [
     ...portability.map(([, text]) => `Portability warning, for a state that POSIX allows: ${text}`),
     ...(mappedFiles.size > 0 ? [mapped] : []),
-    ...notes,
+    ...(churn.has(false) && !churn.has(true) ? [NO_CHURN] : []),
   ];
 }
 

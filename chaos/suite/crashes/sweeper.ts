@@ -18,7 +18,8 @@ export class Observations {
   /** By signature, the defects in states that only POSIX allows, unless those were requested. */
   readonly warnings = new Map<string, string>();
   readonly mappedFiles = new Set<string>();
-  readonly notes = new Set<string>();
+  /** For each cluster that was tried, whether it could run deletes and leases. */
+  readonly churn = new Set<boolean>();
   blindReason: string | undefined;
 }
 
@@ -54,8 +55,7 @@ export class Sweeper {
 
   async attempt(testbed: Testbed): Promise<AttemptResult> {
     const { only, hasChurn } = this.options;
-    if (hasChurn && !testbed.isForKubernetes && !(await testbed.enableChurn()))
-      this.seen.notes.add('crashes: left out deletes and leases, which failed even without faults');
+    if (hasChurn && !testbed.isForKubernetes) this.seen.churn.add(await testbed.enableChurn());
     try {
       if (only === undefined) return await this.advance(testbed);
       if (!this.traces.has(only.activity)) return await this.trace(testbed, only.activity);

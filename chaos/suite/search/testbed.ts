@@ -82,7 +82,7 @@ export class Testbed {
     for (let pass = 0; pass < 2; pass += 1) {
       for (const request of chain.requests())
         if (!(await chain.send(0, request))) return (this.hasChurn = false);
-      const problem = await this.checkChains([chain], this.endpoints, FIRST_TIMEOUT_MS).catch(
+      const problem = await this.checkChains([chain], this.endpoints, 3 * FIRST_TIMEOUT_MS).catch(
         () => true,
       );
       if (problem) return (this.hasChurn = false);
