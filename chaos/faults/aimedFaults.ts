@@ -26,8 +26,6 @@ const COLOUR = '#b0569a';
 const HIT_LIMIT_MS = 2_000;
 /** How long the member's other threads go on before a crash at a call. */
 const CRASH_DELAY_MS = 5;
-/** How long a member goes on while the syncs of a crash state are held. */
-const UNSYNCED_MS = 200;
 /** How much of a member's work a rollback undoes. */
 const ROLLBACK_MS = 1_000;
 const CATCH_UP_LIMIT_MS = 30_000;
@@ -106,8 +104,7 @@ export function atFileCall(aim: Aim = 'random', options: FileCallOptions = {}): 
       if (fault === 'power')
         assertCanLosePower(cluster, members, state !== undefined || model === 'posix');
       const at = (call ?? file ?? point) === undefined ? (state ?? matches) : matches;
-      const delayMs =
-        fault === 'error' ? afterErrorMs : at === state ? UNSYNCED_MS : CRASH_DELAY_MS;
+      const delayMs = fault === 'error' ? afterErrorMs : CRASH_DELAY_MS;
       traps = members.map(
         (name) =>
           new FileCallTrap(cluster, name, { fault, at, delayMs, loss: lossAt(cluster, name) }),

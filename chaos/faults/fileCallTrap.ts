@@ -1,5 +1,6 @@
 /** Injects a fault at the moment when a member makes a certain file system call. */
 import { mkdir, open } from 'node:fs/promises';
+import { setImmediate } from 'node:timers/promises';
 
 import { diskModels } from '../crashState';
 import type { BuiltState, CrashState, DiskModel, Loss, Unsynced } from '../crashState';
@@ -22,6 +23,9 @@ export const callFaults = {
 
 export type CallFault = keyof typeof callFaults;
 
+/** How far a member goes on while the syncs of a crash state are held. */
+const progress = { quietMs: 200, roundsMax: 10, callsMax: 100 };
+
 /** Chooses what a power failure loses. A loop disk ignores it, and loses everything. */
 export interface PowerLoss {
   readonly model: DiskModel;
@@ -35,7 +39,7 @@ export interface TrapOptions {
    * only the calls that would sync them are held, so the member gets as far as it can without them.
    */
   readonly at: ((call: FileCall) => boolean) | CrashState;
-  /** How long the member goes on before it crashes. With Infinity, the caller crashes it. */
+  /** The time from a selected call to the crash. With Infinity, the caller does the crash. */
   readonly delayMs: number;
   /** What the crash loses. Default: nothing. */
   readonly loss?: PowerLoss | undefined;
@@ -78,6 +82,7 @@ export async function crashMember(
 export class FileCallTrap {
   /** The call at which the fault was injected; undefined until the member has made it. */
   hit: FileCall | undefined;
+  private callsSinceHit = 0;
   private effect: Promise<BuiltState | undefined> | undefined;
   private readonly stopIntercepting: () => void;
 
@@ -95,7 +100,9 @@ export class FileCallTrap {
         // An error is thrown by `remove`.
         this.effect.catch(() => undefined);
       }
-      if (!this.holds(call)) call.proceed();
+      if (this.holds(call)) return;
+      if (this.hit !== undefined) this.callsSinceHit += 1;
+      call.proceed();
     });
   }
 
@@ -127,14 +134,25 @@ export class FileCallTrap {
 
   private async inject(call: FileCall): Promise<BuiltState | undefined> {
     const { cluster, member } = this;
-    const { fault, delayMs, loss } = this.options;
+    const { at, fault, delayMs, loss } = this.options;
     if (fault === 'error') {
       cluster.allowExit(member);
       call.fail('EIO');
     }
     if (fault === 'hold' || delayMs === Infinity) return undefined;
-    await pause(delayMs);
+    await (typeof at === 'function' ? pause(delayMs) : this.untilStuck());
     return crashMember(cluster, member, loss);
+  }
+
+  /** Waits while the member makes progress, so that it gets equally far on a busy machine. */
+  private async untilStuck(): Promise<void> {
+    for (let round = 0; round < progress.roundsMax; round += 1) {
+      const before = this.callsSinceHit;
+      await pause(progress.quietMs);
+      // Calls may be waiting for this process.
+      await setImmediate();
+      if (this.callsSinceHit === before || this.callsSinceHit >= progress.callsMax) return;
+    }
   }
 }
 

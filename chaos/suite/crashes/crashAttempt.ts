@@ -46,8 +46,6 @@ const delaysMs = [0, 5, 5, 10, 30];
 const LINGER_MS = 120;
 /** Time for a snapshot to arrive at a member that cannot respond, because a call is held. */
 const ARRIVAL_MS = 600;
-/** How long a member goes on while the syncs of a crash state are held. */
-const unsyncedDelaysMs = [100, 250, 500];
 const RECOVERY_MS = 200;
 
 async function pickVictim({ stage }: Testbed, activity: Activity): Promise<number> {
@@ -163,7 +161,7 @@ async function injectInto(
   const at = matches ?? state;
   // A store that ignores an error goes on acknowledging writes, which a power failure then loses.
   const isError = fault === 'error';
-  const delayMs = isError ? LINGER_MS : random.pick(at && !matches ? unsyncedDelaysMs : delaysMs);
+  const delayMs = isError ? LINGER_MS : random.pick(delaysMs);
   const losses = isError ? everything : (unsynced: Unsynced) => drawLosses(unsynced, random);
   const losesPower = fault === 'power' || (isError && cluster.capabilities.has('power'));
   const loss = losesPower ? (state ?? { model, losses }) : undefined;
@@ -171,7 +169,7 @@ async function injectInto(
     stage.noteFault(
       matches
         ? `${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`
-        : `the disk of ${name} delays the syncs of a change for ${delayMs} ms`,
+        : `the disk of ${name} delays the syncs of a change`,
     );
   const injected = (built: BuiltState | undefined, point?: string): InjectedFault => {
     if (built) stage.noteFault(`cut the power of ${name}; ${built.description}`);
