@@ -49,9 +49,9 @@ export class Risks {
     }
   }
 
-  /** Whether the sweep has yet to reach the least urgent kind. */
-  get isUrgent(): boolean {
-    return this.all.some(({ order }) => order < riskKinds.length - 1);
+  /** The index of the kind that the sweep has come to. */
+  get rank(): number {
+    return Math.floor(Math.min(...this.all.map(({ order }) => order)));
   }
 
   postpone(activity: ActivityName): void {

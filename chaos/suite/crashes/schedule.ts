@@ -165,7 +165,9 @@ export class Schedule {
   next(): Turn {
     const { urgent, later, portability } = riskShares;
     const lane = this.lanes.find(({ risks, spentMs }, i) => {
-      const share = i > 0 ? portability : risks.isUrgent ? urgent : later;
+      // Nothing comes before one visit to each change of the first kind.
+      if (i === 0 && risks.rank === 0) return true;
+      const share = i > 0 ? portability : risks.rank < riskKinds.length - 1 ? urgent : later;
       return risks.all.length > 0 && spentMs + ATTEMPT_MS <= share * this.combinationsMs;
     });
     if (lane === undefined) return this.nextCombination();
