@@ -216,6 +216,11 @@ export class Stage extends Session implements AsyncDisposable {
     return this.exitsAtClose ?? this.cluster.unexpectedExits();
   }
 
+  /** Keeps all exits out of the checks, after a state that the store need not survive. */
+  excuseExits(): void {
+    this.exitsAtClose = [];
+  }
+
   histories(): readonly NamedHistory[] {
     return this.recordings.histories();
   }

@@ -79,7 +79,8 @@ async function underWrites(
       stopWriters();
     }
   });
-  if (name !== 'first-start') return defect;
+  // The signature of a crash already names its place.
+  if (name !== 'first-start' || defect?.finding.crash) return defect;
   if (defect === undefined) return void (await testbed.fill());
   // A defect of the first start must not hide one of a cluster that has data.
   const { finding } = defect;
@@ -111,6 +112,7 @@ export async function traceActivity(
   });
   if (name !== 'first-start' || !defect || !trace) return { trace, defect };
   // The store may keep state outside its data directories, so that a wipe is no first start.
+  stage.excuseExits();
   return { trace: { ...trace, rejection: defect.finding.observed }, defect: testbed.retire() };
 }
 

@@ -136,6 +136,7 @@ export class Sweeper {
     if (this.options.model === 'posix' || !isPosix) return result;
     // Damage may show only after a later fault, which must not be blamed for it.
     testbed.retire();
+    testbed.stage.excuseExits();
     if (defect && !this.seen.warnings.has(defect.finding.signature)) {
       const flags = `--disk posix --members ${testbed.endpoints.length} --point ${point}`;
       const text = `${defect.finding.title}, after ${fault}. To fail on it, use ${flags}`;

@@ -13,6 +13,7 @@ import { crashes } from '../crashes/sweep';
 import { corruption } from '../durability/corruption';
 import { drawMessagePlan } from '../messages/messagePlan';
 import { messages } from '../messages/messages';
+import { runScenarioList } from '../runScenarios';
 import type { Scenario } from '../scenario';
 import { clusterWithDefect, type PlantedDefect } from '../testing/plants';
 
@@ -93,6 +94,23 @@ describe('the crash sweep', () => {
     const [result] = await results(crashes, { ...options, seconds: SEARCH_SECONDS });
     expect(result!.finding?.attempt?.point).toBe(state);
     expect(result!.counterexample!.lines.join()).toContain('lost: append member/wal/N.wal');
+  });
+
+  it('only warns of a crash in a state that POSIX allows', async () => {
+    const needsLockText = {
+      ...writesLate,
+      method: 'createDirectory',
+      first: `const fs = require('node:fs'), lock = given[0] + '/lock';
+        if (fs.existsSync(lock) && fs.statSync(lock).size === 0) process.exit(3);`,
+    };
+    const options = { makeCluster: planted(needsLockText), memberCount: 1, seed: SEED, directory };
+    const [result] = await runScenarioList({
+      ...options,
+      scenarios: [crashes],
+      point: 'writes:power@posix,append:member/lock',
+    });
+    expect(result!.notes.join()).toContain('Portability warning');
+    expect(result!.properties.filter(({ verdict }) => verdict === 'fail')).toEqual([]);
   });
 
   it('finds nothing in the reference store at the same point', async () => {
