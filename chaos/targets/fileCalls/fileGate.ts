@@ -26,9 +26,11 @@ export const gateEnvironment = { PERL_BADLANG: '0' } as const;
 /** The first kernel that can let an intercepted call proceed. */
 const KERNEL_MIN = '5.5';
 
-function scriptArguments(): readonly string[] {
+function scriptArguments(hasLog = false): readonly string[] {
   const script = join(packageDirectory(), 'chaos', 'targets', 'fileCalls', 'gate.pl');
-  return isSupportedArchitecture(process.arch) ? [script, ...filterArguments(process.arch)] : [];
+  return isSupportedArchitecture(process.arch)
+    ? [script, ...filterArguments(process.arch, hasLog)]
+    : [];
 }
 
 let probed: { readonly skipReason: string | undefined } | undefined;
@@ -94,7 +96,7 @@ export class FileGate {
     const { dataDirectory } = this;
     const realPath = join(realpathSync(dirname(dataDirectory)), basename(dataDirectory));
     const isWatched = String(Number((this.handler ?? this.log) !== undefined));
-    return ['perl', ...scriptArguments(), isWatched, realPath];
+    return ['perl', ...scriptArguments(this.log !== undefined), isWatched, realPath];
   }
 
   /** Connects to a gate that was just started with `socket` as its descriptor 3. */

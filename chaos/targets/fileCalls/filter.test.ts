@@ -34,13 +34,13 @@ describe.each([
   const [filter, , table] = filterArguments(architecture);
   const stops = (number: number, ...args: number[]) => isStopped(filter!, audit, number, args);
 
-  it('stops at calls that change a file, but not at opening a file', () => {
+  it('stops at calls that change a file, but not at log lines or at opening a file', () => {
     expect(stops(numbers.write, 7)).toBe(true);
     expect(stops(numbers.fdatasync, 7)).toBe(true);
     expect(stops(numbers.renameat)).toBe(true);
     expect(stops(numbers.openat, 0, 0, O_CREAT | 1)).toBe(true);
     expect(stops(numbers.openat, 0, 0, 2)).toBe(false);
-    expect(stops(numbers.write, 2)).toBe(true);
+    expect(stops(numbers.write, 2)).toBe(false);
     expect(stops(numbers.sendto, 3)).toBe(false);
   });
 

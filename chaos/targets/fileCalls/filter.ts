@@ -28,6 +28,8 @@ interface SystemCall extends Partial<Readonly<Record<Architecture, number>>> {
 const changingOpen = (argument: number) => ({ argument, bits: 0x240 });
 /** FICLONE and FICLONERANGE. */
 const cloning = { argument: 1, values: [0x40049409, 0x4020940d] };
+/** Any descriptor but 1 and 2. */
+const notOutput = { argument: 0, bits: 0xfffffffc, values: [0, 3] };
 const msSync = { argument: 2, bits: 4 };
 const mapShared = { argument: 3, bits: 1 };
 const newAction = { argument: 1, bits: 0xffffffff };
@@ -99,7 +101,7 @@ const notify: Instruction = [RETURN, 0, 0, 0x7fc00000];
 /** Offsets in the kernel's `seccomp_data`. */
 const offsets = { number: 0, architecture: 4, firstArgument: 16 };
 
-function instructionsFor({ only }: SystemCall): readonly Instruction[] {
+function instructionsFor(only: SystemCall['only']): readonly Instruction[] {
   if (only === undefined) return [notify];
   const { argument, bits = 0, values = [] } = only;
   return [
@@ -120,8 +122,11 @@ function encode([code, ifTrue, ifFalse, operand]: Instruction): string {
   return bytes.toString('hex');
 }
 
-/** Returns the first three arguments of gate.pl: the filter, its own calls, and the gated calls. */
-export function filterArguments(architecture: Architecture): readonly string[] {
+/**
+ * Returns the first three arguments of gate.pl: the filter, its own calls, and the gated calls. Log
+ * lines pass at once, unless an undo log must know whether the output goes to a data file.
+ */
+export function filterArguments(architecture: Architecture, hasLog = false): readonly string[] {
   const { audit, ownCalls } = architectures[architecture];
   const calls = Object.entries<SystemCall>(systemCalls).filter(
     ([, call]) => call[architecture] !== undefined,
@@ -131,8 +136,8 @@ export function filterArguments(architecture: Architecture): readonly string[] {
     [IF_EQUAL, 1, 0, audit],
     allow,
     [LOAD, 0, 0, offsets.number],
-    ...calls.flatMap(([, call]): readonly Instruction[] => {
-      const body = instructionsFor(call);
+    ...calls.flatMap(([name, call]): readonly Instruction[] => {
+      const body = instructionsFor(name === 'write' && !hasLog ? notOutput : call.only);
       return [[IF_EQUAL, 0, body.length, call[architecture]!], ...body];
     }),
     allow,

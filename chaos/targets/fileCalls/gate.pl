@@ -187,14 +187,16 @@ sub relative {
   return index($path, "$directory/") == 0 ? substr($path, 1 + length $directory) : '';
 }
 
-my %previousCall;
+my (%previousCall, $failures);
 sub receiveCall {
   my $notification = "\0" x 80;
-  # The listener stays readable while the last process exits.
-  syscall($IOCTL, $listener, $RECEIVE, $notification) == 0
-    or return select undef, undef, undef, 1e-4;
+  # The listener stays readable while the last process exits, so repeated failures must not spin.
+  $failures = syscall($IOCTL, $listener, $RECEIVE, $notification) == 0 ? 0 : $failures + 1;
+  return select undef, undef, undef, $failures > 3 ? 0.002 : 0 if $failures;
   my ($id, $thread, $number, @arguments) = unpack 'Q L x4 l x12 q6', $notification;
   my $name = $calls{$number}[0];
+  # Most calls are writes to sockets.
+  return respond($id, 0) if $name eq 'write' && readlink("/proc/$thread/fd/$arguments[0]") =~ /^\w/;
   $isDenied = 0;
   my ($kind, @paths) = decode($thread, $number, \@arguments);
   traceIfInterruptible($thread, @arguments) if $kind eq 'signal';
