@@ -319,7 +319,7 @@ export class ProcessCluster implements Cluster {
       const setup = setupOf(own, all, paths, options.listensOnOwnEntry);
       const { files, ready, init, ...program } =
         options.programOf?.({ own, all, setup, companions }) ?? this.program(layout, own, setup);
-      const gate = gateFor(dataDirectory, this.capabilities, options.disks);
+      const gate = gateFor(dataDirectory, this.capabilities, options.disks?.endsWith('lying'));
       if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
       const contents = buildMemberFiles(files, setup);
       if (contents.size > 0) layout.transcript.endAt('configuration files');

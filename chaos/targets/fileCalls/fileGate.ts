@@ -15,7 +15,6 @@ import type { Duplex } from 'node:stream';
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import type { FileCallHandler, FileCallKind } from '../../intercepted';
 import { TargetError, type Capability } from '../../target';
-import type { DiskKind } from '../processAbilities';
 import { programEnvironment } from '../programEnvironment';
 import { filterArguments, isSupportedArchitecture, type SystemCallName } from './filter';
 import type { HeldCall } from './heldCall';
@@ -62,11 +61,10 @@ export function maskedName(file: string): string {
 export function gateFor(
   dataDirectory: string,
   capabilities: ReadonlySet<Capability>,
-  disks: DiskKind | undefined,
+  ignoresSyncs = false,
 ): FileGate | undefined {
   if (!capabilities.has('fileCalls')) return undefined;
   if (!capabilities.has('power') || capabilities.has('disk')) return new FileGate(dataDirectory);
-  const ignoresSyncs = disks === 'lying' || disks === 'logged-lying';
   return new FileGate(dataDirectory, new UndoLog(dataDirectory, { ignoresSyncs }));
 }
 
