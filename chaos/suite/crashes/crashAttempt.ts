@@ -46,8 +46,6 @@ const delaysMs = [0, 5, 5, 10, 30];
 const LINGER_MS = 120;
 /** Time for a snapshot to arrive at a member that cannot respond, because a call is held. */
 const ARRIVAL_MS = 600;
-/** How long a member goes on while the syncs of a crash state are held. */
-const unsyncedDelaysMs = [100, 250, 500];
 const RECOVERY_MS = 200;
 
 async function pickVictim({ stage }: Testbed, activity: Activity): Promise<number> {
@@ -81,7 +79,8 @@ async function underWrites(
       stopWriters();
     }
   });
-  if (name !== 'first-start') return defect;
+  // The signature of a crash already names its place.
+  if (name !== 'first-start' || defect?.finding.crash) return defect;
   if (defect === undefined) return void (await testbed.fill());
   // A defect of the first start must not hide one of a cluster that has data.
   const { finding } = defect;
@@ -113,6 +112,7 @@ export async function traceActivity(
   });
   if (name !== 'first-start' || !defect || !trace) return { trace, defect };
   // The store may keep state outside its data directories, so that a wipe is no first start.
+  stage.excuseExits();
   return { trace: { ...trace, rejection: defect.finding.observed }, defect: testbed.retire() };
 }
 
@@ -163,7 +163,7 @@ async function injectInto(
   const at = matches ?? state;
   // A store that ignores an error goes on acknowledging writes, which a power failure then loses.
   const isError = fault === 'error';
-  const delayMs = isError ? LINGER_MS : random.pick(at && !matches ? unsyncedDelaysMs : delaysMs);
+  const delayMs = isError ? LINGER_MS : random.pick(delaysMs);
   const losses = isError ? everything : (unsynced: Unsynced) => drawLosses(unsynced, random);
   const losesPower = fault === 'power' || (isError && cluster.capabilities.has('power'));
   const loss = losesPower ? (state ?? { model, losses }) : undefined;
@@ -171,7 +171,7 @@ async function injectInto(
     stage.noteFault(
       matches
         ? `${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`
-        : `the disk of ${name} delays the syncs of a change for ${delayMs} ms`,
+        : `the disk of ${name} delays the syncs of a change`,
     );
   const injected = (built: BuiltState | undefined, point?: string): InjectedFault => {
     if (built) stage.noteFault(`cut the power of ${name}; ${built.description}`);

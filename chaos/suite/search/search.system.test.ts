@@ -13,6 +13,7 @@ import { crashes } from '../crashes/sweep';
 import { corruption } from '../durability/corruption';
 import { drawMessagePlan } from '../messages/messagePlan';
 import { messages } from '../messages/messages';
+import { runScenarioList } from '../runScenarios';
 import type { Scenario } from '../scenario';
 import { clusterWithDefect, type PlantedDefect } from '../testing/plants';
 
@@ -29,9 +30,10 @@ const reference: MakeCluster = (place, options) =>
   makeTarget({ kind: 'reference', runtime: 'process' }, place, options);
 
 function planted(defect: PlantedDefect): MakeCluster {
-  return (place, { memberCount, electionMs = 1_000, fileCalls = false, messages = false }) => {
+  return (place, { memberCount, electionMs = 1_000, ...rest }) => {
+    const { fileCalls = false, messages = false, disks = 'shared' } = rest;
     const timings = { electionMs, heartbeatMs: electionMs / 10 };
-    const options = { ...timings, fileCalls, messages, directory: place };
+    const options = { ...timings, fileCalls, messages, disks, directory: place };
     return Promise.resolve(clusterWithDefect(defect, directory, memberCount, options));
   };
 }
@@ -80,6 +82,35 @@ describe('the crash sweep', () => {
         again: `crucible chaos crashes --members 1 --point ${point}`,
       },
     ]);
+  });
+
+  it('rebuilds a crash state, and says what it lost', async () => {
+    const neverSyncs = {
+      ...writesLate,
+      first: 'return Object.assign(right.apply(this, given), { sync: setImmediate });',
+    };
+    const state = 'recovery:power@append:member/wal/N.wal';
+    const options = { makeCluster: planted(neverSyncs), memberCount: 1, point: state };
+    const [result] = await results(crashes, { ...options, seconds: SEARCH_SECONDS });
+    expect(result!.finding?.attempt?.point).toBe(state);
+    expect(result!.counterexample!.lines.join()).toContain('lost: append member/wal/N.wal');
+  });
+
+  it('only warns of a crash in a state that POSIX allows', async () => {
+    const needsLockText = {
+      ...writesLate,
+      method: 'createDirectory',
+      first: `const fs = require('node:fs'), lock = given[0] + '/lock';
+        if (fs.existsSync(lock) && fs.statSync(lock).size === 0) process.exit(3);`,
+    };
+    const options = { makeCluster: planted(needsLockText), memberCount: 1, seed: SEED, directory };
+    const [result] = await runScenarioList({
+      ...options,
+      scenarios: [crashes],
+      point: 'writes:power@posix,append:member/lock',
+    });
+    expect(result!.notes.join()).toContain('Portability warning');
+    expect(result!.properties.filter(({ verdict }) => verdict === 'fail')).toEqual([]);
   });
 
   it('finds nothing in the reference store at the same point', async () => {

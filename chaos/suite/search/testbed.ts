@@ -7,7 +7,7 @@ import { membersInState } from '../../faults/fault';
 import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
-import type { UnexpectedExit } from '../../target';
+import { MachineLimit, type UnexpectedExit } from '../../target';
 import { crashExcerpt } from '../../targets/exitReason';
 import { cutOff } from '../snapshots/leftBehind';
 import { Chain, type Read } from './churn';
@@ -37,6 +37,8 @@ class NoService extends Undecided {
 export class Testbed {
   private isRetired = false;
   private isCut = false;
+  /** How often the connection to each endpoint was replaced. */
+  private readonly reconnects: number[] = [];
   private chains: Chain[] = [];
   /** Undefined until `enableChurn` has tried it. */
   private hasChurn: boolean | undefined;
@@ -80,7 +82,7 @@ export class Testbed {
     for (let pass = 0; pass < 2; pass += 1) {
       for (const request of chain.requests())
         if (!(await chain.send(0, request))) return (this.hasChurn = false);
-      const problem = await this.checkChains([chain], this.endpoints, FIRST_TIMEOUT_MS).catch(
+      const problem = await this.checkChains([chain], this.endpoints, 3 * FIRST_TIMEOUT_MS).catch(
         () => true,
       );
       if (problem) return (this.hasChurn = false);
@@ -127,6 +129,8 @@ export class Testbed {
     try {
       await work();
     } catch (error) {
+      // A fault that the machine could not complete may have left the files in any state.
+      if (error instanceof MachineLimit) throw error;
       const defect = this.stage.signal.aborted ? undefined : await this.check();
       if (defect === undefined) throw error;
       return defect;
@@ -261,13 +265,17 @@ export class Testbed {
     const exitCount = stage.unexpectedExits.length;
     for (;;) {
       const waitedMs = performance.now() - startMs;
+      const connection = this.reconnects[endpoint] ?? 0;
       const outcome = await send(Math.min(TIMEOUT_MS_MAX, FIRST_TIMEOUT_MS + waitedMs / 2));
       if (outcome.type === 'ok') return outcome;
       await stage.sleep(POLL_MS);
       const hasExited = this.isDown(endpoint) || stage.unexpectedExits.length > exitCount;
       if (hasExited || waitedMs > limitMs) throw new NoService(stage.names[endpoint]!, outcome);
       // A new connection avoids the backoff after a refused one.
-      if (outcome.type === 'fail') this.ledger.client.reconnect(endpoint);
+      // Requests that wait side by side must not keep closing each other's connections.
+      if (outcome.type !== 'fail' || connection !== (this.reconnects[endpoint] ?? 0)) continue;
+      this.reconnects[endpoint] = connection + 1;
+      this.ledger.client.reconnect(endpoint);
     }
   }
 

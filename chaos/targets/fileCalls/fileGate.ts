@@ -15,7 +15,6 @@ import type { Duplex } from 'node:stream';
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import type { FileCallHandler, FileCallKind } from '../../intercepted';
 import { TargetError, type Capability } from '../../target';
-import type { DiskKind } from '../processAbilities';
 import { programEnvironment } from '../programEnvironment';
 import { filterArguments, isSupportedArchitecture, type SystemCallName } from './filter';
 import type { HeldCall } from './heldCall';
@@ -26,9 +25,11 @@ export const gateEnvironment = { PERL_BADLANG: '0' } as const;
 /** The first kernel that can let an intercepted call proceed. */
 const KERNEL_MIN = '5.5';
 
-function scriptArguments(): readonly string[] {
+function scriptArguments(hasLog = false): readonly string[] {
   const script = join(packageDirectory(), 'chaos', 'targets', 'fileCalls', 'gate.pl');
-  return isSupportedArchitecture(process.arch) ? [script, ...filterArguments(process.arch)] : [];
+  return isSupportedArchitecture(process.arch)
+    ? [script, ...filterArguments(process.arch, hasLog)]
+    : [];
 }
 
 let probed: { readonly skipReason: string | undefined } | undefined;
@@ -60,11 +61,10 @@ export function maskedName(file: string): string {
 export function gateFor(
   dataDirectory: string,
   capabilities: ReadonlySet<Capability>,
-  disks: DiskKind | undefined,
+  ignoresSyncs = false,
 ): FileGate | undefined {
   if (!capabilities.has('fileCalls')) return undefined;
   if (!capabilities.has('power') || capabilities.has('disk')) return new FileGate(dataDirectory);
-  const ignoresSyncs = disks === 'lying' || disks === 'logged-lying';
   return new FileGate(dataDirectory, new UndoLog(dataDirectory, { ignoresSyncs }));
 }
 
@@ -94,7 +94,7 @@ export class FileGate {
     const { dataDirectory } = this;
     const realPath = join(realpathSync(dirname(dataDirectory)), basename(dataDirectory));
     const isWatched = String(Number((this.handler ?? this.log) !== undefined));
-    return ['perl', ...scriptArguments(), isWatched, realPath];
+    return ['perl', ...scriptArguments(this.log !== undefined), isWatched, realPath];
   }
 
   /** Connects to a gate that was just started with `socket` as its descriptor 3. */
