@@ -92,8 +92,9 @@ export {
   valueSeenBy,
   withMissingValues,
 } from './normalize/missingValues';
+export { hiddenStructureIn } from './foreign/custom/fit';
 export { requireHistory, requireModel, requireRegistered } from './strict';
-export { lettersIn, synonyms } from './normalize/operationNames';
+export { canonicalName, lettersIn, synonyms } from './normalize/operationNames';
 export { NO_EFFECT } from './foreign/jepsen/processes';
 export { missingInEtcdReport } from './foreign/robustness/etcdReportWriter';
 export { writableFormats, writeHistory } from './write';

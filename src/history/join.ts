@@ -10,7 +10,7 @@ import { isNote } from './foreign/custom/containers';
 import type { SpecifiedFields } from './foreign/custom/specifiedFields';
 import { NameNumbering } from './foreign/custom/textFields';
 import { RecordedOperations, type RecordOptions } from './jsonl/recordedOperations';
-import { commonNames, normalizeFieldName, type Fields } from './normalize/fieldNames';
+import { hasCommonName, type Fields } from './normalize/fieldNames';
 import type { History } from './types';
 
 export class JoinedRecords {
@@ -61,9 +61,8 @@ export class JoinedRecords {
   /** Makes clients and ids distinct across files. A file without clients is one client. */
   private renumbered(fields: Fields, specified: SpecifiedFields): Fields {
     const find = (role: 'process' | 'id'): string | undefined => {
-      const usualNames: readonly string[] = commonNames[role];
       const names = Object.keys(fields).filter((name) => (fields[name] ?? null) !== null);
-      return specified[role] ?? names.find((name) => usualNames.includes(normalizeFieldName(name)));
+      return specified[role] ?? names.find((name) => hasCommonName(name, role));
     };
     const [client = 'process', id] = [find('process'), find('id')];
     const inFile = (value: unknown): string => `${this.parts.length}:${String(value)}`;

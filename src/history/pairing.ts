@@ -11,33 +11,10 @@ import { argumentOf } from './normalize/fieldNames';
 import { rebaseTimes, type ExactTime } from './longTimes';
 import { isArgumentOf } from './normalize/normalizeOperations';
 import { isMismatch, isMissing } from './normalize/storeErrors';
-import type { HistoryEvent, Operation, Outcome } from './types';
+import type { HistoryEvent, Operation, Outcome, RawOperation, RecordedCompletion } from './types';
 
-interface Draft {
-  id: number;
-  process: number;
-  f: string;
-  key: string | undefined;
-  input: unknown;
-  output: unknown;
-  call: ExactTime;
-  return: ExactTime;
-  outcome: Outcome;
-  rev: number | undefined;
-  mod: number | undefined;
-  error: string | undefined;
-  member: string | undefined;
-  callIndex: number | undefined;
-  returnIndex: number | undefined;
-  line: number | undefined;
-}
-
-/** An operation after pairing. The file parser may still normalize its values and times. */
-export type PairedOperation = Omit<Operation, 'id' | 'call' | 'return'> &
-  Pick<Draft, 'id' | 'key' | 'input' | 'output' | 'callIndex' | 'returnIndex'> & {
-    call: number;
-    return: number;
-  };
+/** An operation whose times may still be too large for doubles. */
+export type Draft = Omit<RawOperation, 'call' | 'return'> & Record<'call' | 'return', ExactTime>;
 
 export interface Invocation {
   readonly process: number;
@@ -48,15 +25,9 @@ export interface Invocation {
 }
 
 /** The fields of a completion; the text formats have only some of them. */
-export interface Completion {
+export interface Completion extends RecordedCompletion {
   /** The operation that was actually performed, if it differs from the invocation. */
   readonly f?: string;
-  readonly type: Outcome;
-  readonly value?: unknown;
-  readonly rev?: number | undefined;
-  readonly mod?: number | undefined;
-  readonly error?: string | undefined;
-  readonly member?: string | undefined;
 }
 
 export class Pairing {
@@ -183,13 +154,8 @@ export class Pairing {
     return this.inOrder(copies, []);
   }
 
-  /** Ends the pairing and returns the operations without copying them. */
-  finish(): PairedOperation[] {
-    return this.finishWith([]);
-  }
-
-  /** Like `finish`, but also rebases the times of other records on the same clock. */
-  finishWith(others: readonly { time: ExactTime }[]): PairedOperation[] {
+  /** Ends the pairing, without copying. The times of `others`, on the same clock, are rebased too. */
+  finish(others: readonly { time: ExactTime }[] = []): RawOperation[] {
     this.open.clear();
     return this.inOrder(this.drafts, others);
   }
@@ -201,14 +167,11 @@ export class Pairing {
     return time;
   }
 
-  private inOrder(
-    drafts: Draft[],
-    others: readonly { time: ExactTime }[],
-  ): (PairedOperation & Draft)[] {
+  private inOrder(drafts: Draft[], others: readonly { time: ExactTime }[]): RawOperation[] {
     if (this.hasLongTimes || others.some(({ time }) => typeof time === 'bigint')) {
       rebaseTimes(drafts, others);
     }
-    const operations = drafts as (PairedOperation & Draft)[];
+    const operations = drafts as RawOperation[];
     if (this.isByProcess) for (const [at, operation] of operations.entries()) operation.id = at;
     if (this.isOrdered) return operations;
     requireOneRun(operations);
@@ -236,7 +199,7 @@ warmUpFieldTypes();
  * Throws if a process's times decrease, which indicates two concatenated runs or a clock reset. A
  * process with overlapping operations is not a real client, so it is exempt.
  */
-function requireOneRun(operations: readonly PairedOperation[]): void {
+function requireOneRun(operations: readonly RawOperation[]): void {
   const ids = new Set<number>();
   const endTimes = new Map<number, number>();
   for (const { id, process, call, return: end, line } of operations) {
@@ -257,7 +220,7 @@ export const SECOND_RUN_HINT =
   'is this a second run? Each run needs its own file or meta line, and clients whose files were ' +
   'concatenated need distinct ids and processes';
 
-function overlaps(operations: readonly PairedOperation[], process: number): boolean {
+function overlaps(operations: readonly RawOperation[], process: number): boolean {
   const ownOps = operations.filter(
     (operation) => operation.process === process && operation.outcome !== 'info',
   );

@@ -178,16 +178,19 @@ function completed(history: History, options: ReadOptions): History {
     const found = withMissingValues(part, options.missing);
     return options.addsWhatWasRead === false ? found : withImpliedWrites(found);
   };
-  const completeOther = <Other extends Pick<History, 'operations'>>(other: Other): Other => {
-    return {
-      ...other,
-      operations: complete({ ...history, operations: other.operations }).operations,
-    };
-  };
+  const operationsOf = ({ operations }: Pick<History, 'operations'>): History['operations'] =>
+    complete({ ...history, operations }).operations;
+  const others = otherReadings?.map((other) => ({
+    fields: other.fields,
+    asRead: other.asRead,
+    get operations() {
+      return operationsOf(other);
+    },
+  }));
   return {
     ...complete(history),
-    ...(otherKeys && { otherKeys: completeOther(otherKeys) }),
-    ...(otherReadings && { otherReadings: otherReadings.map(completeOther) }),
+    ...(otherKeys && { otherKeys: { ...otherKeys, operations: operationsOf(otherKeys) } }),
+    ...(others && { otherReadings: others }),
   };
 }
 

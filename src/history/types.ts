@@ -93,6 +93,9 @@ export interface Operation {
   readonly line?: number | undefined;
 }
 
+/** An operation that a reader may still change. */
+export type RawOperation = { -readonly [Name in keyof Operation]: Operation[Name] };
+
 /** An incomplete last line, as left by a run that was killed. */
 export interface TornLine {
   /** The file that contains the line, if the run has several files. */
@@ -101,7 +104,7 @@ export interface TornLine {
   readonly text: string;
 }
 
-/** The operations of a file as they are if one more of its fields is read. */
+/** The operations of a file as they are if its fields have other roles. */
 export interface OtherReading {
   /** The value of `--fields` that selects this reading, and the one that rules it out. */
   readonly fields: string;
@@ -133,6 +136,8 @@ export interface History {
   };
   /** Set if the meaning of the fields was inferred: the other meanings that they could have. */
   readonly otherReadings?: readonly OtherReading[];
+  /** Set if the field with the results was guessed: the value of `--fields` that confirms it. */
+  readonly guessedFields?: string;
   /**
    * The separate histories, if a file had several meta lines (a run of several workloads). They are
    * independent of each other, and `operations` contains the operations of all of them.

@@ -27,7 +27,7 @@ describe.each(['ok', 'fail'])('check with its suggested --fields (expecting %s)'
     expect(await followHints(sequential(...records))).toEqual(['value=argv', verdict]);
   });
 
-  it('repeats the fields of its first suggestion in the second', async () => {
+  it('suggests the times, the key and the value at once', async () => {
     const records = steps.map(([verb, blob, data], i) => ({
       verb,
       blob,
@@ -35,11 +35,7 @@ describe.each(['ok', 'fail'])('check with its suggested --fields (expecting %s)'
       t0: i * 2,
       t1: i * 2 + 1,
     }));
-    expect(await followHints(records)).toEqual([
-      'start=t0,end=t1',
-      'start=t0,end=t1,key=blob,value=data',
-      verdict,
-    ]);
+    expect(await followHints(records)).toEqual(['start=t0,end=t1,key=blob,value=data', verdict]);
   });
 
   it('suggests which field identifies the client, so that events can be paired', async () => {

@@ -141,3 +141,45 @@ test('field names and errors cannot forge a line or emit escape codes', async ()
   ];
   for (const { out } of runs) expect(out.replaceAll(/\n(?!ok)/g, '')).not.toMatch(/\p{Cc}/u);
 });
+
+test.each([
+  ['nothing wrote 2 of the 2 values', 'a1', 'YTE=1', 'YTE=1'],
+  ['may wrap a value or a null', { x: 1, y: 1 }, { x: 1, y: 1 }, { x: null, y: null }],
+])('a failure needs confirmation if: %s', async (doubt, value, ...results) => {
+  const reads = results.map((result) => ({ op: 'read', result }));
+  const lines = sequential({ op: 'write', value }, ...reads);
+  expect((await check(lines)).out).toMatch(new RegExp(`${doubt}.* --fields answer=result `));
+  expect((await check(lines, { fields: 'answer=result' })).verdict).toBe('fail');
+});
+
+test('a torn read of a stored document fails, although each of its members passes', async () => {
+  const lines = sequential(
+    { op: 'write', value: { x: 1, y: 1 } },
+    { op: 'read', result: { x: 1, y: 1 } },
+    { op: 'write', value: { x: 2, y: 2 } },
+    { op: 'read', result: { x: 2, y: 1 } },
+  );
+  expect((await check(lines)).verdict).toBe('fail');
+});
+
+test('a key may consist of two fields', async () => {
+  const lines = sequential(
+    ...['put', 'get'].flatMap((op) =>
+      ['a 1 x', 'b 1 y', 'a 2 z'].map((text) => {
+        const [table, key, value] = text.split(' ');
+        return { op, table, key, value };
+      }),
+    ),
+  );
+  expect(suggestedFields(await check(lines))).toBe('key=table+key');
+  expect((await check(lines, { fields: 'key=table+key' })).verdict).toBe('ok');
+});
+
+test.each([
+  ['999,25', 'ok'],
+  ['999,75', 'fail'],
+  ['1.000', 'fail'],
+])('a CSV with semicolons has decimal commas: a stale read at %s is %s', async (start, verdict) => {
+  const rows = ['0;put;x;a;;1;999,5', `1;get;x;;;${start};1.000,5`];
+  expect((await check([HEADER.replaceAll(',', ';'), ...rows])).verdict).toBe(verdict);
+});

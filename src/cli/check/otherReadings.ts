@@ -5,7 +5,7 @@ import { mapAliasesForModel } from '../../../models/judge/aliases';
 import { shellWord } from '../../basics/shell';
 import { inferInitialState, missingTextOf, neverWrittenIn, valueSeenBy } from '../../history';
 import { formatValue, HistoryError, withInitial, withMissingValues } from '../../history';
-import type { History } from '../../history';
+import { canonicalName, hiddenStructureIn, type History } from '../../history';
 import {
   checkHistoryFile,
   withKnownNames,
@@ -26,13 +26,17 @@ interface Reading {
 }
 
 /** Returns the other ways to read one aspect of a history that has failed. */
-type Doubt = (history: History, failed: Judgement) => readonly Reading[];
+type Doubt = (history: History, failed: Judgement) => Iterable<Reading>;
 type Judge = (history: History, model?: CheckRequest['model']) => Promise<Judgement>;
 
 /** The values with which languages without null fill an empty variable. */
 const ZERO_TEXT = /^(?:|0|-1|false|\{\}|\[\])$/;
 const WORD_LENGTH_MAX = 60;
 const WORDS_MAX = 3;
+/** The models whose reads return what was written, unlike the sums of a counter. */
+const STORE_MODEL = /^(?:(?:cas-|etcd-)?register|kv|map|queue)$/;
+/** One wrong value is an ordinary failure, even if it is the only value that was read. */
+const UNWRITTEN_MIN = 2;
 
 /** Throws UnusableFile if another plausible reading of the file changes the verdict. */
 export async function requireOneReading(
@@ -58,13 +62,40 @@ export async function requireOneReading(
         : [],
   ];
   const readings = await findPassing(original, judgement, doubts, judge);
-  if (readings === undefined) return;
+  if (readings === undefined) return requireExplained(request.file, original, judgement);
   const all = (part: 'meaning' | 'option' | 'asRead', separator: string): string =>
     readings.map((reading) => reading[part]).join(separator);
   throw new UnusableFile(
     `${request.file}: no verdict: the history fails as it was read, but passes if ` +
       `${all('meaning', ', and ')}. If that is wrong, add ${all('asRead', ' ')} to the command; ` +
       `if it is right, add ${all('option', ' ')}`,
+  );
+}
+
+/** Throws UnusableFile if a failure may only show that the results were not understood. */
+function requireExplained(file: string, original: History, { decisive, history }: Judgement): void {
+  const { guessedFields } = original;
+  const { name = '', guarantee, module } = decisive?.model ?? {};
+  const returnsWrites = guarantee !== undefined || STORE_MODEL.test(name);
+  if (guessedFields === undefined || module !== undefined || !returnsWrites) return;
+  const doubt = hiddenStructureIn(history.operations) ?? unwrittenResultsIn(history);
+  if (doubt === undefined) return;
+  throw new UnusableFile(
+    `${file}: no verdict: ${doubt}. Name the fields with --fields; see docs/reference/formats.md. ` +
+      `If the store really returned this, add --fields ${shellWord(guessedFields)} to see the failure`,
+  );
+}
+
+function unwrittenResultsIn({ operations }: History): string | undefined {
+  const results = operations
+    .filter(({ f }) => /^(?:get|read|dequeue)$/.test(canonicalName(f)))
+    .map((read) => valueSeenBy(read) ?? null)
+    .filter((result) => result !== null);
+  const unwritten = results.filter(neverWrittenIn(operations));
+  if (unwritten.length < UNWRITTEN_MIN || unwritten.length * 2 <= results.length) return undefined;
+  return (
+    `nothing wrote ${unwritten.length} of the ${results.length} values that were read, such as ` +
+    `${formatValue(unwritten[0])} (use --initial if the store did not start empty)`
   );
 }
 
@@ -79,6 +110,7 @@ async function findPassing(
   const withoutThis = await findPassing(history, failed, laterDoubts, judge);
   if (withoutThis !== undefined) return withoutThis;
   for (const reading of doubt(history, failed)) {
+    if (reading.history.operations.length === 0) continue;
     const other = await judge(reading.history, reading.model).catch((error: unknown) => {
       // No model accepts the operations in this reading, so it is not plausible.
       if (error instanceof UnusableFile || error instanceof HistoryError) return undefined;
@@ -110,13 +142,16 @@ async function requireKey(
   );
 }
 
-function fieldReadings(history: History): readonly Reading[] {
-  return (history.otherReadings ?? []).map(({ fields, asRead, operations }) => ({
-    history: { ...history, operations },
-    meaning: 'an ignored field says that a key was missing or that a request failed',
-    option: `--fields ${shellWord(fields)}`,
-    asRead: `--fields ${shellWord(asRead)}`,
-  }));
+/** Yields one reading at a time, because each holds a copy of all operations. */
+function* fieldReadings(history: History): Iterable<Reading> {
+  for (const { fields, asRead, operations } of history.otherReadings ?? []) {
+    yield {
+      history: { ...history, operations },
+      meaning: 'its fields have other roles',
+      option: `--fields ${shellWord(fields)}`,
+      asRead: `--fields ${shellWord(asRead)}`,
+    };
+  }
 }
 
 /** Reads a result that nothing wrote as "not found", or a zero as the initial value. */

@@ -8,15 +8,13 @@
 
 import { keyFrom } from './jsonlFields';
 import { isTime, rebaseTimes, type ExactTime } from '../longTimes';
-import type { PairedOperation } from '../pairing';
+import type { Draft } from '../pairing';
 import { canBeRejected, isRejectionWord } from '../normalize/outputs';
-import { argumentOf, eventTypeOf } from '../normalize/fieldNames';
+import { argumentOf, eventTypeOf, type Fields } from '../normalize/fieldNames';
 import { normalizeOperations } from '../normalize/normalizeOperations';
 import { isError, isMismatch, isMissing } from '../normalize/storeErrors';
-import type { Operation, Outcome } from '../types';
+import type { Operation, Outcome, RawOperation } from '../types';
 import { formatValue } from '../values';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** An unvalidated operation record. Required fields are checked when it is read. */
 export interface OperationRecord {
@@ -41,12 +39,6 @@ export function isWholeOperation(fields: Fields): boolean {
 
 /** The fields that determine an operation's outcome. */
 type OutcomeFields = Pick<OperationRecord, 'f' | 'outcome' | 'error' | 'return'>;
-
-type Draft = Omit<Operation, 'call' | 'return' | 'line'> & {
-  call: ExactTime;
-  return: ExactTime;
-  line: number | undefined;
-};
 
 /** HTTP status codes for a failed precondition. */
 const preconditionStatuses: readonly unknown[] = [409, 412];
@@ -162,9 +154,9 @@ export class OperationRecords {
   }
 
   /** Returns the operations in call order. The times of `others` (faults) are rebased with them. */
-  finish(others: readonly { time: ExactTime }[] = []): PairedOperation[] {
+  finish(others: readonly { time: ExactTime }[] = []): RawOperation[] {
     rebaseTimes(this.drafts, others);
-    const operations = this.drafts as PairedOperation[];
+    const operations = this.drafts as RawOperation[];
     operations.sort((a, b) => a.call - b.call);
     if (this.isNumberedByClient) {
       for (const [at, operation] of operations.entries()) operation.id = at;

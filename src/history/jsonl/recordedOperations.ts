@@ -7,11 +7,12 @@
  */
 
 import { counted } from '../../basics/words';
+import { hiddenStructureIn } from '../foreign/custom/fit';
 import { isNote } from '../foreign/custom/containers';
 import { withoutEnumTag } from '../foreign/custom/flattenRecords';
-import { PorcupineFields } from '../foreign/porcupine/porcupineFields';
-import { damagedLine, HistoryError } from '../errors';
-import { hasNativeNames, type Fields, type FieldRole } from '../normalize/fieldNames';
+import { verifiedReading } from '../foreign/custom/verifiedReading';
+import { damagedLine } from '../errors';
+import { hasNativeNames, type Fields } from '../normalize/fieldNames';
 import { ForeignRecords } from '../foreign/custom/foreignRecords';
 import { splitByKey } from '../foreign/jepsen/independent';
 import { addJepsenEvent, isJepsenEvent } from '../foreign/jepsen/jepsenJson';
@@ -22,18 +23,16 @@ import {
   isPorcupineOperation,
   modelOfPorcupine,
   porcupineOperation,
+  unreadMembers,
+  withOperationName,
 } from '../foreign/porcupine/porcupine';
 import { isPorcupineEvent, PorcupineEvents } from '../foreign/porcupine/porcupineEvents';
 import { ProcessPairing, type JepsenOptions } from '../foreign/jepsen/processes';
 import { normalizeOperations } from '../normalize/normalizeOperations';
 import { hasStringFields, TextFields } from '../foreign/custom/textFields';
-import {
-  formatSpecifiedFields,
-  optionFor,
-  type SpecifiedFields,
-} from '../foreign/custom/specifiedFields';
-import { requireKeys, UNRECOGNIZED_RECORD } from '../foreign/custom/fieldErrors';
-import type { FaultRecord, History, HistoryMeta, OtherReading } from '../types';
+import type { SpecifiedFields } from '../foreign/custom/specifiedFields';
+import { UNRECOGNIZED_RECORD } from '../foreign/custom/fieldErrors';
+import type { FaultRecord, History, HistoryMeta } from '../types';
 import { formatValue, isFields } from '../values';
 
 export interface RecordOptions extends JepsenOptions {
@@ -54,20 +53,24 @@ export class RecordedOperations {
   private processes: ProcessPairing | undefined;
   private isFromJepsen = false;
   private porcupineEvents: PorcupineEvents | undefined;
-  private porcupineFields: PorcupineFields | undefined;
+  /** The ignored fields; set only if the operations are in Porcupine's format. */
+  private porcupineFields: Set<string> | undefined;
   private model: HistoryMeta | undefined;
   private readonly texts = new TextFields();
   private foreign: ForeignRecords | undefined;
   /** Number of records that were skipped because they are not operations. */
   private skippedCount = 0;
-  private isReread = false;
+  /** The first records with their lines, for reading them again with other fields. */
+  private readonly kept: (readonly [Fields, number])[] = [];
+  private recordCount = 0;
   private firstSkipped: { readonly line: number; readonly fields: Fields } | undefined;
 
   constructor(
     private readonly file: string,
     private readonly options: RecordOptions,
+    isSample = false,
   ) {
-    if (options.fields !== undefined) this.foreign = new ForeignRecords(options.fields);
+    if (options.fields !== undefined) this.foreign = new ForeignRecords(options.fields, isSample);
   }
 
   /** @throws Error if the record is invalid. The caller adds the file and line. */
@@ -75,6 +78,12 @@ export class RecordedOperations {
     const isNative = hasNativeNames(record) && !isFields(record['call'] ?? record['return']);
     const fields = isNative ? record : withoutEnumTag(record);
     if (this.options.sink !== undefined) return this.options.sink(fields, line);
+    if (isPorcupineEvent(fields) && !isPorcupineOperation(fields))
+      return this.addPorcupineEvent(fields, line);
+    const keptMax = this.foreign === undefined ? STREAMED_KEPT_MAX : BUFFERED_KEPT_MAX;
+    if (this.recordCount++ === this.kept.length && this.recordCount <= keptMax)
+      this.kept.push([fields, line]);
+    else this.kept.length = STREAMED_KEPT_MAX;
     if (this.foreign === undefined && isNative && this.addNative(fields, line)) return;
     // In a file in our own event format, throw if a record has an unknown `type`.
     if (this.foreign === undefined && this.pairing.events > 0 && fields['type'] !== undefined) {
@@ -82,18 +91,40 @@ export class RecordedOperations {
     }
     const isMapped = Object.values(this.options.fields ?? {}).some((name) => name !== null);
     if (!isMapped && isPorcupineOperation(fields)) this.addPorcupineOperation(fields, line);
-    else if (isPorcupineEvent(fields)) this.addPorcupineEvent(fields, line);
     else if (isNote(fields)) this.skipRecord(fields, line);
-    else (this.foreign ??= new ForeignRecords()).add(fields, line);
+    else (this.foreign ??= new ForeignRecords()).add(withOperationName(fields), line);
   }
 
   finish(given: HistoryMeta | undefined, faults: FaultRecord[]): History {
+    for (const open of this.porcupineEvents?.unfinished() ?? []) this.add(open, 0);
+    const { file, options, kept } = this;
+    const isGuessed = (this.foreign?.count ?? 0) > 0 || this.porcupineFields !== undefined;
+    const native = isGuessed ? undefined : this.read(given, faults);
+    // Our own field names leave no doubt, unless a recorder has wrapped the values in them.
+    const isDeclared = given !== undefined || this.isFromJepsen || options.hasOwnModel === true;
+    if (native !== undefined && (isDeclared || hiddenStructureIn(native.operations) === undefined))
+      return native;
+    const read = (fields: SpecifiedFields, count?: number): History => {
+      const again = new RecordedOperations(file, { ...options, fields }, count !== undefined);
+      for (const [record, line] of kept.slice(0, count)) again.add(record, line);
+      return again.read(given, []);
+    };
+    const records = kept.map(([record]) => withOperationName(record));
+    const hasFixedModel = options.hasOwnModel === true || this.model !== undefined;
+    const source = {
+      file,
+      records,
+      isWhole: kept.length === this.recordCount,
+      hasFixedModel,
+      read,
+    };
+    return verifiedReading(source, options.fields ?? {}, () => native ?? this.read(given, faults));
+  }
+
+  private read(given: HistoryMeta | undefined, faults: FaultRecord[]): History {
     const foreign = this.readForeign();
-    const { names = new Map<string, string>(), otherKey } = foreign ?? {};
-    const unread = [
-      ...(foreign?.unread ?? []),
-      ...(this.porcupineFields?.ignored.finish(this.file) ?? []),
-    ];
+    const { names = new Map<string, string>() } = foreign ?? {};
+    const unread = [...(foreign?.unread ?? []), ...(this.porcupineFields ?? [])];
     const built = this.buildHistory({ ...this.model, ...given }, faults);
     const history = foreign?.isResultOfWrites === true ? withSumsChecked(built) : built;
     const readings = [
@@ -106,47 +137,11 @@ export class RecordedOperations {
         : []),
       ...this.describeSkipped(history.operations.length),
     ];
-    const isInferred = foreign !== undefined || this.porcupineFields !== undefined;
-    if (isInferred) requireKeys(history.operations, this.file);
     return {
       ...history,
       ...(readings.length === 0 ? {} : { readings }),
       ...(unread.length === 0 ? {} : { unread }),
-      ...(otherKey === undefined || this.isReread
-        ? {}
-        : { otherKeys: this.reread('key', otherKey) }),
-      ...(isInferred && !this.isReread ? { otherReadings: this.otherReadings() } : {}),
     };
-  }
-
-  /** Rereads the operations with another meaning for a field. */
-  private reread(role: FieldRole, field: string): NonNullable<History['otherKeys']> {
-    const reread = new RecordedOperations(this.file, this.options);
-    reread.foreign = (this.porcupineFields?.records ?? this.foreign!).readAgain({ [role]: field });
-    reread.isReread = true;
-    const { operations } = reread.finish(undefined, []);
-    return { field, told: formatSpecifiedFields(this.options.fields), operations };
-  }
-
-  private otherReadings(): readonly OtherReading[] {
-    return ((this.porcupineFields ?? this.foreign)?.doubtful ?? []).flatMap(
-      ({ role, name, instead = '' }) => {
-        try {
-          const { told = '', operations } = this.reread(role, name);
-          return [
-            {
-              fields: told + optionFor(role, name),
-              asRead: told + optionFor(role, instead),
-              operations,
-            },
-          ];
-        } catch (error) {
-          // The file cannot be read in this way, so the field does not have this meaning.
-          if (error instanceof HistoryError) return [];
-          throw error;
-        }
-      },
-    );
   }
 
   private readForeign(): ForeignRecords | undefined {
@@ -212,13 +207,15 @@ export class RecordedOperations {
     if (this.options.needsTimes === true) throw new Error(NO_TIME);
     this.porcupineEvents ??= new PorcupineEvents();
     const operation = this.porcupineEvents.add(fields);
-    if (operation !== undefined) this.addPorcupineOperation(operation, line);
+    if (operation !== undefined) this.add(operation, line);
   }
 
   private addPorcupineOperation(fields: Fields, line?: number): void {
     const operation = porcupineOperation(fields);
     this.model ??= modelOfPorcupine(operation);
-    (this.porcupineFields ??= new PorcupineFields()).add(fields, operation, line);
+    this.porcupineFields ??= new Set();
+    for (const name of [...unreadMembers(fields, 'input'), ...unreadMembers(fields, 'output')])
+      this.porcupineFields.add(name);
     this.addComplete(operation, line);
   }
 
@@ -241,13 +238,12 @@ export class RecordedOperations {
   }
 
   private buildHistory(meta: HistoryMeta, faults: FaultRecord[]): History {
-    for (const open of this.porcupineEvents?.unfinished() ?? []) this.addPorcupineOperation(open);
     if (this.processes !== undefined) {
       const recorder = this.isFromJepsen ? 'jepsen' : undefined;
       return this.processes.finish({ recorder, ...meta } as HistoryMeta, undefined);
     }
     const isWhole = this.whole.count > 0;
-    const operations = isWhole ? this.whole.finish(faults) : this.pairing.finishWith(faults);
+    const operations = isWhole ? this.whole.finish(faults) : this.pairing.finish(faults);
     const readings = normalizeOperations(operations);
     // Split `[key value]` pairs only on request: outside Jepsen, a pair is just a value.
     splitByKey(operations, this.options.independent === true, this.file);
@@ -266,6 +262,9 @@ function withSumsChecked(history: History): History {
 }
 
 const NO_TIME = 'has no time, so it cannot be ordered among the events of other files';
+/** Records with other field names are buffered anyway, so more of them can be kept. */
+const STREAMED_KEPT_MAX = 20_000;
+const BUFFERED_KEPT_MAX = 400_000;
 const RECORDS_PER_CALLBACK = 5000;
 
 /** Maximum number of non-operation records. More suggests that operations went unrecognized. */

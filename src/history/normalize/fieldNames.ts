@@ -1,6 +1,6 @@
 /** Field names that recorders commonly use, from which `fieldPlan.ts` infers what fields mean. */
 
-import { canonicalName } from './operationNames';
+import { isCas } from './operationNames';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -77,7 +77,8 @@ export const commonNames = {
   mod: ['mod', 'modrevision'],
 } as const;
 
-export type FieldRole = keyof typeof commonNames | TimeName['role'] | 'type' | 'found';
+type CasRole = 'from' | 'to' | 'swapped';
+export type FieldRole = keyof typeof commonNames | TimeName['role'] | 'type' | 'found' | CasRole;
 
 const callWords = [
   'call',
@@ -173,10 +174,11 @@ export function parseTimeFieldName(name: string): TimeName | undefined {
   }
 }
 
-/** Whether a field has one of the usual names of a key, a client, a value or the like. */
-export function hasCommonName(name: string): boolean {
-  const letters = normalizeFieldName(name);
-  return Object.values(commonNames).some((names: readonly string[]) => names.includes(letters));
+/** Whether a field has one of the usual names for these roles, or for any if none is given. */
+export function hasCommonName(name: string, ...roles: (keyof typeof commonNames)[]): boolean {
+  const lists =
+    roles.length > 0 ? roles.map((one) => commonNames[one]) : Object.values(commonNames);
+  return lists.some((names: readonly string[]) => names.includes(normalizeFieldName(name)));
 }
 
 /** Matches metadata fields, which never hold a stored value. */
@@ -269,8 +271,7 @@ export function casPairOf(fields: Fields): readonly [unknown, unknown] | undefin
 /** Returns an operation's input, normalizing that of a cas to `[from, to]`. */
 export function argumentOf(f: unknown, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
-  const isCompare = typeof f === 'string' && canonicalName(f) === 'cas';
-  return isCompare ? (casPairOf(value as Fields) ?? value) : value;
+  return isCas(f) ? (casPairOf(value as Fields) ?? value) : value;
 }
 
 const nativeNames: ReadonlySet<string> = new Set([

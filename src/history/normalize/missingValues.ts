@@ -4,7 +4,7 @@ import { jsonOf } from '../exactJson';
 import type { History, Operation } from '../types';
 import { formatValue, isFields, valueText } from '../values';
 import { eventTypeOf, normalizeFieldName, type Fields } from './fieldNames';
-import { canonicalName } from './operationNames';
+import { canonicalName, isRead, storesInput } from './operationNames';
 import { saysNotFound } from './storeErrors';
 
 const FOUND_FLAG = /^(?:is|was|key)?(?:found|exists?|present)$/;
@@ -39,9 +39,6 @@ export function looksMissing(result: unknown): boolean {
   });
 }
 
-const reads: ReadonlySet<string> = new Set(['get', 'read', 'dequeue']);
-const writes: ReadonlySet<string> = new Set(['put', 'write', 'append', 'enqueue']);
-
 /** Returns a test for values that no write of the history can have stored. */
 export function neverWrittenIn(operations: readonly Operation[]): (value: unknown) => boolean {
   let written: Set<string> | undefined;
@@ -51,7 +48,7 @@ export function neverWrittenIn(operations: readonly Operation[]): (value: unknow
     for (const { f, input } of operations) {
       const name = canonicalName(f);
       if (name === 'cas' && Array.isArray(input)) texts.add(valueText(input[1]));
-      else if (writes.has(name)) texts.add(valueText(input));
+      else if (storesInput(f)) texts.add(valueText(input));
       if (name === 'append' && typeof input === 'string') appended.add(input);
     }
     return texts;
@@ -69,7 +66,7 @@ export function valueSeenBy({ f, input, output, outcome }: Operation): unknown {
   const name = canonicalName(f);
   if (name === 'cas') return Array.isArray(input) ? input[0] : undefined;
   const mayReturnOldValue = name === 'put' || name === 'write' || name === 'delete';
-  return outcome === 'ok' && (reads.has(name) || mayReturnOldValue) ? output : undefined;
+  return outcome === 'ok' && (isRead(name) || mayReturnOldValue) ? output : undefined;
 }
 
 /** Returns the text by which `--missing` names a value. */
@@ -91,13 +88,13 @@ export function withMissingValues(history: History, missing: string | undefined)
   // Beside other writes, such as a bank's transfers, an empty object is a result of its own.
   const writesScalars = (): boolean =>
     (hasScalarWrite ??= history.operations.some(
-      ({ f, input }) => writes.has(canonicalName(f)) && typeof input !== 'object',
+      ({ f, input }) => storesInput(f) && typeof input !== 'object',
     ));
   const examples = new Set<string>();
   const operations = history.operations.map((operation) => {
     const seen = valueSeenBy(operation) ?? null;
     const name = canonicalName(operation.f);
-    if (seen === null || (typeof seen === 'object' && !(reads.has(name) && writesScalars())))
+    if (seen === null || (typeof seen === 'object' && !(isRead(name) && writesScalars())))
       return operation;
     const isMissing =
       missing === undefined

@@ -2,32 +2,16 @@
 
 import { normalizeOutputs } from './outputs';
 import { argumentOf } from './fieldNames';
-import { canonicalName } from './operationNames';
+import { isCas, takesInput } from './operationNames';
 import { matchOutputTypes } from './sameKinds';
-import type { Operation } from '../types';
+import type { RawOperation } from '../types';
 import { unwrapArguments } from './wrappedArguments';
 import { applyWrappedErrors } from './wrappedOutputs';
 
-export type RawOperation = Omit<Operation, 'key' | 'input' | 'output'> & {
-  key: string | undefined;
-  input: unknown;
-  output: unknown;
-};
-
-const opsWithInput: ReadonlySet<string> = new Set([
-  'write',
-  'cas',
-  'add',
-  'remove',
-  'enqueue',
-  'put',
-  'append',
-]);
-
 /** Whether the value in a completion record is really the input, such as the value of a write. */
 export function isArgumentOf(f: string, value: unknown): boolean {
-  if (value === null || value === undefined || !opsWithInput.has(canonicalName(f))) return false;
-  return canonicalName(f) !== 'cas' || Array.isArray(argumentOf(f, value));
+  if (value === null || value === undefined || !takesInput(f)) return false;
+  return !isCas(f) || Array.isArray(argumentOf(f, value));
 }
 
 /** Fills in an input that the client chose itself and recorded only on completion. */

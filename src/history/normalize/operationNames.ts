@@ -46,42 +46,47 @@ export function canonicalName(f: string): string {
   return name;
 }
 
+const gets = ['get', 'read'];
+const puts = ['put', 'write'];
+const reads = [...gets, 'dequeue'];
+const writes = [...puts, 'append', 'add', 'enqueue'];
+const withInput = [...writes, 'cas', 'remove'];
+const withoutInput = [...reads, 'range', 'pop', 'peek', 'scan', 'list', 'poll'];
+const counting = ['incr', 'increment', 'decr', 'decrement'];
+const simple = [...reads, ...withInput, ...counting, 'delete', 'contains', 'acquire', 'release'];
+
+function isOneOf(names: readonly string[]): (f: unknown) => boolean {
+  return (f) => typeof f === 'string' && names.includes(canonicalName(f));
+}
+
+export const isGet = isOneOf(gets);
+export const isPut = isOneOf(puts);
+export const isCas = isOneOf(['cas']);
+/** A write stores its input, and a read returns what was stored. */
+export const isWrite = isOneOf(writes);
+export const isRead = isOneOf(reads);
+/** Excludes `add`, whose input may be an amount. */
+export const storesInput = isOneOf(writes.filter((name) => name !== 'add'));
+export const takesInput = isOneOf(withInput);
+/** Operations that take no input, so their only value is the output. */
+export const takesNoInput = isOneOf(withoutInput);
+/** Operations with simple arguments. Others, such as etcd requests, really take objects. */
+export const hasSimpleArguments = isOneOf(simple);
+
 /** Operation names that a model or a common store uses. */
 const knownNames: ReadonlySet<string> = new Set([
-  'read',
-  'get',
-  'write',
-  'put',
-  'cas',
-  'append',
-  'delete',
-  'add',
-  'remove',
-  'contains',
-  'enqueue',
-  'dequeue',
+  ...simple,
+  ...withoutInput,
   'push',
-  'pop',
-  'acquire',
-  'release',
   'txn',
-  'range',
   'transfer',
-  'incr',
-  'increment',
   'incrby',
-  'decr',
-  'decrement',
   'insert',
   'update',
   'swap',
   'getset',
-  'scan',
-  'list',
   'drain',
-  'peek',
   'offer',
-  'poll',
   'clear',
   'create',
   'inc',
@@ -92,7 +97,5 @@ const NAME_LENGTH_MAX = 30;
 
 /** Whether a word is a known operation name. */
 export function isOperationName(word: string): boolean {
-  if (word.length > NAME_LENGTH_MAX) return false;
-  const letters = lettersIn(word);
-  return knownNames.has(Object.hasOwn(synonyms, letters) ? synonyms[letters]! : letters);
+  return word.length <= NAME_LENGTH_MAX && knownNames.has(canonicalName(word));
 }

@@ -5,7 +5,7 @@
  */
 
 import { canonicalName } from './operationNames';
-import type { History, Operation, Outcome } from '../types';
+import type { History, Operation } from '../types';
 import { sameValue } from '../values';
 import { unwrappedReads } from './wrappedOutputs';
 
@@ -39,13 +39,8 @@ const SUCCESS_WORD = /^\W*(?:ok|true|yes|done|success|succeeded|stored|swapped|e
 /** With this many cas outputs that are all 0 or 1, they must be counts, not stored values. */
 const CERTAIN_COUNT_MIN = 8;
 
-interface CompletedCall {
-  /** The operation name. `changesOf` makes it canonical before it calls the helpers. */
-  readonly f: string;
-  readonly input: unknown;
-  readonly output: unknown;
-  readonly outcome: Outcome;
-}
+/** `changesOf` makes the operation name canonical before it calls the helpers. */
+type CompletedCall = Pick<Operation, 'f' | 'input' | 'output' | 'outcome'>;
 
 /** Whether the store can reject this operation because of its state, as with a failed cas. */
 export function canBeRejected(f: unknown): boolean {
@@ -158,7 +153,7 @@ type Change =
 const indeterminate: Change = { outcome: 'info', output: undefined, return: Infinity };
 
 /** Yields the corrections to apply, each with the index of its operation. */
-function* changesOf(operations: readonly CompletedCall[]): Generator<readonly [number, Change]> {
+function* changesOf(operations: readonly Operation[]): Generator<readonly [number, Change]> {
   const callsTo = (...names: readonly string[]): readonly CompletedCall[] =>
     operations.filter(({ f }) => names.includes(canonicalName(f)));
   const styles = new Map<string, OutputStyle>();
@@ -202,7 +197,7 @@ function* changesOf(operations: readonly CompletedCall[]): Generator<readonly [n
 }
 
 /** Marks rejected operations as `fail` and converts counts to booleans, in place. */
-export function normalizeOutputs(operations: readonly CompletedCall[]): void {
+export function normalizeOutputs(operations: readonly Operation[]): void {
   for (const [at, change] of [...changesOf(operations)]) Object.assign(operations[at]!, change);
 }
 

@@ -7,17 +7,9 @@
 
 import { parseJson } from '../exactJson';
 import { looksMissing } from './missingValues';
-import { canonicalName } from './operationNames';
+import { canonicalName, isCas, isRead, isWrite } from './operationNames';
+import type { RawOperation } from '../types';
 import { formatValue, valueText } from '../values';
-
-interface Valued {
-  readonly f: string;
-  input: unknown;
-  output: unknown;
-}
-
-const writes: ReadonlySet<string> = new Set(['write', 'put', 'cas', 'add', 'enqueue', 'append']);
-const reads: ReadonlySet<string> = new Set(['read', 'get', 'dequeue']);
 
 /** Calls the visitor for a value or, with `isList`, for each of its elements. */
 function eachIn(value: unknown, isList: boolean, visitor: (value: unknown) => void): void {
@@ -27,17 +19,16 @@ function eachIn(value: unknown, isList: boolean, visitor: (value: unknown) => vo
 }
 
 /** Returns [writes are strings, reads are strings]; undefined unless exactly one side is. */
-function stringSides(operations: readonly Valued[]): readonly [boolean, boolean] | undefined {
+function stringSides(operations: readonly RawOperation[]): readonly [boolean, boolean] | undefined {
   let written: boolean | undefined;
   let read: boolean | undefined;
   let isMixed = false;
   for (const { f, input, output } of operations) {
-    const name = canonicalName(f);
-    if (writes.has(name)) {
-      eachIn(input, name === 'cas', (value) => {
+    if (isWrite(f) || isCas(f)) {
+      eachIn(input, isCas(f), (value) => {
         isMixed ||= (written ??= typeof value === 'string') !== (typeof value === 'string');
       });
-    } else if (reads.has(name)) {
+    } else if (isRead(f)) {
       eachIn(output, true, (value) => {
         if (looksMissing(value)) return;
         isMixed ||= (read ??= typeof value === 'string') !== (typeof value === 'string');
@@ -49,15 +40,14 @@ function stringSides(operations: readonly Valued[]): readonly [boolean, boolean]
 }
 
 /** Converts outputs to the type of the written values. Returns a notice for the user if it did. */
-export function matchOutputTypes(operations: readonly Valued[]): string | undefined {
+export function matchOutputTypes(operations: readonly RawOperation[]): string | undefined {
   const kinds = stringSides(operations);
   if (kinds === undefined) return undefined;
   const [writesStrings] = kinds;
   const written = new Map<string, unknown>();
   for (const { f, input } of operations) {
-    const name = canonicalName(f);
-    if (!writes.has(name)) continue;
-    eachIn(input, name === 'cas', (value) => written.set(textOf(value), value));
+    if (!(isWrite(f) || isCas(f))) continue;
+    eachIn(input, isCas(f), (value) => written.set(textOf(value), value));
   }
   const isCounter = operations.every(({ f }) => /^(?:add|get|read)$/.test(canonicalName(f)));
   let example: unknown;
@@ -71,7 +61,7 @@ export function matchOutputTypes(operations: readonly Valued[]): string | undefi
   const outputs = operations.map(({ f, output }) => {
     // Convert a write's output only if it is a previous value, not an acknowledgement like "OK".
     const isOldValue = typeof output === 'string' && !writesStrings && written.has(output);
-    if (!reads.has(canonicalName(f))) return isOldValue ? convert(output) : output;
+    if (!isRead(f)) return isOldValue ? convert(output) : output;
     return Array.isArray(output) ? output.map(convert) : convert(output);
   });
   if (example === undefined) return undefined;

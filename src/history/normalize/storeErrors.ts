@@ -3,9 +3,8 @@
  * for "no error", and many report a missing key as an error although it is a valid read result.
  */
 
-import { canonicalName } from './operationNames';
+import { isCas, isGet } from './operationNames';
 
-const reads: ReadonlySet<string> = new Set(['get', 'read']);
 const WORD_LENGTH_MAX = 40;
 const NO_ERROR_WORDS = /^(?:|0|ok|nil|none|null|undefined|false|success|no error)$/;
 const STORE_PREFIXES =
@@ -38,7 +37,7 @@ export function saysNotFound(result: string): boolean {
 
 /** Whether an error or status means that a read found no value for its key. */
 export function isMissing(f: unknown, error: unknown): boolean {
-  if (typeof f !== 'string' || !reads.has(canonicalName(f))) return false;
+  if (!isGet(f)) return false;
   return error === 404 || (typeof error === 'string' && KEY_MISSING.test(wordsIn(error)));
 }
 
@@ -57,7 +56,5 @@ const MISMATCH = new RegExp(`^${STORE_PREFIXES}(?:the )?(?:${CAS_TEXTS})(?: fail
 
 /** Whether an error means that a cas found a different value, and so observed the state. */
 export function isMismatch(f: unknown, error: unknown): boolean {
-  if (typeof f !== 'string' || typeof error !== 'string' || canonicalName(f) !== 'cas')
-    return false;
-  return MISMATCH.test(wordsIn(error));
+  return isCas(f) && typeof error === 'string' && MISMATCH.test(wordsIn(error));
 }

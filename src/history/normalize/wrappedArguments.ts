@@ -1,42 +1,11 @@
 /** Unwraps inputs like `{"key":"x","value":"a"}` or `["x","a"]`, unless they may be values. */
 
-import { casPairOf, normalizeFieldName, commonNames, type Fields } from './fieldNames';
-import { canonicalName } from './operationNames';
+import { hasCommonName, casPairOf, normalizeFieldName, type Fields } from './fieldNames';
+import { canonicalName, hasSimpleArguments, isCas, isGet, isPut } from './operationNames';
+import type { RawOperation } from '../types';
 import { isEdnLiteral, valueText } from '../values';
 
-export interface WrappedOperation {
-  readonly f: string;
-  readonly process: number;
-  readonly call: number;
-  readonly return: number;
-  key: string | undefined;
-  input: unknown;
-  output: unknown;
-}
-
-/** Operations with simple arguments. Others, such as etcd requests, really take objects. */
-const simpleOperations: ReadonlySet<string> = new Set([
-  'read',
-  'get',
-  'write',
-  'put',
-  'cas',
-  'append',
-  'delete',
-  'add',
-  'remove',
-  'contains',
-  'enqueue',
-  'dequeue',
-  'acquire',
-  'release',
-  'incr',
-  'increment',
-  'decr',
-  'decrement',
-]);
 const reads: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'contains']);
-const keyNames: readonly string[] = commonNames.key;
 const valueNames = ['value', 'val', 'v', 'data', 'element', 'item', 'amount', 'delta'];
 
 export function isObject(value: unknown): value is Fields {
@@ -51,61 +20,63 @@ export function valueProperty(members: readonly string[]): string | undefined {
 }
 
 /** Unwraps the inputs in place. Returns a notice for the user about how they were read. */
-export function unwrapArguments(operations: readonly WrappedOperation[]): string | undefined {
-  const hasInput = ({ input }: WrappedOperation): boolean => input !== null && input !== undefined;
+export function unwrapArguments(operations: readonly RawOperation[]): string | undefined {
+  const hasInput = ({ input }: RawOperation): boolean => input !== null && input !== undefined;
   const first = operations.find(hasInput)?.input;
   if (first === undefined) return undefined;
   const isList = Array.isArray(first);
   if (!isList && !isObject(first)) return keysOfLocks(operations);
   const calls = operations.filter(hasInput);
-  if (!operations.every(({ f }) => simpleOperations.has(canonicalName(f)))) return undefined;
+  if (!operations.every(({ f }) => hasSimpleArguments(f))) return undefined;
   if (isList && areOneElementLists(operations)) return unwrapOneElementLists(operations);
   const isRead = operations.some(({ f }) => reads.has(canonicalName(f)));
   if (!isRead) return operations.every(hasKeyField) ? unwrapObjects(operations, calls) : undefined;
   // If reads return an input unchanged, the input is the stored value and must not be unwrapped.
-  if (isAnyReadBack(calls, operations)) return undefined;
+  if (isAnyReadBack(calls, operations) && !operations.every(isArgumentObject)) return undefined;
   return isList ? unwrapLists(operations, calls) : unwrapObjects(operations, calls);
 }
 
 /** Whether the input object has a key property, so it is an argument list, not a stored value. */
-function hasKeyField({ f, key, input, output }: WrappedOperation): boolean {
+function hasKeyField({ f, key, input, output }: RawOperation): boolean {
   const hasKey = /^(?:put|delete|cas|append|incr|increment|decr|decrement)$/.test(canonicalName(f));
   const isOpen = hasKey && key === undefined && !isObject(output);
   return isOpen && partsOf(canonicalName(f), input)?.key !== undefined;
 }
 
-const registerWrites: ReadonlySet<string> = new Set(['write', 'put']);
-const registerReads: ReadonlySet<string> = new Set(['read', 'get']);
+/** Whether the input is an object with at most a key and, except in a read, one value. */
+function isArgumentObject({ f, input }: RawOperation): boolean {
+  if (!isObject(input) || isCas(f)) return isCas(f);
+  const rest = Object.keys(input).filter((name) => !hasCommonName(name, 'key'));
+  return rest.length <= (reads.has(canonicalName(f)) ? 0 : 1);
+}
 
 function isSingleton(value: unknown): boolean {
   return value === null || value === undefined || (Array.isArray(value) && value.length < 2);
 }
 
 /** Whether every written and read register value is wrapped in a one-element list. */
-function areOneElementLists(operations: readonly WrappedOperation[]): boolean {
+function areOneElementLists(operations: readonly RawOperation[]): boolean {
   return operations.every(({ f, input, output }) => {
-    const name = canonicalName(f);
-    if (name === 'cas') return true;
-    return registerWrites.has(name)
+    if (isCas(f)) return true;
+    return isPut(f)
       ? isSingleton(input)
-      : registerReads.has(name) && isSingleton(output) && (isSingleton(input) || input === output);
+      : isGet(f) && isSingleton(output) && (isSingleton(input) || input === output);
   });
 }
 
-function unwrapOneElementLists(operations: readonly WrappedOperation[]): undefined {
+function unwrapOneElementLists(operations: readonly RawOperation[]): undefined {
   const first = (value: unknown): unknown => (Array.isArray(value) ? (value[0] ?? null) : value);
   for (const operation of operations) {
-    const name = canonicalName(operation.f);
-    if (registerWrites.has(name)) operation.input = first(operation.input);
-    if (registerReads.has(name)) operation.output = first(operation.output);
+    if (isPut(operation.f)) operation.input = first(operation.input);
+    if (isGet(operation.f)) operation.output = first(operation.output);
   }
   return undefined;
 }
 
 /** Whether some read returns an input unchanged, alone or in a list. */
 function isAnyReadBack(
-  calls: readonly WrappedOperation[],
-  operations: readonly WrappedOperation[],
+  calls: readonly RawOperation[],
+  operations: readonly RawOperation[],
 ): boolean {
   const texts = new Set(calls.flatMap(({ f, input }) => (reads.has(f) ? [] : [valueText(input)])));
   return operations.some(({ f, output }) => {
@@ -123,14 +94,14 @@ interface Parts {
 }
 
 function unwrapObjects(
-  operations: readonly WrappedOperation[],
-  calls: readonly WrappedOperation[],
+  operations: readonly RawOperation[],
+  calls: readonly RawOperation[],
 ): string | undefined {
   const parts = calls.map(({ f, input }) => partsOf(canonicalName(f), input));
   if (parts.includes(undefined)) return undefined;
   const members = new Set(parts.flatMap((part) => part!.member ?? []));
   // Do not unwrap if the value's property varies or reads lack it: the objects are the values.
-  const hasMatchingOutput = ({ f, output }: WrappedOperation): boolean => {
+  const hasMatchingOutput = ({ f, output }: RawOperation): boolean => {
     if (!reads.has(canonicalName(f)) || Array.isArray(output)) return true;
     if (typeof output !== 'object' || output === null) return true;
     const isPresent = (name: string): boolean => Object.hasOwn(output, name);
@@ -155,7 +126,7 @@ function partsOf(f: string, input: unknown): Parts | undefined {
   if (f === 'cas' && Array.isArray(input)) return { value: input };
   if (!isObject(input)) return undefined;
   const present = Object.keys(input).filter((name) => (input[name] ?? null) !== null);
-  const keyName = present.find((name) => keyNames.includes(normalizeFieldName(name)));
+  const keyName = present.find((name) => hasCommonName(name, 'key'));
   const key = keyName === undefined ? undefined : String(input[keyName]);
   const rest = present.filter((name) => name !== keyName);
   if (rest.length === 0) return { value: null, key };
@@ -169,8 +140,8 @@ function partsOf(f: string, input: unknown): Parts | undefined {
 
 /** Unwraps argument lists, which may start with the key. */
 function unwrapLists(
-  operations: readonly WrappedOperation[],
-  calls: readonly WrappedOperation[],
+  operations: readonly RawOperation[],
+  calls: readonly RawOperation[],
 ): string | undefined {
   const lengths = new Map<string, number>();
   for (const { f, input } of calls) {
@@ -195,8 +166,8 @@ function unwrapLists(
 }
 
 /** Reads lock arguments as lock names, not owners, if two clients pass the same one at once. */
-function keysOfLocks(operations: readonly WrappedOperation[]): string | undefined {
-  const latest = new Map<string, WrappedOperation>();
+function keysOfLocks(operations: readonly RawOperation[]): string | undefined {
+  const latest = new Map<string, RawOperation>();
   let isShared = false;
   for (const operation of operations) {
     const { f, process, key, input, call } = operation;

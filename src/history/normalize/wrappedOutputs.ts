@@ -1,22 +1,11 @@
 /** Unwraps responses such as `{"value":"1","found":true}` or `{"error":"timeout"}`. */
 
-import type { Outcome } from '../types';
-import { commonNames, eventTypeOf, normalizeFieldName, type Fields } from './fieldNames';
+import type { Operation } from '../types';
+import { hasCommonName, eventTypeOf, type Fields } from './fieldNames';
 import { flagSaysMissing, isPresenceFlag, looksMissing } from './missingValues';
-import { canonicalName } from './operationNames';
+import { isCas, isRead, storesInput } from './operationNames';
 import { isError, isMismatch, isMissing } from './storeErrors';
 import { isObject, valueProperty } from './wrappedArguments';
-
-interface Completed {
-  readonly f: string;
-  readonly input: unknown;
-  readonly output: unknown;
-  readonly outcome: Outcome;
-}
-
-const reads: ReadonlySet<string> = new Set(['get', 'read', 'dequeue']);
-const writes: ReadonlySet<string> = new Set(['put', 'write', 'append', 'cas', 'enqueue']);
-const errorNames: readonly string[] = commonNames.error;
 
 interface UnwrappedResult {
   readonly value: unknown;
@@ -54,18 +43,17 @@ function isStatus(name: string): boolean {
 }
 
 /** Returns unwrapped read values by index, if every read is wrapped and no write is. */
-export function unwrappedReads(operations: readonly Completed[]): ReadonlyMap<number, unknown> {
+export function unwrappedReads(operations: readonly Operation[]): ReadonlyMap<number, unknown> {
   const unwrapped = new Map<number, unknown>();
   const members = new Set<string>();
   let [hasFlag, isWritten] = [true, false];
   for (let at = 0; at < operations.length; at++) {
     const { f, input, output, outcome } = operations[at]!;
-    const name = canonicalName(f);
-    if (writes.has(name) && name !== 'cas' && input !== null && input !== undefined) {
+    if (storesInput(f) && input !== null && input !== undefined) {
       if (unwrapResult(input) !== undefined) return new Map();
       isWritten ||= typeof input !== 'object';
     }
-    if (!reads.has(name) || outcome !== 'ok' || output === null || output === undefined) continue;
+    if (!isRead(f) || outcome !== 'ok' || output === null || output === undefined) continue;
     // An enum is written as `{"Value":1}`, but as a bare name if its variant has no data.
     if (typeof output === 'string' && looksMissing(output)) continue;
     const content = unwrapResult(output);
@@ -81,7 +69,7 @@ export function unwrappedReads(operations: readonly Completed[]): ReadonlyMap<nu
 /** Returns the error or the status of failure in a response; undefined if it has neither. */
 export function problemIn(f: string, response: Fields): unknown {
   return Object.entries(response).find(([name, value]) => {
-    if (errorNames.includes(normalizeFieldName(name))) return isError(value);
+    if (hasCommonName(name, 'error')) return isError(value);
     if (!isStatus(name)) return false;
     if (typeof value === 'number') return value >= 300;
     return (
@@ -91,9 +79,9 @@ export function problemIn(f: string, response: Fields): unknown {
 }
 
 /** Applies the errors inside responses, in place, unless such objects may be stored values. */
-export function applyWrappedErrors(operations: readonly Completed[]): void {
+export function applyWrappedErrors(operations: readonly Operation[]): void {
   const storesObjects = operations.some(({ input }) => [input].flat().some(isObject));
-  if (storesObjects || !operations.some(({ f }) => writes.has(canonicalName(f)))) return;
+  if (storesObjects || !operations.some(({ f }) => storesInput(f) || isCas(f))) return;
   for (const operation of operations) {
     const { f, output, outcome } = operation;
     const problem = outcome === 'ok' && isObject(output) ? problemIn(f, output) : undefined;

@@ -1,11 +1,6 @@
 /** Recognizes the non-operation parts of a history file: wrapper objects, headers and notes. */
 
-import {
-  eventTypeOf,
-  normalizeFieldName,
-  commonNames,
-  parseTimeFieldName,
-} from '../../normalize/fieldNames';
+import { hasCommonName, eventTypeOf, parseTimeFieldName } from '../../normalize/fieldNames';
 import type { Fields } from '../../normalize/fieldNames';
 import { isTime } from '../../longTimes';
 import { containsOperation } from './flattenRecords';
@@ -41,12 +36,10 @@ export function eventListsIn(fields: Fields, depth = 0): readonly (readonly Fiel
   return lists;
 }
 
-const clientFieldNames: ReadonlySet<string> = new Set([...commonNames.process, ...commonNames.id]);
-
 /** Whether a record is just an annotation: no client, call time, return time or operation name. */
 export function isNote(fields: Fields): boolean {
   return !Object.entries(fields).some(([name, value]) => {
-    if (clientFieldNames.has(normalizeFieldName(name))) return true;
+    if (hasCommonName(name, 'process', 'id')) return true;
     const role = isTime(value) ? parseTimeFieldName(name)?.role : undefined;
     if (role === 'call' || role === 'return') return true;
     if (typeof value !== 'string') return containsOperation(value);

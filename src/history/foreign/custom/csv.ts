@@ -5,9 +5,9 @@
 
 import { listed } from '../../../basics/words';
 import { damagedLine } from '../../errors';
-import { normalizeFieldName, commonNames, parseTimeFieldName } from '../../normalize/fieldNames';
+import { hasCommonName, parseTimeFieldName } from '../../normalize/fieldNames';
 import { canonicalName } from '../../normalize/operationNames';
-import { CellReader, type Cell } from './csvCells';
+import { CellReader, readDecimalCommas, type Cell } from './csvCells';
 import { LineSplitter } from '../../text/lines';
 import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
 import type { History } from '../../types';
@@ -66,11 +66,10 @@ function parseHeader(line: string): Header | undefined {
     const cells = rawCells.slice(0, rawCells.findLastIndex((cell) => !isBlank(cell)) + 1);
     const names = cells.map(({ text }) => text.trim());
     const areNames = names.length >= CELLS_MIN && names.every((name) => /^[A-Za-z]/.test(name));
-    const opFieldNames: readonly string[] = commonNames.f;
-    const operation = names.findLast((name) => opFieldNames.includes(normalizeFieldName(name)));
+    const operation = names.findLast((name) => hasCommonName(name, 'f'));
     const ordersEvents = (name: string): boolean =>
       parseTimeFieldName(name) !== undefined ||
-      (names.some((other) => other !== name && opFieldNames.includes(normalizeFieldName(other))) &&
+      (names.some((other) => other !== name && hasCommonName(other, 'f')) &&
         /^(?:event|type|phase|kind)$/i.test(name));
     if (areNames && operation !== undefined && names.some(ordersEvents))
       return { separator, cells };
@@ -100,7 +99,7 @@ export class CsvReader {
   private readonly operations: RecordedOperations;
   private readonly lines = new LineSplitter((text) => this.readLine(text));
   private header: Header | undefined;
-  private readonly rows: (readonly [cells: readonly Cell[], line: number])[] = [];
+  private readonly rows: (readonly [cells: Cell[], line: number])[] = [];
   /** A record whose last cell continues on the next line. */
   private partial: { readonly line: number; readonly text: string; readonly row: Row } | undefined;
 
@@ -135,6 +134,11 @@ export class CsvReader {
     const header = this.header?.cells ?? [];
     const isAppend = ({ text }: Cell): boolean => canonicalName(text) === 'append';
     const append = this.rows.find(([cells]) => cells.some(isAppend))?.[0].find(isAppend);
+    if (this.header?.separator === ';')
+      readDecimalCommas(
+        header,
+        this.rows.map(([cells]) => cells),
+      );
     const reader = new CellReader(header, trimmerFor(append?.text));
     this.rows.reverse();
     for (let row = this.rows.pop(); row !== undefined; row = this.rows.pop()) {
@@ -158,7 +162,7 @@ export class CsvReader {
     else if (row.open.length > EVENT_CHARACTERS_MAX) throw tooLong(`a cell on line ${start.line}`);
   }
 
-  private readRecord(text: string, line: number, cells: readonly Cell[]): void {
+  private readRecord(text: string, line: number, cells: Cell[]): void {
     const fields = this.header!.cells;
     if (cells.every(isBlank)) return;
     if (!cells.slice(fields.length).every(isBlank)) {

@@ -1,11 +1,11 @@
 /** Converts the cells of a CSV row to values. Quoted data is kept exactly as it was written. */
 
 import { parseJson } from '../../exactJson';
-import { commonNames, normalizeFieldName, parseTimeFieldName } from '../../normalize/fieldNames';
+import { hasCommonName, normalizeFieldName, parseTimeFieldName } from '../../normalize/fieldNames';
 import type { Fields } from '../../normalize/fieldNames';
 import { isPresenceFlag } from '../../normalize/missingValues';
 import { requireWithinLimits } from '../../text/limits';
-import { takesNoInput } from './renaming';
+import { takesNoInput } from '../../normalize/operationNames';
 
 export interface Cell {
   readonly text: string;
@@ -17,16 +17,25 @@ const NO_VALUE = /^(?:null|nil|none|<nil>|undefined|n\/a)$/i;
 const NO_NUMBER = /^(?:na|nan|\+?inf|infinity|-)$/i;
 const BOOLEAN = /^(?:true|false)$/i;
 
-const hasName = (names: readonly string[], column: string): boolean =>
-  names.includes(normalizeFieldName(column));
-
 /** Whether a column describes the operation itself, so that quotes around a cell mean nothing. */
 function isDescriptive(column: string): boolean {
-  const { f, id, process, outcome, error, output, rev, mod } = commonNames;
-  if (hasName(output, column) || normalizeFieldName(column) === 'name') return false;
+  if (hasCommonName(column, 'output') || normalizeFieldName(column) === 'name') return false;
   const isTime = parseTimeFieldName(column) !== undefined;
-  const roles = [f, id, process, outcome, error, rev, mod];
-  return isTime || isPresenceFlag(column) || roles.some((names) => hasName(names, column));
+  const roles = ['f', 'id', 'process', 'outcome', 'error', 'rev', 'mod'] as const;
+  return isTime || isPresenceFlag(column) || hasCommonName(column, ...roles);
+}
+
+const COMMA_NUMBER = /^\s*-?(?:\d+|\d{1,3}(?:[.\s]\d{3})+)(,\d+)?(?:e[-+]?\d+)?\s*$/i;
+
+/** Rewrites times such as `1.234,5` in place. Stored values are compared as they were written. */
+export function readDecimalCommas(header: readonly Cell[], rows: readonly Cell[][]): void {
+  const isTime = ({ text }: Cell): unknown => parseTimeFieldName(text) && isDescriptive(text);
+  const times = [...header.keys()].filter((at) => isTime(header[at]!));
+  if (!rows.some((row) => times.some((at) => COMMA_NUMBER.exec(row[at]?.text ?? '')?.[1]))) return;
+  for (const row of rows) {
+    for (const at of times.filter((one) => COMMA_NUMBER.test(row[one]?.text ?? '')))
+      row[at] = { text: row[at]!.text.replaceAll(/[.\s]/g, '').replace(',', '.'), isQuoted: false };
+  }
 }
 
 export class CellReader {
@@ -59,7 +68,7 @@ export class CellReader {
 
   private dataOf({ text, isQuoted }: Cell, column: string, isRead: boolean): unknown {
     if (isQuoted) {
-      const isFlag = this.quotesAll && !isRead && hasName(commonNames.output, column);
+      const isFlag = this.quotesAll && !isRead && hasCommonName(column, 'output');
       if (isFlag && BOOLEAN.test(text)) return parsed(text);
       return text === '' && this.quotesAll ? undefined : structured(text);
     }

@@ -1,27 +1,40 @@
 /** Explains why a file's fields cannot be inferred, and suggests a `--fields` option. */
 
+import { shellWord } from '../../../basics/shell';
 import { listed } from '../../../basics/words';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { timeOf } from './durations';
-import {
-  commonNames,
-  eventTypeOf,
-  hasCommonName,
-  normalizeFieldName,
-  parseTimeFieldName,
-} from '../../normalize/fieldNames';
+import { hasCommonName, normalizeFieldName, parseTimeFieldName } from '../../normalize/fieldNames';
 import type { Fields, FieldRole } from '../../normalize/fieldNames';
-import { canonicalName } from '../../normalize/operationNames';
-import { HistoryError } from '../../errors';
-import type { Operation } from '../../types';
+import { damagedLine, HistoryError, type FilePosition } from '../../errors';
 import { formatValue } from '../../values';
 import { timesFor, weakTimeNames, type FieldPlan } from './fieldPlan';
-import { optionFor, type SpecifiedFields } from './specifiedFields';
-import { fieldsAdvice } from './unreadEvidence';
+import { formatSpecifiedFields, type SpecifiedFields } from './specifiedFields';
 
 export const UNRECOGNIZED_RECORD =
   'not an event, fault, watch, watcher or meta line; see docs/reference/formats.md';
 const NAMES_SHOWN_MAX = 12;
+
+/** The roles of a file's fields are unclear. */
+export class UnclearFields extends HistoryError {
+  /** `proposals` are untested fields that may help. The file has been read with those in `advice`. */
+  constructor(
+    readonly problem: string,
+    readonly proposals: readonly SpecifiedFields[] = [],
+    readonly advice?: SpecifiedFields,
+  ) {
+    const option = advice && `--fields ${shellWord(formatSpecifiedFields(advice))}`;
+    const remedy = option
+      ? `add this to the command, or as the first line of the file: ${option}`
+      : 'name the fields with --fields; see docs/reference/formats.md';
+    super('unreadFields', `${problem}: ${remedy}`);
+  }
+}
+
+function found(records: readonly Fields[]): string {
+  const names = new Set(records.slice(0, 100).flatMap((record) => Object.keys(record)));
+  return `found ${listed([...names], NAMES_SHOWN_MAX)}`;
+}
 
 /** Returns an error message if `--fields` names a field that no record has. */
 export function unknownFieldProblem(
@@ -30,11 +43,7 @@ export function unknownFieldProblem(
 ): string | undefined {
   for (const name of Object.values(specified)) {
     if (name === null || records.some((record) => Object.hasOwn(record, name))) continue;
-    const fieldList = listed(
-      [...new Set(records.slice(0, 100).flatMap((record) => Object.keys(record)))],
-      NAMES_SHOWN_MAX,
-    );
-    return `--fields names ${JSON.stringify(name)}, which no record has; found ${fieldList}`;
+    return `--fields names ${JSON.stringify(name)}, which no record has; ${found(records)}`;
   }
   return undefined;
 }
@@ -71,70 +80,52 @@ export function findWrongTime(
 }
 
 /** Explains why the operation name or time fields could not be identified. */
-export function explainMissingPlan(records: readonly Fields[], specified: SpecifiedFields): string {
+export function missingPlan(
+  records: readonly Fields[],
+  specified: SpecifiedFields,
+  place: FilePosition,
+): HistoryError {
   const columns = fieldStatsOf(records);
-  const fieldList = listed(
-    columns.map(({ name }) => name),
-    NAMES_SHOWN_MAX,
-  );
-  const opNames: readonly string[] = commonNames.f;
   const numbered = columns.find(({ name, hasOnlyTimes }) => {
-    return hasOnlyTimes && (name === specified.f || opNames.includes(normalizeFieldName(name)));
+    return hasOnlyTimes && (name === specified.f || hasCommonName(name, 'f'));
   });
-  if (numbered !== undefined && !columns.some(({ hasOperationNames }) => hasOperationNames)) {
-    return numberedOperations(numbered.name);
+  const first = formatValue(records[0]);
+  if (numbered !== undefined && !columns.some(({ hasOperationNames }) => hasOperationNames))
+    return damagedLine(place, first, numberedOperations(numbered.name));
+  if (!columns.some((column) => column.hasOnlyStrings))
+    return damagedLine(place, first, UNRECOGNIZED_RECORD);
+  const words = columns.filter(
+    (one) => one.hasOnlyStrings && one.hasFewValues && !one.hasOnlyTimes,
+  );
+  const at = `${place.file}:${place.line}`;
+  if ((specified.call ?? specified.type ?? timesFor(columns, 'call')[0]) !== undefined) {
+    const proposals = words
+      .filter(({ name }) => !hasCommonName(name))
+      .map(({ name }) => ({ f: name }));
+    return new UnclearFields(`${at}: no field names the operation (${found(records)})`, proposals);
   }
-  if (!columns.some((column) => column.hasOnlyStrings)) return UNRECOGNIZED_RECORD;
-  const isTimed = specified.call !== undefined || timesFor(columns, 'call').length > 0;
-  if (!isTimed) {
-    const pair = findTimePair(records, columns);
-    const timeField = timesFor(columns, 'time')[0];
-    const problem = 'no field holds the call time of an operation';
-    if (pair !== undefined) {
-      const [start, end] = pair;
-      const options = `${optionFor('call', start)},${optionFor('return', end)}`;
-      return `${problem}: ${fieldsAdvice(specified, options)}`;
-    }
-    if (timeField === undefined)
-      return `${problem} (found ${fieldList}): use --fields start=FIELD,end=FIELD`;
-    const advice = 'a call time and a return time are both needed; see docs/reference/formats.md';
-    return `"${timeField.name}" is the only time field, but ${advice}`;
-  }
-  const opField = columns.find(({ name, hasOnlyStrings, hasFewValues, hasOnlyTimes }) => {
-    return hasOnlyStrings && hasFewValues && !hasOnlyTimes && !hasCommonName(name);
-  });
-  if (opField === undefined) return `no field names the operation; the fields are ${fieldList}`;
-  return `no field names the operation: ${fieldsAdvice(specified, optionFor('f', opField.name))}`;
+  const [call, end] = findTimePair(records, columns) ?? [];
+  const events = words.filter((one) => !one.hasOperationNames).map(({ name }) => ({ type: name }));
+  const problem = 'no fields tell when an operation was called and when it returned';
+  return new UnclearFields(
+    `${at}: ${problem} (${found(records)})`,
+    call ? [{ call, return: end! }] : events,
+  );
 }
 
-/** Explains why events cannot be paired; undefined if they have an operation id or a client. */
-export function explainUnpaired(
-  records: readonly Fields[],
-  plan: FieldPlan,
-  specified: SpecifiedFields,
-): string | undefined {
-  const [id, client, type, f] = (['id', 'process', 'type', 'f'] as const).map(
-    (role) => plan.fields.get(role)?.[0],
+/** @throws UnclearFields if events have neither an operation id nor a client. */
+export function requirePairs(records: readonly Fields[], plan: FieldPlan, file: string): void {
+  const namesOf = (...roles: readonly FieldRole[]): readonly string[] =>
+    roles.flatMap((role) => plan.fields.get(role) ?? []);
+  if (!plan.isEventBased || namesOf('id', 'process').length > 0) return;
+  const names = Object.keys(records[0]!).filter(
+    (name) => !namesOf('f', 'key', 'input').includes(name),
   );
-  if (!plan.isEventBased || id !== undefined || client !== undefined) return undefined;
-  const pairsEvents = (name: string): boolean => {
-    const openCalls = new Set<unknown>();
-    return records.every((record) => {
-      const kind = eventTypeOf(record[type!]);
-      if (kind === undefined) return true;
-      if (kind !== 'invoke') return openCalls.delete(record[name]);
-      const wasFree = !openCalls.has(record[name]);
-      openCalls.add(record[name]);
-      return wasFree;
-    });
-  };
-  const names = fieldStatsOf(records).map(({ name }) => name);
-  const usedFields = [f, ...(plan.fields.get('key') ?? []), ...(plan.fields.get('input') ?? [])];
-  const clientField = names.find((name) => !usedFields.includes(name) && pairsEvents(name));
-  const problem = 'no field links a response to its call';
-  return clientField === undefined
-    ? `${problem} (found ${listed(names, NAMES_SHOWN_MAX)}): record the client or an operation id`
-    : `${problem}: ${fieldsAdvice(specified, optionFor('process', clientField))}`;
+  const problem = `${file}: no field links a response to its call (${found(records)})`;
+  throw new UnclearFields(
+    problem,
+    names.map((process) => ({ process })),
+  );
 }
 
 /** Finds the only two mostly distinct numeric fields that could be the start and end times. */
@@ -161,20 +152,4 @@ function findTimePair(
     start.slice(0, -1) === end.slice(0, -1);
   const [pair, other] = pairs.length > 1 ? pairs.filter(isAlike) : pairs;
   return other === undefined ? pair : undefined;
-}
-
-/** Throws if only the writes or only the reads have a key, since they would never meet. */
-export function requireKeys(operations: readonly Operation[], file: string): void {
-  const [reads, writes] = [/^(?:get|read)$/, /^(?:put|write)$/].map((names) => {
-    const matching = operations.filter(({ f }) => names.test(canonicalName(f)));
-    return matching.length === 0 ? undefined : matching.some(({ key }) => key !== undefined);
-  });
-  if (reads === undefined || writes === undefined || reads === writes) return;
-  const problem = reads
-    ? 'reads have a key, but no write has'
-    : 'writes have a key, but no read has';
-  throw new HistoryError(
-    'unreadFields',
-    `${file}: ${problem}: record it in the same field for both`,
-  );
 }

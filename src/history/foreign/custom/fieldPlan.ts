@@ -7,9 +7,12 @@
  * omit fields that an operation does not have.
  */
 
+import { groupBy } from '../../../basics/lists';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { durationFactor } from './durations';
 import {
+  hasCommonName,
+  eventTypeOf,
   isMetadataField,
   normalizeFieldName,
   commonNames,
@@ -17,7 +20,9 @@ import {
 } from '../../normalize/fieldNames';
 import type { Fields, FieldRole, TimeName } from '../../normalize/fieldNames';
 import { isPresenceFlag } from '../../normalize/missingValues';
-import { canonicalName } from '../../normalize/operationNames';
+import { isGet } from '../../normalize/operationNames';
+import type { EventType } from '../../types';
+import { valueText } from '../../values';
 import type { SpecifiedFields } from './specifiedFields';
 
 export interface FieldPlan {
@@ -25,6 +30,8 @@ export interface FieldPlan {
   readonly fields: ReadonlyMap<FieldRole, readonly string[]>;
   /** Multiplier that converts a duration to the unit of the call time. */
   readonly durationFactor: number;
+  /** The meaning of unfamiliar words in the field that was specified as the event type. */
+  readonly eventTypes: ReadonlyMap<unknown, EventType | undefined>;
 }
 
 const flagValues: readonly unknown[] = [true, false, 0, 1, '0', '1'];
@@ -100,7 +107,39 @@ export function fieldPlanOf(
   }
   planValues(planner, records);
   const { fields } = planner;
-  return { isEventBased, fields, durationFactor: durationFactor(records, fields) };
+  const needsIds = isEventBased && fields.get('process')!.length === 0;
+  if (!needsIds && !planner.isSpecified('id'))
+    fields.set(
+      'id',
+      fields.get('id')!.filter((name) => identifies(records, name, isEventBased)),
+    );
+  const eventTypes = eventTypesIn(specified.type ? records.map((one) => one[specified.type!]) : []);
+  return { isEventBased, fields, eventTypes, durationFactor: durationFactor(records, fields) };
+}
+
+/** Whether a field can serve as the id. Recorders often give reads an empty or constant one. */
+function identifies(records: readonly Fields[], name: string, isEventBased: boolean): boolean {
+  const ids = records.map((record) => record[name]);
+  if (ids.includes('')) return false;
+  // If every id occurs twice, the file may have two runs, which the reader must report.
+  const repeats = new Set([...groupBy(ids, (id) => id).values()].map(({ length }) => length));
+  return (
+    isEventBased || (repeats.size === 1 && Math.max(...repeats) <= 2 && !ids.includes(undefined))
+  );
+}
+
+/** A file begins with a call. A completion is `ok` if it says so, or is the only unknown one. */
+function eventTypesIn(words: readonly unknown[]): FieldPlan['eventTypes'] {
+  const [call, ...ends] = new Set(words.filter((word) => word !== undefined));
+  const types = ends.map((word) => {
+    const parts = valueText(word)
+      .split(/[\W_]|(?=[A-Z][a-z])/)
+      .map(eventTypeOf);
+    return (['info', 'fail', 'ok'] as const).find((type) => parts.includes(type));
+  });
+  const rest = types.filter((type) => (type ?? 'ok') === 'ok').length === 1 ? 'ok' : undefined;
+  const completions = ends.map((word, at) => [word, types[at] ?? rest] as const);
+  return new Map(ends.length === 0 ? [] : [[call, 'invoke'], ...completions]);
 }
 
 const nameOf = ({ name }: FieldStats): string => name;
@@ -177,8 +216,6 @@ function planOperation(planner: Planner): boolean {
   return opField !== undefined;
 }
 
-const readNames: ReadonlySet<string> = new Set(['get', 'read']);
-
 /** Chooses the fields that hold an operation's input, output and outcome. */
 function planValues(planner: Planner, records: readonly Fields[]): void {
   const outcomeColumns = planner
@@ -187,11 +224,12 @@ function planValues(planner: Planner, records: readonly Fields[]): void {
   if (!planner.isSpecified('outcome')) {
     planner.assign('outcome', [...planner.named('outcome'), ...outcomeColumns].map(nameOf));
   }
-  const outputNames: readonly string[] = commonNames.output;
   const isInOutput = ({ name }: FieldStats): boolean =>
-    outputNames.includes(normalizeFieldName(name.split('.')[0]!));
+    hasCommonName(name.split('.')[0]!, 'output');
   const outputs = [...planner.named('output'), ...planner.named('input').filter(isInOutput)];
-  if (!planner.isSpecified('output')) planner.assign('output', outputs.map(nameOf));
+  // If the results of reads were specified, the usual field may still hold the result of a cas.
+  const role = planner.isSpecified('output') ? 'swapped' : 'output';
+  if (!planner.isSpecified(role)) planner.assign(role, outputs.map(nameOf));
   if (!planner.isSpecified('input')) planner.assign('input', planner.named('input').map(nameOf));
 }
 
@@ -213,7 +251,7 @@ function holdsOnlyOutcomes(
   );
   const names = [...values, ...others.map(nameOf)];
   return records.some((record) => {
-    const isRead = readNames.has(canonicalName(String(record[f])));
+    const isRead = isGet(record[f]);
     return isRead && isValue(record[column.name]) && names.some((name) => isValue(record[name]));
   });
 }
@@ -228,7 +266,7 @@ function isOutcomeField(planner: Planner, column: FieldStats, records: readonly 
   const isEnumLike =
     column.hasOnlyStrings && column.hasFewValues && column.count === records.length;
   if (value === undefined || !isEnumLike) return false;
-  const isRead = (record: Fields): boolean => readNames.has(canonicalName(String(record[f])));
+  const isRead = (record: Fields): boolean => isGet(record[f]);
   const writes = records.filter((record) => !isRead(record));
   const sharesValues = (writeField: string, readField: string): boolean => {
     const written = new Set(writes.map((record) => record[writeField] ?? ''));

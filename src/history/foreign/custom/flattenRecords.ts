@@ -5,6 +5,10 @@ import { canonicalName, isOperationName } from '../../normalize/operationNames';
 import type { SpecifiedFields } from './specifiedFields';
 import { isFields } from '../../values';
 
+const DEPTH_MAX = 4;
+/** Enough for an argument list with a key and the two values of a cas. */
+const ELEMENTS_MAX = 3;
+
 /** Returns the name of an object's only property, if that is an operation name. */
 function variantOf(value: Fields): string | undefined {
   const [name, ...others] = Object.keys(value);
@@ -41,22 +45,43 @@ export function flattenRecords(
   roles: SpecifiedFields,
 ): readonly Fields[] {
   const fieldNames = Object.values(roles).filter((name) => typeof name === 'string');
-  const nestedFields = new Set<string>();
+  const isDerived = (name: string): boolean => !records.some((one) => Object.hasOwn(one, name));
+  const variants = new Set<string>();
   for (const record of records) {
     // If the operation name is at the top level, nested objects are inputs and outputs.
     if (Object.values(record).some(namesOperation)) continue;
-    const opField = Object.keys(record).find((name) => containsOperation(record[name]));
-    if (opField !== undefined) nestedFields.add(opField);
+    const paths = pathsIn(record);
+    const opField = Object.keys(paths).find((name) => containsOperation(paths[name]));
+    if (opField !== undefined && !/\.\d/.test(opField)) variants.add(opField);
   }
-  for (const name of fieldNames) {
-    const [parent, ...rest] = name.split('.');
-    const isNested = rest.length > 0 && !records.some((record) => Object.hasOwn(record, name));
-    if (isNested) nestedFields.add(parent!);
+  const nestedFields = new Set(variants);
+  for (const name of [
+    ...variants,
+    ...fieldNames.filter(isDerived).flatMap((one) => one.split('+')),
+  ]) {
+    for (const { index } of name.matchAll(/\./g)) nestedFields.add(name.slice(0, index));
   }
-  if (nestedFields.size === 0) return records;
-  const flat = records.map((record) => flatten(record, nestedFields));
-  for (const parent of nestedFields) nameArguments(flat, parent);
+  const keyParts = roles.key?.includes('+') && isDerived(roles.key) ? roles.key.split('+') : [];
+  if (nestedFields.size + keyParts.length === 0) return records;
+  const flat = records.map((record) => flatten(record, nestedFields, variants));
+  for (const parent of variants) nameArguments(flat, parent);
+  for (const record of keyParts.length > 0 ? flat : []) {
+    if (keyParts.every((name) => name in record))
+      record[roles.key!] = keyParts.map((name) => record[name]);
+  }
   return flat;
+}
+
+/** Lists every field of a record by its dotted path: the objects, and what they contain. */
+export function pathsIn(record: Fields, prefix = '', depth = 0): Fields {
+  const paths: Record<string, unknown> = {};
+  for (const name in record) {
+    const value = (paths[prefix + name] = record[name]);
+    if (typeof value !== 'object' || value === null || depth === DEPTH_MAX) continue;
+    const members = Array.isArray(value) ? value.slice(0, ELEMENTS_MAX) : value;
+    Object.assign(paths, pathsIn(members as Fields, `${prefix}${name}.`, depth + 1));
+  }
+  return paths;
 }
 
 /** Finds the key in variants without field names: `{"Get":"x"}` and `{"Put":["x","a"]}`. */
@@ -83,19 +108,24 @@ function nameArguments(records: readonly Record<string, unknown>[], parent: stri
   }
 }
 
-function flatten(record: Fields, nestedFields: ReadonlySet<string>): Record<string, unknown> {
+function flatten(
+  record: Fields,
+  parents: ReadonlySet<string>,
+  variants: ReadonlySet<string>,
+): Record<string, unknown> {
   const fields: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(record)) {
-    if (!nestedFields.has(name)) fields[name] = value;
-    else if (isFields(value)) Object.assign(fields, membersOf(name, value));
-    // An enum variant without data is serialized as its name alone.
-    else fields[`${name}.type`] = value;
+    if (parents.has(name) && typeof value === 'object' && value !== null) {
+      const members = membersOf(name, { ...value }, variants.has(name));
+      Object.assign(fields, flatten(members, parents, variants));
+      // An enum variant without data is serialized as its name alone.
+    } else fields[variants.has(name) ? `${name}.type` : name] = value;
   }
   return fields;
 }
 
-function membersOf(parent: string, value: Fields): Fields {
-  const variant = variantOf(value);
+function membersOf(parent: string, value: Fields, isEnum: boolean): Fields {
+  const variant = isEnum ? variantOf(value) : undefined;
   const payload = variant === undefined ? value : value[variant];
   const members = isFields(payload) ? payload : { value: payload };
   const entries = Object.entries(members).map(([name, member]) => [`${parent}.${name}`, member]);

@@ -9,18 +9,11 @@ import { damagedLine, HistoryError } from '../../errors';
 import type { Fields } from '../../normalize/fieldNames';
 import { fieldPlanOf, type FieldPlan } from './fieldPlan';
 import { flattenRecords } from './flattenRecords';
-import { takesNoInput, RecordRenamer } from './renaming';
+import { RecordRenamer } from './renaming';
 import type { SpecifiedFields } from './specifiedFields';
-import { IgnoredFieldCheck } from './unreadEvidence';
-import {
-  unknownFieldProblem,
-  explainMissingPlan,
-  explainUnpaired,
-  findWrongTime,
-} from './fieldErrors';
-import { doubtfulFields, type DoubtfulField } from './otherReadings';
+import { findWrongTime, missingPlan, requirePairs, unknownFieldProblem } from './fieldErrors';
 import { formatValue } from '../../values';
-import { isOperationName } from '../../normalize/operationNames';
+import { isOperationName, takesNoInput } from '../../normalize/operationNames';
 
 export interface NativeRecord {
   readonly fields: Fields;
@@ -29,30 +22,25 @@ export interface NativeRecord {
   readonly isNote: boolean;
 }
 
-/** Maximum number of records kept for rereading with a different field mapping. */
-export const KEPT_RECORDS_MAX = 20_000;
-/** The same limit if an ignored field may change the verdict. */
-const DOUBTFUL_RECORDS_MAX = 400_000;
-
 export class ForeignRecords {
   private records: Fields[] = [];
   private readonly lines: number[] = [];
   /** Maps each renamed field to its native name. */
   readonly names = new Map<string, string>();
-  doubtful: readonly DoubtfulField[] = [];
   /** Whether the records are events without times. */
   isInLineOrder = false;
   /** Whether the user named a result field that no read has. */
   isResultOfWrites = false;
   private readonly unreadNames = new Set<string>();
   private readonly readNames = new Set<string>();
-  private readonly evidence: IgnoredFieldCheck;
   /** Name of each pending operation, by id or client, since a response may not repeat it. */
   private readonly openOperations = new Map<unknown, string>();
 
-  constructor(private readonly specified: SpecifiedFields = {}) {
-    this.evidence = new IgnoredFieldCheck(specified);
-  }
+  /** With `isSample`, a specified field may be absent from the records. */
+  constructor(
+    private readonly specified: SpecifiedFields = {},
+    private readonly isSample = false,
+  ) {}
 
   get count(): number {
     return this.lines.length;
@@ -71,12 +59,11 @@ export class ForeignRecords {
   /**
    * Passes each record to `use`, with native field names.
    *
-   * @throws HistoryError if the fields cannot be inferred, a record is invalid, or the recognized
-   * fields are not enough for a verdict.
+   * @throws HistoryError if the fields cannot be inferred, or a record is invalid.
    */
   read(file: string, use: (record: NativeRecord) => void): void {
     const flat = flattenRecords(this.records, this.specified);
-    const problem = unknownFieldProblem(flat, this.specified);
+    const problem = this.isSample ? undefined : unknownFieldProblem(flat, this.specified);
     if (problem !== undefined) throw new HistoryError('unreadFields', `${file}: ${problem}`);
     const plan = fieldPlanOf(flat, this.specified);
     const wrongTime = findWrongTime(flat, plan);
@@ -84,24 +71,17 @@ export class ForeignRecords {
       const { index, reason } = wrongTime;
       throw damagedLine({ file, line: this.lines[index]! }, formatValue(flat[index]), reason);
     }
-    if (plan === undefined) {
-      const place = { file, line: this.lines[0]! };
-      throw damagedLine(place, formatValue(flat[0]), explainMissingPlan(flat, this.specified));
-    }
-    const unpaired = explainUnpaired(flat, plan, this.specified);
-    if (unpaired !== undefined) throw new HistoryError('unreadFields', `${file}: ${unpaired}`);
+    if (plan === undefined) throw missingPlan(flat, this.specified, { file, line: this.lines[0]! });
+    requirePairs(flat, plan, file);
     const hasOutput = readsUseOutputField(flat, plan);
     this.isResultOfWrites = typeof this.specified.output === 'string' && !hasOutput;
-    if (flat.length <= DOUBTFUL_RECORDS_MAX)
-      this.doubtful = doubtfulFields(flat, plan, this.specified);
     this.isInLineOrder = plan.isEventBased && plan.fields.get('time')?.length === 0;
-    const shouldRelease = flat.length > KEPT_RECORDS_MAX && this.doubtful.length === 0;
     // For a large file, free each record once it is converted, or memory use would double.
-    if (shouldRelease) this.records = [];
+    this.records = [];
     const remaining = flat as (Fields | undefined)[];
     for (const [at, line] of this.lines.entries()) {
       const fields = remaining[at]!;
-      if (shouldRelease) remaining[at] = undefined;
+      remaining[at] = undefined;
       try {
         use({ ...this.renamed(fields, plan, hasOutput), line });
       } catch (error) {
@@ -109,47 +89,21 @@ export class ForeignRecords {
         throw damagedLine({ file, line }, formatValue(fields), (error as Error).message);
       }
     }
-    this.evidence.finish(file);
-  }
-
-  /** An ignored field that may hold the key; undefined if the key is known or no field fits. */
-  get otherKey(): string | undefined {
-    const hasRecords = this.records.length > 0;
-    return this.evidence.hasKey || !hasRecords ? undefined : this.evidence.key;
-  }
-
-  /** Returns the same records with additional field mappings. */
-  readAgain(specified: SpecifiedFields): ForeignRecords {
-    const copy = new ForeignRecords({ ...this.specified, ...specified });
-    for (const [at, fields] of this.records.entries()) copy.add(fields, this.lines[at]!);
-    return copy;
   }
 
   private renamed(record: Fields, plan: FieldPlan, hasOutput: boolean): Omit<NativeRecord, 'line'> {
     const renaming = new RecordRenamer(record, plan, this.names, hasOutput, this.openOperations);
     const fields = renaming.fields();
-    for (const name of renaming.read) this.readNames.add(name);
+    for (const name of renaming.usedFields) this.readNames.add(name);
     const others = renaming.others();
     for (const name in others) this.unreadNames.add(name);
     const { f, type } = fields;
     const caller = fields['id'] ?? fields['process'];
     if (type === 'invoke' && typeof f === 'string') this.openOperations.set(caller, f);
-    this.evidence.hasKey ||= fields['key'] !== undefined;
-    const operation = f ?? this.openOperations.get(caller);
     if (type !== 'invoke') this.openOperations.delete(caller);
-    if (typeof operation === 'string') this.collect(operation, fields, others, plan);
     if (!isNote(fields, plan)) return { fields, isNote: false };
     assertNote(fields, others, plan);
     return { fields, isNote: true };
-  }
-
-  private collect(f: string, fields: Fields, others: Fields, { isEventBased }: FieldPlan): void {
-    const { type, value, input, output, return: end } = fields;
-    if (!isEventBased) {
-      this.evidence.addCall(f, input, others);
-      if (end !== undefined) this.evidence.addResponse(f, output, others);
-    } else if (type === 'invoke') this.evidence.addCall(f, value, others);
-    else if (type === 'ok') this.evidence.addResponse(f, value, others);
   }
 }
 

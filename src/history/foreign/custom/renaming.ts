@@ -7,33 +7,17 @@ import type { Fields, FieldRole } from '../../normalize/fieldNames';
 import type { FieldPlan } from './fieldPlan';
 import { isKeyMissing, outcomeOf } from '../../jsonl/operationLines';
 import { flagSaysMissing } from '../../normalize/missingValues';
-import { canonicalName } from '../../normalize/operationNames';
+import { isCas, takesNoInput } from '../../normalize/operationNames';
 import { isError } from '../../normalize/storeErrors';
 import { formatValue } from '../../values';
 
-/** Operations that take no input, so their only value is the output. */
-const inputlessOperations: ReadonlySet<string> = new Set([
-  'read',
-  'get',
-  'range',
-  'dequeue',
-  'pop',
-  'peek',
-  'scan',
-  'list',
-  'poll',
-]);
 /** Matches field names that always hold the input. */
 const ARGUMENT_FIELD_NAME = /^(?:args|arguments|params|parameters)$/;
 
 const CAS_FLAG_NAME = /(?:swapped|exchanged|matched)$/i;
 
-export function takesNoInput(f: unknown): boolean {
-  return typeof f === 'string' && inputlessOperations.has(canonicalName(f));
-}
-
 export class RecordRenamer {
-  private readonly usedFields = new Set<string>();
+  readonly usedFields = new Set<string>();
 
   /** Records each rename in `names`. Set `hasOutputField` if reads have a result field. */
   constructor(
@@ -74,10 +58,6 @@ export class RecordRenamer {
     return others;
   }
 
-  get read(): ReadonlySet<string> {
-    return this.usedFields;
-  }
-
   private completeOperation(common: Fields): Fields {
     const { f } = common;
     const times = this.times();
@@ -88,7 +68,7 @@ export class RecordRenamer {
 
   private event(common: Fields): Fields {
     const word = withoutColon(this.take('type'));
-    const type = eventTypeOf(word);
+    const type = eventTypeOf(word) ?? this.plan.eventTypes.get(word);
     if (type === undefined && common['f'] !== undefined && common['process'] !== undefined) {
       const field = this.plan.fields.get('type')![0]!;
       throw new Error(
@@ -104,6 +84,7 @@ export class RecordRenamer {
     const error = isMissing || !isError(result.error) ? undefined : result.error;
     return {
       ...common,
+      f: common['id'] === undefined && type !== undefined ? f : common['f'],
       error: error === undefined || typeof error === 'string' ? error : formatValue(error),
       type: type === 'ok' && !isMissing ? (outcomeOf(result) ?? type) : type,
       value: isMissing ? null : type === 'invoke' || output === undefined ? input : output,
@@ -134,9 +115,9 @@ export class RecordRenamer {
   private outcome(f: unknown): unknown {
     const fields = this.plan.fields.get('outcome') ?? [];
     // A Go struct has the flag of a cas, as false, in every other operation too.
-    const isCas = typeof f !== 'string' || canonicalName(f) === 'cas';
+    const mayBeCas = typeof f !== 'string' || isCas(f);
     const names = fields.filter((name) => {
-      return (this.record[name] ?? null) !== null && (isCas || !CAS_FLAG_NAME.test(name));
+      return (this.record[name] ?? null) !== null && (mayBeCas || !CAS_FLAG_NAME.test(name));
     });
     const isNotOk = (name: string): boolean =>
       /^(?:info|fail)$/.test(`${eventTypeOf(this.record[name])}`);
@@ -154,7 +135,8 @@ export class RecordRenamer {
   private values(f: unknown): { readonly input: unknown; readonly output: unknown } {
     const input =
       this.casValues(f) ?? this.take('input', this.plan.isEventBased ? 'value' : 'input');
-    const output = this.take('output', this.plan.isEventBased ? 'value' : 'output');
+    const role = isCas(f) && this.fieldOf('swapped') !== undefined ? 'swapped' : 'output';
+    const output = this.take(role, this.plan.isEventBased ? 'value' : 'output');
     const flag = takesNoInput(f) ? this.fieldOf('found') : undefined;
     if (flag !== undefined && flagSaysMissing(flag, this.take('found'))) {
       return { input: this.hasOutputField ? input : undefined, output: null };
@@ -174,7 +156,9 @@ export class RecordRenamer {
 
   /** Returns the two values of a cas if they are in separate fields. */
   private casValues(f: unknown): unknown {
-    if (typeof f !== 'string' || canonicalName(f) !== 'cas') return undefined;
+    if (!isCas(f)) return undefined;
+    if (this.fieldOf('from') ?? this.fieldOf('to'))
+      return [this.take('from') ?? null, this.take('to') ?? this.take('input') ?? null];
     const field = this.fieldOf('input');
     if (field !== undefined && typeof this.record[field] === 'object') return undefined;
     const result = field === undefined ? {} : { value: this.record[field] };

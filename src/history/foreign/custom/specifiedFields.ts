@@ -21,23 +21,22 @@ const roleNames: Readonly<Record<FieldRole, readonly string[]>> = {
   outcome: ['outcome', 'status'],
   error: ['error'],
   found: ['found'],
+  from: ['from'],
+  to: ['to'],
+  swapped: ['swapped'],
   id: ['id'],
   member: ['member'],
   rev: ['rev', 'revision'],
   mod: ['mod'],
 };
 
-export const fieldRoleNames = Object.values(roleNames).map(([word]) => word!);
-
-/** Formats one `--fields` entry, such as `answer=result`. */
-export function optionFor(role: FieldRole, field: string): string {
-  return `${roleNames[role][0]}=${field}`;
-}
-
 /** Parses the value of `--fields`. @throws HistoryError if it is invalid. */
 export function parseFieldsOption(text: string): SpecifiedFields {
   const specified: Partial<Record<FieldRole, string | null>> = {};
-  for (const part of text.split(',').map((item) => item.trim())) {
+  for (const part of text
+    .replace(/^'(.*)'$/, '$1')
+    .split(',')
+    .map((item) => item.trim())) {
     if (part === '') continue;
     const [word, ...rest] = part
       // The colon of an EDN keyword is not part of the field's name.
@@ -45,7 +44,9 @@ export function parseFieldsOption(text: string): SpecifiedFields {
       .map((item) => item.trim().replace(/^"(.*)"$/, '$1'));
     const role = roleNamed(word!);
     if (role === undefined || rest.length !== 1) {
-      const names = fieldRoleNames.join(', ');
+      const names = Object.values(roleNames)
+        .map(([name]) => name)
+        .join(', ');
       const reason = `expects pairs such as value=FIELD,answer=FIELD, got ${JSON.stringify(part)}`;
       throw new HistoryError('misuse', `--fields ${reason}; valid names: ${names}`);
     }
@@ -70,9 +71,9 @@ export function fieldsOptionIn(line: string): string | undefined {
   return match === null ? undefined : (match[1] ?? match[2]!);
 }
 
-/** Formats the `--fields` entries given so far, each ending in a comma so that more can follow. */
-export function formatSpecifiedFields(specified: SpecifiedFields = {}): string {
-  return Object.entries(specified)
-    .map(([role, name]) => `${optionFor(role as FieldRole, name ?? '')},`)
-    .join('');
+/** Formats a value for `--fields`. */
+export function formatSpecifiedFields(specified: SpecifiedFields): string {
+  const roles = new Set(['call', 'return', 'key', ...Object.keys(roleNames)] as FieldRole[]);
+  const given = [...roles].filter((role) => Object.hasOwn(specified, role));
+  return given.map((role) => `${roleNames[role][0]}=${specified[role] ?? ''}`).join(',');
 }

@@ -4,7 +4,8 @@ import { EdnOther, isEdnMap, keyText, nameOfKeyword, type EdnMap, type EdnValue 
 import { plainOf } from './ednKinds';
 import { NO_EFFECT, ProcessPairing } from './processes';
 import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
-import { IgnoredFieldCheck } from '../custom/unreadEvidence';
+import { UnclearFields } from '../custom/fieldErrors';
+import { fitOf } from '../custom/fit';
 import type { History, Outcome, TornLine } from '../../types';
 
 /** The fields of a Jepsen event. Any others are ignored, and the history lists them. */
@@ -26,7 +27,7 @@ export class EdnEvents {
   private readonly processes: ProcessPairing;
   private readonly unread = new Set<string>();
   /** The first operations, which show whether their values are in an ignored field. */
-  private readonly sample = new IgnoredFieldCheck();
+  private readonly sample: EdnMap[] = [];
   /** Reader for records with non-Jepsen field names; set if the first record has such names. */
   private nonJepsen: RecordedOperations | undefined;
 
@@ -43,7 +44,8 @@ export class EdnEvents {
   finish(torn: TornLine | undefined): History {
     if (this.nonJepsen === undefined) {
       const history = this.processes.finish({}, torn);
-      this.sample.finish(this.file);
+      const first = history.operations.slice(0, SAMPLE_OPERATIONS_MAX);
+      if (this.unread.size > 0 && fitOf(first).written === 0) this.requireValues();
       return this.unread.size === 0 ? history : { ...history, unread: [...this.unread] };
     }
     const history = this.nonJepsen.finish({}, []);
@@ -63,16 +65,16 @@ export class EdnEvents {
     this.readEvent(map);
   }
 
-  private noteUnread(type: string, f: string, map: EdnMap): void {
-    let others: Record<string, unknown> | undefined;
-    for (const name in map) {
-      if (eventFields.has(name) || map[name] === null) continue;
-      this.unread.add(`:${name}`);
-      (others ??= {})[name] = plainOf(map[name]);
+  /** @throws UnclearFields if the reads match the writes once an ignored field is read. */
+  private requireValues(): void {
+    const records = new RecordedOperations(this.file, { ...this.options, fields: {} });
+    try {
+      for (const map of this.sample) records.add(withSymbolsAsStrings(map), 0);
+      records.finish({}, []);
+    } catch (error) {
+      // The events are valid for Jepsen, so only advice that works is worth reporting.
+      if (error instanceof UnclearFields && error.advice !== undefined) throw error;
     }
-    if (this.processes.count > SAMPLE_OPERATIONS_MAX) return;
-    if (type === 'invoke') this.sample.addCall(f, plainOf(map['value']), others ?? {});
-    else if (type === 'ok') this.sample.addResponse(f, plainOf(map['value']), others ?? {});
   }
 
   private readEvent(map: EdnMap): void {
@@ -91,7 +93,9 @@ export class EdnEvents {
     if (typeof process !== 'number') throw new Error('has no :process number');
     this.processes.time = map['time'];
     this.processes.index = map['index'];
-    this.noteUnread(type, f, map);
+    for (const name in map)
+      if (!eventFields.has(name) && map[name] !== null) this.unread.add(`:${name}`);
+    if (this.processes.count <= SAMPLE_OPERATIONS_MAX) this.sample.push(map);
     const key = map['key'];
     const name = key === undefined || key === null ? undefined : keyText(key);
     if (type === 'invoke') {

@@ -7,15 +7,8 @@
  */
 
 import { HistoryError } from '../../errors';
+import type { RawOperation } from '../../types';
 import { sameValue, valueText } from '../../values';
-
-export interface KeyedOperation {
-  readonly id: number;
-  readonly f: string;
-  key: string | undefined;
-  input: unknown;
-  output: unknown;
-}
 
 type Pair = readonly [unknown, unknown];
 
@@ -35,7 +28,7 @@ export function isTransaction(value: unknown): boolean {
   return Array.isArray(value) && value.length > 0 && value.every(isMicroOp);
 }
 
-function looksIndependent(operations: readonly KeyedOperation[]): boolean {
+function looksIndependent(operations: readonly RawOperation[]): boolean {
   // A key is never nil, so `[nil 3]` must be a `[version value]` pair instead.
   const isKeyed = operations.every(({ key, input }) => {
     return key === undefined && isPair(input) && input[0] !== null;
@@ -49,7 +42,7 @@ function looksIndependent(operations: readonly KeyedOperation[]): boolean {
 }
 
 /** Returns a function that names keys, distinguishing 1 from "1" if both occur. */
-function keyNamerFor(operations: readonly KeyedOperation[]): (key: unknown) => string {
+function keyNamerFor(operations: readonly RawOperation[]): (key: unknown) => string {
   const plain = (key: unknown): string => (typeof key === 'string' ? key : valueText(key));
   const names = new Map<unknown, string>();
   const texts = new Map<string, Set<string>>();
@@ -69,7 +62,7 @@ function keyNamerFor(operations: readonly KeyedOperation[]): (key: unknown) => s
  * @returns a note for the user if independent keys were detected automatically.
  */
 export function splitByKey(
-  operations: readonly KeyedOperation[],
+  operations: readonly RawOperation[],
   isIndependent: boolean | undefined,
   file: string,
 ): string | undefined {

@@ -8,7 +8,8 @@
  */
 
 import { timeRebaserOf, type ExactTime } from '../../longTimes';
-import { SECOND_RUN_HINT, type PairedOperation } from '../../pairing';
+import { SECOND_RUN_HINT } from '../../pairing';
+import type { RawOperation } from '../../types';
 
 export class EventClock {
   private readonly times: ExactTime[] = [];
@@ -39,7 +40,7 @@ export class EventClock {
   }
 
   /** Assigns times to operations and faults. Returns a user notice if the times conflict. */
-  place(operations: PairedOperation[], faults: readonly { time: number }[]): string | undefined {
+  place(operations: RawOperation[], faults: readonly { time: number }[]): string | undefined {
     const { times, faultTimes } = this;
     if (operations.length === 0) return undefined;
     const indexOrder = this.sortByIndex(operations);
@@ -67,7 +68,7 @@ export class EventClock {
   }
 
   /** Sorts events by `:index` if all are unique. Returns the order, or `asRead` if unchanged. */
-  private sortByIndex(operations: PairedOperation[]): readonly number[] | 'asRead' | undefined {
+  private sortByIndex(operations: RawOperation[]): readonly number[] | 'asRead' | undefined {
     if (!this.hasIndexes) return undefined;
     if (this.isAscending) return 'asRead';
     const { indexes } = this;
@@ -86,7 +87,7 @@ export class EventClock {
 
   /** Assigns display times, clamped so that they never decrease. */
   private assignDisplayTimes(
-    operations: readonly PairedOperation[],
+    operations: readonly RawOperation[],
     faults: readonly { time: number }[],
     order: readonly number[] | 'asRead',
   ): void {
@@ -109,7 +110,7 @@ export class EventClock {
   }
 
   /** Whether no process goes back in time. */
-  private isMonotonicPerProcess(operations: readonly PairedOperation[]): boolean {
+  private isMonotonicPerProcess(operations: readonly RawOperation[]): boolean {
     const latest = new Map<number, ExactTime>();
     return operations.every(({ process, callIndex, returnIndex }) => {
       const call = this.times[callIndex!]!;

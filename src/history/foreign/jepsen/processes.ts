@@ -10,9 +10,9 @@ import { plainOf, convertToPlainData } from './ednKinds';
 import { splitByKey } from './independent';
 import { EventClock } from './jepsenClock';
 import { rejectUnsupportedReads, rejectTransactions } from './otherWorkloads';
-import { Pairing, type Completion, type PairedOperation } from '../../pairing';
+import { Pairing, type Completion } from '../../pairing';
 import { completeArgument, normalizeOperations } from '../../normalize/normalizeOperations';
-import type { FaultRecord, History, HistoryMeta, TornLine } from '../../types';
+import type { FaultRecord, History, HistoryMeta, RawOperation, TornLine } from '../../types';
 
 /** Error recorded for a Jepsen `fail` without details. It does not imply that a cas mismatched. */
 export const NO_EFFECT = 'no effect';
@@ -133,7 +133,7 @@ export class ProcessPairing {
   }
 
   /** Drops the non-final reads of an eventually consistent counter, which may return anything. */
-  private withoutNonFinalReads(operations: PairedOperation[]): PairedOperation[] {
+  private withoutNonFinalReads(operations: RawOperation[]): RawOperation[] {
     const isCounter = operations.every(({ f, input, output, outcome }) => {
       if (f === 'read' && outcome !== 'ok') return true;
       const amount = f === 'add' ? input : output;

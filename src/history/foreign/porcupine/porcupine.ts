@@ -8,7 +8,7 @@
  */
 
 import { canBeRejected, successFlagsIn } from '../../normalize/outputs';
-import { casFieldNames, casPairOf } from '../../normalize/fieldNames';
+import { casFieldNames, casPairOf, type Fields } from '../../normalize/fieldNames';
 import { hasMissingFlag, isPresenceFlag } from '../../normalize/missingValues';
 import { isError, isMismatch, isMissing } from '../../normalize/storeErrors';
 import { problemIn } from '../../normalize/wrappedOutputs';
@@ -18,8 +18,6 @@ import { parseJson } from '../../exactJson';
 import { operationsOf, type OperationRecord } from '../../jsonl/operationLines';
 import type { History, HistoryMeta } from '../../types';
 import { formatValue, isFields } from '../../values';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 const kvOpNames: readonly string[] = ['get', 'put', 'append'];
 const registerNames: readonly string[] = ['read', 'write', 'cas'];
@@ -51,7 +49,7 @@ const INPUT_MEMBER = /^(?:op|optype|operation|kind|type|key|version|arg|arg1|val
 const OUTCOME_MEMBER = /^(?:err|error|status|code|unknown|timeout)$/i;
 
 /** Returns the fields of an operation, and of its input or output, that are not read. */
-export function unreadMembers(fields: Fields, side: 'input' | 'output'): Fields {
+export function unreadMembers(fields: Fields, side: 'input' | 'output'): readonly string[] {
   const parent = Object.keys(fields).find((name) => name.toLowerCase() === side) ?? side;
   const members = isFields(fields[parent]) ? fields[parent] : {};
   const casNames: readonly string[] = casFieldNames(members) ?? [];
@@ -61,11 +59,19 @@ export function unreadMembers(fields: Fields, side: 'input' | 'output'): Fields 
       INPUT_MEMBER.test(name) || OUTCOME_MEMBER.test(name) || isFlag || casNames.includes(name);
     return !isRead && Boolean(value);
   });
-  const nested = entries.map(([name, value]) => [`${parent}.${name}`, value] as const);
-  const outer = Object.entries(fields).filter(
-    ([name, value]) => !READ_FIELD.test(name) && Boolean(value),
+  const outer = Object.keys(fields).filter((name) => !READ_FIELD.test(name) && fields[name]);
+  return [...entries.map(([name]) => `${parent}.${name}`), ...outer];
+}
+
+/** Replaces the number of an operation with its name, so that `--fields` can apply to it. */
+export function withOperationName(fields: Fields): Fields {
+  const parent = 'Input' in fields ? 'Input' : 'input';
+  if (!isPorcupineOperation(fields) || typeof opOf(lowerKeys(fields[parent])) !== 'number')
+    return fields;
+  const rest = Object.entries(fields[parent] as Fields).filter(
+    ([name]) => !opOf(lowerKeys({ [name]: true })),
   );
-  return Object.fromEntries([...nested, ...outer]);
+  return { ...fields, [parent]: { ...Object.fromEntries(rest), op: porcupineOperation(fields).f } };
 }
 
 /** Lowercases an object's field names, since JSON tags may have renamed them. */

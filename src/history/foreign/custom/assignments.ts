@@ -1,0 +1,195 @@
+/**
+ * Lists all fields of a file, nested ones included, and proposes roles for them from their values.
+ * A proposal is only a value for `--fields`; `verifiedReading.ts` tests it by reading the file.
+ */
+
+import { casFieldNames, isMetadataField } from '../../normalize/fieldNames';
+import type { FieldRole, Fields } from '../../normalize/fieldNames';
+import { isCas, isRead, isWrite, takesNoInput } from '../../normalize/operationNames';
+import { isError } from '../../normalize/storeErrors';
+import { fieldStatsOf, type FieldStats } from './columns';
+import { fieldPlanOf, type FieldPlan } from './fieldPlan';
+import { flattenRecords, pathsIn } from './flattenRecords';
+import type { SpecifiedFields } from './specifiedFields';
+
+/** The most proposals of one kind. Each costs a pass over a sample of the file. */
+const PROPOSALS_MAX = 8;
+const SAMPLE_RECORDS = 1000;
+const LOAD_RECORDS_MAX = 20_000;
+const FIELDS_MAX = 200;
+const CAS_FIELDS_MAX = 4;
+const DATA_ROLE = /^(?:input|output|swapped|id)$/;
+const KEYED_SHARE_MIN = 0.9;
+
+const isScalar = (value: unknown): boolean => /^(?:string|number|bigint)$/.test(typeof value);
+const isWithin = (name: string, parent?: string | null): boolean =>
+  `${name}.`.startsWith(`${parent}.`);
+
+/** The distinct scalars in a field, as strings, so that 1 matches "1". */
+function scalarsIn(rows: readonly Fields[], name: string): ReadonlySet<string> {
+  const values = rows.flatMap((row) => Object.values(pathsIn({ value: row[name] })));
+  return new Set(values.filter(isScalar).map(String));
+}
+
+/** The first records, and each later one with a new field or flag, such as a rare timeout. */
+function sampleOf(records: readonly Fields[], size: number): readonly Fields[] {
+  const seen = new Set<string>();
+  return records.filter((record, at) => {
+    const [before, paths] = [seen.size, pathsIn(record)];
+    for (const name in paths) seen.add(paths[name] ? name : `!${name}`);
+    return at < size || (seen.size > before && before < FIELDS_MAX);
+  });
+}
+
+export class Assignments {
+  /** How many records to read for comparing assignments. */
+  readonly sampleSize: number;
+  private readonly plan: FieldPlan | undefined;
+  private readonly rows: readonly Fields[];
+  /** The fields that do not already say which operation ran, when, or for which client. */
+  private readonly free: readonly FieldStats[];
+  private readonly calls: Fields[] = [];
+  private readonly writes: Fields[] = [];
+  private readonly reads: Fields[] = [];
+  private readonly compares: Fields[] = [];
+
+  constructor(records: readonly Fields[], specified: SpecifiedFields) {
+    // A run may begin by loading its data, so the sample counts from the first read.
+    const firstRead = records.findIndex((one) => Object.values(pathsIn(one)).some(takesNoInput));
+    this.sampleSize = Math.min(firstRead, LOAD_RECORDS_MAX) + SAMPLE_RECORDS;
+    const flat = flattenRecords(sampleOf(records, this.sampleSize), specified);
+    this.plan = fieldPlanOf(flat, specified);
+    const [f, type] = [this.fieldOf('f')!, this.fieldOf('type')];
+    this.rows = flat.filter((record) => (type ?? f) in record).map((record) => pathsIn(record));
+    const planned = [...(this.plan?.fields ?? [])].filter(([role]) => !DATA_ROLE.test(role));
+    const taken = planned.flatMap(([role, all]) => (role === 'process' ? all.slice(0, 1) : all));
+    const columns = fieldStatsOf(this.rows).slice(0, FIELDS_MAX);
+    // An object with one member says the same as that member.
+    const isWrapper = (name: string): boolean =>
+      columns.filter((one) => one.name.replace(/[^.]*$/, '') === `${name}.`).length === 1 &&
+      !this.rows.some((row) => isScalar(row[name]) || Array.isArray(row[name]));
+    this.free = columns.filter(({ name }) => !taken.includes(name) && !isWrapper(name));
+    // A response may not repeat the name of its operation.
+    const open = new Map<unknown, unknown>();
+    for (const row of this.rows) {
+      const caller = row[this.fieldOf('id') ?? this.fieldOf('process')!];
+      const isCall = type === undefined || row[type] === this.rows[0]![type];
+      const name = row[f] ?? open.get(caller);
+      open.set(caller, name);
+      if (isCall) this.calls.push(row);
+      if (isCall && isWrite(name)) this.writes.push(row);
+      if (isRead(name) && (type === undefined || !isCall)) this.reads.push(row);
+      if (isCas(name)) this.compares.push(row);
+    }
+  }
+
+  /** The field that has a role in the current reading. */
+  fieldOf(role: FieldRole): string | undefined {
+    return this.plan?.fields.get(role)?.[0];
+  }
+
+  /** Whether reads lack the field for results, but have data in a field of their own. */
+  get lacksResults(): boolean {
+    const roles = ['input', 'output', 'found'] as const;
+    const names = roles.flatMap((role) => this.plan?.fields.get(role) ?? []);
+    const isData = ({ name, count }: FieldStats): boolean =>
+      !isMetadataField(name) && count === this.reads.filter((row) => isScalar(row[name])).length;
+    const hasResults = this.reads.some((row) => names.some((name) => name in row));
+    return !hasResults && this.free.some((column) => column.count > 0 && isData(column));
+  }
+
+  /** Pairs of fields in which reads return what writes have sent. */
+  values(isInputRight: boolean, hidesStructure = false): readonly SpecifiedFields[] {
+    const [input, output] = [this.fieldOf('input'), this.fieldOf('output')];
+    // If objects are read back whole, comparing only one member would hide a torn value.
+    const members = Object.values(pathsIn({ value: this.writes[0]?.[input!] })).filter(isScalar);
+    if (isInputRight && !hidesStructure && members.length > 1) return [];
+    const names = this.free.map(({ name }) => name).filter((name) => !isMetadataField(name));
+    const sent = new Map(names.map((name) => [name, scalarsIn(this.writes, name)]));
+    const returned = names.map((name) => [name, [...scalarsIn(this.reads, name)]] as const);
+    // A field of every call, such as a term, is only a label if writes have a field of their own.
+    const own = names.filter(
+      (name) => sent.get(name)!.size > 1 && !this.calls.every((row) => row[name]),
+    );
+    const pairs = [...sent].flatMap(([from, values]) => {
+      const isOwn = own.length === 0 || own.some((name) => isWithin(name, from));
+      const isUnfit = isInputRight ? !isWithin(from, input) : !isOwn && from !== input;
+      return (isUnfit ? [] : returned).map(([to, results]) => {
+        const differs = (row: Fields): unknown =>
+          isScalar(row[to]) && row[to] && row[to] !== row[from];
+        const isLabel = !isWithin(to, output) && this.writes.some(differs);
+        return { from, to, shared: isLabel ? 0 : results.filter((one) => values.has(one)).length };
+      });
+    });
+    const best = pairs.filter(({ shared }) => shared > 0).sort((a, b) => b.shared - a.shared);
+    return best.slice(0, PROPOSALS_MAX).flatMap(({ from, to }) => {
+      const pair = { ...(from !== input && { input: from }) };
+      return [pair, { ...pair, output: to }];
+    });
+  }
+
+  /** Fields that nearly all calls have. Beside a known key, such a field may be its namespace. */
+  keys({ input = this.fieldOf('input') }: SpecifiedFields): readonly SpecifiedFields[] {
+    const isKey = (name: string): boolean => {
+      if (name === input || isWithin(name, this.fieldOf('output'))) return false;
+      const keys = this.calls.map((row) => row[name]).filter((key) => isScalar(key) && key !== '');
+      const { size } = new Set(keys);
+      const repeats = size < keys.length || (size === 2 && typeof keys[0] === 'string');
+      return size > 1 && repeats && keys.length >= KEYED_SHARE_MIN * this.calls.length;
+    };
+    const names = this.free.map(({ name }) => name).filter(isKey);
+    const prefixed = this.fieldOf('key') ? names.map((one) => `${one}+${this.fieldOf('key')}`) : [];
+    return [...names, ...prefixed].slice(0, PROPOSALS_MAX).map((key) => ({ key }));
+  }
+
+  /** Ordered pairs of fields that could be the expected and the new value of a cas. */
+  comparisons(chosen: SpecifiedFields): readonly SpecifiedFields[] {
+    const { input = this.fieldOf('input') } = chosen;
+    const isShared = (name: string): boolean =>
+      [...this.writes, ...this.reads].some((row) => row[name]);
+    const names = this.free
+      .map(({ name }) => name)
+      .filter((name) => this.compares.some((row) => isScalar(row[name])) && !isMetadataField(name))
+      .filter((name) => isWithin(name, input) || !isShared(name))
+      .slice(0, CAS_FIELDS_MAX);
+    const pairs = names.flatMap((from) => names.map((to) => ({ from, to })));
+    // The right pair explains little until the comparisons that failed are known.
+    return [{}, ...this.flags('swapped', chosen)].flatMap((flag) =>
+      pairs.map((pair) => ({ ...flag, ...pair })),
+    );
+  }
+
+  /** Fields that could say that a key was missing, a cas did not match, or a request failed. */
+  flags(role: FieldRole, chosen: SpecifiedFields): readonly SpecifiedFields[] {
+    const result = chosen.output ?? this.fieldOf('output') ?? chosen.input ?? this.fieldOf('input');
+    const answered = this.reads.filter(
+      (row) => isScalar(row[result!]) && Number(row[result!]) !== 0,
+    );
+    const rows = role === 'found' ? this.reads : role === 'swapped' ? this.compares : this.rows;
+    const casNames = casFieldNames(this.compares[0] ?? {}) ?? [];
+    const used = [this.fieldOf('input'), result, ...casNames];
+    const flags = this.free.filter(
+      ({ name, hasOnlyBooleans, hasOnlyStrings, hasOutcomes, count }) => {
+        if (used.includes(name) || isMetadataField(name)) return false;
+        if (role === 'outcome' && hasOutcomes && !hasOnlyBooleans) return true;
+        const isSet = (row: Fields): boolean =>
+          role === 'error' ? isError(row[name]) : row[name] === false;
+        const marked = rows.filter(isSet).length;
+        const isMessage = (hasOnlyStrings || marked < count) && marked * 2 < rows.length;
+        if (marked === 0 || !(hasOnlyBooleans || isMessage)) return false;
+        // Failures are not confined to the results of one operation, and do not hit all writes.
+        const isOwn = (all: readonly Fields[]): boolean =>
+          count * 2 > all.length && all.filter((row) => name in row).length >= count;
+        const isResult =
+          [result, used[0]].some((parent) => isWithin(name, parent)) &&
+          [this.reads, this.compares].some(isOwn);
+        const isArgument = this.writes.length > 1 && this.writes.every(isSet);
+        return (
+          role === 'swapped' ||
+          !(answered.some(isSet) || (role !== 'found' && (isResult || isArgument)))
+        );
+      },
+    );
+    return flags.slice(0, PROPOSALS_MAX).map(({ name }) => ({ [role]: name }));
+  }
+}
