@@ -11,6 +11,7 @@ const benches = {
   fleet: 'the overhead of the queue, workers and page of a fleet',
   footprint: "a member's cost under Kubernetes load, and its restart time, compared with etcd",
   keys: 'a member with a million keys',
+  listAppend: "the check of Jepsen's list-append histories",
   memory: 'memory of the reference and of etcd under gigabytes of writes',
   models: 'ten-line models compared with the built-in ones',
   property: 'property tests compared with fc.scheduler, and on planted bugs',

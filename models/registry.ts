@@ -195,16 +195,16 @@ export const registeredModels: readonly RegisteredModel[] = [
     needs: hasVersion,
     historyNeeds: (operations) => operations.some(({ f }) => f !== 'read'),
   }),
-  registerModel(multiRegister(), {
-    summary: 'registers that transactions read and write together',
-    needs: isMultiRegisterOperation,
-  }),
   registerModel(listAppend(), {
     summary: "Jepsen's list-append: transactions on lists are strictly serializable",
     historyNeeds: isListAppendWorkload,
     tooStrict:
       'the history may still satisfy a weaker isolation level; Elle checks those: ' +
       'elle-cli --model list-append --consistency-models LEVEL',
+  }),
+  registerModel(multiRegister(), {
+    summary: 'registers that transactions read and write together',
+    needs: isMultiRegisterOperation,
   }),
   registerModel(map(), {
     summary: 'maps in which a put returns the previous value',

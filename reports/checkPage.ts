@@ -103,7 +103,7 @@ function pageData({ history, picture }: CheckPage): object {
 
 const orderLabels = { ...verdictLabels, ok: 'linearizable', fail: 'not linearizable' };
 
-function verdictLabel({ verdict, hasOrder }: Picture): string {
+function verdictLabel({ verdict, hasOrder }: Pick<Picture, 'verdict' | 'hasOrder'>): string {
   return hasOrder ? orderLabels[verdict] : verdictLabels[verdict];
 }
 
@@ -152,11 +152,15 @@ function header(page: CheckPage): Markup {
   </header>`;
 }
 
-function contradictionCard(contradiction: Contradiction, hasClock: boolean): Markup {
+function contradictionCard(
+  contradiction: Contradiction,
+  hasClock: boolean,
+  title = contradictionTitle(contradiction),
+): Markup {
   const rows = contradiction.operations.map((operation) => operationRow(operation, hasClock));
   return html`<section class="broken">
     <div class="bar">
-      <h2>${contradictionTitle(contradiction)}</h2>
+      <h2>${title}</h2>
       <button class="right" data-error="${contradiction.key ?? ''}">Show on the timeline</button>
     </div>
     <p>${contradiction.message}</p>
@@ -179,13 +183,13 @@ function ruleSection(rules: readonly RuleResult[]): Markup | undefined {
   </section>`;
 }
 
-function partitionSelector(parts: readonly PartitionPicture[]): Markup | undefined {
+function partitionSelector({ parts, hasOrder }: Picture): Markup | undefined {
   if (parts.length < 2) return undefined;
   const options = worstFirst(parts)
     .slice(0, PARTS_LISTED_MAX)
     .map(
       ({ key = '', verdict }, i) =>
-        html`<option value="${i}">${key} (${orderLabels[verdict]})</option>`,
+        html`<option value="${i}">${key} (${verdictLabel({ verdict, hasOrder })})</option>`,
     );
   return html`<label class="small">
     key
@@ -195,7 +199,7 @@ function partitionSelector(parts: readonly PartitionPicture[]): Markup | undefin
   </label>`;
 }
 
-function pictureSection(parts: readonly PartitionPicture[]): Markup {
+function pictureSection(picture: Picture): Markup {
   const legend = [
     ['read', 'read'],
     ['write', 'write'],
@@ -208,8 +212,8 @@ function pictureSection(parts: readonly PartitionPicture[]): Markup {
   );
   return html`<section>
     <div class="bar">
-      <h2>Operations and their linearization points</h2>
-      ${partitionSelector(parts)}
+      <h2>Operations${picture.hasOrder ? ' and their linearization points' : ''}</h2>
+      ${partitionSelector(picture)}
       <span class="right"></span>
       <button data-do="error" title="jump to the error (e)">Jump to the error</button>
       <button data-do="previous" title="previous in the order (p)">‹</button>
@@ -232,14 +236,15 @@ export function writeCheckPage(page: CheckPage): string {
   const { history, picture, rules, title } = page;
   const describe = new Map(history.operations.map(({ id }, i) => [id, picture.descriptions[i]!]));
   const { unit, place } = timeScaleOf(history.operations);
-  const cards = picture.parts.flatMap(({ counterexample }) => {
+  const cards = picture.parts.flatMap(({ counterexample, failureTitle, key }) => {
     if (counterexample === undefined) return [];
     const nameOf = ({ id }: Operation): string => describe.get(id) ?? String(id);
     const contradiction = contradictionOf(counterexample, nameOf, (time) => place(time) / 1e9);
-    return [contradictionCard(contradiction, unit === 's')];
+    const heading = failureTitle && (key ? `${failureTitle} (key ${key})` : failureTitle);
+    return [contradictionCard(contradiction, unit === 's', heading)];
   });
   const body = html`${header(page)} ${failedCheckSections(rules)} ${cards}
-  ${pictureSection(picture.parts)} ${ruleSection(rules)}
+  ${pictureSection(picture)} ${ruleSection(rules)}
   ${withScripts(pageData(page), pageFiles(...scripts))}`;
   return htmlDocument(`${summaryOf(page).text} · ${title}`, pageFiles(...styles), body);
 }

@@ -20,6 +20,8 @@ export interface PartitionPicture {
   /** Description of the state after each operation of `order`. */
   readonly states: readonly string[];
   readonly counterexample?: Counterexample;
+  /** The heading of a failure, if the model has its own name for it. */
+  readonly failureTitle?: string;
   /** Why the verdict is inconclusive. */
   readonly reason?: string;
 }
@@ -64,6 +66,7 @@ export function pictureOf<State>(
       verdict: part.verdict,
       ...replayStates(model, shownOrder),
       ...(counterexample === undefined ? {} : { counterexample }),
+      ...(part.explanation?.anomaly && { failureTitle: part.explanation.anomaly.failureTitle }),
       ...(reason === undefined ? {} : { reason }),
     };
   });

@@ -45,7 +45,10 @@ export function listAppend(): Model<null> {
 
 export function isListAppendWorkload(operations: readonly Operation[]): boolean {
   const inputs = operations.map(({ input }) => input);
-  return inputs.every(isTransaction) && inputs.some((steps) => steps.some(isAppend));
+  if (!inputs.every(isTransaction)) return false;
+  const readsList = ({ output }: Operation): boolean =>
+    isTransaction(output) && output.some(([, , list]) => Array.isArray(list));
+  return inputs.some((steps) => steps.some(isAppend)) || operations.some(readsList);
 }
 
 function decide(part: Partition): Decision {
@@ -147,7 +150,11 @@ function reasonFor(
     return { text: `${first} did not see that ${second} appended ${textOf(later!)} (rw)` };
   const next = `${second} appended ${shortValue(later!.element)}`;
   const reader = reads.find(({ elements }) => elements.length === order.length)!.by;
-  return { text: `${first} appended ${textOf(earlier!)} before ${next} (ww)`, reader };
+  const text = `${first} appended ${textOf(earlier!)} before ${next} (ww)`;
+  if (operations[from]!.outcome === 'ok') return { text, reader };
+  // Only wr and ww edges leave a transaction without a response, and a wr edge names its read.
+  const proof = `${nameOf(operations[reader]!)} read ${shortValue(earlier!.element)}`;
+  return { text: `${text}; ${first} had no response, but committed, because ${proof}`, reader };
 }
 
 const nameOf = ({ id }: Operation): string => `T${id}`;

@@ -59,13 +59,27 @@ const histories = fc.array(transactions, { maxLength: 6, size: 'max' }).map((dra
   });
 });
 
+/** Whether one of the operations has read an element that the transaction appended. */
+function isSeenIn(operations: readonly Operation[], { input }: Operation): boolean {
+  const steps = operations.flatMap(({ outcome, output }) =>
+    outcome === 'ok' ? (output as Step[]) : [],
+  );
+  const seen = steps.flatMap(([f, , list]) => (f === 'r' ? list : []));
+  return (input as Step[]).some(
+    ([f, , element]) => f === 'append' && seen.includes(element as number),
+  );
+}
+
 test('list-append agrees with brute force', () => {
   const verdicts = new Set<string>();
   const property = fc.property(histories, (operations) => {
     const isRead = ({ outcome, input }: Operation) =>
       outcome === 'ok' && (input as Step[]).some(([f]) => f === 'r');
     fc.pre(operations.some(isRead));
-    const { verdict } = checkLinearizable(operations, listAppend());
+    const { verdict, explanation } = checkLinearizable(operations, listAppend());
+    const { involved = [] } = explanation ?? {};
+    for (const one of involved)
+      expect(one.outcome !== 'info' || isSeenIn(involved, one)).toBe(true);
     verdicts.add(verdict);
     const isSerializable = hasOrder(operations.filter(({ outcome }) => outcome !== 'fail'));
     expect(verdict).toBe(isSerializable ? 'ok' : 'fail');

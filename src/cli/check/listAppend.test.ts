@@ -1,5 +1,8 @@
 /** `crucible check` names the anomalies of Jepsen's list-append histories. */
 
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { check } from './testing/checkLines';
 
 /** Returns the events of transactions that all overlap. A `!` marks one that failed. */
@@ -47,6 +50,39 @@ test('a history that appends one element twice gets no verdict', async () => {
   expect((await check(lines)).verdict).toBe('unknown');
 });
 
-test('a history that only reads empty lists is refused, not failed', async () => {
-  expect((await check(concurrent('[:r 0 []]'))).verdict).toBe('error');
+test.each([
+  ['[]', 'ok'],
+  ['nil', 'ok'],
+  ['[1]', 'fail'],
+  ['1', 'error'],
+])('a history that only reads %s is %s', async (list, verdict) => {
+  expect((await check(concurrent(`[:r 0 ${list}]`))).verdict).toBe(verdict);
+});
+
+test('transactions without a process are read as those of one client', async () => {
+  const lines = ['[:append 0 1]', '[:r 0 []]'].flatMap((steps) => concurrent(steps));
+  expect((await check(lines.map((line) => line.replace(':process 0', '')))).verdict).toBe('fail');
+});
+
+test('a cycle names the read which shows that an unanswered transaction committed', async () => {
+  const { out } = await check([
+    '{:type :invoke :f :txn :process 9 :value [[:append 0 1] [:append 1 1]]}',
+    ...concurrent('[:append 0 2] [:r 1 []]', '[:r 0 [1 2]]'),
+  ]);
+  expect(out).toContain('T2: read(0) -> [1 2]');
+  expect(out).toContain('T0 had no response, but committed, because T2 read 1');
+});
+
+describe('with --html', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'crucible-list-append-'));
+  afterAll(() => rmSync(directory, { recursive: true }));
+  const writeSkew = concurrent('[:r 0 []] [:append 1 1]', '[:r 1 []] [:append 0 2]');
+
+  test('the page of a failure is headed with strict serializability', async () => {
+    const html = join(directory, 'page.html');
+    await check(writeSkew, { html });
+    const page = readFileSync(html, 'utf8');
+    expect(page).toContain('<h2>The transactions are not strictly serializable</h2>');
+    expect(page).not.toMatch(/not linearizable/i);
+  });
 });

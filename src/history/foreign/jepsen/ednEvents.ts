@@ -2,6 +2,7 @@
 
 import { EdnOther, isEdnMap, keyText, nameOfKeyword, type EdnMap, type EdnValue } from './ednAtoms';
 import { plainOf } from './ednKinds';
+import { isTransaction } from './independent';
 import { NO_EFFECT, ProcessPairing } from './processes';
 import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
 import { UnclearFields } from '../custom/fieldErrors';
@@ -81,7 +82,7 @@ export class EdnEvents {
     const type = keyword(map, 'type');
     // `:sleep` and `:log` events come from Jepsen's generator and are not operations.
     if (type === 'sleep' || type === 'log') return;
-    const process = map['process'];
+    const process = processOf(map);
     if (process === ':nemesis') {
       // The `:f` of a nemesis may be a composite value.
       const f = nameOf(map['f']);
@@ -109,15 +110,20 @@ export class EdnEvents {
   }
 }
 
+const hasOtherFields = (map: EdnMap): boolean =>
+  Object.keys(map).some((name) => !eventFields.has(name));
+
+/** Elle's examples omit the process if there is only one. Other recorders have fields for it. */
+const processOf = (map: EdnMap): unknown =>
+  map['process'] ?? (isTransaction(map['value']) && !hasOtherFields(map) ? 0 : undefined);
+
 /** Whether a map is not a Jepsen event: it lacks a field, or has other fields but no `:value`. */
 function isNonJepsen(map: EdnMap): boolean {
   const { type } = map;
   if (map['process'] === ':nemesis' || type === ':sleep' || type === ':log') return false;
-  const isEvent = type !== undefined && map['process'] !== undefined;
+  const isEvent = type !== undefined && processOf(map) !== undefined;
   const isComplete = isEvent && (map['f'] !== undefined || Array.isArray(map['value']));
-  return (
-    !isComplete || (!('value' in map) && Object.keys(map).some((name) => !eventFields.has(name)))
-  );
+  return !isComplete || (!('value' in map) && hasOtherFields(map));
 }
 
 /** Converts symbols to strings, since operation and client names may be symbols. */

@@ -8,19 +8,18 @@ import type { Operation } from '../../types';
 import { isBlank, isTransaction } from './independent';
 import { isEdnLiteral, sameValue } from '../../values';
 
-/** Whether a value has a step like `[:r k nil]` of this name, perhaps under an independent key. */
-function hasStep(value: unknown, name: RegExp, depth = 0): boolean {
+/** Whether a value has a step like `[:w k 1]` or `[:r k 1]`, perhaps under an independent key. */
+function usesRegister(value: unknown, depth = 0): boolean {
   if (!Array.isArray(value) || depth > 2) return false;
-  const isStep = value.length === 3 && typeof value[0] === 'string' && name.test(value[0]);
-  return isStep || value.some((part) => hasStep(part, name, depth + 1));
+  const isStep = value.length === 3 && typeof value[0] === 'string' && /^:?[rw]$/.test(value[0]);
+  if (isStep) return String(value[0]).endsWith('w') || !Array.isArray(value[2] ?? []);
+  return value.some((part) => usesRegister(part, depth + 1));
 }
 
 /** @throws HistoryError for rw-register transactions, which need Elle. */
 export function rejectTransactions(operations: readonly Operation[], file: string): void {
-  const has = (name: RegExp): boolean =>
-    operations.some(({ f, input }) => f === 'txn' && hasStep(input, name));
-  // Reads alone fit both workloads, and a register would take an empty list for a wrong value.
-  if (has(/^:?append$/) || !has(/^:?[rw]$/)) return;
+  if (!operations.some(({ f, input, output }) => f === 'txn' && usesRegister(output ?? input)))
+    return;
   throw new HistoryError(
     'unknownFormat',
     `${file}: contains transactions of Jepsen's rw-register workload, which Elle checks and ` +
