@@ -128,7 +128,7 @@ export function mapAliasesForModel(
   for (const names of [{}, synonyms, queueAliases, counterAliases, mapAliases, registerAliases]) {
     const operations = history.operations.map((operation) => withAliases(operation, names));
     if (!operations.every(isKnown)) continue;
-    if (names !== counterAliases) normalizeOutputs(operations);
+    if (names !== counterAliases) normalizeOutputs(operations, history.meta);
     return {
       ...history,
       operations,
@@ -167,7 +167,7 @@ export function mapAliasesToAnyModel(history: History): History {
         ? normalizePutAcks(history, mapped)
         : mapped;
     // Skip counters: their numeric outputs would be mistaken for counts of changed keys.
-    if (names !== counterAliases) normalizeOutputs(operations);
+    if (names !== counterAliases) normalizeOutputs(operations, history.meta);
     const mappedHistory = { ...history, operations };
     const model = impliedModel(history, names);
     const fitsModel =

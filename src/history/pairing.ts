@@ -44,7 +44,7 @@ export class Pairing {
   private hasLongTimes = false;
 
   /** With `interpretsErrors`, "key not found" and "cas mismatch" errors are definite outcomes. */
-  constructor(private readonly interpretsErrors = true) {}
+  constructor(public interpretsErrors = true) {}
 
   get events(): number {
     return this.eventCount;

@@ -21,15 +21,10 @@ import {
 } from './foreign/porcupine/porcupine';
 import type { History, HistoryReader } from './types';
 
-export type HistoryFormat = 'jsonl' | 'jepsen-log' | 'edn' | 'etcd-report' | 'csv';
+const formats = ['jsonl', 'jepsen-log', 'edn', 'etcd-report', 'csv'] as const;
 
-export const historyFormats: readonly HistoryFormat[] = [
-  'jsonl',
-  'jepsen-log',
-  'edn',
-  'etcd-report',
-  'csv',
-];
+export type HistoryFormat = (typeof formats)[number];
+export const historyFormats: readonly HistoryFormat[] = formats;
 
 /** Options that resolve ambiguities in the input. */
 export interface ReadOptions {

@@ -2,6 +2,7 @@
 
 import { readHistory } from './read';
 import { HistoryRecorder } from './recorder';
+import type { RecordedCompletion } from './types';
 
 function recording(times: readonly number[] = []) {
   const lines: string[] = [];
@@ -59,12 +60,16 @@ describe('HistoryRecorder', () => {
     const { recorder, lines } = recording();
     recorder.addMeta({ judge: { faults: 3 } });
     recorder.close();
-    expect(recorder.history().meta).toEqual({ name: 'test', judge: { faults: 3 } });
+    expect(recorder.history().meta).toEqual({
+      name: 'test',
+      recorder: 'raft-crucible',
+      judge: { faults: 3 },
+    });
     expect(readHistory(lines.join(''))).toEqual(recorder.history());
     const second = ['{"meta":{"name":"second"}}\n', '{"moreMeta":{"seed":"s"}}\n'];
     const { sections } = readHistory([...lines, ...second].join(''));
     expect(sections?.map(({ meta }) => meta)).toEqual([
-      { name: 'test', judge: { faults: 3 } },
+      { name: 'test', recorder: 'raft-crucible', judge: { faults: 3 } },
       { name: 'second', seed: 's' },
     ]);
   });
@@ -99,8 +104,21 @@ describe('HistoryRecorder', () => {
   });
 });
 
-test.each(['Error: 404', 'Error: Not Found'])('a get that throws %s has read nothing', (error) => {
-  const live = new HistoryRecorder({ clock: () => 0 });
-  live.complete(live.invoke({ process: 0, f: 'get', key: 'x' }), { type: 'info', error });
-  expect(live.history().operations).toMatchObject([{ outcome: 'info' }]);
+test.each<[string, RecordedCompletion, object]>([
+  ['get', { type: 'info', error: 'Error: 404' }, { outcome: 'info' }],
+  ['get', { type: 'fail', error: 'Error: Not Found' }, { outcome: 'fail' }],
+  ['get', { type: 'ok', value: 'NotFound' }, { output: 'NotFound' }],
+  ['get', { type: 'ok', value: { ok: false } }, { outcome: 'info' }],
+  ['cas', { type: 'info', error: 'value mismatch' }, { outcome: 'info' }],
+  ['cas', { type: 'ok', value: true }, { outcome: 'ok' }],
+  ['cas', { type: 'ok', value: false }, { outcome: 'fail' }],
+  ['cas', { type: 'ok', value: { succeeded: false } }, { outcome: 'fail' }],
+  // This may be the value that the cas found, or the revision that it created.
+  ['cas', { type: 'ok', value: 7 }, { outcome: 'info' }],
+])('a %s that ends with %j has %j, both live and saved', (f, completion, expected) => {
+  const { recorder, lines } = recording();
+  const value = f === 'cas' ? [1, 2] : null;
+  recorder.complete(recorder.invoke({ process: 0, f, key: 'x', value }), completion);
+  const histories = [recorder.history(), readHistory(lines.join(''))];
+  for (const { operations } of histories) expect(operations).toMatchObject([expected]);
 });

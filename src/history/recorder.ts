@@ -25,6 +25,7 @@ import type {
   RecordedCompletion,
   WatchedChange,
 } from './types';
+import { LIVE_RECORDER } from './types';
 import type { WatchLog } from './watches';
 import { wrapClient, type WrappedMethods } from './wrapClient';
 
@@ -91,7 +92,7 @@ export class HistoryRecorder {
     }
     this.clock = options.clock;
     this.sink = options.sink;
-    this.meta = options.meta ?? {};
+    this.meta = { recorder: LIVE_RECORDER, ...options.meta };
     this.keepsReferences = options.keepsReferences ?? false;
     this.eventsKeptMax = options.eventsKeptMax ?? EVENTS_KEPT_MAX_DEFAULT;
     this.sink?.write(encodeMeta(this.meta));
@@ -196,7 +197,7 @@ export class HistoryRecorder {
       );
     }
     const operations = this.isClosed ? this.pairing.finish() : this.pairing.operations();
-    normalizeOutputs(operations);
+    normalizeOutputs(operations, this.meta);
     const history: History = {
       meta: this.meta,
       operations,

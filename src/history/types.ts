@@ -57,6 +57,13 @@ export interface HistoryMeta {
   readonly [field: string]: unknown;
 }
 
+/** The `recorder` of a history whose outcomes were stated by the test that ran it. */
+export const LIVE_RECORDER = 'raft-crucible';
+
+/** Whether nothing may be guessed. The runs of older versions have only `judge`. */
+export const isLive = (meta: HistoryMeta | undefined): boolean =>
+  meta?.recorder === LIVE_RECORDER || meta?.['judge'] !== undefined;
+
 /** One change as a watcher saw it. A `null` value is a deletion. */
 export interface WatchedChange {
   readonly rev: number;

@@ -12,15 +12,10 @@ import { encodeHistory } from './jsonl/jsonlWriter';
 import type { History, Operation, WrittenFile } from './types';
 import { isEdnLiteral, formatValue } from './values';
 
-export type WritableFormat = 'jsonl' | 'edn' | 'jepsen-log' | 'porcupine-kv' | 'etcd-report';
+const formats = ['jsonl', 'edn', 'jepsen-log', 'porcupine-kv', 'etcd-report'] as const;
 
-export const writableFormats: readonly WritableFormat[] = [
-  'jsonl',
-  'edn',
-  'jepsen-log',
-  'porcupine-kv',
-  'etcd-report',
-];
+export type WritableFormat = (typeof formats)[number];
+export const writableFormats: readonly WritableFormat[] = formats;
 
 /**
  * Converts a history to a format, and returns the path and lines of each file. It writes nothing to

@@ -19,7 +19,8 @@ import { LineSplitter } from '../text/lines';
 import { RecordedOperations, type RecordOptions } from './recordedOperations';
 import { joinSections } from '../sections';
 import type { FaultRecord, History, HistoryMeta, TornLine, WatchedChange } from '../types';
-import { formatValue } from '../values';
+import { isLive } from '../types';
+import { formatValue, isFields } from '../values';
 import type { WatchLog } from '../watches';
 
 /** Reads text in chunks; `end` returns the history. */
@@ -93,6 +94,7 @@ export class JsonlReader {
   private readMeta(meta: HistoryMeta): void {
     if (this.meta !== undefined) this.sections.push(this.finishSection());
     this.meta = meta;
+    this.operations.pairing.interpretsErrors = !isLive(meta);
   }
 
   private readLine(text: string): void {
@@ -190,8 +192,7 @@ const NON_JSON_NUMBERS = /"(?:[^"\\]|\\.)*"|-?\bInfinity\b|\bNaN\b/g;
 
 function parseFields(text: string): Fields | undefined {
   const parsed = tryParseJson(text);
-  const isObject = typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed);
-  return isObject ? (parsed as Fields) : undefined;
+  return isFields(parsed) ? parsed : undefined;
 }
 
 /** Parses JSON, reading Infinity and NaN as null; undefined if the text is invalid. */

@@ -17,21 +17,9 @@ import type { Operation, Outcome, RawOperation } from '../types';
 import { formatValue } from '../values';
 
 /** An unvalidated operation record. Required fields are checked when it is read. */
-export interface OperationRecord {
-  readonly id?: unknown;
-  readonly process?: unknown;
-  readonly f: unknown;
-  readonly key?: unknown;
-  readonly input?: unknown;
-  readonly output?: unknown;
-  readonly call: unknown;
-  readonly return?: unknown;
-  readonly outcome?: unknown;
-  readonly error?: unknown;
-  readonly rev?: unknown;
-  readonly mod?: unknown;
-  readonly member?: unknown;
-}
+export type OperationRecord = Readonly<
+  Partial<Record<keyof Operation, unknown>> & Record<'f' | 'call', unknown>
+>;
 
 export function isWholeOperation(fields: Fields): boolean {
   return fields['call'] !== undefined && fields['f'] !== undefined && fields['type'] === undefined;

@@ -47,7 +47,7 @@ export interface RecordOptions extends JepsenOptions {
 }
 
 export class RecordedOperations {
-  private readonly pairing = new Pairing();
+  readonly pairing = new Pairing();
   private readonly whole = new OperationRecords();
   /** Pairs events by process; set only if the events are in Jepsen's format. */
   private processes: ProcessPairing | undefined;
@@ -244,7 +244,7 @@ export class RecordedOperations {
     }
     const isWhole = this.whole.count > 0;
     const operations = isWhole ? this.whole.finish(faults) : this.pairing.finish(faults);
-    const readings = normalizeOperations(operations);
+    const readings = normalizeOperations(operations, meta);
     // Split `[key value]` pairs only on request: outside Jepsen, a pair is just a value.
     splitByKey(operations, this.options.independent === true, this.file);
     return { meta, operations, faults, ...(readings.length === 0 ? {} : { readings }) };

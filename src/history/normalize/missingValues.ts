@@ -1,7 +1,7 @@
 /** Recognizes the ways in which recorders write "not found", so that it is not read as a value. */
 
 import { jsonOf } from '../exactJson';
-import type { History, Operation } from '../types';
+import { isLive, type History, type Operation } from '../types';
 import { formatValue, isFields, valueText } from '../values';
 import { eventTypeOf, normalizeFieldName, type Fields } from './fieldNames';
 import { canonicalName, isRead, storesInput } from './operationNames';
@@ -81,7 +81,7 @@ export function missingTextOf(value: unknown): string {
 export function withMissingValues(history: History, missing: string | undefined): History {
   const isInferred = history.otherReadings !== undefined;
   // Jepsen and our own runs write null, so any other result of theirs is what the store returned.
-  const writesNull = history.meta.recorder === 'jepsen' || history.meta['judge'] !== undefined;
+  const writesNull = history.meta.recorder === 'jepsen' || isLive(history.meta);
   if (missing === undefined && writesNull && !isInferred) return history;
   const isNeverWritten = neverWrittenIn(history.operations);
   let hasScalarWrite: boolean | undefined;

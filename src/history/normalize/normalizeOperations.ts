@@ -4,7 +4,7 @@ import { normalizeOutputs } from './outputs';
 import { argumentOf } from './fieldNames';
 import { isCas, takesInput } from './operationNames';
 import { matchOutputTypes } from './sameKinds';
-import type { RawOperation } from '../types';
+import { isLive, type HistoryMeta, type RawOperation } from '../types';
 import { unwrapArguments } from './wrappedArguments';
 import { applyWrappedErrors } from './wrappedOutputs';
 
@@ -22,7 +22,14 @@ export function completeArgument(operation: RawOperation): void {
 }
 
 /** Normalizes the operations in place. Returns notices about how ambiguous input was read. */
-export function normalizeOperations(operations: readonly RawOperation[]): readonly string[] {
+export function normalizeOperations(
+  operations: readonly RawOperation[],
+  meta?: HistoryMeta,
+): readonly string[] {
+  if (isLive(meta)) {
+    normalizeOutputs(operations, meta);
+    return [];
+  }
   const unwrapped = unwrapArguments(operations);
   applyWrappedErrors(operations);
   normalizeOutputs(operations);

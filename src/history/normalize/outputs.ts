@@ -5,7 +5,7 @@
  */
 
 import { canonicalName } from './operationNames';
-import type { History, Operation } from '../types';
+import { isLive, type History, type HistoryMeta, type Operation } from '../types';
 import { sameValue } from '../values';
 import { unwrappedReads } from './wrappedOutputs';
 
@@ -196,9 +196,22 @@ function* changesOf(operations: readonly Operation[]): Generator<readonly [numbe
   }
 }
 
+/** In a live test, only `false` states a rejection. A result that merely suggests one is unknown. */
+function certainChanges(operations: readonly Operation[], meta?: HistoryMeta): Map<number, Change> {
+  const changes = new Map(changesOf(operations));
+  for (const [at, change] of isLive(meta) ? changes : []) {
+    const { output } = operations[at]!;
+    const saysFalse = hasFalseSuccessFlag(output);
+    const isGuess = 'outcome' in change ? !saysFalse && output !== false : saysFalse;
+    if (isGuess) changes.set(at, indeterminate);
+  }
+  return changes;
+}
+
 /** Marks rejected operations as `fail` and converts counts to booleans, in place. */
-export function normalizeOutputs(operations: readonly Operation[]): void {
-  for (const [at, change] of [...changesOf(operations)]) Object.assign(operations[at]!, change);
+export function normalizeOutputs(operations: readonly Operation[], meta?: HistoryMeta): void {
+  for (const [at, change] of certainChanges(operations, meta))
+    Object.assign(operations[at]!, change);
 }
 
 /** Like `normalizeOutputs`, but returns a copy instead of mutating the caller's operations. */
@@ -207,7 +220,7 @@ export function withNormalizedOutputs<Source extends History | readonly Operatio
 ): Source {
   const isHistory = 'operations' in source;
   const operations: readonly Operation[] = isHistory ? source.operations : source;
-  const changes = new Map(changesOf(operations));
+  const changes = certainChanges(operations, isHistory ? source.meta : undefined);
   if (changes.size === 0) return source;
   const normalized = operations.map((operation, at) => ({ ...operation, ...changes.get(at) }));
   return (isHistory ? { ...source, operations: normalized } : normalized) as Source;
