@@ -154,7 +154,7 @@ export class Pairing {
     return this.inOrder(copies, []);
   }
 
-  /** Ends the pairing, without copying. The times of `others`, on the same clock, are rebased too. */
+  /** Ends the pairing without copying. Also rebases the times of `others` on the same clock. */
   finish(others: readonly { time: ExactTime }[] = []): RawOperation[] {
     this.open.clear();
     return this.inOrder(this.drafts, others);

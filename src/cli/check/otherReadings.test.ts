@@ -183,3 +183,38 @@ test.each([
   const rows = ['0;put;x;a;;1;999,5', `1;get;x;;;${start};1.000,5`];
   expect((await check([HEADER.replaceAll(',', ';'), ...rows])).verdict).toBe(verdict);
 });
+
+type Layout = (key: string, value: string | null) => object;
+
+test.each<[string, Layout, Layout]>([
+  [
+    'echoes an unusually named key',
+    (name, data) => ({ input: { name, data } }),
+    (name, data) => ({ input: { name }, output: { name, data } }),
+  ],
+  ['takes a bare key', (key, v) => ({ input: { key, v } }), (input, result) => ({ input, result })],
+  [
+    'has its own key field',
+    (target, value) => ({ target, value }),
+    (source, result) => ({ source, result }),
+  ],
+])('the advice makes a correct history pass if a read %s', async (_, put, get) => {
+  const steps = ['get a', 'put a x', 'put b y', 'get a x', 'get b y'].map((text) => {
+    const [op, key = '', value = null] = text.split(' ');
+    return { op, ...(op === 'put' ? put : get)(key, value) };
+  });
+  const fields = suggestedFields(await check(sequential(...steps)))!;
+  expect((await check(sequential(...steps), { fields })).verdict).toBe('ok');
+});
+
+test.each([
+  ['start', 'has no call time'],
+  ['op', 'has no operation name'],
+])('a write without %s is an error, not a note to skip', async (name, problem) => {
+  const put = { op: 'put', key: 'x', value: 'a', start: 1, end: 2 };
+  const { out } = await check([
+    { ...put, [name]: null },
+    { ...put, op: 'get' },
+  ]);
+  expect(out).toContain(`:1: ${problem}`);
+});

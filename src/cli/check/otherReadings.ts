@@ -81,8 +81,9 @@ function requireExplained(file: string, original: History, { decisive, history }
   const doubt = hiddenStructureIn(history.operations) ?? unwrittenResultsIn(history);
   if (doubt === undefined) return;
   throw new UnusableFile(
-    `${file}: no verdict: ${doubt}. Name the fields with --fields; see docs/reference/formats.md. ` +
-      `If the store really returned this, add --fields ${shellWord(guessedFields)} to see the failure`,
+    `${file}: no verdict: ${doubt}. Name the fields with --fields; see ` +
+      'docs/reference/formats.md. If the store really returned this, add ' +
+      `--fields ${shellWord(guessedFields)} to see the failure`,
   );
 }
 
@@ -177,7 +178,9 @@ function valueReadings(history: History, { missing, initial }: ReadFlags): reado
 }
 
 function zeroReadings(history: History): readonly Reading[] {
-  const isRegister = history.operations.some(({ f }) => /^(?:write|put)$/.test(f));
+  const isRegister = history.operations.some(
+    ({ f, input }) => /^(?:write|put)$/.test(f) && typeof input !== 'object',
+  );
   const zero = isRegister ? inferInitialState(history) : undefined;
   if (zero !== 0 && zero !== '0' && zero !== '') return [];
   const meaning = `every key started with the value ${formatValue(zero)}`;

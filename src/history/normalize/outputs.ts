@@ -196,7 +196,7 @@ function* changesOf(operations: readonly Operation[]): Generator<readonly [numbe
   }
 }
 
-/** In a live test, only `false` states a rejection. A result that merely suggests one is unknown. */
+/** In a live test, only `false` states a rejection. A result that suggests one is unknown. */
 function certainChanges(operations: readonly Operation[], meta?: HistoryMeta): Map<number, Change> {
   const changes = new Map(changesOf(operations));
   for (const [at, change] of isLive(meta) ? changes : []) {

@@ -48,6 +48,7 @@ export class Assignments {
   private readonly rows: readonly Fields[];
   /** The fields that do not already say which operation ran, when, or for which client. */
   private readonly free: readonly FieldStats[];
+  private readonly names: readonly string[];
   private readonly calls: Fields[] = [];
   private readonly writes: Fields[] = [];
   private readonly reads: Fields[] = [];
@@ -69,6 +70,7 @@ export class Assignments {
       columns.filter((one) => one.name.replace(/[^.]*$/, '') === `${name}.`).length === 1 &&
       !this.rows.some((row) => isScalar(row[name]) || Array.isArray(row[name]));
     this.free = columns.filter(({ name }) => !taken.includes(name) && !isWrapper(name));
+    this.names = this.free.map(({ name }) => name);
     // A response may not repeat the name of its operation.
     const open = new Map<unknown, unknown>();
     for (const row of this.rows) {
@@ -103,8 +105,9 @@ export class Assignments {
     const [input, output] = [this.fieldOf('input'), this.fieldOf('output')];
     // If objects are read back whole, comparing only one member would hide a torn value.
     const members = Object.values(pathsIn({ value: this.writes[0]?.[input!] })).filter(isScalar);
-    if (isInputRight && !hidesStructure && members.length > 1) return [];
-    const names = this.free.map(({ name }) => name).filter((name) => !isMetadataField(name));
+    const hasKey = output !== undefined && this.keys({}).some(({ key }) => isWithin(key!, input));
+    if (isInputRight && !hidesStructure && !hasKey && members.length > 1) return [];
+    const names = this.names.filter((name) => !isMetadataField(name));
     const sent = new Map(names.map((name) => [name, scalarsIn(this.writes, name)]));
     const returned = names.map((name) => [name, [...scalarsIn(this.reads, name)]] as const);
     // A field of every call, such as a term, is only a label if writes have a field of their own.
@@ -113,7 +116,7 @@ export class Assignments {
     );
     const pairs = [...sent].flatMap(([from, values]) => {
       const isOwn = own.length === 0 || own.some((name) => isWithin(name, from));
-      const isUnfit = isInputRight ? !isWithin(from, input) : !isOwn && from !== input;
+      const isUnfit = (isInputRight && !isWithin(from, input)) || (!isOwn && from !== input);
       return (isUnfit ? [] : returned).map(([to, results]) => {
         const differs = (row: Fields): unknown =>
           isScalar(row[to]) && row[to] && row[to] !== row[from];
@@ -130,16 +133,27 @@ export class Assignments {
 
   /** Fields that nearly all calls have. Beside a known key, such a field may be its namespace. */
   keys({ input = this.fieldOf('input') }: SpecifiedFields): readonly SpecifiedFields[] {
+    const spare = this.names.filter((name) => !isWithin(name, this.fieldOf('output')));
     const isKey = (name: string): boolean => {
-      if (name === input || isWithin(name, this.fieldOf('output'))) return false;
       const keys = this.calls.map((row) => row[name]).filter((key) => isScalar(key) && key !== '');
       const { size } = new Set(keys);
       const repeats = size < keys.length || (size === 2 && typeof keys[0] === 'string');
       return size > 1 && repeats && keys.length >= KEYED_SHARE_MIN * this.calls.length;
     };
-    const names = this.free.map(({ name }) => name).filter(isKey);
-    const prefixed = this.fieldOf('key') ? names.map((one) => `${one}+${this.fieldOf('key')}`) : [];
-    return [...names, ...prefixed].slice(0, PROPOSALS_MAX).map((key) => ({ key }));
+    const names = spare.filter((name) => name !== input && isKey(name));
+    const prefixed = names.map((one) => `${one}+${this.fieldOf('key')}`);
+    // Reads and writes may have their keys in different fields.
+    const writes = new Set(this.writes);
+    const onlyIn = (side: boolean): readonly string[] =>
+      spare.filter((name) =>
+        this.calls.every((row) => isScalar(row[name]) === (writes.has(row) === side)),
+      );
+    const split = onlyIn(true)
+      .filter((name) => name !== input)
+      .flatMap((a) => onlyIn(false).map((b) => `${a}+${b}`));
+    return [...names, ...(this.fieldOf('key') ? prefixed : split)]
+      .slice(0, PROPOSALS_MAX)
+      .map((key) => ({ key }));
   }
 
   /** Ordered pairs of fields that could be the expected and the new value of a cas. */
@@ -147,8 +161,7 @@ export class Assignments {
     const { input = this.fieldOf('input') } = chosen;
     const isShared = (name: string): boolean =>
       [...this.writes, ...this.reads].some((row) => row[name]);
-    const names = this.free
-      .map(({ name }) => name)
+    const names = this.names
       .filter((name) => this.compares.some((row) => isScalar(row[name])) && !isMetadataField(name))
       .filter((name) => isWithin(name, input) || !isShared(name))
       .slice(0, CAS_FIELDS_MAX);
@@ -178,11 +191,14 @@ export class Assignments {
         const isMessage = (hasOnlyStrings || marked < count) && marked * 2 < rows.length;
         if (marked === 0 || !(hasOnlyBooleans || isMessage)) return false;
         // Failures are not confined to the results of one operation, and do not hit all writes.
-        const isOwn = (all: readonly Fields[]): boolean =>
-          count * 2 > all.length && all.filter((row) => name in row).length >= count;
+        const own = [this.reads, this.compares].find(
+          (all) => all.filter((row) => name in row).length >= count,
+        );
         const isResult =
-          [result, used[0]].some((parent) => isWithin(name, parent)) &&
-          [this.reads, this.compares].some(isOwn);
+          own &&
+          (hasOnlyBooleans
+            ? count * 2 > own.length + 1 || marked < count
+            : answered.length === 0 || count === own.length);
         const isArgument = this.writes.length > 1 && this.writes.every(isSet);
         return (
           role === 'swapped' ||

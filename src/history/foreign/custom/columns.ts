@@ -1,9 +1,8 @@
 /** Statistics on each field of a file's records, used to infer what the field means. */
 
 import { eventTypeOf, type Fields } from '../../normalize/fieldNames';
-import { isTime } from '../../longTimes';
 import { isOperationName } from '../../normalize/operationNames';
-import { parseTime } from './textFields';
+import { timeOf } from './durations';
 
 const FEW_VALUES_MAX = 20;
 
@@ -23,13 +22,10 @@ export class FieldStats {
   add(value: unknown): void {
     this.count++;
     if (typeof value === 'boolean') this.booleanCount++;
-    if (typeof value !== 'string') {
-      if (isTime(value)) this.timeCount++;
-      return;
-    }
+    if (timeOf(value) !== undefined) this.timeCount++;
+    if (typeof value !== 'string') return;
     this.stringCount++;
     if (this.variants.size <= FEW_VALUES_MAX) this.variants.add(value);
-    if (parseTime(value) !== undefined) this.timeCount++;
     const kind = eventTypeOf(value);
     if (kind !== undefined) {
       this.kinds++;

@@ -4,11 +4,11 @@ import { shellWord } from '../../../basics/shell';
 import { listed } from '../../../basics/words';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { timeOf } from './durations';
-import { hasCommonName, normalizeFieldName, parseTimeFieldName } from '../../normalize/fieldNames';
+import { hasCommonName, parseTimeFieldName } from '../../normalize/fieldNames';
 import type { Fields, FieldRole } from '../../normalize/fieldNames';
 import { damagedLine, HistoryError, type FilePosition } from '../../errors';
 import { formatValue } from '../../values';
-import { timesFor, weakTimeNames, type FieldPlan } from './fieldPlan';
+import { timesFor, isWeakTimeName, type FieldPlan } from './fieldPlan';
 import { formatSpecifiedFields, type SpecifiedFields } from './specifiedFields';
 
 export const UNRECOGNIZED_RECORD =
@@ -17,7 +17,7 @@ const NAMES_SHOWN_MAX = 12;
 
 /** The roles of a file's fields are unclear. */
 export class UnclearFields extends HistoryError {
-  /** `proposals` are untested fields that may help. The file has been read with those in `advice`. */
+  /** `proposals` are untested fields that may help. The file has been read with `advice`. */
   constructor(
     readonly problem: string,
     readonly proposals: readonly SpecifiedFields[] = [],
@@ -69,7 +69,7 @@ export function findWrongTime(
   }
   if (plan?.isEventBased ? has('time') : has('return') || has('duration')) return undefined;
   for (const { name, hasOnlyTimes } of fieldStatsOf(records)) {
-    if (hasOnlyTimes || assigned.has(name) || weakTimeNames.has(normalizeFieldName(name))) continue;
+    if (hasOnlyTimes || assigned.has(name) || isWeakTimeName(name)) continue;
     if (parseTimeFieldName(name) === undefined) continue;
     const index = records.findIndex(({ [name]: cell }) => timeOf(cell ?? 0) === undefined);
     const cell = records[index]![name];

@@ -36,16 +36,9 @@ export interface FieldPlan {
 
 const flagValues: readonly unknown[] = [true, false, 0, 1, '0', '1'];
 const phaseFields = ['type', 'event', 'phase', 'kind', 'stage'];
-/** Field names used as times only as a last resort, since they may hold a request or response. */
-export const weakTimeNames: ReadonlySet<string> = new Set([
-  'request',
-  'response',
-  'resp',
-  'reply',
-  'ret',
-  'returned',
-  'done',
-]);
+/** Whether a name is used for a time only as a last resort, since it may hold data instead. */
+export const isWeakTimeName = (name: string): boolean =>
+  hasCommonName(name, 'output') || /^(?:request|done)$/.test(normalizeFieldName(name));
 
 /** Assigns each field a role (key, input, ...). An assigned field gets no second role. */
 class Planner {
@@ -177,8 +170,7 @@ export function timesFor(columns: readonly FieldStats[], role: TimeName['role'])
     const named = column.hasOnlyTimes ? parseTimeFieldName(column.name) : undefined;
     return named?.role === role ? [Object.assign(column, { named })] : [];
   });
-  const rankOf = ({ name, named }: Timed): number =>
-    named.rank + (weakTimeNames.has(normalizeFieldName(name)) ? 100 : 0);
+  const rankOf = ({ name, named }: Timed): number => named.rank + (isWeakTimeName(name) ? 100 : 0);
   return candidates.sort((a, b) => rankOf(a) - rankOf(b));
 }
 

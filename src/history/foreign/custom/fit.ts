@@ -25,7 +25,7 @@ export interface Fit {
   readonly unwritten: number;
   /** Observations of a value that was unwritten or certainly overwritten. */
   readonly wrong: number;
-  /** Distinct correct observations minus wrong ones. A constant field matches, but scores low. */
+  /** Rises with the distinct values read back, so a constant field scores low. */
   readonly score: number;
   /** Whether the key determines the written value, so that no read can be stale. */
   readonly isCircular: boolean;
@@ -52,7 +52,8 @@ function hadToMatch(cas: Operation, writes: readonly Operation[]): boolean {
 }
 
 export function fitOf(operations: readonly Operation[]): Fit {
-  let [written, unwritten, wrong, distinct] = [0, 0, 0, 0];
+  let [written, unwritten, wrong] = [0, 0, 0];
+  const distinct = new Set<string>();
   const named = operations.map((one) => ({ ...one, f: canonicalName(one.f) }));
   const hasReads = named.some(({ f }) => isRead(f));
   const hasAppends = named.some(({ f }) => f === 'append');
@@ -63,7 +64,6 @@ export function fitOf(operations: readonly Operation[]): Fit {
       .map((one) => ({ ...one, texts: textsWrittenBy(one) }))
       .filter(({ outcome, texts }) => outcome !== 'fail' && texts.length > 0);
     const isNeverWritten = neverWrittenIn(group);
-    const correct = new Set<string>();
     for (const read of group) {
       if (read.outcome === 'fail' && read.f === 'cas' && hadToMatch(read, writes)) wrong++;
       if (read.outcome !== 'ok' || !(isRead(read.f) || read.f === 'cas')) continue;
@@ -79,19 +79,18 @@ export function fitOf(operations: readonly Operation[]): Fit {
       const isStale = writes.some(
         (one) => one.call > end && one.return < read.call && !/^(?:add|enqueue)$/.test(one.f),
       );
+      if (value !== null && isWritten) distinct.add(texts[0]!);
       if (value !== null && isWritten && isRead(read.f) === hasReads) written++;
       if (value !== null && !isWritten) unwritten++;
       if (isStale || (value !== null && !isWritten)) wrong++;
-      else if (value !== null) correct.add(texts[0]!);
     }
-    distinct += correct.size;
   }
   const puts = named.filter(({ f, input = null }) => isPut(f) && input !== null);
   const count = (part: (put: Operation) => unknown): number =>
     new Set(puts.map(part).map(valueText)).size;
   const isConstant = count(({ key, input }) => [key, input]) === count(({ key }) => key);
   const isCircular = isConstant && count(({ input }) => input) < puts.length;
-  return { written, unwritten, wrong, score: distinct - wrong, isCircular };
+  return { written, unwritten, wrong, score: distinct.size - 2 * wrong, isCircular };
 }
 
 /** Describes what a reading lacks for any verdict; undefined if nothing is missing. */
@@ -119,11 +118,12 @@ export function hiddenStructureIn(operations: readonly Operation[]): string | un
       key === undefined && input !== null && valueText(input) !== valueText(output);
     if (hasArgument && readArguments.add(valueText(input)).size > 1)
       return `the argument ${formatValue(input)} of a read may contain its key`;
-    if (typeof output !== 'object' || output === null || !isNeverWritten(output)) continue;
+    const hasObject = [output, write!.input].some((value) => typeof value === 'object' && value);
+    if (output === null || !hasObject || !isNeverWritten(output)) continue;
     const isEmpty = (part: unknown): boolean =>
       /^(?:null|false|""|\{\}|\[\])$/.test(valueText(part));
-    if (typeof write!.input !== 'object' || Object.values(pathsIn({ output })).some(isEmpty))
-      return `the result ${formatValue(output)}, which nothing wrote, may wrap a value or a null`;
+    if (typeof write!.input !== typeof output || Object.values(pathsIn({ output })).some(isEmpty))
+      return `nothing wrote ${formatValue(output)}, so an object may wrap a value or a null`;
   }
   return undefined;
 }

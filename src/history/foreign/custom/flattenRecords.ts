@@ -35,7 +35,7 @@ export function withoutEnumTag(record: Fields): Fields {
   return isOperationName(tag) ? { operation: tag, ...payload } : record;
 }
 
-function namesOperation(value: unknown): boolean {
+export function namesOperation(value: unknown): boolean {
   return typeof value === 'string' && isOperationName(value);
 }
 
@@ -66,8 +66,8 @@ export function flattenRecords(
   const flat = records.map((record) => flatten(record, nestedFields, variants));
   for (const parent of variants) nameArguments(flat, parent);
   for (const record of keyParts.length > 0 ? flat : []) {
-    if (keyParts.every((name) => name in record))
-      record[roles.key!] = keyParts.map((name) => record[name]);
+    const parts = keyParts.flatMap((name) => record[name] ?? []);
+    record[roles.key!] = parts.length > 1 ? parts : parts[0];
   }
   return flat;
 }

@@ -8,12 +8,12 @@
 import { damagedLine, HistoryError } from '../../errors';
 import type { Fields } from '../../normalize/fieldNames';
 import { fieldPlanOf, type FieldPlan } from './fieldPlan';
-import { flattenRecords } from './flattenRecords';
+import { flattenRecords, namesOperation } from './flattenRecords';
 import { RecordRenamer } from './renaming';
 import type { SpecifiedFields } from './specifiedFields';
 import { findWrongTime, missingPlan, requirePairs, unknownFieldProblem } from './fieldErrors';
 import { formatValue } from '../../values';
-import { isOperationName, takesNoInput } from '../../normalize/operationNames';
+import { takesNoInput } from '../../normalize/operationNames';
 
 export interface NativeRecord {
   readonly fields: Fields;
@@ -123,13 +123,13 @@ function isNote({ f, id, process, call }: Fields, { isEventBased }: FieldPlan): 
 }
 
 /** Throws if a supposed annotation is really an operation: dropping it could flip the verdict. */
-function assertNote({ f, key, input, output }: Fields, others: Fields, plan: FieldPlan): void {
-  if (f !== undefined || (key ?? input ?? output) === undefined) return;
+function assertNote(fields: Fields, others: Fields, plan: FieldPlan): void {
+  const { f, key, input, output, return: end } = fields;
+  if ((key ?? input ?? output) === undefined) return;
   const [usual] = plan.fields.get('f') ?? [];
-  const [field] =
-    Object.entries(others).find(
-      ([, value]) => typeof value === 'string' && isOperationName(value),
-    ) ?? [];
-  if (usual === undefined || field === undefined) return;
-  throw new Error(`the operation name is in field "${field}", but other records use "${usual}"`);
+  const field = Object.keys(others).find((name) => namesOperation(others[name]));
+  if (f === undefined && usual !== undefined && field !== undefined)
+    throw new Error(`the operation name is in field "${field}", but other records use "${usual}"`);
+  if (end !== undefined && (f ?? key ?? output) !== undefined)
+    throw new Error(f === undefined ? 'has no operation name' : 'has no call time');
 }

@@ -67,9 +67,9 @@ function trialOf(history: History | HistoryError, fields: SpecifiedFields): Tria
 }
 
 /** Whether a step keeps the results that writes explain, instead of discarding awkward ones. */
-function keepsEvidence(before: Trial, after: Trial, role: FieldRole): boolean {
+function keepsEvidence(before: Trial, after: Trial, role: FieldRole, hasKey: boolean): boolean {
   const key = after.fields.key ?? '';
-  const isUnlikely = key.includes('+') || (isMetadataField(key) && !/id$/i.test(key));
+  const isUnlikely = hasKey || (isMetadataField(key) && !/id$/i.test(key));
   if (role === 'key' && isUnlikely) return after.written >= Math.max(before.written, 2);
   // Until the other roles are right, some of the matches are accidental.
   return after.written >= before.written / (role === 'error' || role === 'outcome' ? 1 : 2);
@@ -77,7 +77,10 @@ function keepsEvidence(before: Trial, after: Trial, role: FieldRole): boolean {
 
 /** Only the field for values may have several roles: in writes, reads and a cas. */
 function hasDoubleRole({ input, output, from, to, ...rest }: SpecifiedFields): boolean {
-  const names = [...new Set([input, output, from, to]), ...Object.values(rest)];
+  const names = [
+    ...new Set([input, output, from, to]),
+    ...Object.values(rest).flatMap((name) => name!.split('+')),
+  ];
   return new Set(names).size < names.length || (from !== undefined && from === to);
 }
 
@@ -94,6 +97,7 @@ function search(
   };
   const isInputRight = base.written >= Math.max(1, base.unwritten) && !base.isCircular;
   const values = assignments.values(isInputRight, base.hidesStructure);
+  const hasKey = assignments.fieldOf('key') !== undefined;
   const [trials, tried] = [[base], new Set([''])];
   // Later rounds correct choices that were made while other roles were still wrong.
   for (const role of [...searchedRoles, ...searchedRoles, ...searchedRoles]) {
@@ -106,10 +110,10 @@ function search(
         const text = formatSpecifiedFields(fields);
         const next = tried.has(text) || hasDoubleRole(fields) ? undefined : run(fields);
         tried.add(text);
-        if (next && !next.isCircular && keepsEvidence(trial, next, role)) trials.push(next);
+        if (next && !next.isCircular && keepsEvidence(trial, next, role, hasKey)) trials.push(next);
       }
     }
-    trials.sort((a, b) => b.score - a.score || size(a) - size(b));
+    trials.sort((a, b) => b.score - a.score || a.wrong - b.wrong || size(a) - size(b));
   }
   return trials.filter(({ fields, gap, written, unwritten }) => {
     return gap === undefined && (!(fields.input ?? fields.output) || written > 2 * unwritten);
@@ -120,6 +124,8 @@ function search(
 function flawOf(base: Trial, best: Trial): string | undefined {
   if (base.written === 0 && best.written > 0)
     return base.unwritten > 0 ? 'no read returns a value that was written' : NO_RESULT;
+  if (base.hidesStructure && !best.hidesStructure && best.wrong < base.wrong)
+    return 'its values seem to wrap a key or a null';
   const isFarBetter =
     base.wrong >= WRONG_RATIO_MAX * (best.wrong + 1) && best.written >= base.written;
   return isFarBetter ? 'other fields explain the results far better' : undefined;

@@ -5,7 +5,6 @@
 
 import { eventKind, keyFrom, type Fields } from '../../jsonl/jsonlFields';
 import { NO_EFFECT, type ProcessPairing } from './processes';
-import { formatValue } from '../../values';
 
 export function isJepsenEvent({ id, type }: Fields): boolean {
   return type !== undefined && (id === undefined || id === null);
@@ -17,7 +16,7 @@ export function addJepsenEvent(processes: ProcessPairing, fields: Fields): void 
   // Elle's transactions may omit `f`.
   const f = withoutColon(fields['f'] ?? (Array.isArray(value) ? 'txn' : undefined));
   if (process === 'nemesis' || process === ':nemesis') {
-    processes.fault(toText(f), value, time);
+    processes.fault(keyFrom(f) ?? 'null', value, time);
     return;
   }
   if (!Number.isSafeInteger(process)) throw new Error('"process" is not an integer');
@@ -33,14 +32,10 @@ export function addJepsenEvent(processes: ProcessPairing, fields: Fields): void 
   }
   const isFromJepsen = fields['index'] !== undefined;
   const defaultError = type === 'fail' && isFromJepsen ? NO_EFFECT : undefined;
-  const text = error === null || error === '' ? defaultError : toText(error);
+  const text = error === null || error === '' ? defaultError : keyFrom(error);
   processes.complete(process as number, { f, type, value, ...(text ? { error: text } : {}) });
 }
 
 export function withoutColon(value: unknown): unknown {
   return typeof value === 'string' ? value.replace(/^:/, '') : value;
-}
-
-function toText(value: unknown): string {
-  return typeof value === 'string' ? value : formatValue(value);
 }
