@@ -21,15 +21,10 @@ import {
 } from './foreign/porcupine/porcupine';
 import type { History, HistoryReader } from './types';
 
-export type HistoryFormat = 'jsonl' | 'jepsen-log' | 'edn' | 'etcd-report' | 'csv';
+const formats = ['jsonl', 'jepsen-log', 'edn', 'etcd-report', 'csv'] as const;
 
-export const historyFormats: readonly HistoryFormat[] = [
-  'jsonl',
-  'jepsen-log',
-  'edn',
-  'etcd-report',
-  'csv',
-];
+export type HistoryFormat = (typeof formats)[number];
+export const historyFormats: readonly HistoryFormat[] = formats;
 
 /** Options that resolve ambiguities in the input. */
 export interface ReadOptions {
@@ -178,16 +173,19 @@ function completed(history: History, options: ReadOptions): History {
     const found = withMissingValues(part, options.missing);
     return options.addsWhatWasRead === false ? found : withImpliedWrites(found);
   };
-  const completeOther = <Other extends Pick<History, 'operations'>>(other: Other): Other => {
-    return {
-      ...other,
-      operations: complete({ ...history, operations: other.operations }).operations,
-    };
-  };
+  const operationsOf = ({ operations }: Pick<History, 'operations'>): History['operations'] =>
+    complete({ ...history, operations }).operations;
+  const others = otherReadings?.map((other) => ({
+    fields: other.fields,
+    asRead: other.asRead,
+    get operations() {
+      return operationsOf(other);
+    },
+  }));
   return {
     ...complete(history),
-    ...(otherKeys && { otherKeys: completeOther(otherKeys) }),
-    ...(otherReadings && { otherReadings: otherReadings.map(completeOther) }),
+    ...(otherKeys && { otherKeys: { ...otherKeys, operations: operationsOf(otherKeys) } }),
+    ...(others && { otherReadings: others }),
   };
 }
 

@@ -57,6 +57,13 @@ export interface HistoryMeta {
   readonly [field: string]: unknown;
 }
 
+/** The `recorder` of a history whose outcomes were stated by the test that ran it. */
+export const LIVE_RECORDER = 'raft-crucible';
+
+/** Whether nothing may be guessed. The runs of older versions have only `judge`. */
+export const isLive = (meta: HistoryMeta | undefined): boolean =>
+  meta?.recorder === LIVE_RECORDER || meta?.['judge'] !== undefined;
+
 /** One change as a watcher saw it. A `null` value is a deletion. */
 export interface WatchedChange {
   readonly rev: number;
@@ -93,6 +100,9 @@ export interface Operation {
   readonly line?: number | undefined;
 }
 
+/** An operation that a reader may still change. */
+export type RawOperation = { -readonly [Name in keyof Operation]: Operation[Name] };
+
 /** An incomplete last line, as left by a run that was killed. */
 export interface TornLine {
   /** The file that contains the line, if the run has several files. */
@@ -101,7 +111,7 @@ export interface TornLine {
   readonly text: string;
 }
 
-/** The operations of a file as they are if one more of its fields is read. */
+/** The operations of a file as they are if its fields have other roles. */
 export interface OtherReading {
   /** The value of `--fields` that selects this reading, and the one that rules it out. */
   readonly fields: string;
@@ -133,6 +143,8 @@ export interface History {
   };
   /** Set if the meaning of the fields was inferred: the other meanings that they could have. */
   readonly otherReadings?: readonly OtherReading[];
+  /** Set if the field with the results was guessed: the value of `--fields` that confirms it. */
+  readonly guessedFields?: string;
   /**
    * The separate histories, if a file had several meta lines (a run of several workloads). They are
    * independent of each other, and `operations` contains the operations of all of them.

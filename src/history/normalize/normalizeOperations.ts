@@ -2,32 +2,16 @@
 
 import { normalizeOutputs } from './outputs';
 import { argumentOf } from './fieldNames';
-import { canonicalName } from './operationNames';
+import { isCas, takesInput } from './operationNames';
 import { matchOutputTypes } from './sameKinds';
-import type { Operation } from '../types';
+import { isLive, type HistoryMeta, type RawOperation } from '../types';
 import { unwrapArguments } from './wrappedArguments';
 import { applyWrappedErrors } from './wrappedOutputs';
 
-export type RawOperation = Omit<Operation, 'key' | 'input' | 'output'> & {
-  key: string | undefined;
-  input: unknown;
-  output: unknown;
-};
-
-const opsWithInput: ReadonlySet<string> = new Set([
-  'write',
-  'cas',
-  'add',
-  'remove',
-  'enqueue',
-  'put',
-  'append',
-]);
-
 /** Whether the value in a completion record is really the input, such as the value of a write. */
 export function isArgumentOf(f: string, value: unknown): boolean {
-  if (value === null || value === undefined || !opsWithInput.has(canonicalName(f))) return false;
-  return canonicalName(f) !== 'cas' || Array.isArray(argumentOf(f, value));
+  if (value === null || value === undefined || !takesInput(f)) return false;
+  return !isCas(f) || Array.isArray(argumentOf(f, value));
 }
 
 /** Fills in an input that the client chose itself and recorded only on completion. */
@@ -38,7 +22,14 @@ export function completeArgument(operation: RawOperation): void {
 }
 
 /** Normalizes the operations in place. Returns notices about how ambiguous input was read. */
-export function normalizeOperations(operations: readonly RawOperation[]): readonly string[] {
+export function normalizeOperations(
+  operations: readonly RawOperation[],
+  meta?: HistoryMeta,
+): readonly string[] {
+  if (isLive(meta)) {
+    normalizeOutputs(operations, meta);
+    return [];
+  }
   const unwrapped = unwrapArguments(operations);
   applyWrappedErrors(operations);
   normalizeOutputs(operations);

@@ -5,7 +5,7 @@
  */
 
 import { canonicalName } from './operationNames';
-import type { History, Operation, Outcome } from '../types';
+import { isLive, type History, type HistoryMeta, type Operation } from '../types';
 import { sameValue } from '../values';
 import { unwrappedReads } from './wrappedOutputs';
 
@@ -39,13 +39,8 @@ const SUCCESS_WORD = /^\W*(?:ok|true|yes|done|success|succeeded|stored|swapped|e
 /** With this many cas outputs that are all 0 or 1, they must be counts, not stored values. */
 const CERTAIN_COUNT_MIN = 8;
 
-interface CompletedCall {
-  /** The operation name. `changesOf` makes it canonical before it calls the helpers. */
-  readonly f: string;
-  readonly input: unknown;
-  readonly output: unknown;
-  readonly outcome: Outcome;
-}
+/** `changesOf` makes the operation name canonical before it calls the helpers. */
+type CompletedCall = Pick<Operation, 'f' | 'input' | 'output' | 'outcome'>;
 
 /** Whether the store can reject this operation because of its state, as with a failed cas. */
 export function canBeRejected(f: unknown): boolean {
@@ -158,7 +153,7 @@ type Change =
 const indeterminate: Change = { outcome: 'info', output: undefined, return: Infinity };
 
 /** Yields the corrections to apply, each with the index of its operation. */
-function* changesOf(operations: readonly CompletedCall[]): Generator<readonly [number, Change]> {
+function* changesOf(operations: readonly Operation[]): Generator<readonly [number, Change]> {
   const callsTo = (...names: readonly string[]): readonly CompletedCall[] =>
     operations.filter(({ f }) => names.includes(canonicalName(f)));
   const styles = new Map<string, OutputStyle>();
@@ -201,9 +196,22 @@ function* changesOf(operations: readonly CompletedCall[]): Generator<readonly [n
   }
 }
 
+/** In a live test, only `false` states a rejection. A result that suggests one is unknown. */
+function certainChanges(operations: readonly Operation[], meta?: HistoryMeta): Map<number, Change> {
+  const changes = new Map(changesOf(operations));
+  for (const [at, change] of isLive(meta) ? changes : []) {
+    const { output } = operations[at]!;
+    const saysFalse = hasFalseSuccessFlag(output);
+    const isGuess = 'outcome' in change ? !saysFalse && output !== false : saysFalse;
+    if (isGuess) changes.set(at, indeterminate);
+  }
+  return changes;
+}
+
 /** Marks rejected operations as `fail` and converts counts to booleans, in place. */
-export function normalizeOutputs(operations: readonly CompletedCall[]): void {
-  for (const [at, change] of [...changesOf(operations)]) Object.assign(operations[at]!, change);
+export function normalizeOutputs(operations: readonly Operation[], meta?: HistoryMeta): void {
+  for (const [at, change] of certainChanges(operations, meta))
+    Object.assign(operations[at]!, change);
 }
 
 /** Like `normalizeOutputs`, but returns a copy instead of mutating the caller's operations. */
@@ -212,7 +220,7 @@ export function withNormalizedOutputs<Source extends History | readonly Operatio
 ): Source {
   const isHistory = 'operations' in source;
   const operations: readonly Operation[] = isHistory ? source.operations : source;
-  const changes = new Map(changesOf(operations));
+  const changes = certainChanges(operations, isHistory ? source.meta : undefined);
   if (changes.size === 0) return source;
   const normalized = operations.map((operation, at) => ({ ...operation, ...changes.get(at) }));
   return (isHistory ? { ...source, operations: normalized } : normalized) as Source;

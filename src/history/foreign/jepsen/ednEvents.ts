@@ -2,9 +2,11 @@
 
 import { EdnOther, isEdnMap, keyText, nameOfKeyword, type EdnMap, type EdnValue } from './ednAtoms';
 import { plainOf } from './ednKinds';
+import { isTransaction } from './independent';
 import { NO_EFFECT, ProcessPairing } from './processes';
 import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
-import { IgnoredFieldCheck } from '../custom/unreadEvidence';
+import { UnclearFields } from '../custom/fieldErrors';
+import { fitOf } from '../custom/fit';
 import type { History, Outcome, TornLine } from '../../types';
 
 /** The fields of a Jepsen event. Any others are ignored, and the history lists them. */
@@ -26,7 +28,7 @@ export class EdnEvents {
   private readonly processes: ProcessPairing;
   private readonly unread = new Set<string>();
   /** The first operations, which show whether their values are in an ignored field. */
-  private readonly sample = new IgnoredFieldCheck();
+  private readonly sample: EdnMap[] = [];
   /** Reader for records with non-Jepsen field names; set if the first record has such names. */
   private nonJepsen: RecordedOperations | undefined;
 
@@ -43,7 +45,8 @@ export class EdnEvents {
   finish(torn: TornLine | undefined): History {
     if (this.nonJepsen === undefined) {
       const history = this.processes.finish({}, torn);
-      this.sample.finish(this.file);
+      const first = history.operations.slice(0, SAMPLE_OPERATIONS_MAX);
+      if (this.unread.size > 0 && fitOf(first).written === 0) this.requireValues();
       return this.unread.size === 0 ? history : { ...history, unread: [...this.unread] };
     }
     const history = this.nonJepsen.finish({}, []);
@@ -63,23 +66,23 @@ export class EdnEvents {
     this.readEvent(map);
   }
 
-  private noteUnread(type: string, f: string, map: EdnMap): void {
-    let others: Record<string, unknown> | undefined;
-    for (const name in map) {
-      if (eventFields.has(name) || map[name] === null) continue;
-      this.unread.add(`:${name}`);
-      (others ??= {})[name] = plainOf(map[name]);
+  /** @throws UnclearFields if the reads match the writes once an ignored field is read. */
+  private requireValues(): void {
+    const records = new RecordedOperations(this.file, { ...this.options, fields: {} });
+    try {
+      for (const map of this.sample) records.add(withSymbolsAsStrings(map), 0);
+      records.finish({}, []);
+    } catch (error) {
+      // The events are valid for Jepsen, so only advice that works is worth reporting.
+      if (error instanceof UnclearFields && error.advice !== undefined) throw error;
     }
-    if (this.processes.count > SAMPLE_OPERATIONS_MAX) return;
-    if (type === 'invoke') this.sample.addCall(f, plainOf(map['value']), others ?? {});
-    else if (type === 'ok') this.sample.addResponse(f, plainOf(map['value']), others ?? {});
   }
 
   private readEvent(map: EdnMap): void {
     const type = keyword(map, 'type');
     // `:sleep` and `:log` events come from Jepsen's generator and are not operations.
     if (type === 'sleep' || type === 'log') return;
-    const process = map['process'];
+    const process = processOf(map);
     if (process === ':nemesis') {
       // The `:f` of a nemesis may be a composite value.
       const f = nameOf(map['f']);
@@ -91,7 +94,9 @@ export class EdnEvents {
     if (typeof process !== 'number') throw new Error('has no :process number');
     this.processes.time = map['time'];
     this.processes.index = map['index'];
-    this.noteUnread(type, f, map);
+    for (const name in map)
+      if (!eventFields.has(name) && map[name] !== null) this.unread.add(`:${name}`);
+    if (this.processes.count <= SAMPLE_OPERATIONS_MAX) this.sample.push(map);
     const key = map['key'];
     const name = key === undefined || key === null ? undefined : keyText(key);
     if (type === 'invoke') {
@@ -105,15 +110,20 @@ export class EdnEvents {
   }
 }
 
+const hasOtherFields = (map: EdnMap): boolean =>
+  Object.keys(map).some((name) => !eventFields.has(name));
+
+/** Elle's examples omit the process if there is only one. Other recorders have fields for it. */
+const processOf = (map: EdnMap): unknown =>
+  map['process'] ?? (isTransaction(map['value']) && !hasOtherFields(map) ? 0 : undefined);
+
 /** Whether a map is not a Jepsen event: it lacks a field, or has other fields but no `:value`. */
 function isNonJepsen(map: EdnMap): boolean {
   const { type } = map;
   if (map['process'] === ':nemesis' || type === ':sleep' || type === ':log') return false;
-  const isEvent = type !== undefined && map['process'] !== undefined;
+  const isEvent = type !== undefined && processOf(map) !== undefined;
   const isComplete = isEvent && (map['f'] !== undefined || Array.isArray(map['value']));
-  return (
-    !isComplete || (!('value' in map) && Object.keys(map).some((name) => !eventFields.has(name)))
-  );
+  return !isComplete || (!('value' in map) && hasOtherFields(map));
 }
 
 /** Converts symbols to strings, since operation and client names may be symbols. */
