@@ -5,7 +5,7 @@
  * Invariants: each failed check belongs to exactly one root cause, and a new failure is never
  * grouped under a known failure. So a run fails exactly when it has a root cause that is not known.
  */
-import { categories, type Category, type Finding, type Trigger } from '../../models/check';
+import { categories, type Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
 import { groupBy } from '../../src/basics/lists';
 import { knownLines, reasonFor } from '../knownLines';
@@ -15,49 +15,12 @@ import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
 import { hasTargets } from './overview';
 import { reproduceCommand } from './reproduceCommand';
 import { withOneRestartLoss } from './restartLoss';
+import type { RootCause } from './rootCause';
 import { issueWithId, type Upstream } from './upstream';
-import { publicTitle, vulnerabilityOf, type PossibleVulnerability } from './vulnerability';
+import { publicTitle, vulnerabilityOf } from './vulnerability';
 import { shortened } from '../../src/basics/words';
 
-export interface RootCause {
-  /** Identifies the kind of defect. It is stable across runs. */
-  readonly key: string;
-  /** Identifies the defect across runs: its upstream issue, or the signature of its finding. */
-  readonly signature: string;
-  readonly harm: Category;
-  /** The finding of the failed check that shows the defect best (`witness`). */
-  readonly finding: Finding;
-  readonly title: string;
-  /** The observation that proves the defect. */
-  readonly seen: string;
-  /** When the defect was observed, and after which fault. */
-  readonly when: string | undefined;
-  /** The impact on clients. */
-  readonly effect: string | undefined;
-  readonly upstream: Upstream | undefined;
-  /** Who or what can trigger the defect. */
-  readonly trigger: Trigger | 'unknown';
-  /** Whether Kubernetes sends the triggering requests; undefined if unknown. */
-  readonly isSentByKubernetes: boolean | undefined;
-  /** Set for a crash that no upstream issue explains. */
-  readonly vulnerability: PossibleVulnerability | undefined;
-  /** The command that reproduces the defect by rerunning only the test that found it. */
-  readonly again: string | undefined;
-  /** The known.yaml entries that would cover this defect. */
-  readonly knownYaml: readonly string[];
-  /** Set if known.yaml covers the defect: the reason and the expiry date. */
-  readonly known: string | undefined;
-  /** The affected target, in a report of several targets. */
-  readonly target?: string | undefined;
-  /** The workloads, scenarios and phases of `verify` in which the defect occurred. */
-  readonly places: readonly string[];
-  /** The failed check whose counterexample shows the defect best. */
-  readonly witness: PropertyResult;
-  /** The failed checks that show the defect directly, starting with `witness`. */
-  readonly properties: readonly PropertyResult[];
-  /** The failed checks that are only consequences of the defect. */
-  readonly symptoms: readonly PropertyResult[];
-}
+export type { RootCause };
 
 /** Describes when the failing operation began, and which fault preceded it. */
 function describeTiming({ step, fault }: Finding): string | undefined {

@@ -3,7 +3,7 @@
  * then fails in its own way, and none of those failures is evidence of a second defect.
  */
 import { placeOf } from '../checkNames';
-import type { RootCause } from './diagnose';
+import type { RootCause } from './rootCause';
 
 const lossKinds = ['lost', 'missing', 'rolledBack'];
 /** What clients see later in a history that has lost writes. */

@@ -3,7 +3,6 @@
  * revision as compacted, which makes clients list again, but it must not omit data silently.
  */
 import { findingKinds } from '../../../models';
-import { findingKinds } from '../../../models/findingKinds';
 import { prefixEnd } from '../../../src/client';
 import { pass, violation, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { ObjectWriter, type Change } from '../objects';

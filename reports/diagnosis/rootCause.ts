@@ -1,0 +1,45 @@
+/** One defect of a run, with all failed checks that it explains. */
+import type { Category, Finding, Trigger } from '../../models/check';
+import type { PropertyResult } from '../runReport';
+import type { Upstream } from './upstream';
+import type { PossibleVulnerability } from './vulnerability';
+
+export interface RootCause {
+  /** Identifies the kind of defect. It is stable across runs. */
+  readonly key: string;
+  /** Identifies the defect across runs: its upstream issue, or the signature of its finding. */
+  readonly signature: string;
+  readonly harm: Category;
+  /** The finding of the failed check that shows the defect best (`witness`). */
+  readonly finding: Finding;
+  readonly title: string;
+  /** The observation that proves the defect. */
+  readonly seen: string;
+  /** When the defect was observed, and after which fault. */
+  readonly when: string | undefined;
+  /** The impact on clients. */
+  readonly effect: string | undefined;
+  readonly upstream: Upstream | undefined;
+  /** Who or what can trigger the defect. */
+  readonly trigger: Trigger | 'unknown';
+  /** Whether Kubernetes sends the triggering requests; undefined if unknown. */
+  readonly isSentByKubernetes: boolean | undefined;
+  /** Set for a crash that no upstream issue explains. */
+  readonly vulnerability: PossibleVulnerability | undefined;
+  /** The command that reproduces the defect by rerunning only the test that found it. */
+  readonly again: string | undefined;
+  /** The known.yaml entries that would cover this defect. */
+  readonly knownYaml: readonly string[];
+  /** Set if known.yaml covers the defect: the reason and the expiry date. */
+  readonly known: string | undefined;
+  /** The affected target, in a report of several targets. */
+  readonly target?: string | undefined;
+  /** The workloads, scenarios and phases of `verify` in which the defect occurred. */
+  readonly places: readonly string[];
+  /** The failed check whose counterexample shows the defect best. */
+  readonly witness: PropertyResult;
+  /** The failed checks that show the defect directly, starting with `witness`. */
+  readonly properties: readonly PropertyResult[];
+  /** The failed checks that are only consequences of the defect. */
+  readonly symptoms: readonly PropertyResult[];
+}
