@@ -149,7 +149,7 @@ export class Assignments {
         this.calls.every((row) => isScalar(row[name]) === (writes.has(row) === side)),
       );
     const split = onlyIn(true)
-      .filter((name) => name !== input)
+      .filter((name) => name !== input && this.reads.length > 0)
       .flatMap((a) => onlyIn(false).map((b) => `${a}+${b}`));
     return [...names, ...(this.fieldOf('key') ? prefixed : split)]
       .slice(0, PROPOSALS_MAX)
