@@ -107,15 +107,17 @@ export class Assignments {
     const members = Object.values(pathsIn({ value: this.writes[0]?.[input!] })).filter(isScalar);
     const hasKey = output !== undefined && this.keys({}).some(({ key }) => isWithin(key!, input));
     if (isInputRight && !hidesStructure && !hasKey && members.length > 1) return [];
-    const names = this.names.filter((name) => !isMetadataField(name));
+    const names = this.names.filter((name) => name === output || !isMetadataField(name));
     const sent = new Map(names.map((name) => [name, scalarsIn(this.writes, name)]));
     const returned = names.map((name) => [name, [...scalarsIn(this.reads, name)]] as const);
     // A field of every call, such as a term, is only a label if writes have a field of their own.
     const own = names.filter(
       (name) => sent.get(name)!.size > 1 && !this.calls.every((row) => row[name]),
     );
-    const pairs = [...sent].flatMap(([from, values]) => {
-      const isOwn = own.length === 0 || own.some((name) => isWithin(name, from));
+    const pairs = [...sent].flatMap(([from, all]) => {
+      const parts = own.filter((name) => isWithin(name, from)).map((name) => sent.get(name)!);
+      const isOwn = own.length === 0 || parts.length > 0;
+      const values = parts.length > 0 ? new Set(parts.flatMap((part) => [...part])) : all;
       const isUnfit = (isInputRight && !isWithin(from, input)) || (!isOwn && from !== input);
       return (isUnfit ? [] : returned).map(([to, results]) => {
         const differs = (row: Fields): unknown =>
