@@ -5,6 +5,7 @@
  * which is nearly all input, is handled by the built-in `JSON`.
  */
 
+import type { Fields } from './normalize/fieldNames';
 import { isEdnLiteral, isJson, valueText } from './values';
 
 /** Serializes a value on one line. Values that JSON cannot represent become an `EdnLiteral`. */
@@ -32,8 +33,6 @@ function writeObject(value: object): string {
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return `{${members.map(([name, item]) => `${JSON.stringify(name)}:${jsonOf(item)}`).join(',')}}`;
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function ednLiteralJson(value: unknown): string {
   return JSON.stringify({ '#edn': valueText(value).slice(1) });

@@ -4,9 +4,8 @@
  */
 
 import { HistoryError } from './errors';
+import type { Fields } from './normalize/fieldNames';
 import type { Operation } from './types';
-
-type Fields = Readonly<Record<string, unknown>>;
 
 const outcomes: readonly unknown[] = ['ok', 'fail', 'info'];
 

@@ -218,3 +218,11 @@ test.each([
   ]);
   expect(out).toContain(`:1: ${problem}`);
 });
+
+test('a response that only echoes the key is not taken for the written value', async () => {
+  const lines = [{ op: 'put', blob: 'a' }, { op: 'get' }].flatMap((call) => [
+    { client: 0, event: 'call', key: 'x', ...call },
+    { client: 0, event: 'return', result: { key: 'x' } },
+  ]);
+  expect((await check(lines)).out).toContain('no write has a value');
+});

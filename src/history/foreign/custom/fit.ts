@@ -17,7 +17,7 @@ import {
   isWrite,
 } from '../../normalize/operationNames';
 import type { History, Operation } from '../../types';
-import { formatValue, valueText } from '../../values';
+import { formatValue, isFields, valueText } from '../../values';
 
 export interface Fit {
   /** How many observed values had been written to their key, and how many had not. */
@@ -98,8 +98,10 @@ export function gapIn({ operations, unread = [] }: History): string | undefined 
   const [writes, compares, gets, puts] = [isWrite, isCas, isGet, isPut].map((isKind) =>
     operations.filter(({ f }) => isKind(f)),
   );
-  const hasValues = writes!.length === 0 || writes!.some(({ input = null }) => input !== null);
-  if (!hasValues && !unread.every(isMetadataField)) return 'no write has a value';
+  const valued = writes!.filter(({ input = null }) => input !== null);
+  // An object that was taken from the response may be a mere acknowledgement.
+  const lacksValues = valued.every(({ input, output }) => isFields(input) && input === output);
+  if (writes![0] && lacksValues && !unread.every(isMetadataField)) return 'no write has a value';
   if (compares!.length > 0 && !compares!.some(({ input }) => Array.isArray(input)))
     return 'no cas has two values';
   const [inGets, inPuts] = [gets!, puts!].map((all) => all.some(({ key }) => key !== undefined));
