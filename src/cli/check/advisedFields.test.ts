@@ -38,6 +38,13 @@ describe.each(['ok', 'fail'])('check with its suggested --fields (expecting %s)'
     expect(await followHints(records)).toEqual(['start=t0,end=t1,key=blob,value=data', verdict]);
   });
 
+  it('finds times with unfamiliar names inside an object', async () => {
+    const records = steps.map(([op, key, value], i) => {
+      return { op, key, value, span: { began_us: i * 2, t1: i * 2 + 1 } };
+    });
+    expect(await followHints(records)).toEqual(['start=span.began_us,end=span.t1', verdict]);
+  });
+
   it('suggests which field identifies the client, so that events can be paired', async () => {
     const calls = ['A lock', ...(verdict === 'ok' ? ['A unlock'] : []), 'B lock', 'B unlock'];
     const events = calls.flatMap((call, i) => {

@@ -9,6 +9,7 @@ import type { Fields, FieldRole } from '../../normalize/fieldNames';
 import { damagedLine, HistoryError, type FilePosition } from '../../errors';
 import { formatValue } from '../../values';
 import { timesFor, isWeakTimeName, type FieldPlan } from './fieldPlan';
+import { pathsIn } from './flattenRecords';
 import { formatSpecifiedFields, type SpecifiedFields } from './specifiedFields';
 
 export const UNRECOGNIZED_RECORD =
@@ -81,15 +82,15 @@ export function findWrongTime(
 
 /** Explains why the operation name or time fields could not be identified. */
 export function missingPlan(
-  records: readonly Fields[],
+  nested: readonly Fields[],
   specified: SpecifiedFields,
   place: FilePosition,
 ): HistoryError {
+  const records = nested.map((record) => pathsIn(record));
   const columns = fieldStatsOf(records);
-  const numbered = columns.find(({ name, hasOnlyTimes }) => {
-    return hasOnlyTimes && (name === specified.f || hasCommonName(name, 'f'));
-  });
-  const first = formatValue(records[0]);
+  const isOperation = (name: string): boolean => name === specified.f || hasCommonName(name, 'f');
+  const numbered = columns.find(({ name, hasOnlyTimes }) => hasOnlyTimes && isOperation(name));
+  const first = formatValue(nested[0]);
   if (numbered !== undefined && !columns.some(({ hasOperationNames }) => hasOperationNames))
     return damagedLine(place, first, numberedOperations(numbered.name));
   if (!columns.some((column) => column.hasOnlyStrings))
@@ -98,10 +99,9 @@ export function missingPlan(
     (one) => one.hasOnlyStrings && one.hasFewValues && !one.hasOnlyTimes,
   );
   const at = `${place.file}:${place.line}`;
-  if ((specified.call ?? specified.type ?? timesFor(columns, 'call')[0]) !== undefined) {
-    const proposals = words
-      .filter(({ name }) => !hasCommonName(name))
-      .map(({ name }) => ({ f: name }));
+  const [namedCall] = timesFor(fieldStatsOf(nested), 'call');
+  if ((specified.call ?? specified.type ?? namedCall) !== undefined) {
+    const proposals = words.flatMap(({ name }) => (hasCommonName(name) ? [] : { f: name }));
     return new UnclearFields(`${at}: no field names the operation (${found(records)})`, proposals);
   }
   const [call, end] = findTimePair(records, columns) ?? [];
