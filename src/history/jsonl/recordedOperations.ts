@@ -111,13 +111,8 @@ export class RecordedOperations {
     };
     const records = kept.map(([record]) => withOperationName(record));
     const hasFixedModel = options.hasOwnModel === true || this.model !== undefined;
-    const source = {
-      file,
-      records,
-      isWhole: kept.length === this.recordCount,
-      hasFixedModel,
-      read,
-    };
+    const isWhole = kept.length === this.recordCount;
+    const source = { file, records, isWhole, isNative: !isGuessed, hasFixedModel, read };
     return verifiedReading(source, options.fields ?? {}, () => native ?? this.read(given, faults));
   }
 
@@ -264,7 +259,7 @@ function withSumsChecked(history: History): History {
 const NO_TIME = 'has no time, so it cannot be ordered among the events of other files';
 /** Records with other field names are buffered anyway, so more of them can be kept. */
 const STREAMED_KEPT_MAX = 20_000;
-const BUFFERED_KEPT_MAX = 400_000;
+const BUFFERED_KEPT_MAX = 100_000;
 const RECORDS_PER_CALLBACK = 5000;
 
 /** Maximum number of non-operation records. More suggests that operations went unrecognized. */

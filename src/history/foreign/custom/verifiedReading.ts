@@ -31,6 +31,8 @@ export interface RecordSource {
   readonly records: readonly Fields[];
   /** False if `records` is only the start of a large file. */
   readonly isWhole: boolean;
+  /** A file with our own field names always opens. A doubt can only withhold its failure. */
+  readonly isNative: boolean;
   /** Whether the model is known to take values of its own shape, as a user's model may. */
   readonly hasFixedModel: boolean;
   /** Reads the records, or only the first `count`. @throws HistoryError if that is impossible. */
@@ -172,11 +174,11 @@ export function verifiedReading(
   const flaw = gap ?? flawOf(base, best);
   // The more roles an assignment changes, the more easily it fits by chance.
   const explainsMost = best !== base && best.written >= Math.max(1, (best.wrong - 1) * size(best));
-  if (flaw !== undefined && explainsMost)
+  if (flaw !== undefined && explainsMost && !source.isNative)
     throw withAdvice(new UnclearFields(`${file}: ${flaw}`, [best.fields]), source, specified);
   if (history instanceof Error) throw history;
   const ignored = history.unread ? ` (ignored fields: ${listed(history.unread)})` : '';
-  if (gap !== undefined) throw new UnclearFields(`${file}: ${gap}${ignored}`);
+  if (gap !== undefined && !source.isNative) throw new UnclearFields(`${file}: ${gap}${ignored}`);
   const asRead = (roles: readonly string[]): string => {
     const current = roles.map((role) => [role, assignments.fieldOf(role as FieldRole)] as const);
     return formatSpecifiedFields({ ...specified, ...Object.fromEntries(current) });
