@@ -34,7 +34,7 @@ export interface ReadOptions {
   readonly independent?: boolean | undefined;
   /** Whether to read rw-register transactions instead of rejecting them. Default false. */
   readonly keepsTransactions?: boolean | undefined;
-  /** Whether to read Jepsen workloads that fit no built-in model. Default false. */
+  /** True accepts any Jepsen workload. False also rejects values that fit no built-in model. */
   readonly hasOwnModel?: boolean | undefined;
   /** Whether to add a write of the value read if a history has only equal reads. Default true. */
   readonly addsWhatWasRead?: boolean | undefined;

@@ -110,7 +110,8 @@ export class RecordedOperations {
       return again.read(given, []);
     };
     const records = kept.map(([record]) => withOperationName(record));
-    const hasFixedModel = options.hasOwnModel === true || this.model !== undefined;
+    // A program that does not say may check these values with a model of its own.
+    const hasFixedModel = options.hasOwnModel !== false || this.model !== undefined;
     const isWhole = kept.length === this.recordCount;
     const source = { file, records, isWhole, isNative: !isGuessed, hasFixedModel, read };
     return verifiedReading(source, options.fields ?? {}, () => native ?? this.read(given, faults));
