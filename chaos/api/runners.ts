@@ -89,7 +89,7 @@ export function takeOverJestTimeout(test: unknown): void {
 /** For each running Jest test, the errors of its test functions that have not run to their end. */
 const unfinished = new WeakMap<JestEntry, Set<Error>>();
 
-/** Fails the running Jest test, if any, unless the returned function is called before it ends. */
+/** Fails the running Jest test, if any, unless that test calls the returned function. */
 export function failUnlessFinished(error: Error): () => void {
   const entry = jestState()?.currentlyRunningTest;
   if (!entry || entry.concurrent) return () => undefined;
