@@ -70,7 +70,6 @@ export type {
   SearchRequest,
   StricterResult,
 } from './judge/judge';
-export type { SelectedModel } from './judge/selection';
 export { JudgeOptionsError } from './judge/options';
 export type { JudgeOptions } from './judge/options';
 export { lease } from './etcd/lease';

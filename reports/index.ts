@@ -55,12 +55,5 @@ export type { CommandOption, CliInvocation } from './invocation';
 export { upgradeAdviceFor } from './diagnosis/upstreamUpgrades';
 export { redactCause } from './diagnosis/redact';
 export { causeLines, renderDiagnosis } from './diagnosis/screen';
-export {
-  causeRecord,
-  causeTitle,
-  findingDetails,
-  reportTitle,
-  verdictSummary,
-  upgradeLines,
-} from './diagnosis/findingText';
+export { causeRecord, reportTitle } from './diagnosis/findingText';
 export { chatMessageOf } from './writers/chat';

@@ -7,13 +7,12 @@
  */
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
-import type { KnownFailure } from './knownEntry';
+import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
-import { storedSignature } from './knownLines';
 import { checkNameOf, checkIdOf, targetNameOf } from './checkNames';
 import type { PropertyResult, RunReport } from './runReport';
 
-export { KnownFailuresError, type KnownFailure } from './knownEntry';
+export { KnownFailuresError, type KnownFailure } from './knownLines';
 
 /** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
 export function parseKnownFailures(text: string): readonly KnownFailure[] {

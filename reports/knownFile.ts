@@ -1,7 +1,7 @@
 /** Reads known.yaml. People edit it by hand, so every error names the line and the fix. */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
 import type { Document, Scalar, YAMLError, YAMLMap } from 'yaml';
-import { KnownFailuresError, type KnownFailure } from './knownEntry';
+import { KnownFailuresError, type KnownFailure } from './knownLines';
 
 /** A known.yaml entry with the YAML node that it was read from. */
 export interface ParsedEntry {

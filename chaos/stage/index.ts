@@ -1,12 +1,10 @@
 /** Exports `Stage` (a running cluster with clients and faults) and the runner for its tests. */
 export { Clients } from './clients';
-export type { ClientsOptions } from './clients';
 export { MemberCrash, OutOfTime, Undecided, Unsupported } from './errors';
 export type { MemoryOptions } from './memory';
 export { watchMark } from './offence';
 export type { StepMark } from './offence';
 export { hasResponse } from './session';
-export type { StageOptions } from './session';
 export { Stage } from './stage';
 export type { StreamOptions } from './stage';
 export { inParallel } from './writer';

@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { assertMixable, versionOf } from './binaryVersions';
-import { cheapHashFlags, versionsOf } from './etcdProcess';
+import { cheapHashFlags, versionsOf, versionedFlags } from './etcdProcess';
 import { RunningVersions } from './runningVersions';
-import { versionedFlags } from './versionedFlags';
 
 let directory: string;
 

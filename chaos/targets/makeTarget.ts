@@ -5,13 +5,12 @@ import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
 import { probedEndpoints, type EndpointsOptions } from './endpoints';
-import { etcdProcess, findBinary } from './etcdProcess';
+import { etcdProcess, findBinary, type VersionedOptions } from './etcdProcess';
 import { behindGrpcProxy } from './grpcProxy';
 import type { DiskKind } from './processAbilities';
 import type { Environment } from './programEnvironment';
 import { referenceProcess } from './referenceProcess';
 import { withUsers, type UserAccess } from './users';
-import type { VersionedOptions } from './versionedFlags';
 
 export type MemberRuntime = 'process' | 'container';
 

@@ -7,10 +7,9 @@ import { txnWorkload, type TxnWorkloadOptions } from './txn';
 import type { Workload } from './workload';
 
 export { kubernetesWorkload } from './kubernetes/workload';
-export { kvWorkload } from './kv';
 export { registerWorkload } from './register';
 export { txnWorkload } from './txn';
-export type { Generator, GeneratorOptions, Workload } from './workload';
+export type { Workload } from './workload';
 
 /** Workload factories by their command-line name. */
 export const workloads: Readonly<

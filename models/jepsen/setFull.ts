@@ -12,7 +12,7 @@ import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
 import type { Model } from '../model';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
-import { describeSetOperation } from '../objects/elementOperations';
+import { describeSetOperation } from '../objects/elements';
 import { elementsOf, isNullish } from '../objects/setOrder';
 import { criterionModel, LISTED_ELEMENTS_MAX, type InconclusiveResult } from './criterion';
 

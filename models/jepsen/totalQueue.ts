@@ -10,10 +10,9 @@ import { listed } from '../../src/basics/words';
 import { formatValue, type Operation } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
-import { abbreviatedJson } from '../objects/elements';
+import { abbreviatedJson, describeQueueOperation } from '../objects/elements';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
-import { describeQueueOperation } from '../objects/elementOperations';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
 import { criterionModel, LISTED_ELEMENTS_MAX, type InconclusiveResult } from './criterion';
 

@@ -1,5 +1,5 @@
-/** Formats the elements of sets and queues for people. */
-import { valueText } from '../../src/history';
+/** The elements of sets and queues, and the operations on them. */
+import { valueText, formatValue, type Operation } from '../../src/history';
 
 const DISPLAY_LENGTH_MAX = 80;
 
@@ -12,4 +12,26 @@ export function abbreviatedJson(value: unknown): string {
     `${text.slice(0, DISPLAY_LENGTH_MAX / 4)}...${text.slice(-DISPLAY_LENGTH_MAX / 2)} ` +
     `(${size})`
   );
+}
+
+// Formats set and queue operations, for all models of sets and queues.
+
+export function describeSetOperation({ f, key, input, output, outcome }: Operation): string {
+  const parts = [
+    ...(key === undefined ? [] : [key]),
+    ...(f === 'read' ? [] : [formatValue(input)]),
+  ];
+  // Some recorders echo the input as the output; only a boolean output is informative.
+  const omitsOutput = f !== 'read' && outcome === 'ok' && typeof output !== 'boolean';
+  const end =
+    outcome === 'ok' ? abbreviatedJson(output) : outcome === 'fail' ? 'failed' : 'unknown';
+  return `${f}(${parts.join(', ')})${omitsOutput ? '' : ` -> ${end}`}`;
+}
+
+export function describeQueueOperation({ f, key, input, output, outcome }: Operation): string {
+  const target = key === undefined ? '' : key;
+  const end = outcome === 'ok' ? formatValue(output) : outcome === 'fail' ? 'failed' : 'unknown';
+  if (f === 'dequeue') return `dequeue(${target}) -> ${end}`;
+  const argument = `${target}${target === '' ? '' : ', '}${formatValue(input)}`;
+  return `enqueue(${argument})${outcome === 'ok' ? '' : ` -> ${end}`}`;
 }

@@ -1,7 +1,7 @@
 /** A FIFO queue of non-null JSON values. `dequeue` returns null when the queue is empty. */
 
 import { formatValue, type Operation } from '../../src/history';
-import { describeQueueOperation } from './elementOperations';
+import { describeQueueOperation } from './elements';
 import { labelByValues, type Effect, type Model } from '../model';
 import { queueOrder } from './queueOrder';
 import { registerValue, type RegisterValue } from '../registers/registerValue';

@@ -6,7 +6,7 @@
  */
 
 import { valueText, type Operation } from '../../src/history';
-import { describeSetOperation } from './elementOperations';
+import { describeSetOperation } from './elements';
 import { labelByValues, type Effect, type Model } from '../model';
 import { registerValue } from '../registers/registerValue';
 import { elementsOf, setOrder } from './setOrder';

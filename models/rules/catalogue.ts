@@ -12,7 +12,7 @@ import { checkAttached, checkLeases, type LeaseRuleOptions } from './leases';
 import { checkLeasesExist } from './leasesExist';
 import { checkMembership } from './membership';
 import type { Replay } from './replay';
-import { checkResponseShapes } from './responseShapeRule';
+import { checkResponseShapes } from './responseShape';
 import { checkClusterRevisions, checkHeaders, checkRevisions } from './revisions';
 import { defineRule, ruleResult, responseEvidence, type RuleResult } from './rule';
 import { checkSerializable } from './serializable';

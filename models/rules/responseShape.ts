@@ -6,13 +6,13 @@
  * false says nothing about the request, so the other checks treat the operation as indeterminate.
  * Wrong values, counts, orders and revisions are well-formed; other checks find those.
  */
-
 import { counted } from '../../src/basics/words';
 import type { History, Operation, RangeOutput, TxnOutput } from '../../src/history';
 import { describeSpan, quoted } from '../etcd/etcdDescribe';
 import { isInRange } from '../etcd/keyRanges';
 import { COMPACTION_KEY } from './kubernetes/requests';
-import { indeterminate } from './rule';
+import { indeterminate, defineRule, opName, ruleResult, responseEvidence } from './rule';
+import type { RuleResult } from './rule';
 
 interface Mismatch {
   readonly expected: string;
@@ -282,4 +282,27 @@ function listMismatch(list: unknown): Mismatch | undefined {
 
 function isObject(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+const rule = defineRule(
+  {
+    id: 'response-shape',
+    title: 'Each response matches its request in structure',
+    failureTitle: 'The structure of a response did not match its request',
+    category: 'data',
+    effect: 'A client can receive the response to another request, and act on it.',
+    ...responseEvidence,
+  },
+  { isSameInAllRuns: true },
+);
+
+/** The check that each response matches its request in structure. It runs before all others. */
+export function checkResponseShapes({ looked, malformed }: ResponseShapes): RuleResult {
+  const [first] = malformed;
+  if (first === undefined) return ruleResult(rule, looked, undefined, 'no request succeeded');
+  const { operation: culprit, expected, actual } = first;
+  const message = `${opName(culprit)} returned ${actual} instead of ${expected}`;
+  const counts = { responses: malformed.length };
+  const violation = { message, operations: [culprit], culprit, expected, actual, counts };
+  return ruleResult(rule, looked, violation, '');
 }

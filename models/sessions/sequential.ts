@@ -6,10 +6,9 @@
  * builds the order from the front, trying the oldest operations first. Most stores order their
  * writes by real time and only serve old reads, so a much smaller search tries such orders first.
  */
-
-import { INITIAL, NONE, sessionsOf, type Access, type SessionCheck } from './accesses';
-import { backtrack, type Puzzle } from './backtrack';
-import { checkOlderReads } from './olderReads';
+import type { Budget } from '../checker/budget';
+import { INITIAL, NONE, sessionsOf, withSources, writeCountOf, writersOf } from './accesses';
+import type { Access, SessionCheck, Writer, Writers } from './accesses';
 import { checkBlockOrder } from './sequentialGraph';
 
 /** Counts, for one value, the accesses that are not in the order yet. */
@@ -145,3 +144,118 @@ export const checkSequential: SessionCheck = (accesses, budget) => {
   const verdict = timely === 'ok' ? timely : backtrack(new Interleaving(accesses, false), budget);
   return verdict === 'fail' ? accesses : verdict;
 };
+
+/** What one session knows about the order of the writes. */
+class Knowledge {
+  private lastWrite: Access | undefined;
+  private readonly ownUncertain = new Map<number, readonly Access[]>();
+  /** For each other writer, the rank below which its acknowledged writes precede `lastWrite`. */
+  private readonly floors = new Map<number, number>();
+  /** The writes without a response that precede `lastWrite`. */
+  private readonly olderUncertain = new Set<Access>();
+  /** The writers that reads since `lastWrite` have certainly read from. */
+  private seen: Writer[] = [];
+
+  constructor(
+    private readonly session: number,
+    private readonly writers: Writers,
+  ) {}
+
+  write(write: Access): void {
+    if (!write.isCertain) {
+      this.ownUncertain.set(write.writes, [...(this.ownUncertain.get(write.writes) ?? []), write]);
+      return;
+    }
+    this.lastWrite = write;
+    for (const writer of this.seen) {
+      const { session, certain, uncertain } = writer;
+      const floor = Math.min((certain[0]?.rank ?? Infinity) + 1, uncertain[0]?.rank ?? Infinity);
+      this.floors.set(session, Math.max(floor, this.floors.get(session) ?? 0));
+      if (writeCountOf(writer) === 1 && uncertain[0]) this.olderUncertain.add(uncertain[0]);
+    }
+    this.seen = [];
+  }
+
+  /** Returns whether the session may read this value now. */
+  read(value: number): boolean {
+    const { session, lastWrite } = this;
+    if (value === (lastWrite?.writes ?? INITIAL)) return true;
+    const uncertain = this.ownUncertain.get(value);
+    const writers = [
+      ...(this.writers.get(value) ?? []).filter((writer) => writer.session !== session),
+      ...(uncertain === undefined ? [] : [{ session, certain: [], uncertain }]),
+    ];
+    if (writers.length === 1) this.seen.push(writers[0]!);
+    return writers.some((writer) => this.mayBeNewer(writer));
+  }
+
+  private mayBeNewer({ session, certain, uncertain }: Writer): boolean {
+    if ((certain.at(-1)?.rank ?? -1) >= (this.floors.get(session) ?? 0)) return true;
+    return uncertain.some((write) => !this.olderUncertain.has(write));
+  }
+}
+
+/**
+ * A quick test that sequential consistency implies: after its write, no session reads an older one.
+ *
+ * Without a clock, a write is older only if the session knew of it when it wrote: the initial
+ * value, its own earlier writes, the writes that it had read, and the earlier writes of their
+ * writers. A read is correct if any write of its value is not among those. One pass decides this.
+ */
+const checkOlderReads: SessionCheck = (accesses) => {
+  const writers = writersOf(accesses);
+  for (const session of sessionsOf(accesses)) {
+    const knowledge = new Knowledge(session[0]!.session, writers);
+    for (const [i, access] of session.entries()) {
+      if (access.writes !== NONE) knowledge.write(access);
+      else if (!knowledge.read(access.reads)) return withSources(session.slice(0, i + 1), writers);
+    }
+  }
+  return 'ok';
+};
+
+interface Puzzle<Move> {
+  isSolved(): boolean;
+  /** The moves to try in the current state, best first. Equal states give equal lists. */
+  moves(): readonly Move[];
+  /** Makes the move, and returns a function that takes it back. */
+  make(move: Move): () => void;
+  /** Identifies the current state among those that take the same number of moves to reach. */
+  key(): string;
+}
+
+const BYTES_PER_DEAD_END = 64;
+
+/** A depth-first search that keeps one mutable state and remembers its dead ends. */
+function backtrack<Move>(puzzle: Puzzle<Move>, budget: Budget): 'ok' | 'fail' | 'unknown' {
+  const path: { readonly choice: number; readonly undo: () => void }[] = [];
+  // Keys are long, so they are only built at the depths that have a dead end.
+  const deadEnds = new Map<number, Set<string>>();
+  let bytes = 0;
+  let choice = 0;
+  while (!puzzle.isSolved()) {
+    if (!budget.spend()) return 'unknown';
+    const moves = puzzle.moves();
+    const isBranch = moves.length > 1;
+    const isKnown = isBranch && choice === 0 && deadEnds.get(path.length)?.has(puzzle.key());
+    if (!isKnown && choice < moves.length) {
+      path.push({ choice, undo: puzzle.make(moves[choice]!) });
+      choice = 0;
+      continue;
+    }
+    if (isBranch && !isKnown) {
+      const key = puzzle.key();
+      deadEnds.set(path.length, (deadEnds.get(path.length) ?? new Set<string>()).add(key));
+      bytes += key.length + BYTES_PER_DEAD_END;
+      if (bytes > budget.bytesMax) {
+        budget.limit = 'bytes';
+        return 'unknown';
+      }
+    }
+    const last = path.pop();
+    if (last === undefined) return 'fail';
+    last.undo();
+    choice = last.choice + 1;
+  }
+  return 'ok';
+}

@@ -4,7 +4,7 @@
 
 import fc from 'fast-check';
 import { checkLinearizable, etcd, etcdRegister, kv, register } from '../../models';
-import { kvOrder } from '../../models/objects/kvOrder';
+import { kvOrder } from '../../models/objects/kv';
 import type { Operation } from '../../src/history';
 import { expectAgreement, expectAgreementOn } from './agreement';
 import { execute, plans } from './randomHistories';

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as lmdb from 'lmdb';
 import { OverlayStore, type DurableTable, type OrderedStore } from '../../src/reference/kv';
-import { loadLmdb, StateDirectory } from '../../src/reference/stateStore';
+import { loadLmdb } from '../../src/reference/stateStore/loadLmdb';
+import { StateDirectory } from '../../src/reference/stateStore/stateDirectory';
 import { describeDurability, describeOrderedStore } from './orderedStoreSuite';
 import type { TestDataDirectory } from './orderedStoreSuite';
 

@@ -22,7 +22,8 @@ import type {
   Term,
 } from '../../src/reference/raft/types';
 import type { Message, RaftNode } from '../../src/reference/raft';
-import { LeasePromise, PromptCommit } from '../../src/simulator/invariants';
+import { LeasePromise } from '../../src/simulator/invariants/reads';
+import { PromptCommit } from '../../src/simulator/invariants/commits';
 
 export class RaftViolation extends Error {}
 

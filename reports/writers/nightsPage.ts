@@ -7,6 +7,7 @@
 import { counted } from '../../src/basics/words';
 import { causeTitle } from '../diagnosis/findingText';
 import { environmentChanges } from '../nights/changes';
+import { nightHeadline } from '../nights/headline';
 import {
   countOf,
   nightlyFindings,
@@ -19,17 +20,17 @@ import {
   type TargetNights,
   type CheckTrack,
 } from '../nights/nights';
-import { nightHeadline } from '../nights/headline';
 import type { StoredRun } from '../nights/storedRuns';
 import { pageFiles, pageStyle } from '../page/assets';
+import { formatSeconds, groupDigits, headline, overallVerdict } from '../runReport';
 import { anchorOf } from './anchors';
+import { formatDay, formatWeekday, formatTime } from './dates';
 import { findingMarkup } from './findingDetails';
-import { formatDay, formatWeekday } from './dates';
 import { truncate } from './fit';
 import { collapsible, html, htmlDocument, verbatim, type Markup } from './markup';
 import { checkMatrix, type MatrixEntry } from './matrix';
-import { runTable } from './runList';
 import { nightCharts } from './nightCharts';
+import { table } from './table';
 
 /** The legend label of each state. */
 export const stateLabels: Readonly<Record<NightState, string>> = {
@@ -269,4 +270,30 @@ export function writeNightsPage(
       ${verbatim(pageFiles('copy.js'))};
     </script>`;
   return htmlDocument(`${sentence} ${formatDay(newest.startedAt)}`, style, body);
+}
+
+const columns = [
+  { title: 'started' },
+  { title: 'verdict' },
+  { title: 'run' },
+  { title: 'target' },
+  { title: 'operations', look: 'number' },
+  { title: 'faults', look: 'number' },
+  { title: 'duration', look: 'number' },
+  { title: 'seed', look: 'mono' },
+];
+
+/** The table of stored runs, newest first. */
+function runTable(runs: readonly StoredRun[], hrefOf: (run: StoredRun) => string): Markup {
+  const rows = runs.map((run) => [
+    html`<a href="${hrefOf(run)}">${formatTime(run.startedAt)}</a>`,
+    html`<span class="pill ${overallVerdict(run.properties)}">${headline(run.properties)}</span>`,
+    run.title,
+    run.label,
+    groupDigits(run.operations),
+    run.faults,
+    formatSeconds(run.seconds),
+    run.seed,
+  ]);
+  return table(columns, rows);
 }

@@ -34,11 +34,8 @@ import {
 } from '../history';
 import { Connection, type CallSettings, type ConnectionOptions, type Method } from './connection';
 import { exchange, unary, type AnyResponse, type Rpc } from './exchange';
-import {
-  openKeepAliveStream,
-  type KeepAliveHandlers,
-  type KeepAliveStream,
-} from './keepAliveStream';
+import { openKeepAliveStream, streamSnapshot } from './streams';
+import type { KeepAliveHandlers, KeepAliveStream, SnapshotSize } from './streams';
 import type { Namespace } from './keys';
 import type { Latency } from './latency';
 import type { Login, LoginTarget, User } from './login';
@@ -46,7 +43,6 @@ import { LoginWatchCall } from './loginWatchCall';
 import { Observers, type OperationRequest, type RequestObserver } from './observers';
 import { mapOutcome, type Failure, type RequestOutcome } from './outcome';
 import { BLOCKED_PREFIX, type RequestGate } from './requestGate';
-import { streamSnapshot, type SnapshotSize } from './snapshotStream';
 import { WatchStream, type WatchHandlers } from './watchStream';
 
 export interface EtcdClientOptions extends Omit<ConnectionOptions, 'endpoint'> {

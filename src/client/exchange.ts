@@ -2,10 +2,9 @@
 import { KVService, LeaseService, type RangeResponse } from '../api';
 import type { EtcdRequest, OutputOf } from '../history';
 import type { CallSettings, Connection, Method } from './connection';
-import { keepAliveOnce } from './keepAlive';
+import { keepAliveOnce, streamedRange } from './streams';
 import { toText } from './keys';
 import type { RequestOutcome } from './outcome';
-import { streamedRange } from './rangeStream';
 import { fromInt64, fromWire, toWire } from './wire';
 
 export type AnyResponse = { readonly header?: RangeResponse['header'] };

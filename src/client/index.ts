@@ -2,24 +2,20 @@
 
 export { EtcdClient } from './etcdClient';
 export type { EtcdClientOptions, Keyed, RequestOptions } from './etcdClient';
-export type { KeepAliveStream } from './keepAliveStream';
+export type { KeepAliveStream } from './streams';
 export { Login } from './login';
-export type { User } from './login';
 export { fetchMetrics, MetricsTimeout, metricsUrl } from './metrics';
-export type { MetricsText } from './metrics';
 export { OperationClient } from './operationClient';
-export type { AcquireOutput, GuardedInput, ReleaseInput } from './coordinationOperations';
-export { OperationError } from './operation';
+export type { AcquireOutput } from './coordinationOperations';
 export type { OperationClientOptions, Vocabulary } from './operation';
-export { failure, failureCode } from './outcome';
 export type { Failure, Ok, RequestOutcome } from './outcome';
 export { isWithin, usageOf } from './reach';
 export type { Interval, RequestUsage } from './reach';
 export { denials, isUnsupported, reasonIn, type FailureReason } from './failureReason';
 export type { Admission, RequestGate } from './requestGate';
-export { FROM_KEY, namespaceOf, prefixEnd, toBuffer, toText } from './keys';
+export { FROM_KEY, prefixEnd, toBuffer, toText } from './keys';
 export type { Namespace } from './keys';
-export type { OperationRequest, RequestObserver } from './observers';
+export type { OperationRequest } from './observers';
 export { fromInt64, fromWire, isDefault, plainMessage, toWire } from './wire';
 export { WatchStream } from './watchStream';
 export type { WatchEnd, WatchHandlers, WatchInit } from './watchStream';

@@ -6,16 +6,36 @@
  * src/history/etcd.ts), `coordination` (leases and locks) and `kubernetes` (apiserver requests).
  * Rejected requests and failed reads are `fail`; a write with an unknown outcome is `info`.
  */
-import type { RecordedCompletion } from '../history';
-import type { EtcdClient } from './etcdClient';
+import type { RecordedCompletion, TxnInput } from '../history';
+import { COMPACTION_KEY, expandValue, shortenValue } from '../kubernetes';
 import { performCoordination } from './coordinationOperations';
+import type { EtcdClient } from './etcdClient';
 import { performEtcd } from './etcdOperations';
 import { namespaceOf } from './keys';
-import { performKubernetes } from './kubernetesOperations';
 import { performKv } from './kvOperations';
 import type { OperationRequest } from './observers';
-import { type OperationClientOptions, type OperationContext } from './operation';
+import type { OperationContext, OperationClientOptions } from './operation';
 import { performRegister } from './registerOperations';
+
+/**
+ * Performs the etcd requests of the `src/kubernetes` clients. The history records short names in
+ * place of the large values. Leases are granted but never renewed.
+ */
+function performKubernetes(
+  performer: OperationContext,
+  operation: OperationRequest,
+): Promise<RecordedCompletion> {
+  const { f, value } = operation;
+  const { keyPrefix = '', revisionOffset, ownsStore } = performer.options;
+  const isCompaction = f === 'txn' && (value as TxnInput).compare[0]?.key === COMPACTION_KEY;
+  const prefix = isCompaction && ownsStore ? '' : keyPrefix;
+  const { toStore, fromStore } = namespaceOf(prefix, revisionOffset);
+  const namespace = {
+    toStore: { ...toStore, value: expandValue },
+    fromStore: { ...fromStore, value: shortenValue },
+  };
+  return performEtcd({ ...performer, options: { ...performer.options, namespace } }, operation);
+}
 
 /** One logical client of a workload: it performs one operation at a time at one endpoint. */
 export class OperationClient {

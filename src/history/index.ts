@@ -3,34 +3,22 @@
 export type { Invocation } from './pairing';
 export type {
   EventType,
-  FaultPhase,
   FaultRecord,
   History,
   HistoryEvent,
   HistoryMeta,
   Operation,
   Outcome,
-  TornLine,
   WatchedChange,
-  HistoryReader,
   RecordedCompletion,
-  WrittenFile,
 } from './types';
 export { jsonOf, parseJson } from './exactJson';
 export { isEdnLiteral, isFields, sameValue, formatValue, valueKey, valueText } from './values';
-export type { EdnLiteral } from './values';
 export { HistoryError } from './errors';
-export type { HistoryErrorCode } from './errors';
-export { deepCopy } from './deepCopy';
+export { deepCopy } from './values';
 export { HistoryRecorder } from './recorder';
-export type { HistoryRecorderOptions, HistorySink, RecordedFault } from './recorder';
-export {
-  encodeEvent,
-  encodeFault,
-  encodeHistory,
-  encodeMeta,
-  encodeWatch,
-} from './jsonl/jsonlWriter';
+export type { HistoryRecorderOptions, HistorySink } from './recorder';
+export { encodeHistory } from './jsonl/jsonlWriter';
 export {
   createDetectingReader,
   createReader,
@@ -43,8 +31,6 @@ export type { HistoryFormat, ReadOptions } from './read';
 export { inferInitialState, withInitial } from './initial';
 export type {
   Compare,
-  CompareResult,
-  CompareTarget,
   CompactInput,
   DeleteInput,
   DeleteOutput,
@@ -75,14 +61,7 @@ export { mapFields } from './etcdNames';
 export type { FieldMappings } from './etcdNames';
 export { isReadOnly, kvsOf, leavesOf, op } from './etcdRequests';
 export { covers, prefixEnd } from './watches';
-export type {
-  PreviousValue,
-  WatchEvent,
-  WatchFilter,
-  WatchLog,
-  WatchRequest,
-  WatchResponse,
-} from './watches';
+export type { WatchEvent, WatchFilter, WatchLog, WatchRequest, WatchResponse } from './watches';
 export { EtcdReport, mergeHistories, robustnessMetaOf } from './foreign/robustness/etcdReport';
 export type { RobustnessMeta } from './foreign/robustness/etcdReport';
 export { normalizeOutputs, withNormalizedOutputs } from './normalize/outputs';

@@ -6,7 +6,7 @@
  */
 
 import { normalizeOutputs } from './normalize/outputs';
-import { deepCopy } from './deepCopy';
+import { deepCopy } from './values';
 import { HistoryError } from './errors';
 import {
   encodeEvent,

@@ -5,7 +5,6 @@
  * always agree. Property order is ignored, and undefined properties are absent, as in JSON.
  * Integers are exact: above 2^53 they are BigInt, and 5n is 5. Other values use `EdnLiteral`.
  */
-
 import { HistoryError } from './errors';
 
 /**
@@ -223,4 +222,23 @@ function textOfClass(value: object): string | undefined {
   if (value instanceof Error || value instanceof RegExp) return JSON.stringify(String(value));
   requireContent(value);
   return undefined;
+}
+
+/** Returns a deep copy. Objects keep their class unless they have their own serialization. */
+export function deepCopy(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(deepCopy);
+  if (value instanceof Set) return new Set([...value].map(deepCopy));
+  if (value instanceof Map) return new Map([...value].map(([key, item]) => [key, deepCopy(item)]));
+  if (value instanceof Date) return new Date(value.getTime());
+  // A Buffer's own `slice` would share the underlying bytes.
+  const bytes = bytesIn(value);
+  if (bytes !== undefined) return Uint8Array.prototype.slice.call(bytes);
+  if (hasJson(value)) return deepCopy(value.toJSON(''));
+  if (value instanceof Error || value instanceof RegExp) return String(value);
+  requireContent(value);
+  const entries = Object.entries(value).map(([name, item]) => [name, deepCopy(item)]);
+  const copy = Object.fromEntries(entries) as object;
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  return prototype === Object.prototype ? copy : Object.assign(Object.create(prototype), copy);
 }

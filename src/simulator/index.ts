@@ -1,18 +1,16 @@
 /** The deterministic simulator: runs a plan of faults and operations, and returns the outcome. */
 export { kubernetesPlan, simulateKubernetes } from './kubernetes/simulateKubernetes';
-export type { KubernetesOutcome } from './kubernetes/simulateKubernetes';
 export { historyRules, simulate } from './simulate';
 export type { SimOutcome, SimulateOptions } from './simulate';
-export { describeFault, faultKinds } from './plan/faults';
-export { calmOptions, describePlannedOperation, describeRequests } from './plan/plan';
-export type { SimFault, SimFaultKind, FaultTarget } from './plan/faults';
-export type { Outsider, SimPlan, SimOperation, PlannedWatcher } from './plan/plan';
+export { describeFault } from './plan/faults';
+export { calmOptions, describeRequests } from './plan/plan';
+export type { SimFault, FaultTarget } from './plan/faults';
+export type { SimPlan, SimOperation, PlannedWatcher } from './plan/plan';
 export type { SimulationOptions } from './plan/plan';
 export { describeSwarm, swarmPlan } from './swarm/swarm';
 export { companionKinds, companionSeed, drawCompanionSeed } from './swarm/companions';
 export type { SwarmOptions } from './swarm/randomPlan';
 export { shrinkPlan } from './failures/shrink';
-export type { ShrinkResult, ShrinkOptions } from './failures/shrink';
 export { describeRecord, renderColumns } from './trace/traceTable';
 export { addMarks, allMarks, missedMarks, noMarks } from './nemesis/marks';
 export type { CoverageMark, MarkCounts } from './nemesis/marks';

@@ -13,15 +13,14 @@ import { Hunter } from './nemesis/hunter';
 import { LeaderMarks } from './nemesis/leaderMarks';
 import { isInjectedDamage, isInjectedDiskError } from './cluster/memberFailures';
 import { noFailureInvariant } from './cluster/memberFailures';
-import {
-  ConfigAgreement,
-  ExactlyOnce,
-  HeldLog,
-  MemberRecords,
-  StateMachineSafety,
-  WatchDelivery,
-} from './invariants';
-import type { FreshReads, Report, RestartView } from './invariants';
+import { ConfigAgreement, MemberRecords } from './invariants/membership';
+import { ExactlyOnce } from './invariants/logs';
+import { HeldLog } from './invariants/snapshots';
+import { StateMachineSafety } from './invariants/stateMachineSafety';
+import { WatchDelivery } from './invariants/watchDelivery';
+import type { FreshReads } from './invariants/reads';
+import type { Report } from './invariants/invariant';
+import type { RestartView } from './invariants/durableState';
 import { InvariantSet } from './invariants/invariantSet';
 import { Marks } from './nemesis/marks';
 import type { MessageJournal } from './trace/messageJournal';

@@ -5,7 +5,7 @@ import { op } from '../../../src/history';
 import { mismatchIn } from './comparison';
 import { sequenceFinding } from './findings';
 import { KnownFailures } from './known';
-import { leasedKeyRead } from './knownDefects';
+import { leasedKeyRead } from './fixedSequences';
 
 const none = new Set<string>();
 const read = op.range('a', { keysOnly: true });

@@ -23,8 +23,14 @@ import { runCalls } from './calls/runCalls';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
-import { leasedKeyRead, multiCallCrashes, rejectedWrites, rewrittenKeys } from './knownDefects';
-import { basicSequences, basicWrites } from './plainSteps';
+import {
+  leasedKeyRead,
+  multiCallCrashes,
+  rejectedWrites,
+  rewrittenKeys,
+  basicSequences,
+  basicWrites,
+} from './fixedSequences';
 import { writePlans } from './plans';
 import { searchResults, type CheckSearch } from './results';
 import { RequestSearch, type SearchOptions, type SearchWork } from './search';

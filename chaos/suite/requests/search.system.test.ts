@@ -4,7 +4,7 @@ import { edgeCaseCalls } from './calls/edgeCases';
 import { runCalls } from './calls/runCalls';
 import { responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { KnownFailures } from './known';
-import { basicSequences } from './plainSteps';
+import { basicSequences } from './fixedSequences';
 import { searchResults } from './results';
 import { runSequence } from './sequence';
 import { sequences } from './steps';

@@ -1,6 +1,6 @@
 /** On a slow store, the shrinker must try the most promising candidates first. */
 import { op } from '../../../src/history';
-import { basicSequences } from './plainSteps';
+import { basicSequences } from './fixedSequences';
 import { shrink } from './shrink';
 import type { SequenceStep } from './steps';
 

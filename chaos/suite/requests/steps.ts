@@ -29,8 +29,7 @@ import {
   type Write,
 } from '../../../src/history';
 import { hasOperations, isTxnOperation } from './shrinkList';
-import { withoutOverlaps, transactions } from './transactions';
-import { withoutUnspecifiedOrder } from './unordered';
+import { withoutOverlaps, transactions, withoutUnspecifiedOrder } from './transactions';
 import { abbreviateHuge } from './calls/text';
 
 /** One client request, or an event that affects the whole store. */

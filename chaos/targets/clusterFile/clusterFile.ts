@@ -7,6 +7,9 @@
 import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, dirname, join, resolve } from 'node:path';
+
+import { parseDocument, Scalar, visit } from 'yaml';
+
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { readText } from '../../../src/runtime/textFile';
 import type { Capability, Cluster, StoreAccess } from '../../target';
@@ -27,7 +30,6 @@ import {
 } from './document';
 import { clientUrlOf, programOf, validatePrograms, withFlags } from './programs';
 import { TemplateError } from './template';
-import { parseAsTyped } from './yamlText';
 
 export interface ClusterFileOptions extends Pick<
   ProcessClusterOptions,
@@ -196,4 +198,36 @@ function binaryPathOf(command: CommandText): string | undefined {
   readSync(descriptor, firstBytes, 0, 2, 0);
   closeSync(descriptor);
   return firstBytes.toString() === '#!' ? undefined : path;
+}
+
+const PLACEHOLDER_AT_START = /(?:^\s*-|:|[[,])\s*\{[A-Za-z][\w.-]*\}/;
+
+/**
+ * Parses the YAML of a cluster file, keeping values as they were typed. YAML itself would read
+ * `3.10` as 3.1, `0700` as 700, and the placeholder `{port}` as a mapping.
+ * @throws Error if the text is not valid YAML.
+ */
+function parseAsTyped(text: string): unknown {
+  const document = parseDocument(text);
+  const [error] = document.errors;
+  if (error !== undefined) {
+    const line = text.split('\n')[(error.linePos?.[0].line ?? 0) - 1] ?? '';
+    const advice = PLACEHOLDER_AT_START.test(line)
+      ? 'put a value with a placeholder in quotes: '
+      : '';
+    throw new Error(advice + error.message);
+  }
+  visit(document, {
+    Scalar(position, node, path) {
+      // The path leads from the document through its mapping to the pair of a top-level field.
+      const isEmptyField = node.value === null && position === 'value' && path.length === 3;
+      if (!isEmptyField) node.value = node.source ?? node.value;
+    },
+    Map(position, { flow, items, range }) {
+      const isPlaceholder = flow === true && items.length === 1 && items[0]!.value === null;
+      if (!isPlaceholder || typeof position !== 'number') return undefined;
+      return new Scalar(text.slice(range![0], range![1]));
+    },
+  });
+  return document.toJS();
 }

@@ -7,9 +7,9 @@ import { findingKinds } from '../../findingKinds';
 import { judge } from '../../judge/judge';
 import { ruleInputOf } from '../subject';
 import { describeWatch } from '../watchLines';
-import { findFutureReads } from './futureReads';
+import { findFutureReads } from './wrongReads';
 import { attemptsOf } from './observations';
-import { selfContained } from './selfContained';
+import { selfContained } from './investigate';
 import { ValueProofs } from './valueProofs';
 
 it.each([

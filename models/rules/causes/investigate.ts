@@ -4,28 +4,23 @@
  * The detectors run in order. Each proves one kind of defect and repairs the history; checks that
  * pass afterwards are its symptoms. A check that still fails at the end is a separate defect.
  */
-
 import type { Operation } from '../../../src/history';
 import { rankOf } from '../../check';
 import type { Violation } from '../rule';
 import type { RuleInput } from '../subject';
 import { inEachSegment, withoutResponses } from './defect';
 import type { ProvenDefect, Detector, Proof, Segments, Suspect } from './defect';
-import { findDoubledWrites, findRejectedWrites } from './extraWrites';
 import { wrongFields } from './fields';
 import { findDivergence } from './finalReads';
-import { findFutureReads } from './futureReads';
 import { proofOfGaps } from './gaps';
 import { findFutureHeaders, findWrongHeaders } from './headers';
 import { findIgnoredCompaction } from './ignoredCompactions';
 import { asProven } from './loss';
 import { findLostWrites } from './lostWrites';
-import { selfContained } from './selfContained';
-import { findOmissions, findStaleReads } from './staleReads';
 import { contentDetectors, deliveryDetectors, gapDetectors } from './streams';
-import { findTornTransactions } from './tornTransactions';
 import { ValueProofs } from './valueProofs';
-import { findWrongValues } from './wrongValues';
+import { findFutureReads, findOmissions, findStaleReads, findWrongValues } from './wrongReads';
+import { findDoubledWrites, findRejectedWrites, findTornTransactions } from './wrongWrites';
 
 /** A defect, and the failed checks that pass once it is removed from the history. */
 export interface RootCause extends Pick<ProvenDefect, 'proof' | 'checks'> {
@@ -222,4 +217,47 @@ const impliedFailures: Readonly<Record<string, readonly string[]>> = {
 
 function isImplied({ check }: Suspect, by: Suspect): boolean {
   return impliedFailures[by.check.id]?.includes(check.id) ?? false;
+}
+
+const ADDITIONS_MAX = 6;
+/** Each check reads the events of the whole history, so a long one allows fewer of them. */
+const CHECKED_OPERATIONS_MAX = 400_000;
+const NEEDS_HISTORY = 'These steps may show the defect only together with the rest of the history.';
+
+/**
+ * Checks a counterexample again without the other operations of its history, and adds those that it
+ * needs. The events of the watches stay, since a counterexample quotes them in its own lines.
+ */
+export function selfContained(
+  proof: Proof,
+  subject: RuleInput,
+  showsDefect: (part: RuleInput) => boolean,
+): Proof {
+  let checksLeft = 1 + CHECKED_OPERATIONS_MAX / (subject.operations.length + 1);
+  const shown = [...proof.operations];
+  const suffices = (others: readonly Operation[]): boolean => {
+    const ids = new Set([...shown, ...others].map(({ id }) => id));
+    const operations = subject.operations.filter(({ id }) => ids.has(id));
+    return --checksLeft >= 0 && showsDefect({ ...subject, operations });
+  };
+  const { culprit = shown.at(-1) } = proof;
+  const time = (culprit && ('id' in culprit ? culprit.call : culprit.time)) ?? 0;
+  let nearest = subject.operations.toSorted(
+    (a, b) => Math.abs(a.call - time) - Math.abs(b.call - time),
+  );
+  while (!suffices([])) {
+    if (shown.length - proof.operations.length === ADDITIONS_MAX || !suffices(nearest))
+      return { ...proof, lines: [NEEDS_HISTORY, ...(proof.lines ?? [])] };
+    // The last operation of the shortest list that suffices is needed.
+    let [low, high] = [0, nearest.length];
+    while (high - low > 1) {
+      const middle = (low + high) >> 1;
+      if (suffices(nearest.slice(0, middle))) high = middle;
+      else low = middle;
+    }
+    shown.push(nearest[low]!);
+    nearest = nearest.slice(0, low);
+  }
+  if (shown.length === proof.operations.length) return proof;
+  return { ...proof, operations: shown.sort((a, b) => a.call - b.call) };
 }

@@ -2,7 +2,7 @@
  * Checks the compaction protocol of Kubernetes: compactors race to increment the version of one
  * key, and the winner compacts. Reads below that revision must be rejected or fully correct.
  */
-
+import { countWhile } from '../../../src/basics/countWhile';
 import type {
   History,
   Operation,
@@ -10,7 +10,10 @@ import type {
   TxnInput,
   TxnOutput,
   WatchLog,
+  CompactInput,
 } from '../../../src/history';
+import type { FindingKind } from '../../check';
+import { findingKinds } from '../../findingKinds';
 import { isDeclinedCompaction } from '../responseShape';
 import {
   defineRule,
@@ -26,8 +29,6 @@ import type { ObjectLedger } from './ledger';
 import { findMalformedList } from './lists';
 import { COMPACTION_KEY, type ObjectView } from './requests';
 import { findSnapshotMismatch } from './snapshot';
-import type { FindingKind } from '../../check';
-import { findingKinds } from '../../findingKinds';
 
 const rule = defineRule(
   {
@@ -169,4 +170,26 @@ function findWrongRound(rounds: readonly CompactAttempt[]): Violation | undefine
     return { message, operations: [other, operation], culprit: operation, kind: twoCompactors };
   }
   return undefined;
+}
+
+/** Upper bound on the compact revision over time, from the compactions that were requested. */
+export class Compactions {
+  /** Compaction requests in call order, keeping only those that raised the highest revision. */
+  private readonly requested: { readonly call: number; readonly revision: number }[] = [];
+
+  /** Collects the compaction requests, including indeterminate ones, which may have applied. */
+  constructor(operations: readonly Operation[]) {
+    const requests = operations.filter(({ f, outcome }) => f === 'compact' && outcome !== 'fail');
+    for (const { call, input } of requests.sort((a, b) => a.call - b.call)) {
+      const { revision } = input as CompactInput;
+      if (revision > (this.requested.at(-1)?.revision ?? 0))
+        this.requested.push({ call, revision });
+    }
+  }
+
+  /** Returns the highest compaction revision requested before `time`; 0 for none. */
+  before(time: number): number {
+    const requested = countWhile(this.requested, ({ call }) => call < time);
+    return this.requested[requested - 1]?.revision ?? 0;
+  }
 }

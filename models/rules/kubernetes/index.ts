@@ -2,8 +2,7 @@
 
 import type { RuleInput } from '../subject';
 import type { RuleResult } from '../rule';
-import { checkCompaction } from './compaction';
-import { Compactions } from './compactions';
+import { checkCompaction, Compactions } from './compaction';
 import { checkGuards } from './guards';
 import { checkObjectLeases } from './leases';
 import { ObjectLedger } from './ledger';

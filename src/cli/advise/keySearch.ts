@@ -10,9 +10,8 @@ import type { KeyFacts, Retention, Scrape, StoredKey, WriteSummary } from '../..
 import type { KeyValue } from '../../api';
 import { MIB } from '../../basics/sizes';
 import { FROM_KEY, toWire, type EtcdClient } from '../../client';
-import { expectedMsOf } from './readCost';
+import { expectedMsOf, ReadError, ThrottledReader } from './throttledReader';
 import { RECENT_REVISIONS_MAX } from './searchGate';
-import { ReadError, ThrottledReader } from './throttledReader';
 
 /** The windows grow in steps, because each revision in them may hold megabytes. */
 const recentWindows = [4, 16, RECENT_REVISIONS_MAX];

@@ -20,9 +20,8 @@ import { HeapLimitError } from './heapGuard';
 import { emptyOutput, checkOutputOf, tornLineOf, tornLineText, type CheckOutput } from './jsonLine';
 import { causesNote, checkHistoryFile, strictestModel, withKnownNames } from './judgeHistory';
 import type { CheckLimits, CheckerIo } from './judgeHistory';
-import { notesOn } from './notesOn';
+import { notesOn, readAs } from './notes';
 import { requireOneReading } from './otherReadings';
-import { readAs } from './readAs';
 import { readHistoryFile, readJoinedFiles, UnusableFile } from './readFiles';
 import type { CheckFlags, ResolvedOptions } from './resolveOptions';
 

@@ -1,31 +1,34 @@
 /** `crucible advise`: a read-only health and memory check of a live etcd cluster. */
-import { writeFileSync } from 'node:fs';
+import { writeFileSync, existsSync, readFileSync } from 'node:fs';
+
 import { Command, InvalidArgumentError } from 'commander';
+
 import { TargetError } from '../../../chaos';
 import { advicePage, adviceText, adviceVerdict, overallVerdict } from '../../../reports';
 import type { AdviceVerdict } from '../../../reports';
-import { durationText, sharedAdvice, type EtcdctlAccess, type StoreAdvice } from '../../advice';
-import { counted } from '../../basics/words';
+import { writeAtomically } from '../../../reports/writeAtomically';
+import { durationText, sharedAdvice } from '../../advice';
+import type { EtcdctlAccess, StoreAdvice, SampleHistory } from '../../advice';
 import { shellWord } from '../../basics/shell';
-import { readSampleHistory, writeSampleHistory } from '../advise/historyFile';
+import { GIB, MIB } from '../../basics/sizes';
+import { counted } from '../../basics/words';
+import { columnsOf, fitLines } from '../../basics/wrap';
+import { exitCodes } from '../../runtime/command/exitCodes';
+import { onInterrupt } from '../../runtime/command/interrupt';
+import { ProgressLine } from '../../runtime/command/progress';
+import { UsageError } from '../../runtime/command/usageError';
 import { StoreUnreachable } from '../advise/members';
 import { adviceNotification, unreachableNotification } from '../advise/notification';
 import { observe, type ObserveOptions } from '../advise/observe';
-import { warnOnError, notify, type NotifyOptions } from '../notify';
-import { exitCodes } from '../../runtime/command/exitCodes';
-import { onInterrupt } from '../../runtime/command/interrupt';
-import { positiveInteger } from '../numbers';
-import { ProgressLine } from '../../runtime/command/progress';
-import { addKnownOption, markKnown, type KnownFile } from '../knownOptions';
-import { addNotifyOptions, setExitCode } from '../runOutput';
-import { UsageError } from '../../runtime/command/usageError';
-import { addAccessOptions, parseTarget, withAccess, type AccessOptions } from '../verify/target';
-import { GIB, MIB } from '../../basics/sizes';
-import { columnsOf, fitLines } from '../../basics/wrap';
 import { addHelpSections, examples, paragraph } from '../help/layout';
 import { groupOptions } from '../help/optionGroups';
+import { addKnownOption, markKnown, type KnownFile } from '../knownOptions';
+import { warnOnError, notify, type NotifyOptions } from '../notify';
+import { positiveInteger } from '../numbers';
+import { addNotifyOptions, setExitCode } from '../runOutput';
 import { bytesIn, duration, sizeOption } from '../units';
 import { adding, Mistake, replacing } from '../usage/mistake';
+import { addAccessOptions, parseTarget, withAccess, type AccessOptions } from '../verify/target';
 import { chosenTarget, endpointsOption } from '../verify/targetChoice';
 import { endpointsIn } from '../verify/targetSpelling';
 
@@ -259,4 +262,22 @@ function parseMemoryLimit(text: string): number {
   const bytes = /^[\d.]+$/.test(text) ? Number(text) : bytesIn(text);
   if (bytes >= MIB) return bytes;
   throw new InvalidArgumentError('It must be a size of 1MiB or more, such as 512MiB or 4GiB.');
+}
+
+const FORMAT = 'crucible advise 1';
+
+/** Reads the samples, if the file exists. Rejects an unrelated file, to avoid overwriting it. */
+function readSampleHistory(file: string): SampleHistory | undefined {
+  if (!existsSync(file)) return undefined;
+  try {
+    const stored = JSON.parse(readFileSync(file, 'utf8')) as SampleHistory & { format?: string };
+    if (stored.format === FORMAT && Array.isArray(stored.looks)) return stored;
+    throw new Error(`its format is not "${FORMAT}"`);
+  } catch (error) {
+    throw new UsageError(`--history ${file} is not from advise: ${(error as Error).message}`);
+  }
+}
+
+function writeSampleHistory(file: string, history: SampleHistory): void {
+  writeAtomically(file, `${JSON.stringify({ format: FORMAT, ...history })}\n`);
 }

@@ -13,19 +13,18 @@ import type { Shard } from '../../basics/shard';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
 import { checkMemberCount, membersOption } from '../verify/memberOptions';
-import { profileOption } from '../verify/profileOption';
 import {
+  profileOption,
   addTargetOptions,
   settleTarget,
   targetFromOptions,
-  type TargetOptions,
 } from '../verify/targetOptions';
+import type { TargetOptions } from '../verify/targetOptions';
 import { addHelpSections, examples, nameList, paragraph, RUN_EXIT_CODES } from '../help/layout';
 import { groupOptions } from '../help/optionGroups';
 import { duration } from '../units';
-import { closest } from '../usage/closest';
+import { closest, unknownName } from '../usage/names';
 import { adding, Mistake, replacing, withoutOperand } from '../usage/mistake';
-import { unknownName } from '../usage/names';
 
 interface ChaosCommandOptions extends TargetOptions, RunFlags {
   readonly all?: boolean;

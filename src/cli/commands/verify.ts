@@ -22,9 +22,14 @@ import { addRunOptions, allRowsOption, drawSeed, finishRun, type RunFlags } from
 import { nameListParser } from '../usage/names';
 import { checkApiServerOption, type ApiServerFlags } from '../verify/apiServerOption';
 import { checkMemberCount, membersOption } from '../verify/memberOptions';
-import { profileOption } from '../verify/profileOption';
-import { addAuthOption, addTargetArgument, addTargetOptions } from '../verify/targetOptions';
-import { settleTarget, targetFromOptions } from '../verify/targetOptions';
+import {
+  profileOption,
+  addAuthOption,
+  addTargetArgument,
+  addTargetOptions,
+  settleTarget,
+  targetFromOptions,
+} from '../verify/targetOptions';
 import { runVerify, type VerifyRequest } from '../verify/verify';
 import { addHelpSections, examples, paragraph, RUN_EXIT_CODES } from '../help/layout';
 import { groupOptions } from '../help/optionGroups';

@@ -1,9 +1,10 @@
 /** Formats a usage error: what is wrong, and the corrected command or where to find help. */
 import { CommanderError, type Command } from 'commander';
+
 import { escapeTerminalLines } from '../../basics/escapes';
 import { fitLines } from '../../basics/wrap';
-import { correctedCommands, Mistake } from './mistake';
-import { unknownCommand, unknownFlag } from './unknownWords';
+import { correctedCommands, Mistake, splitFlag, type Correction } from './mistake';
+import { closest } from './names';
 
 /** Returns the commands that were being parsed, from the program down to the subcommand. */
 function commandPath(command: Command): readonly Command[] {
@@ -40,4 +41,112 @@ export function usageErrorText(
     lines.push(...(commands.length === 0 ? [help] : [question, ...commands]));
   }
   return `${lines.join('\n')}\n`;
+}
+
+// Explains an unknown command or flag, including those that users know from etcdctl.
+
+/** Words that users try as commands, and the words that do what they want. */
+const commandSynonyms: ReadonlyMap<string, readonly string[]> = new Map([
+  ['test', ['verify']],
+  ['run', ['verify']],
+  ['etcd', ['verify', 'etcd']],
+  ['health', ['advise']],
+  ['status', ['advise']],
+  ['upgrade', ['rehearse']],
+  ['bench', ['compare']],
+  ['version', ['--version']],
+]);
+
+/** Groups of flags that users take for one another. A command gets the first one that it has. */
+const flagSynonyms: readonly (readonly string[])[] = [
+  ['--endpoints', '--target', '--endpoint', '--url', '--urls', '--host', '--address', '-e'],
+  ['--target', '--store', '--binary', '--etcd', '-t'],
+  ['--minutes', '--seconds', '--hours', '--budget-ms', '--duration', '--time', '--timeout'],
+  ['--cacert', '--ca', '--ca-cert', '--ca-file', '--trusted-ca-file'],
+  ['--cert', '--cert-file'],
+  ['--key', '--key-file'],
+  ['--user', '--username', '-u'],
+  ['--out', '--output', '--output-dir', '-o'],
+  ['--workers', '--threads'],
+  ['--rows', '--verbose'],
+];
+
+/** The unit of a bare number after each flag, so that a correction keeps the duration. */
+const units: ReadonlyMap<string, string> = new Map([
+  ['--seconds', 's'],
+  ['--minutes', 'm'],
+  ['--hours', 'h'],
+]);
+
+/** The flags of etcdctl that have no counterpart, and what applies instead. */
+const etcdctlFlags: readonly (readonly [RegExp, string])[] = [
+  [
+    /^--insecure-skip-tls-verify$/,
+    'certificates are always verified: pass the CA with --cacert, and use --server-name if the ' +
+      'certificate names another host',
+  ],
+  [/^--insecure-transport$/, 'TLS is used for https:// endpoints, and with --cacert or --cert'],
+  [/^--(?:dial-|command-|keepalive-)time(?:out)?$/, 'crucible sets its own timeouts'],
+  [/^(?:-d|--discovery-srv.*|--cluster)$/, 'list the members with --endpoints HOST:PORT,HOST:PORT'],
+  [/^(?:-w|--write-out)$/, 'use --json for output that programs can read'],
+];
+
+function replacingWord(typed: string, ...meant: readonly string[]): Correction {
+  return (words) => words.toSpliced(words.indexOf(typed), 1, ...meant);
+}
+
+function unknownCommand(parent: Command, typed: string): Mistake {
+  const names = parent.commands.map((command) => command.name());
+  const close = closest(typed, names);
+  const synonym = parent.parent === null ? commandSynonyms.get(typed) : undefined;
+  const meant = synonym ?? (close === undefined ? undefined : [close]);
+  const message = `unknown command "${typed}"`;
+  return meant === undefined
+    ? new Mistake(`${message}; choose from ${names.join(', ')}`)
+    : new Mistake(message, replacingWord(typed, ...meant));
+}
+
+/** Explains `word`, an argument of `command` that looks like a flag but is not one. */
+function unknownFlag(command: Command, word: string): Mistake {
+  const [typed, value] = splitFlag(word);
+  const message = `unknown option ${typed}`;
+  const subcommand = command.commands.find((one) => command.args.includes(one.name()))?.name();
+  if (subcommand !== undefined) {
+    return new Mistake(`${typed} must come after the command`, (words) =>
+      words.toSpliced(words.indexOf(subcommand), 1).toSpliced(words.indexOf(word), 0, subcommand),
+    );
+  }
+  const options = command.createHelp().visibleOptions(command);
+  const flags = options.map(({ long }) => long!);
+  if (flags.includes(typed)) {
+    const meant = /^(?:false|f|0)$/i.test(value ?? '') ? [] : [typed];
+    return new Mistake(`${typed} takes no value`, replacingWord(word, ...meant));
+  }
+  if (/^--scenarios?$/.test(typed) && command.name() === 'chaos') {
+    const meant = value === undefined ? [] : [value];
+    return new Mistake(`${message}: scenarios are arguments`, replacingWord(word, ...meant));
+  }
+  const advice = etcdctlFlags.find(([pattern]) => pattern.test(typed))?.[1];
+  if (advice !== undefined && flags.includes('--endpoints'))
+    return new Mistake(`${message}: ${advice}`);
+  const meant = flagMeantBy(typed, flags);
+  if (meant === undefined) return new Mistake(message);
+  return new Mistake(message, (words) => {
+    const at = words.indexOf(word);
+    const argument = value ?? words[at + 1] ?? '';
+    const unit = /^[\d.]+$/.test(argument) ? (units.get(typed) ?? '') : '';
+    if (value !== undefined) return words.with(at, `${meant}=${value}${unit}`);
+    return unit === '' ? words.with(at, meant) : words.toSpliced(at, 2, meant, argument + unit);
+  });
+}
+
+function flagMeantBy(typed: string, flags: readonly string[]): string | undefined {
+  const synonyms = flagSynonyms.filter((group) => group.includes(typed)).flat();
+  const synonym = synonyms.find((flag) => flags.includes(flag));
+  if (synonym !== undefined) return synonym;
+  if (typed === '-v' && flags.includes('--version')) return '--version';
+  const names = flags.map((flag) => flag.slice(2));
+  const name = closest(typed.replace(/^-+/, ''), names);
+  // `--own` lifts every safeguard on a live cluster, so a typo must not lead to it.
+  return name === undefined || name === 'own' ? undefined : `--${name}`;
 }

@@ -1,5 +1,5 @@
 /** Parses names on the command line, and suggests the right one for a name that is unknown. */
-import { closest } from './closest';
+import { editDistance } from '../../basics/editDistance';
 import { Mistake, replacing } from './mistake';
 
 const synonyms: ReadonlyMap<string, string> = new Map([
@@ -33,4 +33,21 @@ export function nameListParser<Name extends string>(
     if (unknown !== undefined) throw unknownName(noun, unknown, valid);
     return [...new Set(names)];
   };
+}
+
+const EDITS_MAX = 3;
+const PREFIX_LENGTH_MIN = 3;
+
+/** Returns the name that `typed` misspells or abbreviates; undefined if none is close. */
+export function closest(typed: string, names: readonly string[]): string | undefined {
+  const word = typed.toLowerCase();
+  const editsMax = Math.min(EDITS_MAX, Math.floor(word.length / 3));
+  const [nearest] = names
+    .filter((name) => Math.abs(name.length - word.length) <= editsMax)
+    .map((name) => ({ name, edits: editDistance(word, name.toLowerCase()) }))
+    .filter(({ edits }) => edits <= editsMax)
+    .sort((a, b) => a.edits - b.edits);
+  if (nearest !== undefined || word.length < PREFIX_LENGTH_MIN) return nearest?.name;
+  const longer = names.filter((name) => name.startsWith(word));
+  return longer.length === 1 ? longer[0] : undefined;
 }

@@ -1,5 +1,7 @@
 /** Common options of the commands that act on a store: target, credentials, permissions. */
 import { Option, type Command } from 'commander';
+
+import { profileNames } from '../../../chaos';
 import { UsageError } from '../../runtime/command/usageError';
 import { etcdFlagsOption, withEtcdFlags } from './etcdFlagsOption';
 import { addMemberOptions, withMemberOptions, type MemberOptions } from './memberOptions';
@@ -84,4 +86,11 @@ function withSecurity(target: TargetOption, { tls, auth }: TargetOptions): Targe
   if (isProcess) return { ...target, ...(tls && { tls }), ...(auth && { auth }) };
   const option = tls === undefined ? '--auth' : '--tls';
   throw new UsageError(`${option} needs the reference or etcd target, run as processes`);
+}
+
+/** `--profile`: selects the kind of client that the store is tested for. */
+export function profileOption(): Option {
+  return new Option('--profile <name>', 'test the whole API, or only what Kubernetes needs')
+    .choices(profileNames)
+    .default('etcd');
 }

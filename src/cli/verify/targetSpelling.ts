@@ -8,7 +8,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { packageDirectory } from '../../runtime/packageDirectory';
-import { closest } from '../usage/closest';
+import { closest } from '../usage/names';
 import { Mistake, replacing } from '../usage/mistake';
 
 export const TARGET_FORMS =

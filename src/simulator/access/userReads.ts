@@ -4,7 +4,7 @@ import { localRejection, type LocalRequest } from '../../reference/kv/access/loc
 import type { KvError, Login } from '../../reference/kv/types';
 import { NotServed } from '../../reference/member/notServed';
 import type { SimMember } from '../cluster/simMember';
-import type { WatchView } from '../invariants';
+import type { WatchView } from '../invariants/watchDelivery';
 import { describeUserRequest, SHORT_TTL_SECONDS } from '../plan/userRequests';
 import type { UserRead, UserWatch } from '../plan/userRequests';
 import type { SimWorld } from '../world';

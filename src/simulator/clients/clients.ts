@@ -11,7 +11,7 @@ import type { EtcdOutput, HistoryRecorder, RecordedCompletion, RequestOf } from 
 import type { Write } from '../../history';
 import type { Command } from '../../reference/kv';
 import { NotServed } from '../../reference/member/notServed';
-import type { FreshReads } from '../invariants';
+import type { FreshReads } from '../invariants/reads';
 import type { Marks } from '../nemesis/marks';
 import { keyName, plannedRequestOf, modRevisionIn } from '../plan/operations';
 import type { SimRequest, SeenRevisions } from '../plan/operations';

@@ -4,7 +4,8 @@
  * one response at a time, so it falls behind and must be sent old revisions from the store.
  */
 import type { KvWatchResponse, KvWatchStream } from '../../reference/kv';
-import type { WatchDelivery, WatchView } from '../invariants';
+import type { WatchDelivery } from '../invariants/watchDelivery';
+import type { WatchView } from '../invariants/watchDelivery';
 import type { Marks } from '../nemesis/marks';
 import { keyName } from '../plan/operations';
 import type { PlannedWatcher } from '../plan/plan';

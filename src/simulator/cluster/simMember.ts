@@ -4,8 +4,14 @@
  * restart. Besides the member's public state, the simulator sees only what read-only hooks on the
  * log report: what is written and what is synced.
  */
-import { MemoryTables, OverlayStore, StateMachine, type WatchHub } from '../../reference/kv';
-import type { Applied, SharedApplyCache, ClusterState, MemberRecord } from '../../reference/kv';
+import { MemoryTables, OverlayStore, StateMachine } from '../../reference/kv';
+import type {
+  WatchHub,
+  Applied,
+  SharedApplyCache,
+  ClusterState,
+  MemberRecord,
+} from '../../reference/kv';
 import type {
   ConfState,
   Entry,
@@ -22,8 +28,8 @@ import { followMembership } from '../../reference/member/membership/followMember
 import { LogStore, type LogWork } from '../../reference/storage/logStore';
 import { SnapshotStore } from '../../reference/storage/snapshotStore';
 import type { PeerMessage } from '../../reference/transport/transport';
-import { Field } from '../invariants/invariant';
-import type { SimMemberState, MemberView, RestartView } from '../invariants';
+import { Field, type SimMemberState, type MemberView } from '../invariants/invariant';
+import type { RestartView } from '../invariants/durableState';
 import { damageDisk, DurabilityTracker, type DamageSpot } from '../devices/durabilityTracker';
 import type { DiskPlan, MemberPlan } from '../plan/plan';
 import type { Prng } from '../plan/prng';

@@ -1,8 +1,8 @@
 /** Tests the vote and configuration invariants with states of correct and faulty members. */
 import type { ConfState, Message } from '../../reference/raft/types';
-import { ConfigAgreement } from './configAgreement';
+import { ConfigAgreement } from './membership';
 import type { SimMemberState, MemberView } from './invariant';
-import { VoteAudit } from './voteAudit';
+import { VoteAudit } from './elections';
 
 const conf = (...voters: number[]): ConfState => {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };

@@ -6,7 +6,9 @@ import { noPermission } from '../../reference/kv/access/accessState';
 import { emptyConf } from '../../reference/raft';
 import { AccessOracle } from '../access/accessOracle';
 import type { UserRequest } from '../plan/userRequests';
-import { DurableState, TransferTarget, type Report } from '.';
+import { DurableState } from './durableState';
+import { TransferTarget } from './transfers';
+import type { Report } from './invariant';
 
 let reports: string[];
 const report: Report = (_invariant, details) => void reports.push(details);

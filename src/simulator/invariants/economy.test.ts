@@ -4,11 +4,10 @@ import { encodeChange } from '../../reference/raft';
 import type { Entry, Message, Role } from '../../reference/raft/types';
 import { BoundedAppends } from './boundedAppends';
 import type { MemberView } from './invariant';
-import { NeededSnapshots } from './neededSnapshots';
-import { OneProposal } from './oneProposal';
-import { OneTransfer } from './oneTransfer';
-import { ReplicationProgress } from './replicationProgress';
-import { ShortCatchUp } from './shortCatchUp';
+import { NeededSnapshots } from './snapshots';
+import { OneProposal } from './membership';
+import { OneTransfer } from './transfers';
+import { ReplicationProgress, ShortCatchUp } from './replication';
 
 const TERM = 3;
 

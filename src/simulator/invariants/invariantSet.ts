@@ -1,38 +1,19 @@
 /** Dispatches member events to the invariants, except applied entries, which `World` handles. */
-import {
-  BoundedAppends,
-  BoundedLog,
-  BoundedSnapshots,
-  CampaignConfig,
-  CommitAgreement,
-  DurablePromises,
-  DurableQuorum,
-  DurableState,
-  ElectionSafety,
-  FreshReads,
-  LeaderCommits,
-  LeaderCompleteness,
-  LeaderLease,
-  LeaderState,
-  LeaderStays,
-  LeasePromise,
-  EntryLedger,
-  LogMatching,
-  Monotonic,
-  NeededSnapshots,
-  OneChange,
-  OneProposal,
-  OneTransfer,
-  PromptCommit,
-  ReplicationProgress,
-  ServedReads,
-  ShortCatchUp,
-  StoredLog,
-  TransferTarget,
-  VoteAudit,
-} from '.';
-import { ANY_FIELD, Field } from './invariant';
-import type { Invariant, MemberView, Report } from '.';
+import { BoundedAppends } from './boundedAppends';
+import { BoundedLog, LogMatching, StoredLog } from './logs';
+import { BoundedSnapshots, NeededSnapshots } from './snapshots';
+import { CampaignConfig, ElectionSafety, LeaderState, LeaderStays, VoteAudit } from './elections';
+import { CommitAgreement, LeaderCommits, LeaderCompleteness, PromptCommit } from './commits';
+import { DurablePromises } from './durablePromises';
+import { DurableQuorum } from './durableQuorum';
+import { DurableState } from './durableState';
+import { FreshReads, LeaderLease, LeasePromise, ServedReads } from './reads';
+import { EntryLedger } from './ledger';
+import { Monotonic } from './monotonic';
+import { OneChange, OneProposal } from './membership';
+import { OneTransfer, TransferTarget } from './transfers';
+import { ReplicationProgress, ShortCatchUp } from './replication';
+import { ANY_FIELD, Field, type Invariant, type MemberView, type Report } from './invariant';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
 import { messageTypes } from '../../reference/raft/types';
 import type { Entry, Index, Message, MessageType, NodeId, Term } from '../../reference/raft/types';

@@ -1,12 +1,9 @@
 /** Tests the invariants on gaining and losing leadership, with correct and faulty members. */
 import type { Entry, Index, Message, ProgressStatus } from '../../reference/raft/types';
-import { CampaignConfig } from './campaignConfig';
+import { CampaignConfig, LeaderState } from './elections';
 import type { SimMemberState, MemberView } from './invariant';
-import { LeaderLease } from './leaderLease';
-import { LeaderState } from './leaderState';
-import { LeasePromise } from './leasePromise';
-import { PromptCommit } from './promptCommit';
-import { ServedReads } from './servedReads';
+import { LeaderLease, LeasePromise, ServedReads } from './reads';
+import { PromptCommit } from './commits';
 
 const state = (role: SimMemberState['role'], appliedIndex = 0): SimMemberState => {
   return { role, term: 3, commitIndex: 7, lastIndex: 9, appliedIndex, revision: 1 };

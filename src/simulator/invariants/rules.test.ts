@@ -2,18 +2,15 @@
 import { encodeChange } from '../../reference/raft';
 import type { ConfState, Entry, Message } from '../../reference/raft/types';
 import { simMemberRecord } from '../cluster/membership';
-import { BoundedLog } from './boundedLog';
-import { BoundedSnapshots } from './boundedSnapshots';
+import { BoundedLog, StoredLog } from './logs';
+import { BoundedSnapshots, HeldLog } from './snapshots';
 import { DurablePromises } from './durablePromises';
-import { FreshReads } from './freshReads';
-import { HeldLog } from './heldLog';
+import { FreshReads } from './reads';
 import type { SimMemberState, MemberView } from './invariant';
-import { LeaderCommits } from './leaderCommits';
-import { LeaderStays } from './leaderStays';
+import { LeaderCommits } from './commits';
+import { LeaderStays } from './elections';
 import { EntryLedger } from './ledger';
-import { MemberRecords } from './memberRecords';
-import { OneChange } from './oneChange';
-import { StoredLog } from './storedLog';
+import { MemberRecords, OneChange } from './membership';
 
 const conf = (...voters: number[]): ConfState => {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };

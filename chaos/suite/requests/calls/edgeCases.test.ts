@@ -1,9 +1,8 @@
 /** The fixed edge-case calls cover every RPC, every enum value and every unusual field. */
 import { describeStep } from '../steps';
-import { enumSizes } from './enums';
+import { enumSizes, messageTraits } from './text';
 import { edgeCaseCalls } from './edgeCases';
 import { rpcs } from './rpcs';
-import { messageTraits } from './text';
 
 const calls = edgeCaseCalls()
   .flat()

@@ -12,7 +12,7 @@ import type {
   WatchCreateRequest,
   WatchRequest,
 } from '../../../../src/api';
-import { enumSizes } from './enums';
+import { enumSizes } from './text';
 
 type Fields<Message> = { readonly [Name in keyof Message]: fc.Arbitrary<Message[Name]> };
 

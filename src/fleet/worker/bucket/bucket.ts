@@ -3,11 +3,12 @@
  * and quote only the store's error code, since its responses can echo keys and signatures.
  */
 import { createHash } from 'node:crypto';
+import { extname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+
 import { signerFor, type Signer } from './aws4Fetch';
 import type { BucketSettings } from './bucketSettings';
-import { contentTypeOf } from './contentType';
 import { parseListing, elementText, type ListedObject, type ListingPage } from './listing';
 
 export class BucketError extends Error {
@@ -156,4 +157,25 @@ function nextPageQuery({
   if (token !== undefined) return { 'continuation-token': token };
   const last = objects.at(-1);
   return last && { 'start-after': last.key };
+}
+
+const contentTypes: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.xml': 'application/xml',
+  '.json': 'application/json',
+  '.ndjson': 'application/x-ndjson',
+  '.jsonl': 'application/x-ndjson',
+  '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.svg': 'image/svg+xml',
+  '.md': 'text/plain; charset=utf-8',
+  '.txt': 'text/plain; charset=utf-8',
+  '.log': 'text/plain; charset=utf-8',
+  '.yaml': 'text/plain; charset=utf-8',
+};
+
+/** Content types of uploaded objects, so that a bucket can be served as a web site. */
+function contentTypeOf(name: string): string {
+  if (name === 'feed.xml') return 'application/atom+xml; charset=utf-8';
+  return contentTypes[extname(name)] ?? 'application/octet-stream';
 }

@@ -19,7 +19,7 @@ import type { MemberConfig } from './memberConfig';
 import { hashResponse } from '../maintenance/peerHash';
 import { MembershipOperations } from './membershipOperations';
 import { quotaBytes } from '../maintenance/quota';
-import { MetricsListeners } from '../metrics/metricsListeners';
+import { MetricsListeners } from '../metrics/httpEndpoints';
 import { startGrpcServer, type RunningGrpcServer } from '../services';
 import { nextLeaderOf } from '../../member/membership/successor';
 

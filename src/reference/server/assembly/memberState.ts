@@ -1,6 +1,7 @@
 /** Opens a member's state store: LMDB on disk, or memory if requested or if LMDB is missing. */
 import { OverlayStore, StateMachine, type DurableTable } from '../../kv';
-import { loadLmdb, StateDirectory } from '../../stateStore';
+import { loadLmdb } from '../../stateStore/loadLmdb';
+import { StateDirectory } from '../../stateStore/stateDirectory';
 import { Distribution, exponentialBounds } from '../../../runtime/distribution';
 import { NodeRuntime } from '../../../runtime/nodeRuntime';
 import type { Timer } from '../../../runtime/runtime';

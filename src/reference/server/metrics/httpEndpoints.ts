@@ -4,7 +4,11 @@
  *
  * Invariant: no exception escapes this file, and no request changes the member.
  */
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
+import { createServer } from 'node:http';
+import type { IncomingMessage, RequestListener, ServerResponse, Server } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+
+import { listenOn, type ListenAddress, type ClientTls } from '../services';
 import { checkHealth, probes, runChecks, type HealthSource } from './health';
 
 export interface EndpointSource extends HealthSource {
@@ -128,4 +132,42 @@ async function probe(
   if (results.every(({ ok }) => ok))
     return textReply(200, query.has('verbose') ? `${lines}ok\n` : 'ok\n');
   return textReply(503, lines);
+}
+
+/** Listeners for `--listen-metrics-urls`: separate HTTP servers, with TLS for `https` URLs. */
+export class MetricsListeners {
+  private constructor(private readonly servers: readonly Server[]) {}
+
+  /** Listens on all addresses. If any cannot be bound, closes all listeners and rejects. */
+  static async open(
+    addresses: readonly (ListenAddress & { readonly tls?: boolean })[],
+    listener: RequestListener,
+    clientTls?: ClientTls,
+  ): Promise<MetricsListeners> {
+    const servers = addresses.map(({ tls = false }) =>
+      tls && clientTls !== undefined
+        ? createTlsServer(secureOptions(clientTls), listener)
+        : createServer(listener),
+    );
+    const listeners = new MetricsListeners(servers);
+    try {
+      for (const [i, server] of servers.entries()) await listenOn(server, addresses[i]!);
+      return listeners;
+    } catch (error) {
+      listeners.close();
+      throw error;
+    }
+  }
+
+  close(): void {
+    for (const server of this.servers) {
+      server.close();
+      server.closeAllConnections();
+    }
+  }
+}
+
+/** Returns the TLS options. Scrapers need a client certificate whenever gRPC clients do. */
+function secureOptions({ cert, key, ca, clientCertAuth = false }: ClientTls) {
+  return { cert, key, ca, requestCert: clientCertAuth, rejectUnauthorized: clientCertAuth };
 }

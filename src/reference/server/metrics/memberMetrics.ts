@@ -5,10 +5,11 @@
  * Invariant: only the health check counters are stored here. Everything else is read from the
  * member during a scrape, so metrics cost almost nothing between scrapes.
  */
+import { readdirSync, readFileSync } from 'node:fs';
+
 import { status as Status } from '@grpc/grpc-js';
-import { histogramsText } from './histograms';
-import { readProcess, type ProcessReading } from './processMemory';
-import { headText, sampleText, type Labels } from './prometheusText';
+
+import { histogramsText, headText, sampleText, type Labels } from './prometheusText';
 import type { MemberReadings, PeerReading } from './readings';
 
 interface Sample {
@@ -241,4 +242,42 @@ function codeName(code: Status): string {
     .split('_')
     .map((word) => word.charAt(0).toUpperCase() + word.slice(1))
     .join('');
+}
+
+interface ProcessReading {
+  readonly residentBytes: number;
+  /** Heap and buffers, excluding mapped files: the memory that must fit in RAM. */
+  readonly anonymousBytes: number | undefined;
+  readonly cpuSeconds: number;
+  readonly openFiles: number | undefined;
+  readonly startedAtSeconds: number;
+}
+
+/** Resource usage of this process. Values read from /proc are undefined on systems without it. */
+function readProcess(wallMs: number): ProcessReading {
+  const { user, system } = process.cpuUsage();
+  return {
+    residentBytes: process.memoryUsage.rss(),
+    anonymousBytes: anonymousBytes(),
+    cpuSeconds: (user + system) / 1e6,
+    openFiles: openFiles(),
+    startedAtSeconds: wallMs / 1000 - process.uptime(),
+  };
+}
+
+function anonymousBytes(): number | undefined {
+  try {
+    const match = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'));
+    return match === null ? undefined : Number(match[1]) * 1024;
+  } catch {
+    return undefined;
+  }
+}
+
+function openFiles(): number | undefined {
+  try {
+    return readdirSync('/proc/self/fd').length;
+  } catch {
+    return undefined;
+  }
 }

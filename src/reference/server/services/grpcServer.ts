@@ -4,6 +4,7 @@
  */
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
+
 import {
   Server,
   ServerCredentials,
@@ -11,6 +12,7 @@ import {
   type ServiceDefinition,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
+
 import {
   AuthService,
   ClusterService,
@@ -19,7 +21,6 @@ import {
   LockService,
   MaintenanceService,
 } from '../../../api';
-import { hashCosts } from './passwords';
 import { authHandlers } from './authService';
 import type { Backend } from './backend';
 import type { CallCounts } from './callCounts';
@@ -30,14 +31,14 @@ import {
   type ClientTls,
 } from './clientPort';
 import { clusterHandlers } from './clusterService';
-import { Connections } from './connections';
 import { electionHandlers } from './electionService';
-import type { ServiceContext } from './serviceContext';
 import { KeyQueue } from './keyQueue';
 import { kvHandlers, kvMethods } from './kvService';
 import { leaseHandlers } from './leaseService';
 import { lockHandlers } from './lockService';
 import { maintenanceHandlers } from './maintenanceService';
+import { hashCosts } from './passwords';
+import type { ServiceContext } from './serviceContext';
 import { WaitingCalls } from './waitingCalls';
 import { watchMethods, WatchService, type WatchTiming } from './watchService';
 import { checkedRequests } from './wireCheck';
@@ -221,4 +222,35 @@ async function close(server: Server, connections: Connections, graceMs: number):
 
 function warn(error: unknown): void {
   process.emitWarning(error instanceof Error ? error : String(error));
+}
+
+/**
+ * Tracks the connections handed to one server, so that shutdown can wait for them to close. The
+ * servers cannot report this: since version 24, Node starts closing each HTTP/2 session together
+ * with its server, and grpc-js treats a closing session as closed.
+ */
+class Connections {
+  private readonly openSockets = new Set<Socket>();
+  private readonly closeWaiters: (() => void)[] = [];
+
+  add(socket: Socket): void {
+    this.openSockets.add(socket);
+    socket.once('close', () => {
+      this.openSockets.delete(socket);
+      if (this.openSockets.size === 0) for (const resolve of this.closeWaiters.splice(0)) resolve();
+    });
+  }
+
+  /** Resolves when all connections have closed. */
+  allClosed(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.openSockets.size === 0) resolve();
+      else this.closeWaiters.push(resolve);
+    });
+  }
+
+  /** Destroys all connections without waiting for their clients. */
+  destroy(): void {
+    for (const socket of this.openSockets) socket.destroy();
+  }
 }

@@ -3,7 +3,7 @@
 export { CallCounts } from './callCounts';
 export { listenOn, type ListenAddress, type ClientTls } from './clientPort';
 export { startGrpcServer } from './grpcServer';
-export type { GrpcServerOptions, RunningGrpcServer } from './grpcServer';
+export type { RunningGrpcServer } from './grpcServer';
 export type {
   AlarmName,
   Backend,
@@ -16,5 +16,4 @@ export type {
   MembershipBackend,
   ReadView,
   SnapshotFile,
-  WatchBackend,
 } from './backend';
