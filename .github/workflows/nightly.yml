@@ -52,6 +52,19 @@ jobs:
       - if: ${{ !cancelled() }}
         run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }
+  situations:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - uses: actions/setup-go@v6
+        with: { go-version: stable }
+      - run: .ci/buildEtcd /tmp/etcds 3.5.0 3.5.5 3.6.0 && UTL=1 .ci/buildEtcd /tmp/etcds 3.7.4
+      - run: npm ci && npm run build
+      # Every situation must fail on its defect. Root is needed for a full disk.
+      - run: sudo env "PATH=$PATH" MUTANTS=all ETCDS=/tmp/etcds npx jest plantedDefects --maxConcurrency=3
   recipes:
     runs-on: ubuntu-latest
     timeout-minutes: 45

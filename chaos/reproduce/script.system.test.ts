@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { AuthService } from '../../src/api';
 import { op } from '../../src/history';
 import { Stage } from '../stage';
-import { eventsSince } from '../suite/watches/listener';
+import { Listener } from '../suite/watches/listener';
 import { makeTarget } from '../targets/makeTarget';
 import { withNamedVariables } from '../targets/programEnvironment';
 import { etcdctlWords, NotExpressible } from './etcdctl';
@@ -42,7 +42,12 @@ for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
     await stage.restart(stage.names);
     await stage.until('a read', () => client.healthy());
     const sinceMs = performance.now();
-    await eventsSince(stage, 2);
+    {
+      using listener = new Listener(stage);
+      listener.stream.create({ key: '\0', end: '\0', revision: 2 });
+      await stage.done(client.put({ key: 'barrier', value: '' }));
+      await listener.untilOrIdle(() => listener.messages.some(({ key }) => key === 'barrier'));
+    }
     await stage.done(client.range({ key: HOSTILE }));
     const script = scriptOf(cluster.transcript, { sinceMs });
     expect(await runScript(script)).toEqual({

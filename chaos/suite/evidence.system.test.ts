@@ -14,11 +14,7 @@ jest.mock('./resources/gauges', () => {
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
 jest.mock('../storeClient');
-jest.mock('./recovery/restoreTool', () => {
-  const binary = () => ({ command: 'etcd', version: '3.7.0' });
-  const done = () => Promise.resolve();
-  return { etcdOf: binary, findRestoreTool: binary, saveSnapshot: done, restoreMembers: done };
-});
+jest.mock('./explore/run/restoreTool');
 
 const HOUR_MS = 3_600_000;
 const STEP_MS = 500;

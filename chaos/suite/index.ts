@@ -1,6 +1,4 @@
 /** All cluster tests: short ones (situations) for `verify`, long ones (scenarios) for `chaos`. */
-import { afterErrorSituations } from './afterErrors/afterErrors';
-import { busyKeySituations } from './busyKeys/busyKeys';
 import { crashes, shortCrashSweep } from './crashes/sweep';
 import { corruption } from './durability/corruption';
 import {
@@ -13,7 +11,6 @@ import {
   rolling,
   allFaultsScenario,
 } from './durability/faultRuns';
-import { killedCompactionSituations } from './durability/killedCompactions';
 import { pairSituations } from './durability/pairs';
 import { exploreScenario } from './explore/explore';
 import { kubernetesSituations } from './kubernetes';
@@ -30,25 +27,21 @@ import { removedLeaderSituations } from './members/removedLeaders';
 import { upgradeSituations } from './members/upgrades';
 import { messages } from './messages/messages';
 import { permissionSituations } from './permissions/permissions';
-import { recoverySituations } from './recovery/recovery';
 import { costSituations } from './resources/costs';
 import { easegress } from './resources/easegress';
 import { memorySituations } from './resources/heldMemory';
 import { leftoverSituations } from './resources/leftovers';
 import { memoryScenario } from './resources/memory';
+import { savedSituations } from './savedPlans';
 import type { Scenario } from './scenario';
 import type { Situation } from './situation';
 import { snapshot } from './snapshots/interrupted';
 import { lag } from './snapshots/lag';
-import { alarmSituations } from './space/alarms';
 import { fullDiskSituations } from './space/fullDisks';
 import { maintenance } from './space/maintenance';
-import { acceptedValueSituations } from './stored/acceptedValues';
 import { watchResponseSituations } from './watches/responses';
-import { compactionSituations } from './watches/compactions';
 import { sharedConnectionSituations } from './watches/sharedConnections';
 import { watchers } from './watches/slowWatchers';
-import { watchSnapshotSituations } from './watches/snapshots';
 import { watchStartSituations } from './watches/starts';
 
 export { runSituations } from './runSituations';
@@ -57,23 +50,16 @@ export type { Scenario } from './scenario';
 
 const situationGroups: readonly (readonly Situation[])[] = [
   [shortCrashSweep],
-  compactionSituations,
-  killedCompactionSituations,
+  savedSituations,
   watchStartSituations,
   watchResponseSituations,
-  watchSnapshotSituations,
   membershipSituations,
   leaseSituations,
   lockSituations,
   kubernetesSituations,
-  busyKeySituations,
-  afterErrorSituations,
-  recoverySituations,
   smallFaultSituations,
   [startUpSituation],
-  alarmSituations,
   fullDiskSituations,
-  acceptedValueSituations,
   removedLeaderSituations,
   outsiderSituations,
   memberListSituations,

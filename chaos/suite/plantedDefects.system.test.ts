@@ -1,88 +1,131 @@
-/** Situations fail on members that have a planted defect of their kind. */
+/** Every situation fails on a planted defect or a released bug. MUTANTS=all runs all of them. */
+import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+import type { Finding } from '../../models';
+import { packageDirectory } from '../../reports';
+import { candidateIssues } from '../../reports/diagnosis/upstream';
+import { shellWord } from '../../src/basics/shell';
+import type { MakeCluster } from '../stage';
+import { behindGrpcProxy } from '../targets/grpcProxy';
+import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { situations } from '.';
-import { runWithDefect, type PlantedDefect } from './testing/plants';
+import { runSituation } from './situationRun';
+import { plantedDefects, type Plant } from './testing/plantedDefects';
+import { nodeArgvFor } from './testing/plants';
+import { releasedBugs, type ReleasedBug } from './testing/releasedBugs';
 
-const LIMIT_MS = 120_000;
+const LIMIT_MS = 600_000;
+const runsAll = process.env['MUTANTS'] === 'all';
+const byDefault = [
+  'watch-from-compaction',
+  'watches-after-errors',
+  'leases-after-errors',
+  'pages-while-one-key-changes',
+  'start-up-after-a-long-history',
+  'stored-leases',
+  'stored-alarms',
+  'stored-permissions',
+];
 
-async function failedKinds(defect: PlantedDefect, name: string): Promise<readonly unknown[]> {
-  const verdict = await runWithDefect(
-    defect,
-    situations.find((one) => one.name === name)!,
-  );
-  if (verdict.verdict !== 'fail') return [verdict];
-  return [verdict, ...(verdict.others ?? [])].map(({ kind }) => kind?.kind ?? name);
+// Most situations wait for much of their time, so the long list runs several at once.
+const check = runsAll ? it.concurrent : it;
+const root = mkdtempSync(join(tmpdir(), 'crucible-planted-'));
+const newDirectory = (): string => mkdtempSync(join(root, 'run-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+function binaryOf(version = '3.5.0', program = 'etcd'): string {
+  const file = resolve(process.env['ETCDS'] ?? '', `${program}-${version}`);
+  if (existsSync(file)) return file;
+  throw new Error(`${file} is missing: run UTL=1 .ci/buildEtcd "$ETCDS" ${version}`);
 }
 
-it(
-  'a cancellation that also cancels another watch fails exactly the cases that cancel',
-  async () => {
-    const defect: PlantedDefect = {
-      module: 'kv/watch/watchStream',
-      className: 'KvWatchStream',
-      method: 'cancel',
-      first: 'right.call(this, 0n);',
-    };
-    const kinds = await failedKinds(defect, 'watches-after-errors');
-    expect(kinds).toEqual(['watch-after-canceled', 'watch-after-bad-cancellation']);
-  },
-  LIMIT_MS,
-);
+/** Runs a situation once. Its signatures must have these kinds; undefined stands for none. */
+async function expectFindings(
+  name: string,
+  makeCluster: MakeCluster,
+  kinds: readonly (string | undefined)[],
+): Promise<readonly Finding[]> {
+  const situation = situations.find((one) => one.name === name)!;
+  // The reference gets its proxy from this test.
+  const needs = situation.needs.filter((need) => need !== 'grpcProxy');
+  const run = await runSituation({ ...situation, needs }, 1, {
+    makeCluster,
+    directory: newDirectory(),
+    seed: 'test',
+  });
+  const findings = [...run.crashes, ...run.failures].map(({ finding }) => finding);
+  const actual = new Set(
+    findings.map(({ signature, kind }) => (signature === name ? undefined : kind)),
+  );
+  const story = JSON.stringify([run.judgement, ...findings.map(({ observed }) => observed)]);
+  expect({ kinds: [...actual], story }).toEqual({ kinds, story });
+  return findings;
+}
 
-it(
-  'a member that remembers a failed renewal fails when the lease id is granted again',
-  async () => {
-    const defect: PlantedDefect = {
-      module: 'kv/lease',
-      className: 'Lessor',
-      method: 'renew',
-      first: `if (!this.leases.has(given[0])) (this.lost ??= new Set()).add(given[0]);
-      if (this.lost?.has(given[0])) return { outcome: 'notFound' };`,
-    };
-    expect(await failedKinds(defect, 'leases-after-errors')).toContain('lease-after-not-found');
-  },
-  LIMIT_MS,
-);
+/** Returns one member of the reference, with a companion that only accepts connections. */
+function withDatabase(nodeArgv: readonly string[]): TargetChoice {
+  const main = join(packageDirectory(), 'dist', 'src', 'cli', 'main.js');
+  const file = join(newDirectory(), 'cluster.yaml');
+  const urls = (use: string, port: string): string =>
+    `--listen-${use}-urls http://127.0.0.1:{${port}}`;
+  const node = [process.execPath, ...nodeArgv, main].map(shellWord).join(' ');
+  const flags = `--name m1 --data-dir {data} ${urls('client', 'port')} ${urls('peer', 'peerPort')}`;
+  const server = "net.createServer((one) => one.on('error', String)).listen({port}, '127.0.0.1')";
+  const command = `env DATABASE_PORT={database.port} ${node} serve ${flags}`;
+  const companions = { database: { command: [process.execPath, '-e', server] } };
+  writeFileSync(file, JSON.stringify({ command, companions }));
+  return { kind: 'cluster', file };
+}
 
-it(
-  'a member that serves later pages from its newest revision fails the paginated list',
-  async () => {
-    const defect: PlantedDefect = {
-      module: 'kv/stateMachine',
-      className: 'StateMachine',
-      method: 'startRange',
-      first: 'given[0] = { ...given[0], revision: 0 };',
-    };
-    const name = 'pages-while-one-key-changes';
-    expect(await failedKinds(defect, name)).toEqual([name]);
-  },
-  LIMIT_MS,
-);
+function planted(name: string, { patches }: Plant): MakeCluster {
+  const nodeArgv = nodeArgvFor(patches, newDirectory());
+  const environment = { NODE_OPTIONS: nodeArgv.map((word) => JSON.stringify(word)).join(' ') };
+  const choice: TargetChoice = situations.some(
+    (one) => one.name === name && one.needs.includes('companion'),
+  )
+    ? withDatabase(nodeArgv)
+    : { kind: 'reference', runtime: 'process', environment };
+  return async (place, options) => {
+    const cluster = await makeTarget(choice, place, options);
+    return options.grpcProxy ? behindGrpcProxy(cluster, binaryOf()) : cluster;
+  };
+}
 
-it(
-  'a member that computes without end after a long history fails the start-up test',
-  async () => {
-    const defect: PlantedDefect = {
-      module: 'kv/stateMachine',
-      className: 'StateMachine',
-      method: 'startRange',
-      first: 'if (this.keyCount > 5_000) for (;;);',
-    };
-    const name = 'start-up-after-a-long-history';
-    expect(await failedKinds(defect, name)).toEqual([name]);
-  },
-  LIMIT_MS,
-);
+function released({ version, newer, flags = [], restoreEdit }: ReleasedBug): MakeCluster {
+  let binary = binaryOf(version);
+  if (restoreEdit !== undefined) {
+    const directory = newDirectory();
+    copyFileSync(binary, (binary = join(directory, 'etcd')));
+    const tool = shellWord(binaryOf(version, 'etcdutl'));
+    const script = `#!/bin/sh\nexec ${tool} $(echo "$@" | sed ${shellWord(restoreEdit)})\n`;
+    writeFileSync(join(directory, 'etcdutl'), script, { mode: 0o755 });
+  }
+  const binaries = { binary, ...(newer && { newer: binaryOf(newer) }) };
+  return (place, options) =>
+    makeTarget({ kind: 'etcd', runtime: 'process', flags, ...binaries }, place, options);
+}
 
-it(
-  'a member that keeps closed watch streams fails a situation whose own checks pass',
-  async () => {
-    const defect: PlantedDefect = {
-      module: 'kv/watch/watchHub',
-      className: 'WatchHub',
-      method: 'closed',
-      first: 'return;',
-    };
-    expect(await failedKinds(defect, 'watch-from-compaction')).toEqual(['left-behind']);
-  },
-  LIMIT_MS,
-);
+for (const [name, plant] of Object.entries(plantedDefects)) {
+  if (!runsAll && !byDefault.includes(name)) continue;
+  check(
+    `${name} fails on a member that ${plant.what}`,
+    async () => {
+      await expectFindings(name, planted(name, plant), plant.kinds ?? [undefined]);
+    },
+    LIMIT_MS,
+  );
+}
+
+if (runsAll) {
+  check.each(Object.entries(releasedBugs))(
+    '%s fails on a release of etcd',
+    async (name, bug) => {
+      const [finding] = await expectFindings(name, released(bug), [bug.kind]);
+      const issues = candidateIssues(name, finding!).map(({ id }) => id);
+      expect(issues).toEqual(expect.arrayContaining(bug.issue === undefined ? [] : [bug.issue]));
+    },
+    LIMIT_MS,
+  );
+} else it.todo('skipped: the defects of the other situations need MUTANTS=all');

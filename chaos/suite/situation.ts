@@ -1,6 +1,7 @@
 /** A situation is a short, targeted test on its own cluster, reported as a single check. */
 import { defineCheck, type Check, type CheckDefinition, type Trigger } from '../../models/check';
-import type { ClusterTest } from '../stage';
+import { findingKinds } from '../../models/findingKinds';
+import type { ClusterTest, FailVerdict } from '../stage';
 
 /** How a test's failure is reported, unless its `violation` gives another kind or title. */
 export interface FailureMeaning extends Pick<
@@ -30,4 +31,13 @@ export function checkOf(situation: Situation): Check {
   const { name, promise: title, kind = name, failureTitle, category, effect } = situation;
   const meaning = { kind, failureTitle, category, ...(effect !== undefined && { effect }) };
   return defineCheck({ id: `situations/${name}`, title, ...meaning, evidence: 'every' });
+}
+
+/** Returns the id that groups equal failures. All tests share one id for an ignored compaction. */
+export function signatureOf(
+  { name }: Situation,
+  { kind, isShared }: Pick<FailVerdict, 'kind' | 'isShared'>,
+): string {
+  if (kind === undefined) return name;
+  return isShared || kind === findingKinds.compactionIgnored ? kind.kind : `${name}:${kind.kind}`;
 }

@@ -26,7 +26,7 @@ import type { UnexpectedExit } from '../target';
 import { crashExcerpt, hasLostPort, panicOf, REASON_BYTES } from '../targets/exitReason';
 import { fileTail } from '../targets/memberProcess';
 import { pause } from '../wait';
-import { checkOf, type Situation } from './situation';
+import { checkOf, signatureOf, type Situation } from './situation';
 
 /** The outcome of one run. It is plain data, since it may come from another process. */
 export interface SituationRun {
@@ -145,12 +145,6 @@ function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedE
   const file = cluster.log(member);
   const log = file === undefined ? '' : fileTail(file, REASON_BYTES);
   return panicOf(log).reason === undefined ? logTail : log;
-}
-
-/** Returns the id that groups equal failures. All tests share one id for an ignored compaction. */
-function signatureOf({ name }: Situation, { kind, isShared }: FailVerdict): string {
-  if (kind === undefined) return name;
-  return isShared || kind === findingKinds.compactionIgnored ? kind.kind : `${name}:${kind.kind}`;
 }
 
 function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): ProvenFinding {

@@ -5,7 +5,7 @@
  */
 import type { Crash, Finding } from '../../models/check';
 import type { TargetReport } from '../runReport';
-import { affects, describeVersions } from './upstreamIssue';
+import { affects, describeVersions, INCIDENTAL } from './upstreamIssue';
 import type { Panic, Symptom, UpstreamIssue } from './upstreamIssue';
 import { upstreamIssues } from './upstreamIssues';
 
@@ -106,6 +106,7 @@ function hasSymptom(finding: Finding, { kinds, traits, fault }: Symptom): boolea
   return (
     (kinds?.includes(finding.kind) ?? finding.kind !== 'hang') &&
     hasTraits(finding, traits) &&
+    !hasTraits(finding, [INCIDENTAL]) &&
     (fault === undefined || `${finding.fault?.name} `.startsWith(`${fault} `))
   );
 }

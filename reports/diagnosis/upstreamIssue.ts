@@ -1,6 +1,9 @@
 /** Defines an entry of the upstream issue table, and computes which releases an issue affects. */
 import type { Trigger } from '../../models/check';
 
+/** The trait of a failure that a test met, but was not written for. It matches no symptom. */
+export const INCIDENTAL = 'incidental';
+
 /** How a defect shows in a check, other than by a crash. A finding must match every set field. */
 export interface Symptom {
   readonly check: string;

@@ -16,9 +16,9 @@ import { stopReasonOf, Unsupported, type Stage, type TestContext } from '../../s
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
 import { harmless, plans, type Scope } from './plan/drawPlan';
 import { respelled } from './plan/flags';
-import type { Plan } from './plan/plan';
+import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan/plan';
 import { readPlan } from './plan/planFile';
-import { featuresOfCluster, featuresOfStep } from './plan/traits';
+import { featuresOfCluster, featuresOfStep, leasesIn } from './plan/traits';
 import { Ground } from './run/ground';
 import { coverageTable, doubtsText, findingOfDefect, notesOf, resultsOf } from './search/results';
 import { Search } from './search/search';
@@ -110,6 +110,13 @@ function describeProgress({ totals, defects }: Search): string {
   return `${groupDigits(totals.cases)} cases, ${counted(defects.length, 'defect')}${shrinking}`;
 }
 
+/** Whether a step that no search draws could reach the leases or watches of other clients. */
+function mayAffectOthers(step: Step): boolean {
+  if (step.f === 'watch') return step.value.offset !== undefined;
+  const leases = isRequest(step) ? leasesIn(step) : [];
+  return isOpaque(step) || leases.some((id) => !implicitLeases.includes(id));
+}
+
 /** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */
 function fitted({ cluster, steps }: Plan, { features, isLive, flags: offered }: Scope): Plan {
   const sizes = [...features.keys()];
@@ -122,6 +129,8 @@ function fitted({ cluster, steps }: Plan, { features, isLive, flags: offered }: 
   const missing = needed.find((name) => !possible.includes(name));
   const reason = isLive ? 'is not safe on a live cluster' : 'this target or profile lacks';
   if (missing !== undefined) throw new Unsupported(`the plan uses ${missing}, which ${reason}`);
+  const unsafe = isLive && steps.find(mayAffectOthers);
+  if (unsafe) throw new Unsupported(`the plan has a ${unsafe.f} step that ${reason}`);
   // A plan may come from someone else, so it may set no flag that a search would not draw.
   const flags = (cluster.flags ?? []).map((flag) => {
     const spelled = respelled(flag, offered);

@@ -1,21 +1,18 @@
-/** Scripted lease tests: paused leaders, leader changes, and keys that move between leases. */
-import { isUnsupported } from '../../../src/client';
+/** Scripted lease tests: paused leaders and leader changes. */
 import {
   violation,
   pass,
   suspiciousVerdict,
   noVerdict,
-  Unsupported,
   type FailVerdict,
   type TestVerdict,
   type StepMark,
   type Stage,
 } from '../../stage';
-import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { cutOff } from '../snapshots/leftBehind';
 import { leaseExpirySituations } from './expiry';
-import { grant, readValue, valueAt, type LeasedKey } from './leasedKeys';
+import { grant, valueAt, type LeasedKey } from './leasedKeys';
 import { revokedWhileRenewed } from './revocations';
 
 const RENEW_EVERY_MS = 500;
@@ -25,7 +22,6 @@ const REVOKE_TIMEOUT_MS = 8_000;
 /** etcd looks for expired leases every 500 ms, and once right after it resumes. */
 const EARLY_MS = 300;
 const ISOLATED_MS = 1_200;
-const MAX_TTL_SECONDS = 9_000_000_000;
 
 interface EarlyExpiry {
   readonly key: string;
@@ -176,54 +172,10 @@ const remainingTtlTest: Situation = {
   },
 };
 
-/** Tests that a key belongs only to its most recent lease, even after a restart. */
-const movedKeys: Situation = {
-  name: 'keys-that-changed-their-lease',
-  promise: 'After a restart, revoking a lease deletes exactly the keys still attached to it',
-  failureTitle: 'After a restart, revoking a lease did not delete exactly its own keys',
-  category: 'data',
-  trigger: 'fault',
-  isSentByKubernetes: false,
-  needs: ['stop', 'ownStore'],
-  seconds: 17,
-  run: async (stage) => {
-    const { client, names, random } = stage;
-    const oldLease = await grant(stage, 600, 'stays-with-old', String(-7 - random.integer(1_000)));
-    const longLease = await grant(stage, MAX_TTL_SECONDS, 'long');
-    for (const key of ['moved', 'freed', 'recreated']) {
-      await stage.done(client.put({ key, value: '1', lease: oldLease.id }));
-    }
-    await stage.done(client.put({ key: 'moved', value: '2', lease: longLease.id }));
-    await stage.done(client.put({ key: 'freed', value: '2' }));
-    await stage.done(client.deleteRange({ key: 'recreated' }));
-    await stage.done(client.put({ key: 'recreated', value: '2' }));
-    await stage.restart(names);
-    await stage.untilHealed();
-    const endpoint = random.integer(names.length);
-    const revoke = await client.leaseRevoke(oldLease.id, { endpoint });
-    if (revoke.type !== 'ok' && /not found/.test(revoke.error)) {
-      const title = 'A lease was not found after a restart, long before its TTL had elapsed';
-      return violation(revoke.error, 'ok', { step: revoke, title, traits: ['negative id'] });
-    }
-    if (revoke.type !== 'ok' && isUnsupported(revoke)) throw new Unsupported(revoke.error);
-    if (revoke.type !== 'ok') return noVerdict(revoke.error);
-    const keptValues = { moved: '2', freed: '2', recreated: '2', long: '1' };
-    const expected = { 'stays-with-old': 'nothing', ...keptValues };
-    for (const member of names.keys()) {
-      for (const [key, value] of Object.entries(expected)) {
-        const { value: actual, step } = await readValue(stage, key, member);
-        if (actual !== value) return violation(actual, value, { step });
-      }
-    }
-    const counts = { members: names.length, 'keys read': Object.keys(expected).length };
-    return (await listedLease(stage, [oldLease.id])) ?? pass(counts);
-  },
-};
-
 export const leaseSituations: readonly Situation[] = [
   pausedLeader,
   remainingTtlTest,
-  movedKeys,
+
   revokedWhileRenewed,
   ...leaseExpirySituations,
 ];

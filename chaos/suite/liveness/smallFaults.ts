@@ -6,7 +6,7 @@ import type { Stage, TestVerdict } from '../../stage';
 import type { Situation } from '../situation';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
 import { STALL_SECONDS, stalls, WORK_LIMIT_MS } from '../stalls';
-import { disorderIn, Listener } from '../watches/listener';
+import { Listener } from '../watches/listener';
 
 /** A fault lasts a tenth of an election timeout, and a calm period follows it. */
 const FAULT_MS = 100;
@@ -101,17 +101,10 @@ class Disturbance {
 
 /** Checks that a watch got every acknowledged write once and in order. */
 async function checkWatch(listener: Listener, revisions: readonly number[]) {
-  const firstMissing = (): number | undefined =>
-    revisions.find((revision) => !listener.of('event').some((one) => one.revision === revision));
-  await listener.untilOrIdle(() => firstMissing() === undefined);
-  const missing = firstMissing();
-  const actual =
-    missing === undefined
-      ? disorderIn(listener.of('event'), 0)?.text
-      : `no event at revision ${missing}`;
-  if (actual === undefined) return undefined;
-  const details = { step: watchMark(), kind: findingKinds.missed };
-  return violation(actual, 'each write once and in order', details);
+  const last = Math.max(...revisions);
+  await listener.untilOrIdle(() => listener.of('event').some(({ revision }) => revision >= last));
+  const failure = listener.failureOf(listener.of('created')[0]?.watchId ?? 0, revisions);
+  return failure && { ...failure, step: watchMark(), kind: findingKinds.missed };
 }
 
 async function runUnderSmallFaults(stage: Stage): Promise<TestVerdict> {

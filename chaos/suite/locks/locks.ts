@@ -1,7 +1,5 @@
-/** Tests of locks and elections in which members are killed or a waiting client loses its lease. */
-import { ElectionService, LockService } from '../../../src/api';
-import type { RequestOutcome } from '../../../src/client';
-import { violation, pass, hasResponse, noVerdict, type TestVerdict, type Stage } from '../../stage';
+/** Tests of locks and elections in which members are killed. */
+import { LockService } from '../../../src/api';
 import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { checkLockUsers, LockUser } from './lockUsers';
@@ -43,72 +41,4 @@ const locksUnderKills: Situation = {
   },
 };
 
-interface Service {
-  readonly name: string;
-  readonly promise: string;
-  readonly failureTitle: string;
-  readonly acquire: (stage: Stage, lease: bigint) => Promise<RequestOutcome<object>>;
-}
-
-const WAIT_MS = 10_000;
-const name = Buffer.from('q');
-
-const services: readonly Service[] = [
-  {
-    name: 'locked-without-a-lease',
-    promise: 'No client acquires a lock after losing its lease',
-    failureTitle: 'A client acquired a lock after its lease had been revoked',
-    acquire: ({ client }, lease) =>
-      client.call(LockService.lock, { name, lease }, { timeoutMs: WAIT_MS }),
-  },
-  {
-    name: 'elected-without-a-lease',
-    promise: 'No candidate is elected after losing its lease',
-    failureTitle: 'A candidate won an election after its lease had been revoked',
-    acquire: ({ client }, lease) => {
-      const request = { name, lease, value: Buffer.from('v') };
-      return client.call(ElectionService.campaign, request, { timeoutMs: WAIT_MS });
-    },
-  },
-];
-
-async function runLostLease(stage: Stage, { acquire }: Service): Promise<TestVerdict> {
-  const { client } = stage;
-  const leases = ['1', '2'];
-  for (const id of leases) {
-    await stage.done(client.leaseGrant({ lease: id, ttlSeconds: 600 }));
-  }
-  await stage.done(acquire(stage, 1n));
-  const waiting = acquire(stage, 2n);
-  // Once its key exists, the second client is queued behind the first.
-  await stage.retried(async () => {
-    const read = await client.range({ key: 'q/2' });
-    const isQueued = read.type !== 'ok' || read.value.kvs.length > 0;
-    return isQueued ? read : { type: 'info', code: 'unavailable', error: 'not queued yet' };
-  });
-  await stage.done(client.leaseRevoke('2'));
-  await stage.done(client.deleteRange({ key: 'q/1' }));
-  const outcome = await waiting;
-  if (outcome.type === 'ok') {
-    return violation("success, although the caller's lease is gone", 'an error', { step: outcome });
-  }
-  return hasResponse(outcome) ? pass({ refusals: 1 }) : noVerdict(`no response: ${outcome.error}`);
-}
-
-export const lockSituations: readonly Situation[] = [
-  withAftermathChecks(locksUnderKills),
-  ...services.map((service) =>
-    withAftermathChecks({
-      name: service.name,
-      promise: service.promise,
-      failureTitle: service.failureTitle,
-      category: 'locks',
-      trigger: 'client',
-      isSentByKubernetes: false,
-      needs: ['ownStore'],
-      clusterOptions: { memberCount: 1 },
-      seconds: 3,
-      run: (stage) => runLostLease(stage, service),
-    }),
-  ),
-];
+export const lockSituations: readonly Situation[] = [withAftermathChecks(locksUnderKills)];

@@ -1,12 +1,12 @@
 /** Compresses months of operation into seconds: many leaders, compactions and id wraparounds. */
 import { findingKinds, type FindingKind } from '../../../models';
-import { violation, pass, noVerdict, watchMark, type TestVerdict, type Stage } from '../../stage';
+import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { nthKey } from '../filling';
 import { grant, readValue } from '../leases/leasedKeys';
 import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
 import { shortLog } from '../snapshots/leftBehind';
-import { disorderIn, Listener } from '../watches/listener';
+import { Listener } from '../watches/listener';
 import { WatchCounter } from '../watches/watchCounter';
 
 /** Simulated days, each with one leader change: enough terms to overflow a one-byte varint. */
@@ -38,23 +38,12 @@ async function checkWatch(
 ): Promise<TestVerdict | undefined> {
   const hasLastEvent = (): boolean => listener.of('event').at(-1)?.revision === revisions.at(-1);
   await listener.untilOrIdle(hasLastEvent);
-  const events = listener.of('event');
-  const disorder = disorderIn(events, 0);
-  const step = watchMark(1);
-  if (disorder !== undefined) {
-    const kind = disorder.trait === 'repeated' ? findingKinds.duplicates : findingKinds.disorder;
-    return violation(disorder.text, 'each event once, in order', { step, kind });
-  }
-  const received = new Set(events.map(({ revision }) => revision));
-  const lostRevision = revisions.find((revision) => !received.has(revision));
-  if (lostRevision === undefined) return undefined;
+  const failure = listener.failureOf(1, revisions);
   // A member that falls behind and installs a snapshot may legitimately cancel its watches.
   const [end] = [...listener.of('canceled'), ...listener.of('ended')];
-  if (end !== undefined) return noVerdict(`the watch was ${end.text}`);
-  return violation(`no event of revision ${lostRevision}`, 'its event', {
-    step,
-    kind: findingKinds.missed,
-  });
+  return end && failure?.kind === findingKinds.missed
+    ? noVerdict(`the watch was ${end.text}`)
+    : failure;
 }
 
 const ttlGrew: FindingKind = {

@@ -6,14 +6,11 @@ import {
   pass,
   suspiciousVerdict,
   noVerdict,
-  type TestVerdict,
   type StepMark,
   type Stage,
 } from '../../stage';
 import { waitFor } from '../../wait';
-import { putRepeatedly } from '../filling';
 import type { Situation } from '../situation';
-import { shortLog, untilServes } from '../snapshots/leftBehind';
 
 export async function listMembers(stage: Stage, endpoint: number): Promise<readonly Member[]> {
   const send = () => stage.client.memberList({}, { endpoint });
@@ -69,42 +66,37 @@ export async function replaceByLearner(
   return members.find(isAtUrl)!.ID;
 }
 
-async function updatePeerUrls(stage: Stage, id: bigint, endpoint: number): Promise<void> {
-  const member = (await listMembers(stage, endpoint)).find(({ ID }) => ID === id)!;
-  const request = { ID: id, peerURLs: [...member.peerURLs] };
-  await stage.retried(() => stage.client.call(ClusterService.memberUpdate, request, { endpoint }));
-}
-
-/** Tests that a learner is not listed as a voter, which would suggest a false quorum. */
-const learnerStays: Situation = {
-  name: 'learner-after-an-update',
-  promise: 'A learner stays a learner when its peer URLs are updated, even after a restart',
-  failureTitle: 'A learner was no longer listed as a learner after its peer URLs were updated',
+const storedPeerUrls: Situation = {
+  name: 'stored-peer-urls',
+  promise: 'MemberUpdate rejects the peer URLs that MemberAdd rejects',
+  failureTitle: 'A member update stored peer URLs that are rejected for a new member',
   category: 'api',
   trigger: 'administrator',
   isSentByKubernetes: false,
-  needs: ['rejoin', 'kill', 'leader', 'ownStore'],
-  clusterOptions: shortLog,
-  seconds: 12,
+  needs: ['ownStore', 'stop'],
+  clusterOptions: { memberCount: 1 },
+  seconds: 2,
   run: async (stage) => {
-    const { random } = stage;
-    const { leader, followers } = await stage.roles();
-    const endpoint = random.pick(followers);
-    const id = await replaceByLearner(stage, endpoint, leader);
-    await untilServes(stage, leader);
-    await updatePeerUrls(stage, id, leader);
-    const checkLearner = async (): Promise<TestVerdict | undefined> => {
-      const member = (await listMembers(stage, leader)).find(({ ID }) => ID === id);
-      if (member?.isLearner) return undefined;
-      const actual = `${stage.names[endpoint]} is ${member ? 'listed as a voter' : 'not listed'}`;
-      return violation(actual, 'a learner', { step: lastList });
-    };
-    const earlyFailure = await checkLearner();
-    if (earlyFailure !== undefined) return earlyFailure;
-    await putRepeatedly(stage, { key: 'busy', count: 120, endpoint: leader });
-    await stage.restart([stage.names[leader]!]);
-    await untilServes(stage, leader);
-    return (await checkLearner()) ?? pass({ updates: 1, restarts: 1 });
+    const { client } = stage;
+    const [member] = await listMembers(stage, 0);
+    if (member === undefined) return noVerdict('the store lists no member');
+    let refused = 0;
+    for (const peerURLs of [['127.0.0.2:9'], ['http://127.0.0.2'], ['ftp://127.0.0.2:9'], []]) {
+      // Add it as a learner, so that the quorum is unaffected if the URL is accepted.
+      const added = await stage.responseTo(
+        client.memberAdd({ peerUrls: peerURLs, isLearner: true }),
+      );
+      if (added.type === 'ok' || added.code !== 'invalidArgument') continue;
+      const request = { ID: member.ID, peerURLs };
+      const updated = await stage.responseTo(client.call(ClusterService.memberUpdate, request));
+      const listedUrls = (await listMembers(stage, 0)).find(({ ID }) => ID === member.ID)?.peerURLs;
+      if (updated.type !== 'ok') refused += 1;
+      else if (String(listedUrls) === String(peerURLs)) {
+        const actual = `ok, and the member is listed with ${JSON.stringify(listedUrls)}`;
+        return violation(actual, 'a rejection, as when adding a member', { step: updated });
+      }
+    }
+    return pass({ refused });
   },
 };
 
@@ -165,4 +157,4 @@ const joinWhileOneIsDown: Situation = {
   },
 };
 
-export const membershipSituations: readonly Situation[] = [learnerStays, joinWhileOneIsDown];
+export const membershipSituations: readonly Situation[] = [storedPeerUrls, joinWhileOneIsDown];

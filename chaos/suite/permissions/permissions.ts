@@ -1,10 +1,9 @@
 /** Targeted tests of users, roles and permissions, on clusters with authentication enabled. */
 import type { Situation } from '../situation';
-import { changedPermission } from './changes';
+
 import { generated } from './generated';
-import { lockingUserSituations } from './locks';
-import { memberSituations } from './members';
-import { permissionPlans, type Area } from './plans';
+
+import { downtimePlans, permissionPlans, type Area } from './plans';
 
 interface MatrixSpec {
   readonly name: string;
@@ -88,9 +87,36 @@ function matrixSituation({ area, isFull, ...names }: MatrixSpec): Situation {
   });
 }
 
+/** Every member must make the same decisions, also one that was down while roles changed. */
+const memberSituations: readonly Situation[] = [
+  generated({
+    name: 'permissions-after-restarts',
+    promise: 'A restarted member enforces the role changes that it missed',
+    failureTitle:
+      'A member that was down while roles changed granted access that they do not permit',
+    category: 'access',
+    trigger: 'fault',
+    isSentByKubernetes: false,
+    needs: ['kill', 'ownStore'],
+    clusterOptions: { partitions: false },
+    seconds: 12,
+    focus: { plans: downtimePlans(false), cases: 2 },
+  }),
+  generated({
+    name: 'permissions-after-snapshot',
+    promise: 'A member that received a snapshot enforces the roles in it',
+    failureTitle: 'A member that received a snapshot granted access that the roles do not permit',
+    category: 'access',
+    trigger: 'fault',
+    isSentByKubernetes: false,
+    needs: ['kill', 'ownStore', 'leader'],
+    clusterOptions: { snapshotCount: 10, catchUpEntries: 1, partitions: false },
+    seconds: 20,
+    focus: { plans: downtimePlans(true), cases: 2 },
+  }),
+];
+
 export const permissionSituations: readonly Situation[] = [
-  changedPermission,
   ...matrices.map(matrixSituation),
   ...memberSituations,
-  ...lockingUserSituations,
 ].map((test) => ({ ...test, tags: [...(test.tags ?? []), 'permissions'] }));

@@ -4,7 +4,7 @@ import { ResponsiveTime } from '../../machine';
 import { violation, Undecided, Unsupported, type FailVerdict, type Stage } from '../../stage';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../situation';
-import { firstAuditFailure } from '../watches/watchAudit';
+import { auditsByStage } from '../watches/listener';
 import { gaugesOf, type Gauges } from './gauges';
 
 /** For how much responsive time a gauge may stay too high without falling. */
@@ -68,7 +68,10 @@ export function withAftermathChecks(situation: Situation): Situation {
     );
     const verdict = await situation.run(stage, context);
     if (verdict.verdict === 'fail') return verdict;
-    const failure = firstAuditFailure(stage);
+    const failure = auditsByStage
+      .get(stage)
+      ?.map((audit) => audit.firstFailure())
+      .find(Boolean);
     if (failure !== undefined || verdict.verdict !== 'ok') return failure ?? verdict;
     const isLeak = (name: string, growth: number) => growth > 0 && watchGauges.includes(name);
     for (const [endpoint, before] of baselines.entries()) {

@@ -5,7 +5,7 @@ import { runWithDefect, type PlantedDefect } from '../testing/plants';
 import { costSituation, keyGrowth } from './costs';
 import { memoryLeakSituation, type Memory } from './heldMemory';
 
-it('the CPU cost test detects a member that scans all keys to read a single one', async () => {
+it('one-key-of-many detects a member that scans all keys to read a single one', async () => {
   const defect: PlantedDefect = {
     module: 'kv/stateMachine',
     className: 'StateMachine',
@@ -17,7 +17,7 @@ it('the CPU cost test detects a member that scans all keys to read a single one'
   expect(await runWithDefect(defect, situation)).toMatchObject({ verdict: 'fail', actual });
 }, 300_000);
 
-it('the memory leak test detects a member that leaks memory for each watch stream', async () => {
+it('memory-after-much-work detects a member that leaks memory for each watch stream', async () => {
   const defect: PlantedDefect = {
     module: 'kv/watch/watchHub',
     className: 'WatchHub',

@@ -46,7 +46,12 @@ describe('a watch situation', () => {
     ['progress-before-the-start', 'repeats events', eventsTwice, {}],
     ['previous-values-after-a-compaction', 'drops an event', withoutRevision(30n), {}],
     ['fragmented-watch-answers', 'drops an event', withoutRevision(3n), {}],
-    ['watch-from-compaction', 'confirms twice', createdTwice, { traits: ['created-again'] }],
+    [
+      'watch-from-compaction',
+      'confirms twice',
+      createdTwice,
+      { actual: expect.stringContaining('created a second time') as string },
+    ],
     ['hundreds-of-late-watches', 'cancels twice', canceledTwice, { traits: ['canceled-again'] }],
     [
       'watch-ids-used-again',

@@ -1,12 +1,7 @@
 /** Watch streams for tests, which record each message in arrival order. */
+import { findingKinds } from '../../../models';
 import type { WatchResponse } from '../../../src/api';
-import {
-  FROM_KEY,
-  type WatchInit,
-  type WatchStream,
-  reasonIn,
-  type FailureReason,
-} from '../../../src/client';
+import { type WatchInit, type WatchStream } from '../../../src/client';
 import {
   hasResponse,
   violation,
@@ -14,12 +9,10 @@ import {
   Unsupported,
   watchMark,
   type FailVerdict,
-  type TestVerdict,
   type Stage,
-  type StreamOptions,
 } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
-import { WatchAudit } from './watchAudit';
+import { SETTLE_MS, WatchAudit } from './watchAudit';
 
 /** One event, notification or state change of a watch stream. */
 export interface WatchMessage {
@@ -31,59 +24,36 @@ export interface WatchMessage {
   readonly text: string;
   /** For an event: its key. */
   readonly key?: string | undefined;
-  /** Why the watch was canceled, or the stream ended. */
-  readonly reason?: FailureReason | undefined;
-  /** Set for a cancellation that is also the response to the create request. */
-  readonly isRejection?: true;
-  /** For an event: the key's previous value, if the store sent one. */
-  readonly previousValue?: string | undefined;
-  /** For an event: whether its response was marked as incomplete. */
-  readonly isFragment?: boolean;
 }
 
 const WAIT_LIMIT_MS = 90_000;
-/** etcd serves watches that are behind every 100 ms, so this wait spans two such passes. */
-const SETTLE_MS = 250;
-const BARRIER_KEY = 'barrier';
+
+/** The audits of all streams of a test, for the check at its end. */
+export const auditsByStage = new WeakMap<Stage, WatchAudit[]>();
 
 /** One stream of watches. Disposing of it closes the stream. */
 export class Listener implements Disposable {
   readonly messages: WatchMessage[] = [];
   readonly stream: WatchStream;
-  /** Number of responses that had events. */
-  eventResponses = 0;
-  private readonly audit: WatchAudit;
+  readonly audit = new WatchAudit();
 
   constructor(
     private readonly stage: Stage,
     private readonly endpoint = 0,
-    options: StreamOptions = {},
   ) {
-    this.audit = new WatchAudit(stage);
+    if (!auditsByStage.has(stage)) auditsByStage.set(stage, []);
+    auditsByStage.get(stage)!.push(this.audit);
     this.stream = stage.watch(
       {
         onResponse: (response) => {
           this.audit.observe(response);
-          if (response.events.length > 0) this.eventResponses += 1;
           for (const message of messagesIn(response)) this.messages.push(message);
         },
-        onEnd: ({ error, reason }) =>
-          this.messages.push({
-            kind: 'ended',
-            watchId: -1,
-            revision: 0,
-            text: `ended (${error})`,
-            reason,
-          }),
+        onEnd: ({ error }) =>
+          this.messages.push({ kind: 'ended', watchId: -1, revision: 0, text: `ended (${error})` }),
       },
       endpoint,
-      options,
     );
-  }
-
-  /** The first response that no correct store sends, such as a second cancellation. */
-  get excess(): FailVerdict | undefined {
-    return this.audit.failure;
   }
 
   /** Returns the messages of this kind for one watch, or for all watches. */
@@ -116,18 +86,20 @@ export class Listener implements Disposable {
     throw new Undecided(`events were still arriving after ${WAIT_LIMIT_MS} ms`);
   }
 
-  /**
-   * Puts the key `barrier`, and waits until this watch (default: any) delivers it or ends. Events
-   * come in order, so the watch is then complete up to the barrier, whose revision is returned.
-   */
-  async untilBarrier(watchId?: number): Promise<number> {
-    const put = this.stage.client.put({ key: BARRIER_KEY, value: '' });
-    const { revision } = await this.stage.done(put);
-    const isComplete = (): boolean =>
-      this.of('event', watchId).some(({ key }) => key === BARRIER_KEY) ||
-      this.of('canceled', watchId).length > 0;
-    await this.untilOrIdle(isComplete);
-    return revision;
+  /** Checks a watch with the shared rules, and that it got these revisions, or exactly these. */
+  failureOf(
+    watchId: number,
+    revisions: readonly number[],
+    isExact = false,
+  ): FailVerdict | undefined {
+    const received = this.audit.revisionsOf(BigInt(watchId));
+    const missed = revisions.find((revision) => !received.includes(revision));
+    const failure = this.audit.failureOf(BigInt(watchId));
+    if (failure || (missed === undefined && (!isExact || received.length === revisions.length)))
+      return failure;
+    const actual = `${received.length} events${missed ? `, none of revision ${missed}` : ''}`;
+    const details = { step: watchMark(watchId || undefined), kind: findingKinds.missed };
+    return violation(actual, `the events of ${revisions.length} writes`, details);
   }
 
   /** Gives responses that should not come time to arrive, where no later event can prove that. */
@@ -161,43 +133,22 @@ function messagesIn(response: WatchResponse): readonly WatchMessage[] {
   const { created, canceled, cancelReason, events } = response;
   const watchId = Number(response.watchId);
   const revision = Number(response.header?.revision ?? 0n);
-  const messages: WatchMessage[] = events.map(({ type, kv, prevKv }) => ({
+  const messages: WatchMessage[] = events.map(({ type, kv }) => ({
     kind: 'event',
     watchId,
     revision: Number(kv?.modRevision ?? 0n),
     key: kv?.key.toString('latin1'),
     text: eventText(type, kv),
-    previousValue: prevKv?.value.toString(),
-    isFragment: response.fragment,
   }));
   if (created) messages.push({ kind: 'created', watchId, revision, text: 'created' });
   if (canceled) {
-    const isCompacted = cancelReason === '' || cancelReason.includes('compacted');
     const text = `canceled (${cancelReason || 'compacted'})`;
-    messages.push({
-      kind: 'canceled',
-      watchId,
-      revision,
-      text,
-      ...(isCompacted ? { reason: 'compacted' } : reasonIn(cancelReason)),
-      ...(created && { isRejection: true }),
-    });
+    messages.push({ kind: 'canceled', watchId, revision, text });
   }
   if (messages.length === 0 && !response.fragment) {
     messages.push({ kind: 'progress', watchId, revision, text: `progress to ${revision}` });
   }
   return messages;
-}
-
-/** Returns all events since a revision as text, including a cancellation by the store. */
-export async function eventsSince(stage: Stage, revision: number): Promise<string> {
-  using listener = new Listener(stage);
-  listener.stream.create({ key: '\0', end: FROM_KEY, revision });
-  await listener.untilBarrier();
-  const texts = listener.messages
-    .filter(({ kind, key }) => kind !== 'created' && kind !== 'progress' && key !== BARRIER_KEY)
-    .map(({ text }) => text);
-  return texts.join(', ') || 'no event';
 }
 
 function eventText(
@@ -211,50 +162,4 @@ function eventText(
 function shortValue(value: Buffer | undefined): string {
   const text = value?.toString('latin1') ?? '';
   return text.length <= 20 ? JSON.stringify(text) : `${text.length} bytes`;
-}
-
-export interface OrderViolation {
-  readonly trait: 'before-start' | 'repeated' | 'out-of-order';
-  readonly text: string;
-}
-
-/** Returns the first event that arrived too early, twice or out of order. */
-export function disorderIn(
-  events: readonly WatchMessage[],
-  startRevision: number,
-): OrderViolation | undefined {
-  const seenEvents = new Set<string>();
-  let newestRevision = 0;
-  for (const { revision, text } of events) {
-    const event = `${text} at revision ${revision}`;
-    if (revision < startRevision) {
-      return { trait: 'before-start', text: `${event}, before the start at ${startRevision}` };
-    }
-    if (seenEvents.has(event)) return { trait: 'repeated', text: `${event} a second time` };
-    if (revision < newestRevision)
-      return { trait: 'out-of-order', text: `${event} after revision ${newestRevision}` };
-    seenEvents.add(event);
-    newestRevision = revision;
-  }
-  return undefined;
-}
-
-/** Returns a failure if an event arrived after a progress notification that covered it. */
-export function overtakenEvent({ messages }: Listener, watchId: number): TestVerdict | undefined {
-  let progress = 0;
-  for (const { kind, revision, text, watchId: id } of messages) {
-    // The response to a progress request has the id -1, and covers all watches of the stream.
-    if (id !== watchId && id !== -1) continue;
-    if (kind === 'progress') progress = Math.max(progress, revision);
-    if (kind !== 'event' || revision > progress) continue;
-    const actual = `notified of progress to ${progress}, then ${text} at revision ${revision}`;
-    const title = 'A progress notification overtook events';
-    const details = { step: watchMark(watchId), title };
-    return violation(
-      actual,
-      `all events up to revision ${progress} before that notification`,
-      details,
-    );
-  }
-  return undefined;
 }

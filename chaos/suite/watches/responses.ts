@@ -1,4 +1,4 @@
-/** Test cases for watch responses: progress, fragments, watch ids and previous values. */
+/** Test cases for watch responses: periodic progress and watch ids. */
 import { findingKinds } from '../../../models';
 import { FROM_KEY } from '../../../src/client';
 import {
@@ -10,10 +10,9 @@ import {
   watchMark,
   type StepMark,
 } from '../../stage';
-import { nthKey } from '../filling';
 import { withAftermathChecks } from '../resources/aftermath';
 import type { Situation } from '../situation';
-import { Listener, overtakenEvent } from './listener';
+import { Listener } from './listener';
 
 const allKeys = { key: '\0', end: FROM_KEY } as const;
 
@@ -67,115 +66,13 @@ const periodicProgress: Situation = {
       const title = 'A watch received progress notifications that it had not requested';
       return violation('a progress notification', 'none', { step: watchMark(2), title });
     }
-    return overtakenEvent(listener, 3) ?? pass({ notifications: progressOf(1) + progressOf(3) });
-  },
-};
-
-/** Tests fragments: etcd splits responses above its 1.5 MiB request limit if the client asks. */
-const fragments: Situation = {
-  name: 'fragmented-watch-answers',
-  promise: 'A fragmented watch delivers all events of a large response, once and in order',
-  failureTitle: 'A fragmented watch did not deliver each event once and in order',
-  category: 'events',
-  trigger: 'client',
-  isSentByKubernetes: false,
-  needs: ['ownStore'],
-  clusterOptions: { memberCount: 1 },
-  seconds: 5,
-  run: async (stage) => {
-    const { client, random } = stage;
-    const count = 8 + random.integer(5);
-    const value = 'x'.repeat(400_000 + random.integer(500_000));
-    for (let i = 0; i < count; i += 1) {
-      const key = nthKey('k', i);
-      await stage.done(client.put({ key, value }));
-    }
-    using listener = new Listener(stage);
-    listener.stream.create({ ...allKeys, revision: 2, fragment: true, watchId: 1n });
-    await listener.requireWatch(1);
-    await listener.untilOrIdle(() => listener.of('event').length >= count);
-    const isLastIncomplete = listener.of('event').at(-1)?.isFragment;
-    const responses = listener.eventResponses;
-    const barrier = await listener.untilBarrier(1);
-    const received = listener
-      .of('event')
-      .filter(({ revision }) => revision !== barrier)
-      .map(({ text }) => text);
-    const expected = Array.from(
-      { length: count },
-      (_, i) => `put "${nthKey('k', i)}" = ${value.length} bytes`,
-    );
-    const step = watchMark(1);
-    if (received.join() !== expected.join()) {
-      return violation(received.join(', ') || 'no event', expected.join(', '), { step });
-    }
-    if (isLastIncomplete) {
-      const title = 'The last response of a fragmented watch was marked as incomplete';
-      return violation('the fragment flag on the final response', 'none', { step, title });
-    }
-    // A store may send each revision separately, and then needs no fragments.
-    return pass({ events: count, 'answers after the first': responses - 1 });
-  },
-};
-
-interface RecordedWrite {
-  readonly revision: number;
-  readonly key: string;
-  /** The key's previous value; undefined if it did not exist. */
-  readonly before: string | undefined;
-  readonly isDeletion: boolean;
-}
-
-/** Tests that an event has its previous value, which may be absent only if it was compacted. */
-const previousValues: Situation = {
-  name: 'previous-values-after-a-compaction',
-  promise: 'Watch events include their previous value unless it was compacted',
-  failureTitle: 'An event after a compaction had a missing or wrong previous value',
-  category: 'events',
-  trigger: 'client',
-  isSentByKubernetes: true,
-  needs: ['ownStore', 'compaction'],
-  clusterOptions: { memberCount: 1 },
-  seconds: 5,
-  run: async (stage) => {
-    const { client, random } = stage;
-    const currentValues = new Map<string, string>();
-    const written: RecordedWrite[] = [];
-    for (let i = 0; i < 30; i += 1) {
-      const key = random.pick(['a', 'b', 'c']);
-      const before = currentValues.get(key);
-      const isDeletion = before !== undefined && random.chance(0.3);
-      const { revision } = isDeletion
-        ? await stage.done(client.deleteRange({ key }))
-        : await stage.done(client.put({ key, value: String(i) }));
-      if (isDeletion) currentValues.delete(key);
-      else currentValues.set(key, String(i));
-      written.push({ revision, key, before, isDeletion });
-    }
-    // Compact at a put, since `watch-from-compaction` reports a deletion that is lost there.
-    const compacted = random.pick(written.slice(5, 25).filter((one) => !one.isDeletion)).revision;
-    await stage.done(client.compact({ revision: compacted, physical: true }));
-    const expected = written.filter(({ revision }) => revision >= compacted);
-    using listener = new Listener(stage);
-    listener.stream.create({ ...allKeys, revision: compacted, prevKv: true });
-    const barrier = await listener.untilBarrier();
-    const events = listener.of('event').filter(({ revision }) => revision !== barrier);
-    if (events.length === 0) return noVerdict('the watch got no event');
-    const [revisions, expectedRevisions] = [events, expected].map((list) =>
-      list.map(({ revision }) => revision).join(', '),
-    );
-    if (revisions !== expectedRevisions) {
-      const details = { step: watchMark(), kind: findingKinds.missed };
-      return violation(`revisions ${revisions}`, expectedRevisions!, details);
-    }
-    for (const [i, { revision, previousValue: received }] of events.entries()) {
-      const { key, before } = expected[i]!;
-      if (received === before || (received === undefined && revision <= compacted)) continue;
-      const format = (value: string | undefined): string => (value === undefined ? 'none' : value);
-      const actual = `"${key}" at revision ${revision} has the previous value ${format(received)}`;
-      return violation(actual, format(before), { step: watchMark() });
-    }
-    return pass({ events: events.length });
+    const disorder = listener.audit.failureOf(3n);
+    if (disorder?.kind?.kind !== findingKinds.progress.kind)
+      return pass({ notifications: progressOf(1) + progressOf(3) });
+    return violation(disorder.actual, disorder.expected, {
+      step: watchMark(3),
+      title: disorder.kind.failureTitle,
+    });
   },
 };
 
@@ -234,7 +131,6 @@ const reusedIds: Situation = {
 
 export const watchResponseSituations: readonly Situation[] = [
   periodicProgress,
-  fragments,
-  previousValues,
+
   reusedIds,
 ].map(withAftermathChecks);

@@ -140,8 +140,25 @@ describe('a plan file', () => {
   const withStep = (step: object) =>
     JSON.stringify({ format: 'raft-crucible plan 1', cluster: { members: 1 }, steps: [step] });
 
+  it('has its repeats expanded and its notes dropped', () => {
+    const inner = { f: 'repeat', times: 2, steps: [{ f: 'until', key: '{}/{i}' }] };
+    writeFileSync(
+      file,
+      withStep({ f: 'repeat', each: [7], steps: [{ f: 'note' }, { f: 'wait', ms: '{}' }, inner] }),
+    );
+    expect(readPlan(file).steps).toEqual([
+      { f: 'wait', ms: 7 },
+      { f: 'until', key: '7/0' },
+      { f: 'until', key: '7/1' },
+    ]);
+  });
+
   it.each([
     ['', 'JSON'],
+    [withStep({ f: 'repeat', steps: 'missing' }), 'a repeat has "steps" (a list or a block)'],
+    [withStep({ f: 'repeat', times: 1e9, steps: [] }), 'the limit is 20000'],
+    [withStep({ f: 'leaseRevoke', value: { lease: String(2n ** 63n) } }), 'a 64-bit lease id'],
+    [withStep({ f: 'force', members: [] }), 'must be a list of members'],
     ['[]', 'not a plan'],
     [withStep({ f: 'jump' }), 'steps[0].f is "jump", but must be one of range, put'],
     [withStep({ f: 'put', key: 'a' }), 'steps[0].value is missing, but must be an object'],

@@ -6,6 +6,7 @@
  *
  * A negative revision in a request counts back from the newest one, which is -1.
  */
+import type { Category } from '../../../../models/check';
 import type { RuleChange } from '../../../../models/etcd/accessRules';
 import type { EtcdRequest, WatchRequest } from '../../../../src/history';
 
@@ -41,7 +42,26 @@ export const inspections = [
   'roleList',
 ] as const;
 
-export type WatchOptions = Omit<WatchRequest, 'key'> & { readonly fragment?: boolean };
+export interface StreamOptions {
+  /** Requests with the same name, member and token share a stream. */
+  readonly stream?: string;
+  readonly requireLeader?: boolean;
+  /** Whether the store may end the stream or the watch. */
+  readonly mayEnd?: boolean;
+}
+
+export interface WatchOptions extends Omit<WatchRequest, 'key'>, StreamOptions {
+  readonly fragment?: boolean;
+  readonly id?: number;
+  /** Added to the start revision, to get one that is in the future or negative. */
+  readonly offset?: number;
+}
+
+interface LockRequest<F> {
+  readonly f: F;
+  readonly key: string;
+  readonly value: { readonly lease: string };
+}
 
 export type Request =
   | EtcdRequest
@@ -49,7 +69,16 @@ export type Request =
   | { readonly f: 'access'; readonly value: RuleChange & { readonly password?: string } }
   | { readonly f: 'login'; readonly value: { readonly name: string; readonly password: string } }
   | { readonly f: 'userGet' | 'roleGet'; readonly value: { readonly name: string } }
-  | { readonly f: 'alarmRaise' | 'alarmDisarm'; readonly value: { readonly alarm: AlarmName } }
+  | {
+      readonly f: 'alarmRaise' | 'alarmDisarm';
+      /** `memberId` is a number, or `own` for the member that gets the request. Default 0. */
+      readonly value: { readonly alarm: AlarmName; readonly memberId?: string };
+    }
+  /** Like `leaseKeepAlive`, but on a stream that stays open. */
+  | { readonly f: 'renew'; readonly value: { readonly lease: string } & StreamOptions }
+  /** Waits for a lock or an election. The model cannot follow its effect. */
+  | LockRequest<'lock'>
+  | LockRequest<'campaign'>
   | { readonly f: (typeof inspections)[number] }
   /** A slow read: it sorts the cluster's initial keys, in a transaction if more than once. */
   | { readonly f: 'scan'; readonly value: { readonly times: number } }
@@ -67,8 +96,12 @@ export type RequestStep = Request & {
   readonly padding?: number;
   /** How often the request is sent. Default 1. */
   readonly times?: number;
+  /** For a put: how many of those repetitions are sent together. Default 1. */
+  readonly atOnce?: number;
   /** If set, this many other clients send the request, and the later steps do not wait for them. */
   readonly clients?: number;
+  /** The outcome, where the model allows both or is off. `either` allows any rejection. */
+  readonly expect?: 'served' | 'rejected' | 'either';
 };
 
 export const faultNames = ['kill', 'stop', 'pause', 'partition', 'power'] as const;
@@ -91,7 +124,32 @@ export interface MembershipStep {
   readonly atFollower?: boolean;
 }
 
+/** Kills all members, and makes a new cluster of these: from the data or a backup of the first. */
+export interface RebuildStep {
+  readonly f: 'force' | 'restore';
+  readonly members: readonly number[];
+  /** For a restore: how many revisions it skips and marks as compacted. */
+  readonly bump?: number;
+}
+
+/** How a situation reports a failure. The defaults are the situation's own. */
+export interface Label {
+  readonly kind?: string;
+  readonly title?: string;
+  readonly category?: Category;
+  readonly traits?: readonly string[];
+}
+
+/** Labels the failures of the following steps. A run without a situation ignores it. */
+export interface SectionStep extends Label {
+  readonly f: 'section';
+  /** Whether the Kubernetes profile leaves the section out. */
+  readonly needsFullApi?: boolean;
+}
+
 export type ClusterStep =
+  | RebuildStep
+  | SectionStep
   | FaultStep
   | MembershipStep
   /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
@@ -100,8 +158,14 @@ export type ClusterStep =
   | { readonly f: 'wait'; readonly ms: number }
   /** Writes until the store is over its quota. */
   | { readonly f: 'fill' }
-  /** Requests progress on every watch stream, or cancels the oldest watch. */
-  | { readonly f: 'progress' | 'unwatch' };
+  /** Requests progress on every watch stream, or checks all that they have delivered. */
+  | { readonly f: 'progress' | 'check' }
+  /** Cancels the oldest watch or, on a named stream, the newest one or the one with this id. */
+  | { readonly f: 'unwatch'; readonly stream?: string; readonly id?: number }
+  /** Closes the watch streams with this name. Default: all, and the keep-alive streams too. */
+  | { readonly f: 'close'; readonly stream?: string }
+  /** Waits until a key exists. With `isGone`, the key must disappear. */
+  | { readonly f: 'until'; readonly key: string; readonly isGone?: boolean };
 
 export type Step = (RequestStep | ClusterStep) & {
   /** If set, the step does not wait for the previous one, but starts this long after it. */
@@ -123,6 +187,12 @@ const clusterStepNames: readonly ClusterStep['f'][] = [
   'fill',
   'progress',
   'unwatch',
+  'check',
+  'close',
+  'until',
+  'section',
+  'force',
+  'restore',
 ];
 
 export function isRequest(step: Step): step is RequestStep {
@@ -141,6 +211,8 @@ export const deliveryFields = [
   'padding',
   'clients',
   'times',
+  'expect',
+  'atOnce',
 ];
 
 /** Returns the request of a step, without the fields that say how it is sent. */
@@ -170,6 +242,14 @@ const etcdRequestNames: readonly EtcdRequest['f'][] = [
 export function isEtcdRequest(request: { readonly f: string }): request is EtcdRequest {
   return (etcdRequestNames as readonly string[]).includes(request.f);
 }
+
+/** Whether the model cannot follow the effect of a step. It may write even if it fails. */
+export function isOpaque({ f }: Pick<Step, 'f'>): boolean {
+  return f === 'call' || f === 'lock' || f === 'campaign';
+}
+
+/** The leases that are granted when a step first names them. Any other needs its own step. */
+export const implicitLeases = ['1', '2', '3'];
 
 /** The key that `fill` overwrites. */
 export const FILLED_KEY = 'full';

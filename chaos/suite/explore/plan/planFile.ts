@@ -5,8 +5,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
+import { categories } from '../../../../models/check';
 import { ruleChanges } from '../../../../models/etcd/accessRules';
 import { readText } from '../../../../src/runtime/textFile';
+import { capabilities } from '../../../target';
 import { rpcs } from '../../requests/calls/rpcs';
 import {
   alarmNames,
@@ -16,6 +18,7 @@ import {
   type Plan,
   type Step,
 } from './plan';
+import { expanded } from './repeats';
 
 const FORMAT = 'raft-crucible plan 1';
 
@@ -44,9 +47,10 @@ function decode(_: string, value: unknown): unknown {
 /** @throws PlanFileError */
 export function readPlan(file: string): Plan {
   try {
-    const content: unknown = JSON.parse(readText(file), decode);
-    const { format } = Object(content) as { readonly format?: unknown };
+    const written = Object(JSON.parse(readText(file), decode)) as Record<string, unknown>;
+    const { format, blocks } = written;
     if (format !== FORMAT) throw new Error(`not a plan: "format" must be "${FORMAT}"`);
+    const content = { ...written, steps: expanded(written['steps'], Object(blocks) as never) };
     planShape(content, '');
     const { cluster, steps } = content as Plan;
     steps.forEach(assertEncodable);
@@ -86,9 +90,16 @@ const flag = shape('true or false', (value) => typeof value === 'boolean');
 const integer = shape('a whole number', Number.isSafeInteger);
 const count = shape('a whole number from 0 to 20,000,000', (value) => isCount(value, 2e7 + 1));
 const few = shape('a number from 1 to 1,000', (value) => isCount(value, 1_001) && value !== 0);
-const lease = shape('a lease from "0" to "3"', (value) =>
-  /^"[0-3]"$/.test(JSON.stringify(value) ?? ''),
+const isId = (value: unknown, wrap: (id: bigint) => bigint): boolean =>
+  typeof value === 'string' && /^-?\d+$/.test(value) && String(wrap(BigInt(value))) === value;
+const lease = shape('a 64-bit lease id as a string', (value) =>
+  isId(value, (id) => BigInt.asIntN(64, id)),
 );
+const memberId = shape(
+  '"own" or a member id as a string',
+  (value) => value === 'own' || isId(value, (id) => BigInt.asUintN(64, id)),
+);
+const ttlSeconds = shape('a whole number below 2^63', (value) => isCount(value, 2 ** 63));
 const anyObject = shape(
   'an object',
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
@@ -205,9 +216,13 @@ const permission = record({
   key: text,
   rangeEnd: text,
 });
+const streamOptions = { stream: text, requireLeader: flag, mayEnd: flag };
 const watchOptions = record(
   {},
   {
+    ...streamOptions,
+    id: count,
+    offset: integer,
     end: text,
     revision: integer,
     filters: listOf(oneOf('noput', 'nodelete')),
@@ -215,16 +230,26 @@ const watchOptions = record(
   },
 );
 const member = memberOr('leader', 'recovered');
-const delivery = { member, user: text, cancelMs: count, padding: count, times: few, clients: few };
+const delivery = {
+  member,
+  user: text,
+  cancelMs: count,
+  padding: count,
+  times: few,
+  clients: few,
+  expect: oneOf('served', 'rejected', 'either'),
+};
 
 const requests = {
   ...operations,
   rangeStream: operations.range,
   compact: [{ value: record({ revision: integer }, { physical: flag }) }],
-  leaseGrant: [{ value: record({ lease, ttlSeconds: count }) }],
+  leaseGrant: [{ value: record({ lease, ttlSeconds }) }],
   leaseRevoke: [{ value: record({ lease }) }],
   leaseKeepAlive: [{ value: record({ lease }) }],
   leaseTimeToLive: [{ value: record({ lease }, { keys: flag }) }],
+  renew: [{ value: record({ lease }, streamOptions) }],
+  ...each(['lock', 'campaign'], [{ key: text, value: record({ lease }) }] as const),
   leaseLeases: [{ value: record({}) }],
   watch: [{ key: text, value: watchOptions }],
   access: [
@@ -238,25 +263,43 @@ const requests = {
   login: [{ value: record({ name: text, password: text }) }],
   ...each(['userGet', 'roleGet'], [{ value: record({ name: text }) }] as const),
   ...each(['alarmRaise', 'alarmDisarm'], [
-    { value: record({ alarm: oneOf(...alarmNames) }) },
+    { value: record({ alarm: oneOf(...alarmNames) }, { memberId }) },
   ] as const),
   ...each(inspections, [{}] as const),
   scan: [{ value: record({ times: count }) }],
   call: [{ rpc: oneOf(...Object.keys(rpcs)), request: anyObject }],
 } satisfies Partial<Record<Step['f'], readonly [Fields]>>;
 
+const category = oneOf(...Object.keys(categories));
+const label = { kind: text, title: text, category, traits: listOf(text) };
+const someMembers = (max: number): Shape =>
+  shape(
+    `a list of members from 0 to 8, with 1 to ${max} items`,
+    (value) =>
+      Array.isArray(value) &&
+      isCount(value.length - 1, max) &&
+      value.every((one) => isCount(one, 9)),
+  );
+
 const stepShape = byName(
   () => ({
     ...Object.fromEntries(
       Object.entries(requests).map(([f, [fields]]) => [f, [fields, delivery] as const]),
     ),
+    put: [operations.put[0], { ...delivery, atOnce: few }],
     ...each(faultNames, [
       {},
       { member: memberOr('leader', 'recovered', 'all'), isUnderLoad: flag },
     ] as const),
     ...each(membershipChanges, [{}, { member, atFollower: flag }] as const),
     lead: [{}, { member }],
-    ...each(['fill', 'progress', 'unwatch'], [{}] as const),
+    ...each(['fill', 'progress', 'check'], [{}] as const),
+    unwatch: [{}, { stream: text, id: count }],
+    close: [{}, { stream: text }],
+    until: [{ key: text }, { isGone: flag }],
+    section: [{}, { ...label, needsFullApi: flag }],
+    force: [{ members: someMembers(1) }],
+    restore: [{ members: someMembers(9) }, { bump: few }],
     recover: [{}, { bySnapshot: flag }],
     wait: [{ ms: count }],
   }),
@@ -264,8 +307,31 @@ const stepShape = byName(
 );
 
 const members = shape('a number from 1 to 9', (value) => isCount(value, 10) && value !== 0);
-const planShape = record({
-  format: text,
-  cluster: record({ members }, { tls: flag, flags: listOf(text), keys: count }),
-  steps: listOf(stepShape),
-});
+const symptoms: Shape = (value, path) =>
+  record(each(Object.keys(value ?? {}), record({}, label)))(value, path);
+const situation = record(
+  {
+    ...each(['promise', 'failureTitle'], text),
+    category,
+    trigger: oneOf('client', 'administrator', 'fault'),
+    isSentByKubernetes: flag,
+    needs: listOf(oneOf(...Object.keys(capabilities))),
+    seconds: few,
+  },
+  {
+    effect: text,
+    tags: listOf(oneOf('kubernetes', 'permissions')),
+    runs: few,
+    symptoms,
+    evidence: listOf(oneOf('events', 'notifications', 'denied')),
+    ...each(['checksLeaks', 'hasProxyVariant', 'mayCompact'], flag),
+  },
+);
+const planShape = record(
+  {
+    format: text,
+    cluster: record({ members }, { tls: flag, flags: listOf(text), keys: count }),
+    steps: listOf(stepShape),
+  },
+  { situation, blocks: anyObject },
+);

@@ -1,6 +1,6 @@
 /** What a step presupposes. A case creates each user and lease when a step first names it. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import { LONG_TTL_SECONDS, SHORT_LEASE, SHORT_TTL_SECONDS } from './plan';
+import { implicitLeases, LONG_TTL_SECONDS, SHORT_LEASE, SHORT_TTL_SECONDS } from './plan';
 import type { Request, RequestStep } from './plan';
 import { access } from './requests';
 import { leasesIn } from './traits';
@@ -32,7 +32,10 @@ export function preconditionsOf(
   const ofLeases = leasesIn(step).map((lease) => {
     const ttlSeconds = lease === SHORT_LEASE ? SHORT_TTL_SECONDS : LONG_TTL_SECONDS;
     const grant: Request = { f: 'leaseGrant', value: { lease, ttlSeconds } };
-    return [lease, step.f === 'leaseGrant' ? [] : [grant]] as const;
+    return [
+      lease,
+      step.f === 'leaseGrant' || !implicitLeases.includes(lease) ? [] : [grant],
+    ] as const;
   });
   return [...ofUsers, ...ofLeases];
 }

@@ -24,12 +24,16 @@ const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   call: 'calls',
   fill: 'quota',
   lead: 'leadership',
+  force: 'membership',
+  restore: 'membership',
   ...Object.fromEntries(inspections.map((f) => [f, 'maintenance'])),
   ...Object.fromEntries(membershipChanges.map((f) => [f, 'membership'])),
 };
 
 /** Returns the ids of the leases that a request uses. */
 export function leasesIn(request: Request): readonly string[] {
+  if (request.f === 'renew' || request.f === 'lock' || request.f === 'campaign')
+    return [request.value.lease];
   const leaves = isEtcdRequest(request) ? leavesOf(request) : [];
   return leaves
     .flatMap(({ value }) => ('lease' in value && value.lease) || [])
@@ -121,6 +125,9 @@ export function describePlanned(request: Request): string {
       const parts = [user, user && role && 'to', role, range, password];
       return [name, ...parts].filter(Boolean).join(' ');
     }
+    case 'lock':
+    case 'campaign':
+      return `${request.f} "${request.key}" with lease ${request.value.lease}`;
     case 'scan': {
       const { times } = request.value;
       const read = 'get the first of the initial keys, sorted by value';

@@ -9,7 +9,7 @@ import type { Addressed, Request } from '../plan/plan';
 import { describePlanned } from '../plan/traits';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Model } from './model';
-import { describeReply } from './responses';
+import { assertExpected, describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 import { Watches } from './watches';
@@ -62,8 +62,11 @@ export class Contention implements AsyncDisposable {
     for (let count = 0; count < times && this.phase !== 'ended';) {
       const request = model.requestFor(step);
       using watches = new Watches(scene);
+      const startMs = performance.now();
       const reply = await watches.send({ request, user }, member, cancelMs ?? REQUEST_MS);
-      if (!model.isOn) model.observe([{ request, user, reply, startMs: 0, endMs: 0 }]);
+      const exchange = { request, user, reply, startMs, endMs: performance.now() };
+      if (!model.isOn) model.observe([exchange]);
+      assertExpected(step, exchange);
       this.compare(request, reply);
       const isAway = reply.type === 'void' || (reply.type === 'lost' && cancelMs === undefined);
       if (!isAway) count += 1;

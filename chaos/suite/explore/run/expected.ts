@@ -10,7 +10,8 @@ import type { PermissionDecision } from '../../../../models/etcd/permissions';
 import { NaiveModel, OracleRejection } from '../../../../models/oracle/naiveModel';
 import { isReadOnly, leavesOf, type TxnInput } from '../../../../src/history';
 import type { Limits } from '../plan/flags';
-import { isEtcdRequest, passwords, SHORT_LEASE, type AlarmName, type Request } from '../plan/plan';
+import { isEtcdRequest, isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE } from '../plan/plan';
+import type { AlarmName, Request } from '../plan/plan';
 
 export interface State {
   readonly kv: NaiveModel;
@@ -18,6 +19,8 @@ export interface State {
   readonly passwords: Readonly<Record<string, string>>;
   /** The alarms that a request has raised. A small quota can raise another at any time. */
   readonly alarms: readonly AlarmName[];
+  /** The TTL with which each lease was last granted. */
+  readonly ttls: Readonly<Record<string, number>>;
 }
 
 export const emptyState = (): State => ({
@@ -25,7 +28,12 @@ export const emptyState = (): State => ({
   rules: noRules,
   passwords: {},
   alarms: [],
+  ttls: {},
 });
+
+export function hasShortLease({ kv, ttls }: State): boolean {
+  return kv.leases.has(SHORT_LEASE) && ttls[SHORT_LEASE]! < LONG_TTL_SECONDS;
+}
 
 /** A request with the name of its sender, which is empty without a login. */
 export interface Call {
@@ -49,7 +57,9 @@ const SIZE_MARGIN_BYTES = 500;
 /** Returns the allowed outcomes, the most usual one first. */
 export function outcomesOf(state: State, call: Call, limits: Limits): readonly Outcome[] {
   const { request } = call;
-  const executed = execute(state, request);
+  const names = state.alarms.filter((alarm) => alarm === 'NOSPACE');
+  const listsAlarms = request.f === 'alarmList' && !limits.hasSmallQuota;
+  const executed = listsAlarms ? { state, value: { names } } : execute(state, request);
   const isChange = executed.state !== state;
   const decision = permissionOf(state, call);
   const excess = request.f === 'put' ? request.value.value.length - limits.requestBytes : -Infinity;
@@ -89,7 +99,7 @@ export function addsData(request: Request): boolean {
 /** Whether the request may change the state of the model. */
 export function mayWrite(request: Request): boolean {
   if (isEtcdRequest(request)) return !isReadOnly(request) && request.f !== 'leaseKeepAlive';
-  return ['access', 'alarmRaise', 'alarmDisarm', 'call'].includes(request.f);
+  return ['access', 'alarmRaise', 'alarmDisarm'].includes(request.f) || isOpaque(request);
 }
 
 function hasNewValue(after: NaiveModel, before: NaiveModel): boolean {
@@ -118,8 +128,12 @@ function isWide(
   return left < 0 || inner.some((one) => one.f === 'txn' && isWide(one.value, { txnOps: left }));
 }
 
-function permissionOf({ rules, kv }: State, { request, user }: Call): PermissionDecision {
+function permissionOf(state: State, { request, user }: Call): PermissionDecision {
+  const { rules, kv } = state;
   if (!rules.isEnabled || request.f === 'login') return 'allowed';
+  if (request.f === 'renew')
+    return permissionOf(state, { user, request: { ...request, f: 'leaseKeepAlive' } });
+  if (request.f === 'lock' || request.f === 'campaign') return 'open';
   const permissions = permissionsOf(rules, user);
   if (request.f === 'access' || request.f === 'scan' || request.f === 'call') {
     const isOwnPassword = request.f === 'access' && request.value.change === 'changePassword';
@@ -154,29 +168,27 @@ function execute(state: State, request: Request): Outcome {
       if (response instanceof OracleRejection) return invalid(response.message);
       const isSame = copy.revision === kv.revision && !/^(?:compact|lease)/.test(request.f);
       const isStale = request.f === 'range' && request.value.serializable === true;
-      return isStale
-        ? served()
-        : { state: isSame ? state : { ...state, kv: copy }, value: response };
+      const granted = request.f === 'leaseGrant' && {
+        [request.value.lease!]: request.value.ttlSeconds,
+      };
+      const changed = { ...state, kv: copy, ttls: { ...state.ttls, ...granted } };
+      return isStale ? served() : { state: isSame ? state : changed, value: response };
     }
+    case 'renew':
     case 'leaseKeepAlive':
     case 'leaseTimeToLive': {
       const { lease } = request.value;
       // An expired lease is reported as missing a moment before its keys are deleted.
-      if (lease === SHORT_LEASE) return served();
+      if (lease === SHORT_LEASE && hasShortLease(state)) return served();
       const exists = kv.leases.has(lease);
+      if (request.f === 'renew') return served({ lease, seconds: exists ? state.ttls[lease] : 0 });
       const hasKeys = exists && 'keys' in request.value && request.value.keys;
       return served({ exists, ...(hasKeys && { keys: kv.leaseKeys(lease) }) });
     }
     case 'leaseLeases':
       return named([...kv.leases]);
-    case 'access': {
-      const { change, user = '', password = passwords[0] } = request.value;
-      const changed = rulesAfter(rules, request.value);
-      if (changed === undefined) return invalid('not a valid change');
-      const isNew = change === 'addUser' || change === 'changePassword';
-      const newPasswords = { ...state.passwords, ...(isNew && { [user]: password }) };
-      return { state: { ...state, rules: changed, passwords: newPasswords } };
-    }
+    case 'access':
+      return changeAccess(state, request) ?? invalid('not a valid change');
     case 'login': {
       const { name, password } = request.value;
       const isKnown = rules.rolesByUser.has(name) && state.passwords[name] === password;
@@ -202,6 +214,14 @@ function execute(state: State, request: Request): Outcome {
     default:
       return served();
   }
+}
+
+function changeAccess(state: State, { value }: Request & { f: 'access' }): Outcome | undefined {
+  const { change, user = '', password = passwords[0] } = value;
+  const rules = rulesAfter(state.rules, value);
+  const isNew = change === 'addUser' || change === 'changePassword';
+  const newPasswords = { ...state.passwords, ...(isNew && { [user]: password }) };
+  return rules && { state: { ...state, rules, passwords: newPasswords } };
 }
 
 export function nameOfGrant(grant: { access: string; key: string; end?: string }): string {

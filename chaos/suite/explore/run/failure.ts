@@ -47,6 +47,11 @@ export const kinds = {
     failureTitle: 'The same read gave two results at one revision',
     category: 'api',
   },
+  lingering: {
+    kind: 'lingering-key',
+    failureTitle: 'A key that should be gone still existed',
+    category: 'api',
+  },
   members: {
     kind: 'wrong-members',
     failureTitle: 'The member list does not match the changes that were acknowledged',
@@ -69,6 +74,10 @@ export interface Failure {
   /** What should have made the store reject a request that it served. */
   readonly ignored?: Ground;
   readonly crash?: Crash;
+  /** Tags that a situation adds to its finding. */
+  readonly traits?: readonly string[];
+  /** If a member exited as the plan allows, but in a wrong way: a text in its log. */
+  readonly logText?: string;
   /** The step that showed the failure. The runner sets it, if there is one. */
   readonly step?: Step | undefined;
   /** The request of that step as it was sent, with the revisions that it had then. */

@@ -14,7 +14,7 @@ export function finalReads(
   allKeys: RequestOf<'range'>,
   created: ReadonlySet<string>,
 ): readonly Addressed[] {
-  const leases = [...created].filter((name) => /^\d+$/.test(name));
+  const leases = [...created].filter((name) => /^-?\d+$/.test(name));
   const users = [...created].filter((name) => !leases.includes(name) && name !== ROOT_ROLE);
   // On a live cluster, the list would have the leases of other clients.
   const listsLeases = leases.length > 0 && cluster.part === undefined;

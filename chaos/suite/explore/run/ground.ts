@@ -38,15 +38,15 @@ export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'> {
   readonly logDirectory?: string;
 }
 
-const PATIENCE_MS = 20_000;
+export const PATIENCE_MS = 20_000;
 const TRANSFER_MS_PER_MIB = 5_000;
 /** The keys of a case sort after all others, so that an open-ended range has only its own. */
-const PREFIX = 'test/';
+export const PREFIX = 'test/';
 /** The random requests of `verify` use the lease ids below this one. */
 const FIRST_LEASE = 1n << 24n;
 
 /** Returns the options of the cheapest cluster that can run the plan. */
-function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
+export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
   const has = (name: string): boolean => steps.some(({ f }) => f === name);
   return {
     memberCount: cluster.members,
@@ -62,7 +62,7 @@ function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
 }
 
 /** A large response needs hundreds of round trips, and a busy runner delays each of them. */
-function transferMsOf({ steps }: Plan): number {
+export function transferMsOf({ steps }: Plan): number {
   const bytes = sum(steps.map((step) => ('padding' in step && step.padding) || 0));
   return TRANSFER_MS_PER_MIB * Math.floor(bytes / MIB);
 }

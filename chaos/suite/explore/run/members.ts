@@ -44,8 +44,9 @@ export class Members {
   }
 
   /** Numbers the members from the leader on, so that a plan means the same in every run. */
-  async begin(): Promise<void> {
+  async begin(keepsOrder = false): Promise<void> {
     await this.settle();
+    if (keepsOrder) return;
     const { capabilities, part } = this.scene.cluster;
     // The endpoints of a live cluster may be proxies, or only some of its members.
     if (this.roles.length === 1 || !capabilities.has('leader') || part !== undefined) return;

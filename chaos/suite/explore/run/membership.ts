@@ -128,6 +128,8 @@ export class Membership {
       for (const member of asked) {
         const list = await this.listAt(member);
         const roles = scene.names.map((name, i) => `${name}: ${this.roleIn(list ?? [], i)}`);
+        if (new Set(list?.map(({ peerURLs }) => String(peerURLs))).size < (list?.length ?? 0))
+          roles.push('and one of them twice');
         // A new voter that has not started may leave the others without a quorum to log in with.
         if (list !== undefined && roles.join(', ') !== expected)
           return `${scene.names[member]} lists ${roles.join(', ')}`;

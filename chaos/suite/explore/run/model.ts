@@ -11,9 +11,9 @@ import { crc32 } from 'node:zlib';
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { groupBy } from '../../../../src/basics/lists';
 import { mapFields } from '../../../../src/history';
-import { isEtcdRequest, requestOf, SHORT_LEASE, SHORT_TTL_SECONDS } from '../plan/plan';
+import { isEtcdRequest, isOpaque, requestOf, SHORT_LEASE, SHORT_TTL_SECONDS } from '../plan/plan';
 import type { Request, RequestStep } from '../plan/plan';
-import { addsData, emptyState, mayWrite, outcomesOf } from './expected';
+import { addsData, emptyState, hasShortLease, mayWrite, outcomesOf } from './expected';
 import type { Call, Outcome, State } from './expected';
 import { differenceOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
 
@@ -56,7 +56,10 @@ export class Model {
   requestFor(step: RequestStep): Request {
     const request = requestOf(step);
     if (!isEtcdRequest(request) && request.f !== 'watch') return request;
-    return mapFields(request, { revision: (at) => this.revisionFor(at) });
+    const mapped = mapFields(request, { revision: (at) => this.revisionFor(at) });
+    if (mapped.f !== 'watch' || mapped.value.offset === undefined) return mapped;
+    const { offset, revision = 0, ...rest } = mapped.value;
+    return { ...mapped, value: { ...rest, revision: revision + offset } };
   }
 
   /** Converts a revision of a plan, which may count back from the newest one. */
@@ -106,8 +109,7 @@ export class Model {
     const { request, user, reply, startMs } = exchange;
     if (reply.type === 'served' && isEtcdRequest(request))
       this.newestRevision = Math.max(this.newestRevision, reply.revision);
-    // A raw call, such as one for a lock, may write even if it fails.
-    if (request.f === 'call') this.isOn = false;
+    if (isOpaque(request)) this.isOn = false;
     if (reply.type === 'void' || reply.type === 'rejected' || !mayWrite(request)) return;
     if (request.f === 'leaseGrant' && request.value.lease === SHORT_LEASE)
       this.expiryMs = Math.min(this.expiryMs, startMs + SHORT_TTL_SECONDS * 1_000);
@@ -127,6 +129,16 @@ export class Model {
   /** Whether the store would be right to serve a request now. */
   mayServe(call: Call): boolean {
     return this.states.some((state) => !outcomesOf(state, call, this.options.limits)[0]!.rejection);
+  }
+
+  /** Skips this many revisions, and compacts all before the new one. */
+  bump(count: number): void {
+    this.newestRevision += count;
+    this.candidates = this.candidates.map(({ state, pending }) => {
+      const kv = state.kv.copy(state.kv.revision + count);
+      kv.compacted = kv.revision;
+      return { state: { ...state, kv }, pending };
+    });
   }
 
   /** Other clients are about to write. */
@@ -151,7 +163,7 @@ export class Model {
     }
     const reachable = [from];
     for (const { state, pending } of reachable) {
-      const spontaneous = canExpire && state.kv.leases.has(SHORT_LEASE) ? [expiry] : [];
+      const spontaneous = canExpire && hasShortLease(state) ? [expiry] : [];
       for (const call of [...pending, ...spontaneous]) {
         const { state: changed } = outcomesOf(state, call, this.options.limits)[0]!;
         const left = pending.filter((other) => other !== call);
@@ -199,14 +211,14 @@ function abbreviated(_: string, value: unknown): unknown {
   return isLong ? [value.slice(0, PADDED_LENGTH), value.length] : value;
 }
 
-function keyOf({ state: { kv, rules, passwords, alarms }, pending }: Candidate): string {
+function keyOf({ state: { kv, rules, passwords, alarms, ttls }, pending }: Candidate): string {
   const checksumOf = (item: object): number => {
     if (!checksums.has(item)) checksums.set(item, crc32(JSON.stringify(item, abbreviated)));
     return checksums.get(item)!;
   };
   const keys = [kv.events.map(checksumOf), kv.compacted, [...kv.leases].sort()];
   const access = [rules.isEnabled, [...rules.rolesByUser], [...rules.grantsByRole], passwords];
-  return JSON.stringify([keys, access, alarms, pending.map(checksumOf)]);
+  return JSON.stringify([keys, access, alarms, ttls[SHORT_LEASE], pending.map(checksumOf)]);
 }
 
 function distinct<T>(items: readonly T[], keyOfItem: (item: T) => string): T[] {

@@ -1,7 +1,9 @@
 /** Sends the requests of a case after their preconditions, and gives the replies to the model. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { counted } from '../../../../src/basics/words';
-import { FILLED_KEY, requestOf } from '../plan/plan';
+import { op, type RangeOutput } from '../../../../src/history';
+import { Undecided } from '../../../stage';
+import { FILLED_KEY, isOpaque, requestOf } from '../plan/plan';
 import type { Addressed, Request, RequestStep } from '../plan/plan';
 import { preconditionsOf } from '../plan/preconditions';
 import { describePlanned } from '../plan/traits';
@@ -10,7 +12,7 @@ import { mayWrite } from './expected';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model } from './model';
-import { describeReply, failureOfMismatch, type Exchange } from './responses';
+import { assertExpected, describeReply, failureOfMismatch, type Exchange } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 import type { Watches } from './watches';
@@ -25,12 +27,17 @@ const DOUBTFUL_MS = 300;
 /** Only this many requests go to members under one fault, as each may take effect much later. */
 const DOUBTFUL_REQUESTS_MAX = 2;
 const FILL_PUTS_MAX = 80;
+const TTL_SECONDS_MAX = 9e9;
 
 export class Requester {
   /** The requests that got a response, and those of them that were denied. */
   readonly counts = { answered: 0, denied: 0 };
   /** Whether some write may still take effect. */
   hasLostWrite = false;
+  /** The first step whose request the store does not support. */
+  unsupported: string | undefined;
+  /** Why a step did not reach the state that it is for. */
+  shortfall: string | undefined;
   /** The users and leases that have been created for a step. */
   readonly created = new Set<string>();
   readonly contention: Contention;
@@ -71,7 +78,7 @@ export class Requester {
   async run(addressed: Addressed): Promise<void> {
     const { scene, members, model } = this;
     const { step, member } = addressed;
-    const { clients, times = 1 } = step;
+    const { clients, times = 1, atOnce = 1 } = step;
     if (clients !== undefined) {
       if (mayWrite(step)) [model.isOn, this.hasLostWrite] = [false, true];
       const who = `${counted(clients, 'other client')}, ${counted(times, 'time')} each from now on`;
@@ -81,8 +88,21 @@ export class Requester {
     const reply = await this.sendAlone(addressed);
     if (!members.serving.includes(member)) return;
     if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}`);
-    for (let count = 1; count < times; count++) await this.sendAlone(addressed, true);
-    if (reply.type === 'rejected') await this.assertRejectedElsewhere(addressed);
+    for (let count = 1; count < times; count += atOnce) {
+      if (atOnce === 1) await this.sendAlone(addressed, true);
+      else await this.sendCopies(addressed, Math.min(atOnce, times - count));
+    }
+    if (reply.type === 'rejected' && !step.expect) await this.assertRejectedElsewhere(addressed);
+  }
+
+  /** Copies of a request need no search for their order, since their revisions give it. */
+  private async sendCopies(addressed: Addressed, length: number): Promise<void> {
+    const sending = Array.from({ length }, () =>
+      this.send(addressed, this.scene.patienceMs, false),
+    );
+    const all = await Promise.all(sending);
+    const revisionOf = ({ reply }: Sent): number => (reply.type === 'served' ? reply.revision : 0);
+    for (const sent of all.sort((a, b) => revisionOf(a) - revisionOf(b))) this.check([sent], true);
   }
 
   /** The model allows some requests to be served or rejected, but members must decide alike. */
@@ -116,10 +136,12 @@ export class Requester {
     // Other clients may keep the member busy, or keep invalidating the token.
     const mayBlock =
       this.contention.isActive ||
-      step.f === 'call' ||
+      isOpaque(step) ||
       (step.f === 'compact' && step.value.physical === true);
     const isDue = members.serving.includes(member) && step.cancelMs === undefined && !mayBlock;
-    const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, scene.patienceMs];
+    // The attempts to watch on a named stream queue up behind each other, and need no disk.
+    const isQueued = step.f === 'watch' && step.value.stream !== undefined;
+    const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
     for (const [attempt, timeoutMs] of attemptsMs.entries()) {
       const isLocal = isAnsweredLocally(step);
       if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
@@ -129,6 +151,8 @@ export class Requester {
       const hasResult =
         !isDue || !['lost', 'void'].includes(actual.type) || 'isUnsupported' in actual;
       this.check([sent], isQuiet && hasResult);
+      if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
+      if (hasResult) assertExpected(step, { ...sent, reply: actual });
       if (hasResult) return actual;
       scene.assertAlive();
     }
@@ -138,7 +162,7 @@ export class Requester {
       symptom: `no ${step.f}`,
       expected: 'a response',
       step,
-      sent: requestOf(step),
+      sent: this.model.requestFor(step),
     };
     const actual = `${attemptsMs.length} attempts in a row got no result`;
     throw new CaseFailure({ ...failure, actual, needsRepeat: true, dependsOnRequest: true });
@@ -151,7 +175,9 @@ export class Requester {
       return this.send(addressed, REQUEST_MS / 2, false);
     });
     const [work] = await Promise.allSettled([beside(), ...sending]);
-    this.check(await Promise.all(sending), false);
+    const exchanges = await Promise.all(sending);
+    this.check(exchanges, false);
+    for (const sent of exchanges) assertExpected(sent.step, { ...sent, reply: sent.actual });
     if (work.status === 'rejected') throw work.reason;
   }
 
@@ -173,6 +199,24 @@ export class Requester {
       if (count * padding > quotaBytes) await scene.sleep(60);
     }
     scene.lines.push(`${FILL_PUTS_MAX} puts of ${padding} bytes`);
+    this.shortfall = `no put was rejected with a quota of ${quotaBytes} bytes`;
+  }
+
+  /** Waits until a key exists, or ends the case if it does not disappear. */
+  async until(key: string, isGone: boolean): Promise<void> {
+    const { scene } = this;
+    const call = { request: op.range(key), user: ROOT_ROLE };
+    scene.lines.push(`wait until "${key}" ${isGone ? 'is gone' : 'exists'}`);
+    const problemOf = async (): Promise<string | undefined> => {
+      const reply = await scene.sender.send(call, this.members.serving[0] ?? 0, scene.patienceMs);
+      if (reply.type !== 'served') throw new Undecided(reply.error);
+      const exists = (reply.value as RangeOutput).kvs.length > 0;
+      return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
+    };
+    const failure = { kind: kinds.lingering, symptom: 'lingering key', expected: 'no such key' };
+    if (isGone) return scene.expect(failure, problemOf, scene.patienceMs / 4);
+    const problem = await scene.problemAfterWait(problemOf);
+    if (problem !== undefined) throw new Undecided(problem);
   }
 
   private async settle(): Promise<void> {
@@ -184,7 +228,7 @@ export class Requester {
     const { members } = this;
     const { step, member } = addressed;
     const { user = ROOT_ROLE } = step;
-    const request = this.model.requestFor(step);
+    let request = this.model.requestFor(step);
     const isServing = members.serving.includes(member);
     const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
     const startMs = performance.now();
@@ -199,6 +243,12 @@ export class Requester {
       (isAnsweredLocally(request) || (actual.type === 'rejected' && actual.isDenial))
     )
       reply = { type: 'void', error: '' };
+    if (step.expect === 'either' && actual.type === 'rejected') reply = { type: 'void', error: '' };
+    // A store may accept a TTL that etcd rejects. That lease must then outlast the case.
+    if (step.expect === 'either' && request.f === 'leaseGrant' && reply.type === 'served') {
+      const ttlSeconds = Math.min(request.value.ttlSeconds, TTL_SECONDS_MAX);
+      request = { ...request, value: { ...request.value, ttlSeconds } };
+    }
     if (actual.type !== 'lost' && actual.type !== 'void') this.counts.answered += 1;
     if (actual.type === 'rejected' && actual.isDenial) this.counts.denied += 1;
     this.hasUnsettledWrite ||= mayWrite(request);

@@ -3,14 +3,16 @@ import { findingKinds, type FindingKind } from '../../../../models';
 import { describeOutput } from '../../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../../models/oracle/canonicalJson';
 import { kvsOf, type EtcdKeyValue, type EtcdOutput } from '../../../../src/history';
+import { Undecided } from '../../../stage';
 import { responsesCheck } from '../../requests/checks';
 import { mismatchIn } from '../../requests/comparison';
+import { ALL_VERSIONS } from '../../requests/difference';
 import { wronglyAccepted, wronglyRejected } from '../../requests/findings';
 import type { Limits } from '../plan/flags';
-import { alarmNames, type Request } from '../plan/plan';
+import { alarmNames, type Request, type RequestStep } from '../plan/plan';
 import { withoutPadding } from '../plan/traits';
 import type { Call, Outcome } from './expected';
-import { kinds, type Failure } from './failure';
+import { CaseFailure, kinds, type Failure } from './failure';
 import type { Reply } from './sender';
 
 export interface Exchange extends Call {
@@ -30,6 +32,8 @@ export interface ModelOptions {
   readonly isKubernetes: boolean;
   /** Whether revisions may be skipped, as they are when other clients write. */
   readonly hasGaps: boolean;
+  /** Whether the versions of keys are left to other tests. Default false. */
+  readonly ignoresVersions?: boolean;
 }
 
 interface Settings {
@@ -68,7 +72,8 @@ export function differenceOf(
     options.isKubernetes ? asKubernetesReads(output as EtcdOutput) : output,
   );
   const step = request.f === 'rangeStream' ? { ...request, f: 'range' } : request;
-  return mismatchIn(step as never, expected as never, actual as never, new Set());
+  const leftOut = new Set(options.ignoresVersions ? [ALL_VERSIONS] : []);
+  return mismatchIn(step as never, expected as never, actual as never, leftOut);
 }
 
 export function objectOf({ key, value, mod }: EtcdKeyValue): EtcdKeyValue {
@@ -137,4 +142,18 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
     dependsOnRequest: !isGeneral,
     ...(rejection && reply.type === 'served' && { ignored: rejection.ground }),
   };
+}
+
+/** Ends the case unless a request had the outcome that its step expects. */
+export function assertExpected(step: RequestStep, { request, reply, startMs }: Exchange): void {
+  const { expect: expected = 'either' } = step;
+  if (expected === 'either') return;
+  const actual = describeReply(reply);
+  if (reply.type === 'lost' || reply.type === 'void') throw new Undecided(`${step.f}: ${actual}`);
+  const outcome = reply.type === 'served' ? 'served' : 'rejected';
+  if (outcome === expected) return;
+  const isDenial = reply.type === 'rejected' && reply.isDenial;
+  const kind = outcome === 'served' ? wronglyAccepted : isDenial ? kinds.denied : wronglyRejected;
+  const failure = { kind, symptom: `${outcome} ${step.f}`, actual, expected, sent: request };
+  throw new CaseFailure({ ...failure, needsRepeat: outcome === 'rejected' }, startMs);
 }

@@ -9,6 +9,7 @@ import { canonicalJson } from '../../../../models/oracle/canonicalJson';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import type { Script } from '../../../../reports/runReport';
 import { isInternalError } from '../../../../src/basics/internalError';
+import { sum } from '../../../../src/basics/lists';
 import { HistoryRecorder, type RangeOutput, type RequestOf } from '../../../../src/history';
 import { counterexampleOf } from '../../../checks/ruleCheckResult';
 import { offenceOfCrash, scriptOf } from '../../../reproduce/script';
@@ -17,8 +18,8 @@ import { RequestLog } from '../../../stage/requestLog';
 import { readOwnKeys } from '../../requests/steps';
 import type { FeatureName } from '../plan/features';
 import { nameOfFlag } from '../plan/flags';
-import { isFault, isRequest, membershipChanges } from '../plan/plan';
-import type { Addressed, ClusterStep, FaultStep, Plan, Step } from '../plan/plan';
+import { isFault, isOpaque, isRequest, membershipChanges } from '../plan/plan';
+import type { Addressed, ClusterStep, FaultStep, Plan, RebuildStep, Step } from '../plan/plan';
 import { objectList } from '../plan/requests';
 import {
   describeCluster,
@@ -34,10 +35,11 @@ import { Members } from './members';
 import { Membership } from './membership';
 import { Model } from './model';
 import { Probes } from './probes';
+import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
 import { describeReply, objectOf, type ModelOptions } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
-import { failureOfWatch } from './watchEvents';
+import { checkWatches } from './watchEvents';
 import { Watches } from './watches';
 
 export type Phase = 'steps' | 'checks' | 'probes';
@@ -49,6 +51,10 @@ export interface CaseOptions extends ModelOptions {
   readonly isKnown: (failure: Failure, used: ReadonlySet<FeatureName>) => boolean;
   /** The phase of the failure that is sought. Later ones are left out. Default: none is. */
   readonly lastPhase?: Phase;
+  /** Whether member 0 is the cluster's first one, and not its leader. Default false. */
+  readonly keepsOrder?: boolean;
+  /** Whether a request that the store does not support ends the case. Default false. */
+  readonly needsEveryStep?: boolean;
 }
 
 export interface CaseResult {
@@ -56,6 +62,10 @@ export interface CaseResult {
   readonly script?: Script;
   /** Why the case ended without a verdict. */
   readonly doubt?: string;
+  /** The first step whose request the store does not support. */
+  readonly unsupported?: string | undefined;
+  /** Why the case proves less than its plan means to. A search does not mind that. */
+  readonly shortfall?: string | undefined;
   /** How many steps were begun. */
   readonly stepCount: number;
   /** The phase in which the case ended. */
@@ -66,6 +76,8 @@ export interface CaseResult {
     readonly answered: number;
     readonly compared: number;
     readonly denied: number;
+    readonly events?: number;
+    readonly notifications?: number;
   };
 }
 
@@ -131,9 +143,18 @@ class Case {
     } catch (error) {
       ending = await this.endingOf(error as Error);
     }
-    const counts = { ...this.requester.counts, compared: this.model.comparedCount };
-    const { stepCount, phase } = this;
-    return { ...ending, stepCount, phase, lines: scene.lines, used: scene.used, counts };
+    const { stepCount, phase, model, requester, watches } = this;
+    const counts = {
+      ...requester.counts,
+      compared: model.comparedCount,
+      events: sum(watches.all.map(({ events }) => events.length)),
+      notifications: sum(watches.all.map(({ marks }) => marks.length)),
+    };
+    const isLost = !model.isOn && !plan.steps.some((step) => isOpaque(step) || 'clients' in step);
+    const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
+      requester;
+    const { lines, used } = scene;
+    return { ...ending, stepCount, phase, lines, used, counts, unsupported, shortfall };
   }
 
   private isKnown(failure: Failure): boolean {
@@ -143,7 +164,7 @@ class Case {
   private async begin(): Promise<void> {
     const { scene } = this;
     const { client } = scene.sender;
-    await this.members.begin();
+    await this.members.begin(this.options.keepsOrder);
     await this.background.fill(this.plan.cluster.keys ?? 0, this.options.limits.txnOps);
     const reply = await scene.ask(0, (options) =>
       client.range({ key: client.healthKey }, { ...options, timeoutMs: scene.patienceMs }),
@@ -185,6 +206,8 @@ class Case {
     } else if (other === undefined) await requester.run(requests[0]!);
     else await this.act(other, true);
     scene.assertAlive();
+    if (this.options.needsEveryStep && requester.unsupported)
+      throw new Error(requester.unsupported);
   }
 
   private async act(step: ClusterStep, isAlone: boolean): Promise<void> {
@@ -204,12 +227,36 @@ class Case {
         if (watches.all.length > 0) scene.lines.push('request progress on every watch stream');
         return watches.requestProgress();
       case 'unwatch': {
-        const watch = watches.unwatch();
+        const watch = watches.unwatch(step.stream, step.id);
         return void (watch && scene.lines.push(`cancel: ${describePlanned(watch.request)}`));
       }
+      case 'close':
+        scene.lines.push(`close ${step.stream ? `the stream "${step.stream}"` : 'all streams'}`);
+        return watches.close(step.stream);
+      case 'check':
+        return this.checkWatches(true);
+      case 'until':
+        return this.requester.until(step.key, step.isGone === true);
+      case 'section':
+        return;
+      case 'force':
+      case 'restore':
+        return this.rebuild(step);
       default:
         return this.membership.change(step);
     }
+  }
+
+  /** The new cluster must have only its own members, and all other state of the old one. */
+  private async rebuild(step: RebuildStep): Promise<void> {
+    const { members, contents } = this;
+    await members.recover();
+    const parts = { ...(await contents.read(members.serving[0]!))?.parts };
+    delete parts.members;
+    await rebuild(this.scene, members, step);
+    if (step.bump) this.model.bump(step.bump);
+    await this.membership.expectRoles();
+    for (const member of members.serving) await contents.assertUnchanged({ parts }, member);
   }
 
   /** Injects a fault. If the next step heals it, the members must come back with the same state. */
@@ -252,7 +299,7 @@ class Case {
     }
     for (const read of finalReads(scene, members, this.allKeys, this.requester.created))
       if (this.model.isOn) await this.requester.sendAlone(read, true);
-    if (this.model.isOn) await this.checkWatches();
+    await this.checkWatches(false);
     if (options.isLive) return this.revokeLeases();
     await this.contents.assertAgreement(members.serving);
     await this.background.assertKept(members.serving[0]!);
@@ -263,17 +310,10 @@ class Case {
     scene.assertAlive();
   }
 
-  private async checkWatches(): Promise<void> {
-    const { scene, model } = this;
-    for (const watch of this.watches.all) {
-      const isLate = (): string | undefined =>
-        failureOfWatch(watch, model)?.isTimeout ? 'late' : undefined;
-      await scene.problemAfterWait(isLate, scene.patienceMs / 2);
-      const failure = failureOfWatch(watch, model);
-      const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
-      if (failure !== undefined && !this.isKnown(failure))
-        throw new CaseFailure({ ...failure, actual }, watch.sentMs);
-    }
+  private async checkWatches(isCalm: boolean): Promise<void> {
+    const { scene, watches, model } = this;
+    if (model.isOn)
+      await checkWatches(scene, watches.all, model, isCalm, (one) => this.isKnown(one));
   }
 
   private checkRules(): void {
@@ -300,6 +340,7 @@ class Case {
   private async endingOf(error: Error): Promise<Ending> {
     const { scene, members } = this;
     if (isInternalError(error)) throw error;
+    if (error instanceof Declined) return {};
     const first = error instanceof CaseFailure ? error.failure : undefined;
     // Members that judge permissions differently also diverge, but that is the effect.
     const isFromModel = first?.step !== undefined && !isAboutPermissions(first);
@@ -323,7 +364,7 @@ class Case {
     const { transcript } = this.scene.cluster;
     const offence = failure.crash
       ? offenceOfCrash(failure.crash)
-      : { sinceMs, isAboutAccess: failure.ignored !== undefined };
+      : { sinceMs, logText: failure.logText, isAboutAccess: failure.ignored !== undefined };
     return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
   }
 

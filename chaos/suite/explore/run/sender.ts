@@ -2,6 +2,8 @@
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { AlarmRequest_AlarmAction, AlarmType, AuthService } from '../../../../src/api';
 import {
+  ElectionService,
+  LockService,
   MaintenanceService,
   type AlarmMember,
   type AlarmResponse,
@@ -18,7 +20,7 @@ import {
 } from '../../../../src/client';
 import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../../src/client';
 import { mapOutcome } from '../../../../src/client/outcome';
-import { op, type EtcdRequest, type OutputOf } from '../../../../src/history';
+import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../../src/history';
 import { hasResponse } from '../../../stage';
 import { rpcs } from '../../requests/calls/rpcs';
 import { passwords, type Request } from '../plan/plan';
@@ -41,6 +43,7 @@ export type Send = (options: RequestOptions) => Promise<RequestOutcome<object>>;
 /** The keys that a cluster starts with, and those that other clients write under load. */
 export const backgroundKeys = { key: '!', end: '"' } as const;
 
+const allAlarms = { action: AlarmRequest_AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE };
 const LOGINS_MAX = 3;
 const grantKinds = ['read', 'write', 'readwrite'] as const;
 
@@ -65,7 +68,7 @@ export class Sender {
         key: (key) => key && prefix + key,
         end: (end) => (end === FROM_KEY ? end : prefix + end),
         lease: (id) => String(BigInt(id) + leaseOffset),
-        revision: (revision) => revision + this.revisionOffset,
+        revision: (revision) => (revision < 0 ? revision : revision + this.revisionOffset),
       },
       fromStore: {
         key: (key) => (key.startsWith(prefix) ? key.slice(prefix.length) : key),
@@ -73,6 +76,11 @@ export class Sender {
         revision: (revision) => revision - this.revisionOffset,
       },
     };
+  }
+
+  /** A token names a Raft index, and a restored etcd would wait until it reaches that again. */
+  forgetTokens(): void {
+    this.tokens.clear();
   }
 
   /** Makes this revision of the store the first one of the plan. */
@@ -136,10 +144,18 @@ export class Sender {
   ): Promise<RequestOutcome<object>> {
     const { client, namespace } = this;
     const call = callerOf(client, options);
-    const { ACTIVATE, DEACTIVATE, GET } = AlarmRequest_AlarmAction;
     switch (request.f) {
       case 'watch':
-        throw new Error('a watch needs a stream');
+      case 'renew':
+        throw new Error(`${request.f} needs a stream`);
+      case 'lock':
+      case 'campaign': {
+        const { key, value } = mapFields(request, namespace.toStore);
+        const message = { name: toBuffer(key), lease: BigInt(value.lease), value: toBuffer('v') };
+        return request.f === 'lock'
+          ? call(LockService.lock, message)
+          : call(ElectionService.campaign, message);
+      }
       case 'call':
         return mapOutcome(
           await rpcs[request.rpc]!.send(client, request.request, options),
@@ -165,16 +181,13 @@ export class Sender {
           }),
         );
       case 'alarmRaise':
-      case 'alarmDisarm': {
-        const action = request.f === 'alarmRaise' ? ACTIVATE : DEACTIVATE;
-        const alarm = AlarmType[request.value.alarm];
-        // The alarms that a plan raises have no member, unlike those that the store raises.
-        if (action === DEACTIVATE)
-          await this.disarm((one) => one.alarm === alarm && one.memberID !== 0n, options);
-        return call(MaintenanceService.alarm, { action, memberID: 0n, alarm });
-      }
+      case 'alarmDisarm':
+        return this.changeAlarm(request, options);
       case 'alarmList':
-        return call(MaintenanceService.alarm, { action: GET, memberID: 0n, alarm: 0 });
+        // The model cannot know when a corruption check raises the other alarm.
+        return call(MaintenanceService.alarm, allAlarms, ({ alarms }) =>
+          alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE) ? ['NOSPACE'] : [],
+        );
       case 'status':
       case 'defragment':
         return mapOutcome<object, object>(await client[request.f](options), () => ({}));
@@ -193,6 +206,23 @@ export class Sender {
     }
   }
 
+  private async changeAlarm(
+    { f, value }: Request & { f: 'alarmRaise' | 'alarmDisarm' },
+    options: RequestOptions,
+  ): Promise<RequestOutcome<object>> {
+    const action = AlarmRequest_AlarmAction[f === 'alarmRaise' ? 'ACTIVATE' : 'DEACTIVATE'];
+    const alarm = AlarmType[value.alarm];
+    const status = value.memberId === 'own' ? await this.client.status(options) : undefined;
+    if (status !== undefined && status.type !== 'ok') return status;
+    const memberID = status?.memberId ?? BigInt(value.memberId ?? 0);
+    // The model has one alarm of each type, so those of all members are disarmed.
+    const others =
+      f === 'alarmDisarm' &&
+      (await this.disarm((one) => one.alarm === alarm && one.memberID !== memberID, options));
+    if (others && !hasResponse(others)) return others;
+    return callerOf(this.client, options)(MaintenanceService.alarm, { action, memberID, alarm });
+  }
+
   /** Disarms the chosen alarms, and returns the list of all that were raised before. */
   async disarm(
     isChosen: (alarm: AlarmMember) => boolean,
@@ -202,8 +232,10 @@ export class Sender {
     const send = (action: AlarmRequest_AlarmAction, alarm: AlarmMember) =>
       this.client.call(MaintenanceService.alarm, { action, ...alarm }, options);
     const list = await send(GET, { memberID: 0n, alarm: AlarmType.NONE });
-    for (const alarm of list.type === 'ok' ? list.value.alarms.filter(isChosen) : [])
-      await send(DEACTIVATE, alarm);
+    for (const alarm of list.type === 'ok' ? list.value.alarms.filter(isChosen) : []) {
+      const outcome = await send(DEACTIVATE, alarm);
+      if (!hasResponse(outcome)) return outcome;
+    }
     return list;
   }
 

@@ -2,19 +2,95 @@
 import { findingKinds } from '../../../../models';
 import { describeKv } from '../../../../models/etcd/etcdDescribe';
 import type { NaiveModel, OracleEvent } from '../../../../models/oracle/naiveModel';
+import { counted } from '../../../../src/basics/words';
 import { covers } from '../../../../src/history';
+import { reasonIn } from '../../../../src/client';
+import { Undecided } from '../../../stage';
 import { describeEvent } from '../../requests/watchedEvents';
+import { SETTLE_MS } from '../../watches/watchAudit';
 import { describePlanned, withoutPadding } from '../plan/traits';
-import type { Failure } from './failure';
+import { CaseFailure, type Failure } from './failure';
 import type { Model } from './model';
 import { objectOf } from './responses';
+import type { Scene } from './scene';
 import type { Watch } from './watches';
+
+/** A message lists only the last events, since a difference is at the end. */
+const LISTED_MAX = 3;
+
+/** Waits for the events that are due, and ends the case if a watch has anything else. */
+export async function checkWatches(
+  scene: Scene,
+  watches: readonly Watch[],
+  model: Model,
+  isCalm: boolean,
+  isKnown: (failure: Failure) => boolean,
+): Promise<void> {
+  if (isCalm) await scene.sleep(SETTLE_MS);
+  for (const watch of watches) {
+    const failureOf = (): Failure | undefined => {
+      const other = isCalm ? failureOfCalmWatch(watch) : undefined;
+      const failure = failureOfWatch(watch, model);
+      return failure?.isTimeout ? (other ?? failure) : (failure ?? other);
+    };
+    await scene.problemAfterWait(
+      () => (failureOf()?.isTimeout ? 'late' : undefined),
+      scene.patienceMs / 2,
+    );
+    const failure = failureOf();
+    const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
+    if (failure !== undefined && !isKnown(failure))
+      throw new CaseFailure({ ...failure, actual }, watch.sentMs);
+  }
+}
 
 /** Returns what is wrong with a watch in every state of the model. A timeout may still pass. */
 export function failureOfWatch(watch: Watch, model: Model): Failure | undefined {
+  // The API does not define the events of a watch from a negative revision.
+  if (watch.request.value.revision! < 0) return undefined;
   const failures = model.states.map((state) => new Comparison(state.kv, watch, model).failure());
   if (failures.includes(undefined)) return undefined;
   return failures.find((failure) => failure!.isTimeout) ?? failures[0];
+}
+
+/**
+ * Checks what holds only if nothing disturbs a watch, which a plan says with the step `check`.
+ * @throws Undecided if its member was unavailable.
+ */
+function failureOfCalmWatch(watch: Watch): Failure | undefined {
+  const { request, stream, start, id, marks, cancellation } = watch;
+  const failed = (
+    symptom: string,
+    actual: string,
+    expected: string,
+    kind = findingKinds.stalled,
+  ): Failure => ({
+    kind,
+    symptom,
+    actual: `${describePlanned(request)}: ${actual}`,
+    expected,
+    needsRepeat: false,
+  });
+  if (request.value.mayEnd) return undefined;
+  const error = stream.end?.error ?? cancellation?.reason;
+  if (stream.end?.code === 'unavailable' || reasonIn(error ?? '').reason === 'noLeader')
+    throw new Undecided(`a watch ended: ${error}`);
+  if (stream.end) return failed('stream ended', `its stream ended (${error})`, 'it stays open');
+  const excess = stream.audit.failureOf(id);
+  if (excess !== undefined) {
+    const { actual, expected, kind, traits = [] } = excess;
+    return { ...failed(`watch ${kind!.kind}`, actual, expected, kind), traits };
+  }
+  const early = request.value.revision && marks.find(({ revision }) => revision < start - 1);
+  if (early) {
+    const actual = `progress up to revision ${early.revision}`;
+    return failed('early progress', actual, `at least ${start - 1}`, findingKinds.wrongStart);
+  }
+  const awaited = watch.isUnwatched
+    ? !stream.audit.isCanceled(id) && 'cancellation'
+    : watch.isIncomplete && 'last fragment';
+  if (!awaited || stream.hasEnded) return undefined;
+  return { ...failed(`no ${awaited}`, 'no further response', `the ${awaited}`), isTimeout: true };
 }
 
 class Comparison {
@@ -94,6 +170,7 @@ class Comparison {
     if (cancellation !== undefined) {
       const mayBeCompacted = kv.compacted > start || this.model.options.limits.compactsItself;
       if (cancellation.isCompacted && mayBeCompacted) return undefined;
+      if (this.watch.request.value.mayEnd) return undefined;
       const failure = this.failed('stalled', `cancelled (${cancellation.reason})`, 'it stays open');
       return { ...failure, symptom: 'watch cancelled', needsRepeat: true };
     }
@@ -106,10 +183,13 @@ class Comparison {
   }
 
   private list(events: readonly OracleEvent[]): string {
-    const { isKubernetes } = this.model.options;
-    const texts = events.map(({ type, kv }) =>
-      describeEvent({ type, kv: isKubernetes ? objectOf(kv) : kv }),
-    );
+    const { isKubernetes, ignoresVersions } = this.model.options;
+    const texts = events
+      .slice(-LISTED_MAX)
+      .map(({ type, kv }) =>
+        describeEvent({ type, kv: isKubernetes || ignoresVersions ? objectOf(kv) : kv }),
+      );
+    if (events.length > LISTED_MAX) texts.unshift(counted(events.length - LISTED_MAX, 'event'));
     return withoutPadding(texts.join(', ')) || 'no event';
   }
 

@@ -2,11 +2,13 @@
 import type { OracleEvent } from '../../../../models/oracle/naiveModel';
 import type { WatchResponse } from '../../../../src/api';
 import { fromInt64, fromWire, reasonIn } from '../../../../src/client';
-import type { RequestOptions, RequestOutcome, WatchStream } from '../../../../src/client';
+import type { RequestOptions, RequestOutcome, WatchEnd, WatchStream } from '../../../../src/client';
 import { mapFields } from '../../../../src/history';
 import { pause } from '../../../wait';
-import type { Request } from '../plan/plan';
+import { WatchAudit } from '../../watches/watchAudit';
+import type { Request, StreamOptions } from '../plan/plan';
 import type { Call } from './expected';
+import { Renewals } from './renewals';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 
@@ -25,26 +27,34 @@ export interface Watch {
   /** Why the store cancelled the watch, unless the client had asked for that. */
   cancellation?: { readonly reason: string; readonly isCompacted: boolean };
   isUnwatched?: boolean;
+  /** Whether the last response announced a further fragment. */
+  isIncomplete?: boolean;
 }
 
 interface Stream {
+  readonly name: string | undefined;
+  readonly audit: WatchAudit;
   readonly member: number;
   readonly call: WatchStream;
   /** What to do with the responses to create requests, which come in order. */
   readonly creations: ((response: WatchResponse | string) => void)[];
   hasEnded: boolean;
+  /** How the stream ended, unless the plan closed it. */
+  end?: WatchEnd;
 }
 
 export class Watches implements Disposable {
   readonly all: Watch[] = [];
   /** The watches of one token at one member share a stream, as they do in etcd's client. */
   private readonly streams = new Map<string, Stream>();
+  private readonly renewals = new Map<string, Renewals>();
 
   constructor(private readonly scene: Scene) {}
 
   /** Sends any request. If it is a watch, that stays open. */
   async send({ request, user }: Call, member: number, timeoutMs: number): Promise<Reply> {
     const { sender } = this.scene;
+    if (request.f === 'renew') return this.renew(request, user, member, timeoutMs);
     if (request.f !== 'watch') return sender.send({ request, user }, member, timeoutMs);
     let token: string | undefined;
     const create = (options: RequestOptions) => (
@@ -62,17 +72,49 @@ export class Watches implements Disposable {
     for (const { call } of this.streams.values()) call.requestProgress();
   }
 
-  /** Cancels the oldest watch that is still open, and returns it. */
-  unwatch(): Watch | undefined {
-    const watch = this.all.find(({ isUnwatched, cancellation }) => !isUnwatched && !cancellation);
-    if (watch === undefined) return undefined;
-    watch.isUnwatched = true;
-    watch.stream.call.cancel(watch.id);
-    return watch;
+  /** Cancels a watch as the step `unwatch` describes, and returns it. */
+  unwatch(name?: string, id?: number): Watch | undefined {
+    const chosen =
+      name === undefined
+        ? this.all.find(({ isUnwatched, cancellation }) => !isUnwatched && !cancellation)
+        : this.all.findLast(({ stream }) => stream.name === name);
+    if (chosen === undefined) return undefined;
+    const watchId = BigInt(id ?? chosen.id);
+    chosen.stream.call.cancel(watchId);
+    const watch = this.all.findLast((one) => one.stream === chosen.stream && one.id === watchId);
+    return watch && Object.assign(watch, { isUnwatched: true });
+  }
+
+  close(name?: string): void {
+    for (const stream of this.streams.values()) {
+      if (name !== undefined && stream.name !== name) continue;
+      stream.hasEnded = true;
+      stream.call.close();
+    }
+    if (name !== undefined) return;
+    for (const { call } of this.renewals.values()) call.close();
+    this.renewals.clear();
   }
 
   [Symbol.dispose](): void {
-    for (const { call } of this.streams.values()) call.close();
+    this.close();
+  }
+
+  private async renew(
+    request: Request & { f: 'renew' },
+    user: string,
+    endpoint: number,
+    timeoutMs: number,
+  ): Promise<Reply> {
+    const { sender } = this.scene;
+    const { stream, requireLeader = false } = request.value;
+    const token = sender.logsIn ? await sender.validToken(user, endpoint, timeoutMs) : undefined;
+    const key = `${endpoint} ${token} ${stream}`;
+    const options = { endpoint, requireLeader, ...(token !== undefined && { token }) };
+    if (!this.renewals.has(key)) this.renewals.set(key, new Renewals(sender, options));
+    const reply = await this.renewals.get(key)!.renew(request, timeoutMs);
+    if (reply.type === 'void') this.renewals.delete(key);
+    return reply;
   }
 
   private async create(
@@ -80,7 +122,7 @@ export class Watches implements Disposable {
     options: RequestOptions,
   ): Promise<RequestOutcome<object>> {
     const { toStore, fromStore } = this.scene.sender.namespace;
-    const stream = this.streamFor(options);
+    const stream = this.streamFor(options, request.value);
     const sentMs = performance.now();
     const answered = new AbortController();
     let outcome: RequestOutcome<object> = {
@@ -109,30 +151,37 @@ export class Watches implements Disposable {
         outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
       }
     });
-    stream.call.create(mapFields({ key: request.key, ...request.value }, toStore));
+    const { id, ...init } = mapFields({ key: request.key, ...request.value }, toStore);
+    stream.call.create({ ...init, ...(id !== undefined && { watchId: BigInt(id) }) });
     await pause(options.timeoutMs!, answered.signal);
     return { ...outcome, ...('error' in outcome && reasonIn(outcome.error)) };
   }
 
-  private streamFor({ endpoint: member = 0, token }: RequestOptions): Stream {
-    const name = `${member} ${token}`;
-    const open = this.streams.get(name);
+  private streamFor(
+    { endpoint: member = 0, token }: RequestOptions,
+    { stream: name, requireLeader = false }: StreamOptions,
+  ): Stream {
+    const key = `${member} ${token} ${name}`;
+    const open = this.streams.get(key);
     if (open !== undefined && !open.hasEnded) return open;
     const handlers = {
       onResponse: (response: WatchResponse) => this.receive(stream, response),
-      onEnd: ({ error }: { readonly error: string }): void => {
+      onEnd: (end: WatchEnd): void => {
+        if (!stream.hasEnded) stream.end = end;
         stream.hasEnded = true;
-        for (const finish of stream.creations.splice(0)) finish(error);
+        for (const finish of stream.creations.splice(0)) finish(end.error);
       },
     };
-    const options = { endpoint: member, ...(token !== undefined && { token }) };
+    const options = { endpoint: member, requireLeader, ...(token !== undefined && { token }) };
     const call = this.scene.sender.client.watch(handlers, options);
-    const stream: Stream = { member, call, creations: [], hasEnded: false };
-    this.streams.set(name, stream);
+    const audit = new WatchAudit();
+    const stream: Stream = { name, audit, member, call, creations: [], hasEnded: false };
+    this.streams.set(key, stream);
     return stream;
   }
 
   private receive(stream: Stream, response: WatchResponse): void {
+    stream.audit.observe(response);
     if (response.created) return stream.creations.shift()?.(response);
     const { fromStore } = this.scene.sender.namespace;
     const { watchId, events, canceled, cancelReason, compactRevision, header } = response;
@@ -142,6 +191,7 @@ export class Watches implements Disposable {
     for (const watch of addressed.filter(
       ({ cancellation, isUnwatched }) => !cancellation && !isUnwatched,
     )) {
+      if (watchId === watch.id) watch.isIncomplete = response.fragment;
       for (const { type, kv, prevKv } of events) {
         const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
         watch.events.push({

@@ -1,0 +1,267 @@
+/**
+ * Turns each file in `plans` into a situation. The runner and the checks are those of `explore`;
+ * the file only says how their failures are reported.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+import { findingKinds, findingOf, type Finding } from '../../models';
+import { comparisonLines, offendingAt, packageDirectory } from '../../reports';
+import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
+import { shortened } from '../../src/basics/words';
+import { crashFinding } from '../checks/crash';
+import { profiles } from '../profile';
+import { noVerdict, pass, Unsupported, violation } from '../stage';
+import type { ProvenFinding, Stage, TestContext, TestVerdict } from '../stage';
+import type { Cluster } from '../target';
+import type { TargetOptions } from '../targets/makeTarget';
+import { limitsOf, offeredFlags, respelled } from './explore/plan/flags';
+import { isFault, type Label, type Plan, type SectionStep } from './explore/plan/plan';
+import { readPlan } from './explore/plan/planFile';
+import { describePlanned } from './explore/plan/traits';
+import type { Failure } from './explore/run/failure';
+import { clusterOptionsFor, PATIENCE_MS, PREFIX, transferMsOf } from './explore/run/ground';
+import { toolFor } from './explore/run/restoreTool';
+import { runCase, type CaseResult } from './explore/run/runCase';
+import { Scene } from './explore/run/scene';
+import { Sender } from './explore/run/sender';
+import { withAftermathChecks } from './resources/aftermath';
+import { checkOf, signatureOf, type Situation } from './situation';
+
+/** The field `situation` of a plan file. CONTRIBUTING.md describes it. */
+interface Header extends Omit<Situation, 'name' | 'run'> {
+  readonly symptoms?: Readonly<Record<string, Label>>;
+  readonly evidence?: readonly (keyof CaseResult['counts'])[];
+  readonly checksLeaks?: boolean;
+  readonly hasProxyVariant?: boolean;
+  readonly mayCompact?: boolean;
+}
+
+type Saved = Header & Situation & { readonly isProxied: boolean };
+
+export const PLANS_FOLDER = join(packageDirectory(), 'chaos', 'suite', 'plans');
+const PROXY_SUFFIX = ', through the gRPC proxy';
+/** The extra time to start the proxy, and to wait in vain for events that it withholds. */
+const PROXY_SECONDS = 6;
+const LINES_MAX = 40;
+const LINE_LENGTH_MAX = 300;
+/** The flags that become cluster options, so that every kind of target gets them in its way. */
+const PORTABLE_FLAG = /^--(?:snapshot-count|quota-backend-bytes)=/;
+
+/** Every command lists the situations, so their steps are validated only when they are needed. */
+export function situationsIn(file: string): readonly Situation[] {
+  const { situation: header } = JSON.parse(readFileSync(file, 'utf8')) as { situation: Header };
+  let plan: Plan | undefined;
+  const planOf = (): Plan => (plan ??= readPlan(file));
+  return (header.hasProxyVariant ? [false, true] : [false]).map((isProxied) => {
+    const saved: Saved = {
+      ...(isProxied ? throughProxy(header) : header),
+      name: (isProxied ? 'proxy-' : '') + basename(file, '.json'),
+      isProxied,
+      clusterOptions: () => ({ ...optionsOf(planOf()), ...(isProxied && { grpcProxy: true }) }),
+      skipReason: (target) => skipReasonOf(planOf(), target),
+      run: (stage, context) => runSections(saved, planOf(), stage, context),
+    };
+    return header.checksLeaks ? withAftermathChecks(saved) : saved;
+  });
+}
+
+function throughProxy(header: Header): Header {
+  const { promise, failureTitle, needs, seconds, tags = [] } = header;
+  return {
+    ...header,
+    promise: promise + PROXY_SUFFIX,
+    failureTitle: failureTitle + PROXY_SUFFIX,
+    isSentByKubernetes: false,
+    needs: [...needs, 'grpcProxy'],
+    seconds: seconds + PROXY_SECONDS,
+    tags: tags.filter((tag) => tag !== 'kubernetes'),
+  };
+}
+
+function optionsOf(plan: Plan): TargetOptions {
+  const { flags = [] } = plan.cluster;
+  const { quotaBytes } = limitsOf(flags);
+  const snapshotCount = Number(/--snapshot-count=(\d+)/.exec(flags.join())?.[1]);
+  return {
+    ...clusterOptionsFor(plan),
+    flags: flags.filter((flag) => !PORTABLE_FLAG.test(flag)),
+    ...(quotaBytes < Infinity && { quotaBytes }),
+    ...(snapshotCount > 0 && { snapshotCount, catchUpEntries: 1 }),
+  };
+}
+
+function skipReasonOf(plan: Plan, target: Cluster): string | undefined {
+  const { members } = plan.cluster;
+  const needsPeers = plan.steps.some((step) => isFault(step) && step.member !== 'all');
+  if (needsPeers && target.description.memberCount < members)
+    return `the test needs ${members} members`;
+  const missing = optionsOf(plan).flags!.find(
+    (flag) => !target.flagChoices || respelled(flag, offeredFlags(target.flagChoices())) !== flag,
+  );
+  return missing && `the store has no flag ${missing}`;
+}
+
+/** Runs a plan. After a failure in a section with a kind, the later ones get a new cluster. */
+async function runSections(
+  saved: Saved,
+  { cluster, steps: all }: Plan,
+  first: Stage,
+  context: TestContext,
+): Promise<TestVerdict> {
+  const isKubernetes = !profiles[context.profile].usesFullApi;
+  let section: SectionStep | undefined;
+  const sectionOf = new Map(
+    all.map((step) => [step, step.f === 'section' ? (section = step) : section]),
+  );
+  let steps = all.filter((step) => !isKubernetes || !sectionOf.get(step)?.needsFullApi);
+  let [stage, runCount] = [first, 0];
+  const run = async (): Promise<CaseResult> => {
+    if (runCount++ > 0)
+      stage = await stage.close().then(() => context.startCluster(`run-${runCount}`));
+    return runOn(stage, saved, { cluster, steps }, isKubernetes);
+  };
+  const findings: ProvenFinding[] = [];
+  let verdict: TestVerdict | undefined;
+  while (verdict === undefined) {
+    const result = await run();
+    const { failure, stepCount } = result;
+    verdict = verdictWithoutFinding(saved, result);
+    if (verdict !== undefined || failure === undefined) break;
+    if (!isCertain(saved, failure, stage) && (await run()).failure?.symptom !== failure.symptom) {
+      verdict = noVerdict(`${failure.actual}, but not in a second run`);
+      break;
+    }
+    const failed = sectionOf.get(steps[stepCount - 1]!);
+    const finding = findingOfFailure(saved, failure, failed, stage);
+    findings.push({ finding, lines: traceOf(result), script: result.script });
+    const next = steps.findIndex(({ f }, i) => f === 'section' && i >= stepCount);
+    if (failed?.kind === undefined || next < 0) break;
+    steps = steps.filter((step, i) => i >= next || sectionOf.get(step) === undefined);
+  }
+  const { actual = '', expected = '' } = findings[0]?.finding ?? {};
+  return findings.length > 0 ? { ...violation(actual, expected), findings } : verdict!;
+}
+
+async function runOn(
+  stage: Stage,
+  saved: Saved,
+  plan: Plan,
+  isKubernetes: boolean,
+): Promise<CaseResult> {
+  const { cluster, target, signal } = stage;
+  const sender = new Sender(stage.connect(), PREFIX, 0n);
+  // A missing tool skips the test before its steps take any time.
+  for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);
+  const limits = limitsOf([...(target.flagChoices?.().fixed ?? []), ...(plan.cluster.flags ?? [])]);
+  let ignored: Failure | undefined;
+  const result = await runCase(
+    plan,
+    new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan)),
+    {
+      limits: { ...limits, ...(saved.mayCompact && { compactsItself: true }) },
+      isKubernetes,
+      hasGaps: isKubernetes,
+      isLive: false,
+      needsEveryStep: true,
+      // The proxy is in front of the first member.
+      keepsOrder: saved.isProxied,
+      isKnown: (failure) => isForOtherTests(saved, failure) && Boolean((ignored = failure)),
+      ...(saved.symptoms && { lastPhase: 'checks', ignoresVersions: true }),
+    },
+  );
+  return { ...(result.shortfall && ignored && { failure: ignored }), ...result };
+}
+
+/** Returns the label of a failure that the plan is about. A hang is one only if it is listed. */
+function labelOf({ symptoms }: Saved, { symptom, kind, crash }: Failure): Label | undefined {
+  if (crash !== undefined) return undefined;
+  if (symptoms === undefined) return kind === findingKinds.hang ? undefined : {};
+  return symptoms[symptom] ?? symptoms[kind.kind] ?? symptoms[kind.category];
+}
+
+/** An election may explain a rejection or a hang, but not the wrong state that a plan is about. */
+function isCertain(saved: Saved, failure: Failure, { names }: Stage): boolean {
+  const { needsRepeat, isTimeout = false, kind } = failure;
+  const isSought = labelOf(saved, failure) !== undefined && kind !== findingKinds.hang;
+  return !needsRepeat || (isSought && (isTimeout || names.length === 1));
+}
+
+/** The random requests report each difference from etcd's API once, and not for every plan. */
+function isForOtherTests(saved: Saved, failure: Failure): boolean {
+  return failure.kind.category === 'api' && labelOf(saved, failure) === undefined;
+}
+
+function verdictWithoutFinding(saved: Saved, result: CaseResult): TestVerdict | undefined {
+  const { failure, unsupported, shortfall, doubt = shortfall, counts } = result;
+  if (failure?.crash !== undefined) return undefined;
+  if (unsupported !== undefined) throw new Unsupported(unsupported);
+  if (failure !== undefined && isForOtherTests(saved, failure))
+    return noVerdict(`the store differs from etcd in another way: ${observedIn(failure)}`);
+  if (doubt !== undefined) return noVerdict(doubt);
+  if (failure !== undefined) return undefined;
+  const evidence = (saved.evidence ?? []).map((name) => [name, counts[name] ?? 0] as const);
+  return pass({ requests: counts.answered, ...Object.fromEntries(evidence) });
+}
+
+function observedIn({ sent, actual, expected }: Failure): string {
+  const [request, got, wanted] = [sent ? `${describePlanned(sent)} -> ` : '', actual, expected].map(
+    brief,
+  );
+  return `${request}${got}; expected: ${wanted}`;
+}
+
+function brief(text: string): string {
+  return shortened(text, LINE_LENGTH_MAX);
+}
+
+function findingOfFailure(
+  saved: Saved,
+  failure: Failure,
+  section: Label | undefined,
+  stage: Stage,
+): Finding {
+  const { name, trigger, isSentByKubernetes, isProxied } = saved;
+  const { actual, expected, sent, crash } = failure;
+  const step = sent && { step: { text: brief(describePlanned(sent)) } };
+  const context = {
+    actual,
+    expected,
+    trigger,
+    isSentByKubernetes,
+    ...stage.describeOffence(),
+    ...step,
+  };
+  if (crash !== undefined) return crashFinding(crash, name, context);
+  const details = { ...context, observed: observedIn(failure) };
+  const label = labelOf(saved, failure);
+  if (label === undefined) {
+    const { kind, traits = [] } = failure;
+    const isShared = kind === findingKinds.hang && context.fault === undefined;
+    const signature = signatureOf(saved, { kind, isShared });
+    return findingOf(kind, { ...details, signature, traits: [...traits, INCIDENTAL] });
+  }
+  const { kind: id, title, category = saved.category, traits } = { ...label, ...section };
+  // A defect that shows through the proxy is usually its own, so it gets a kind of its own.
+  const [prefix, suffix] = isProxied ? ['proxy-', PROXY_SUFFIX] : ['', ''];
+  const own = { ...checkOf(saved), category, ...(id && { kind: prefix + id }) };
+  const kind = Object.values(findingKinds).find((one) => one.kind === id) ?? own;
+  const signature = signatureOf(saved, id === undefined ? {} : { kind });
+  return findingOf(kind, {
+    ...details,
+    signature,
+    ...(title && { title: title + suffix }),
+    ...(traits && { traits }),
+  });
+}
+
+function traceOf({ lines, failure }: CaseResult): ProvenFinding['lines'] {
+  const shown = offendingAt(lines.map(brief), failure!.line ?? -1);
+  const surplus = shown.length - LINES_MAX;
+  const steps = surplus > 1 ? shown.toSpliced(1, surplus, `(${surplus} other steps)`) : shown;
+  return [...steps, ...comparisonLines(failure!.actual, failure!.expected)];
+}
+
+export const savedSituations: readonly Situation[] = readdirSync(PLANS_FOLDER)
+  .filter((name) => name.endsWith('.json'))
+  .flatMap((name) => situationsIn(join(PLANS_FOLDER, name)));
