@@ -79,6 +79,8 @@ export interface TargetOptions extends VersionedOptions {
   readonly cheapHashes?: boolean;
   /** Whether a store written in Go may use more memory, to start with less CPU. Default false. */
   readonly cheapStarts?: boolean;
+  /** Whether etcd accepts a new member within seconds of a restart. Default false. */
+  readonly quickChanges?: boolean;
   /** With two versions, how many members start as the newer one. Default half of them. */
   readonly upgraded?: number;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
@@ -125,7 +127,7 @@ async function buildTarget(
 ): Promise<Cluster> {
   const { memberCount = 3, electionMs, snapshotCount, catchUpEntries, ...otherOptions } = options;
   const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...rest } = otherOptions;
-  const { flags: drawn = [], cheapStarts, electionTicks = 10, ...own } = rest;
+  const { flags: drawn = [], cheapStarts, quickChanges, electionTicks = 10, ...own } = rest;
   const hasTls = 'tls' in choice && choice.tls === true;
   const processOptions = hasTls ? { ...own, tls: true } : own;
   const timings =
@@ -138,6 +140,7 @@ async function buildTarget(
   // Do not pass `catchUpEntries` to etcd: it keeps 5,000, and had no flag for it up to 3.5.13.
   const quotaFlag = ['--quota-backend-bytes', quotaBytes] as const;
   const optionFlags = flags(['--snapshot-count', snapshotCount], quotaFlag);
+  if (quickChanges) optionFlags.push('--strict-reconfig-check=false');
   const etcd = { ...common, argvExtra: [...optionFlags, ...drawn] };
   const catchUpFlag = ['--snapshot-catchup-entries', catchUpEntries] as const;
   // Use cheap password hashes with auth: clients log in again after restarts, which is slow.

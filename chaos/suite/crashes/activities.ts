@@ -5,6 +5,7 @@ import { startStopped } from '../../faults/healing';
 import { inParallel } from '../../stage';
 import { membersAndHelpers, unsupportedReason, type Capability } from '../../target';
 import type { Testbed } from '../search/testbed';
+import { administer, learners, roles, users } from './administration';
 
 export interface Activity {
   /** Completes "during ...". */
@@ -19,6 +20,8 @@ export interface Activity {
    * attempts, and leaves out the points that plain writes reach too.
    */
   readonly slowMs?: number;
+  /** Set if a healthy store may reject its request as unavailable, to protect its quorum. */
+  readonly mayBeUnavailable?: true;
   /** How much other work comes first, if even its trace would use up a short sweep. Default 0. */
   readonly beginsAtMs?: number;
   prepare?(testbed: Testbed, victim: number): Promise<void>;
@@ -37,6 +40,8 @@ export function isPossible({ stage, isForKubernetes }: Testbed, activity: Activi
 
 const TIMEOUT_MS = 20_000;
 const WRITING_MS = 250;
+/** A transfer to a member that has crashed ends only with this timeout. */
+const TRANSFER_MS = 1_000;
 /** Each save forces a commit, so several at once make commits race with the writes. */
 const SAVERS = 5;
 const MISSED_WRITES = 160;
@@ -155,6 +160,42 @@ export const activities = {
         if (outcome.type !== 'ok') failure = outcome;
       });
       return failure;
+    },
+  },
+  access: {
+    description: 'changes of users and roles',
+    needs: [],
+    needsFullApi: true,
+    beginsAtMs: 40_000,
+    run: async (testbed, victim) => {
+      const changes = [roles, users].map((registry) => administer(testbed, victim, registry));
+      return (await Promise.all(changes)).find((failure) => failure !== undefined);
+    },
+  },
+  membership: {
+    description: 'membership changes',
+    needs: ['rejoin'],
+    needsFullApi: true,
+    mayBeUnavailable: true,
+    beginsAtMs: 40_000,
+    run: (testbed, victim) => {
+      // A learner remains, and a cluster may allow only one.
+      testbed.retire();
+      return administer(testbed, victim, learners);
+    },
+  },
+  election: {
+    description: 'a leadership transfer',
+    needs: ['leader', 'moveLeader'],
+    isForFollowers: true,
+    needsFullApi: true,
+    beginsAtMs: 40_000,
+    run: async ({ stage, ledger }, victim) => {
+      const endpoint = stage.names.indexOf(await stage.leader());
+      const status = await ledger.client.status({ endpoint: victim });
+      if (status.type !== 'ok') return status;
+      const id = status.value.header?.memberId ?? 0n;
+      return ledger.client.moveLeader(id, { endpoint, timeoutMs: TRANSFER_MS });
     },
   },
 } as const satisfies Record<string, Activity>;

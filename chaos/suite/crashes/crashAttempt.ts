@@ -101,7 +101,8 @@ export async function traceActivity(
       const outcome = await activity.run(testbed, victim);
       durationMs = performance.now() - startMs;
       if (outcome?.type === 'fail' || outcome?.type === 'info') {
-        if (outcome.code === 'unavailable' || outcome.code === 'deadlineExceeded')
+        const isUnavailable = outcome.code === 'unavailable' && !activity.mayBeUnavailable;
+        if (isUnavailable || outcome.code === 'deadlineExceeded')
           throw new Undecided(`${activity.description} got no response: ${outcome.error}`);
         rejection = outcome.error;
       }

@@ -34,6 +34,8 @@ const weights: Readonly<Record<Method, number>> = {
 const FULL_SHARE_MS = 10_000;
 /** The share that it keeps after that, once it has nothing new to visit. */
 const REPEAT_SHARE = 0.25;
+/** Such repeats together get at most this part of the time, until every point has been tried. */
+const REPEATS_MAX = 0.1;
 const ATTEMPT_MS = 700;
 /** A point that was not reached in this many attempts is given up. */
 const MISSES_MAX = 3;
@@ -108,6 +110,7 @@ export class Schedule {
   /** The unsynced changes of the chosen model, and then those of `posix` for warnings. */
   private readonly lanes: readonly { readonly risks: Risks; spentMs: number }[];
   private combinationsMs = 0;
+  private repeatsMs = 0;
   private readonly retryAtMs = new Map<ActivityName, number>();
 
   constructor(
@@ -128,6 +131,10 @@ export class Schedule {
       return this.combinationsMs >= (this.retryAtMs.get(name) ?? beginsAtMs);
     });
     return due < 0 ? undefined : this.untraced.splice(due, 1)[0];
+  }
+
+  get isTraced(): boolean {
+    return this.traces.size + this.rejected.size === this.options.activities.length;
   }
 
   /** Adds the combinations of an activity. Without a trace, the activity is traced again later. */
@@ -166,7 +173,7 @@ export class Schedule {
     const { urgent, later, portability } = riskShares;
     const lane = this.lanes.find(({ risks, spentMs }, i) => {
       // Nothing comes before one visit to each change of the first kind.
-      if (i === 0 && risks.rank === 0) return true;
+      if (i === 0 && this.isUrgent) return true;
       const share = i > 0 ? portability : risks.rank < riskKinds.length - 1 ? urgent : later;
       return risks.all.length > 0 && spentMs + ATTEMPT_MS <= share * this.combinationsMs;
     });
@@ -178,6 +185,11 @@ export class Schedule {
       if (lane === this.lanes[0]) this.addRecovery(visit);
     };
     return { plan, done };
+  }
+
+  /** Whether a change of the first kind has not had its turn yet. */
+  get isUrgent(): boolean {
+    return this.lanes[0]!.risks.rank === 0;
   }
 
   /** Gives the other activities a lead over one that has made a member hang. */
@@ -215,6 +227,7 @@ export class Schedule {
   private nextCombination(): Turn {
     const chosen = this.leastLoaded();
     const { activity, method, queue, visited, misses } = chosen;
+    if (!this.isFresh(chosen)) this.repeatsMs += costMsOf(activity);
     const unvisited = queue.shift();
     const done: Turn['done'] = (visit) => {
       chosen.spentMs += costMsOf(activity);
@@ -241,19 +254,26 @@ export class Schedule {
     }
   }
 
+  private isFresh({ activity, queue, spentMs }: Combination): boolean {
+    // Where there are no points, every crash at a random moment is new.
+    const hasNoPoints = this.traces.get(activity)!.points.size === 0;
+    return queue.length > 0 || spentMs < FULL_SHARE_MS || hasNoPoints;
+  }
+
   /** The time that a combination will have used after its next attempt, relative to its share. */
   private load(combination: Combination): number {
-    // Where there are no points, every crash at a random moment is new.
-    const hasNoPoints = this.traces.get(combination.activity)!.points.size === 0;
-    const { activity, method, share, queue, spentMs } = combination;
-    const isFresh = queue.length > 0 || spentMs < FULL_SHARE_MS || hasNoPoints;
-    return (
-      (spentMs + costMsOf(activity)) / (share * weights[method] * (isFresh ? 1 : REPEAT_SHARE))
-    );
+    const { activity, method, share, spentMs } = combination;
+    const weight = share * weights[method] * (this.isFresh(combination) ? 1 : REPEAT_SHARE);
+    return (spentMs + costMsOf(activity)) / weight;
   }
 
   private leastLoaded(): Combination {
-    return this.combinations.reduce((best, one) => (this.load(one) < this.load(best) ? one : best));
+    const { combinations: all, repeatsMs, combinationsMs } = this;
+    const isBehind =
+      repeatsMs > REPEATS_MAX * combinationsMs && all.some(({ queue }) => queue.length > 0);
+    return all
+      .filter((one) => !isBehind || one.queue.length > 0)
+      .reduce((best, one) => (this.load(one) < this.load(best) ? one : best));
   }
 
   private planOf({ activity, method, firstFaults }: Combination, point?: string): CrashPlan {

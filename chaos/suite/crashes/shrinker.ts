@@ -11,11 +11,15 @@ export class Shrinker {
   private readonly tried = new Set<string>();
   private candidates: readonly CrashState[];
 
-  /** `state` is that of the plan's last power failure. */
+  /**
+   * `state` is that of the plan's last power failure. Each hang costs its whole time limit, so a
+   * hang ends at the first candidate that shows it. The smallest candidates come first.
+   */
   constructor(
     readonly signature: string,
     private readonly plan: CrashPlan,
     state: BuiltState,
+    readonly isHang = false,
   ) {
     this.candidates = smallerStates(state);
   }
@@ -32,6 +36,6 @@ export class Shrinker {
 
   /** Continues from a smaller state that has shown the same defect. */
   accept(state: BuiltState): void {
-    this.candidates = smallerStates(state);
+    this.candidates = this.isHang ? [] : smallerStates(state);
   }
 }

@@ -55,7 +55,7 @@ const methodNames = {
 interface Scope extends Omit<SweeperOptions, 'model' | 'only'> {
   /** The least number of crashes. A test with a time goes on until that is up. */
   readonly crashCount: number;
-  readonly cluster: Pick<TargetOptions, 'disks' | 'partitions'>;
+  readonly cluster: Pick<TargetOptions, 'disks' | 'partitions' | 'quickChanges'>;
 }
 
 const fullScope: Scope = {
@@ -63,7 +63,7 @@ const fullScope: Scope = {
   methods: ['kill', 'power', 'hold', 'error', 'random', 'twice'],
   crashCount: CRASHES_MIN,
   hasChurn: true,
-  cluster: { disks: 'logged' },
+  cluster: { disks: 'logged', quickChanges: true },
 };
 
 /** The activities and faults that take well under a second for each attempt. */
@@ -120,10 +120,26 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
   } as const;
   const seen = new Observations();
   const sweepers = new Map<number, Sweeper>();
-  const attempt = (testbed: Testbed): Promise<AttemptResult> => {
+  const complete = new Set<number>();
+  const attempt = async (testbed: Testbed): Promise<AttemptResult> => {
     const size = testbed.endpoints.length;
     if (!sweepers.has(size)) sweepers.set(size, new Sweeper(testbed, options, seen));
-    return sweepers.get(size)!.attempt(testbed);
+    const sweeper = sweepers.get(size)!;
+    const result = await sweeper.attempt(testbed);
+    const { points, untried } = sweeper.schedule.coverage();
+    if (
+      scope === fullScope &&
+      points > 0 &&
+      untried === 0 &&
+      sweeper.schedule.isTraced &&
+      !complete.has(size)
+    ) {
+      complete.add(size);
+      stage.options.onNotice?.(
+        `tried every crash point with ${counted(size, 'member')}; now repeating them`,
+      );
+    }
+    return result;
   };
   const clusters = clustersOf(scope, context);
   const result = await search(stage, context, {

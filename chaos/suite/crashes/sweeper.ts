@@ -33,7 +33,7 @@ export interface SweeperOptions extends ScheduleOptions {
 export class Sweeper {
   readonly schedule: Schedule;
   private readonly traces = new Map<ActivityName, Trace>();
-  private shrinker: Shrinker | undefined;
+  private readonly shrinkers: Shrinker[] = [];
 
   constructor(
     testbed: Testbed,
@@ -76,9 +76,10 @@ export class Sweeper {
   }
 
   private async advance(testbed: Testbed): Promise<AttemptResult> {
-    const { schedule, shrinker, seen } = this;
-    const smaller = shrinker?.next();
-    if (shrinker && smaller) {
+    const { schedule, seen } = this;
+    for (const shrinker of this.shrinkers) {
+      const smaller = shrinker.isHang && schedule.isUrgent ? undefined : shrinker.next();
+      if (smaller === undefined) continue;
       const visited = await this.visit(testbed, smaller);
       const { defect, state } = visited;
       const isSmaller = state !== undefined && defect?.finding.signature === shrinker.signature;
@@ -96,10 +97,11 @@ export class Sweeper {
     const { injected, state, defect } = visited;
     const result = this.resultOf(testbed, plan, visited);
     const signature = result.defect?.finding.signature;
-    // Each further hang costs its whole time limit, so a hang is not shrunk either.
-    if (defect?.finding.kind === findingKinds.hang.kind) schedule.postpone(plan.activity);
-    else if (signature && state && !seen.signatures.has(signature))
-      this.shrinker = new Shrinker(signature, injected!, state);
+    const isHang = defect?.finding.kind === findingKinds.hang.kind;
+    // Each further hang costs its whole time limit.
+    if (isHang) schedule.postpone(plan.activity);
+    if (signature && state && !seen.signatures.has(signature))
+      this.shrinkers.push(new Shrinker(signature, injected!, state, isHang));
     if (signature && state) seen.signatures.add(signature);
     return result;
   }

@@ -34,12 +34,16 @@ class NoService extends Undecided {
   }
 }
 
+/** A further check of the member at an endpoint. */
+export type Expectation = (endpoint: number) => Promise<ProvenFinding | undefined>;
+
 export class Testbed {
   private isRetired = false;
   private isCut = false;
   /** How often the connection to each endpoint was replaced. */
   private readonly reconnects: number[] = [];
   private chains: Chain[] = [];
+  private readonly expectations: Expectation[] = [];
   /** Undefined until `enableChurn` has tried it. */
   private hasChurn: boolean | undefined;
 
@@ -124,6 +128,11 @@ export class Testbed {
     this.isRetired = true;
   }
 
+  /** Adds to the next check. */
+  expectOnce(expectation: Expectation): void {
+    this.expectations.push(expectation);
+  }
+
   /** Runs `work` and then `check`. An error of `work` is thrown only if no defect explains it. */
   async checkAfter(work: () => Promise<void>): Promise<ProvenFinding | undefined> {
     try {
@@ -182,6 +191,8 @@ export class Testbed {
         // The ledger can say more exactly what kind of loss it is.
         if (chainLoss)
           wrongData = (await this.compare([...ledger.rounds.keys()], endpoints)) ?? chainLoss;
+        for (const expectation of this.expectations.splice(0))
+          for (const endpoint of endpoints) wrongData ??= await expectation(endpoint);
       }
     } catch (error) {
       if (!(error instanceof NoService)) throw error;
@@ -255,7 +266,8 @@ export class Testbed {
     return findDiscrepancy(writes, await Promise.all(endpoints.map(readAt)));
   }
 
-  private async served<T>(
+  /** Repeats a request until it succeeds. @throws Undecided if the member exits or hangs. */
+  async served<T>(
     endpoint: number,
     send: (timeoutMs: number) => Promise<RequestOutcome<T>>,
     limitMs = this.stage.healLimitMs,
