@@ -1,10 +1,12 @@
 /** @jest-config-loader esbuild-register */
+import { availableParallelism } from 'node:os';
+
 import type { Config } from 'jest';
 
 const ignored = ['/node_modules/', '/dist/', '/reports/runs/', '<rootDir>/docs/'];
 
 const shared = {
-  testEnvironment: 'node',
+  testEnvironment: '<rootDir>/properties/setup/environment.mjs',
   // ts-jest transpiles files one at a time; `npm run typecheck` checks the types.
   transform: {
     '^.+\\.ts$': [
@@ -82,7 +84,8 @@ const config: Config = {
   // Far longer than the slowest test needs, even on a busy machine, so only a hang reaches it.
   testTimeout: 180_000,
   // Jest's default leaves one core idle, which is half of a small machine.
-  maxWorkers: '100%',
+  // System tests wait for elections and timeouts, so they need one more worker to fill the cores.
+  maxWorkers: availableParallelism() + (process.argv.includes('system') ? 1 : 0),
 };
 
 export default config;

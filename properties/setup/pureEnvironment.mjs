@@ -5,7 +5,7 @@
 import childProcess from 'node:child_process';
 import { Server } from 'node:net';
 
-import { TestEnvironment } from 'jest-environment-node';
+import Environment from './environment.mjs';
 
 /** All asynchronous functions that start a process call `ChildProcess.spawn`. */
 const forbidden = [
@@ -16,7 +16,7 @@ const forbidden = [
   { owner: Server.prototype, name: 'listen' },
 ].map(({ owner, name }) => ({ owner, name, original: owner[name] }));
 
-export default class PureEnvironment extends TestEnvironment {
+export default class PureEnvironment extends Environment {
   #violation;
 
   async setup() {
