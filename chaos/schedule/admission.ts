@@ -85,6 +85,17 @@ export class Admission {
     return (this.recent.read(CASES_OWN_SHARE_MAX) ?? 0) >= IDLE_CORES_MIN;
   }
 
+  /**
+   * Returns whether a script may start ahead of a generated test that has to wait. Scripts have
+   * worker processes, so they can use idle cores even while this process is saturated.
+   */
+  admitsBackfill({ all, generated }: RunningCounts): boolean {
+    const { cores } = this.machine;
+    if (all - generated >= cores || all >= RUNNING_MAX) return false;
+    if (this.machine.freeBytes() < FREE_BYTES_MIN) return false;
+    return (this.recent.read(Infinity) ?? 0) >= IDLE_CORES_MIN;
+  }
+
   /** Returns whether a test may start beside the running ones. The caller must then start it. */
   admits(isGenerated: boolean, running: RunningCounts): boolean {
     const { cores } = this.machine;

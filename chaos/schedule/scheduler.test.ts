@@ -117,6 +117,17 @@ describe('without a deadline', () => {
     expect(mostAtOnce(await spansOf(specs, { machine: machineWith(machine) }))).toBe(count);
   });
 
+  it.each([
+    [2, 'cores are idle', 0.4, undefined],
+    [0, 'no core is idle', 0, undefined],
+    [0, 'there is a deadline', 0.4, 1_000],
+  ])('%d scripts pass a waiting generated test if %s', async (count, _, idleShare, limit) => {
+    const specs = [...scripts(3, { kind: 'generated' }), ...scripts(5, { name: 'script' })];
+    const machine = machineWith({ idleShare, ownShare: 0.9 });
+    const spans = await spansOf(specs, { machine, deadlineSeconds: limit });
+    expect(spans.filter(({ name, start }) => name === 'script' && start < 9)).toHaveLength(count);
+  });
+
   it('a job waits for the job that it follows', async () => {
     const scheduler = new Scheduler({ machine: machineWith() });
     const events: string[] = [];
@@ -195,7 +206,8 @@ it('progress names what is running, even while a job reports nothing', async () 
     { name: 'talking', run },
   ];
   await spansOf(specs, { onProgress: (text) => lines.push(text) });
-  expect(lines).toContain('20 s, about 10 s left, 0 of 2 done; silent; talking: 3 faults');
+  expect(lines).toContain('5 s, about 10 s left, 0 of 2 done; silent; talking: 3 faults');
+  expect(lines).toContain('20 s, longer than usual, 0 of 2 done; silent; talking: 3 faults');
 });
 
 it('a priority orders the jobs of one kind only', async () => {

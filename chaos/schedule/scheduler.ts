@@ -143,13 +143,22 @@ export class Scheduler {
     for (;;) {
       if (this.secondsLeft <= 0) this.stopping.abort(new OutOfTime());
       this.drop((job) => this.signal.aborted || (job.isOptional === true && !this.fits(job)));
-      const job = this.next();
-      if (job === undefined && this.running.size === 0) break;
-      if (job !== undefined && admission.admits(isGenerated(job), this.runningCounts))
-        this.start(job);
-      else await this.untilChange();
+      const first = this.next(this.queue);
+      if (first === undefined && this.running.size === 0) break;
+      const job = first && this.admitted(first, admission);
+      if (job === undefined) await this.untilChange();
+      else this.start(job);
     }
     if (this.error !== undefined) throw this.error;
+  }
+
+  /** Returns the first job if it may start, or else a script that can fill the wait. */
+  private admitted(first: Job, admission: Admission): Job | undefined {
+    if (admission.admits(isGenerated(first), this.runningCounts)) return first;
+    // Under a time limit, the order of the jobs decides which of them get their work done.
+    if (!isGenerated(first) || this.endMs < Infinity) return undefined;
+    const script = this.next(this.queue.filter(({ kind, budget }) => kind === 'script' && !budget));
+    return script && admission.admitsBackfill(this.runningCounts) ? script : undefined;
   }
 
   private async untilChange(): Promise<void> {
@@ -168,9 +177,9 @@ export class Scheduler {
   }
 
   /** Returns the first job that could start. One that must be alone lets the others go ahead. */
-  private next(): Job | undefined {
+  private next(jobs: readonly Job[]): Job | undefined {
     if ([...this.running.keys()].some((job) => this.isAlone(job))) return undefined;
-    return this.queue.find((job) => {
+    return jobs.find((job) => {
       const { after, kind } = job;
       if (after && (this.queue.includes(after) || this.running.has(after))) return false;
       if (this.isAlone(job) && this.running.size > 0) return false;
@@ -247,7 +256,8 @@ export class Scheduler {
     const left = Math.min(this.secondsLeft, fillsTime ? Infinity : this.secondsFor(jobs));
     const total = this.endedCount + jobs.filter(({ kind }) => kind !== 'repeat').length;
     const elapsed = Math.round((performance.now() - this.startMs) / 1_000);
-    const summary = `${elapsed} s, ${describeTimeLeft(left)}, ${this.endedCount} of ${total} done`;
+    const estimate = this.signal.aborted ? 'stopping' : describeTimeLeft(left);
+    const summary = `${elapsed} s, ${estimate}, ${this.endedCount} of ${total} done`;
     return [summary, ...[...this.running.values()].map(({ status }) => status)].join('; ');
   }
 }
@@ -257,6 +267,7 @@ function isGenerated({ kind }: Job): boolean {
 }
 
 function describeTimeLeft(seconds: number): string {
+  if (seconds <= 0) return 'longer than usual';
   if (seconds > 90) return `about ${Math.round(seconds / 60)} min left`;
-  return `about ${Math.max(1, Math.ceil(seconds / 10)) * 10} s left`;
+  return `about ${Math.ceil(seconds / 10) * 10} s left`;
 }
