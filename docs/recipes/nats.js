@@ -23,7 +23,7 @@ const store = {
         routes: [${peers.map((peer) => `"nats://${peer.host}:${peer.port}"`)}]
       }`,
   }),
-  command: ({ configDirectory }) => ['nats-server', '--config', `${configDirectory}/nats.conf`],
+  command: (own) => ['nats-server', '--addr', own.host, '-c', `${own.configDirectory}/nats.conf`],
   ready: (member) => open(member).then((nats) => nats.close()),
   init: (member) => manage(member, (streams) => streams.add({ name: 'numbers', num_replicas: 3 })),
   leader: async (member) => (await manage(member, (all) => all.info('numbers'))).cluster.leader,
