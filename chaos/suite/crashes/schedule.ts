@@ -49,8 +49,6 @@ export interface ScheduleOptions {
   readonly methods: readonly Method[];
   /** The crash states that can fail the store. */
   readonly model: DiskModel;
-  /** Shares of the time. Default 1, or 2 if an activity renames files that plain writes do not. */
-  readonly shares?: Partial<Record<ActivityName, number>>;
 }
 
 interface Progress {
@@ -143,13 +141,14 @@ export class Schedule {
     this.retryAtMs.set(activity, this.combinationsMs + FULL_SHARE_MS);
     if (trace === undefined) return void this.untraced.push(activity);
     if (trace.rejection !== undefined) return void this.rejected.set(activity, trace.rejection);
-    const { methods, shares } = this.options;
+    const { methods } = this.options;
     const own = [...trace.points].filter(
       ([point]) => !this.traces.get('writes')?.points.has(point),
     );
     const points = slowMsOf(activity) === undefined ? trace.points : new Map(own);
     const renames = activity !== 'writes' && own.some(([point]) => point.startsWith('rename:'));
-    const share = shares?.[activity] ?? (renames ? 2 : 1);
+    // A power failure can undo a rename, and with it a whole file.
+    const share = renames && methods.includes('power') ? 2 : 1;
     this.traces.set(activity, { ...trace, points });
     if (methods.includes('power'))
       for (const { risks } of this.lanes) risks.add(activity, trace.unsynced[risks.model]);

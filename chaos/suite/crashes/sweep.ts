@@ -71,8 +71,6 @@ const shortScope: Scope = {
   activities: ['writes', 'backup', 'defragmentation'],
   methods: ['kill', 'random'],
   crashCount: 2 * CRASHES_MIN,
-  // Snapshot saves race with the writes, and a race takes many attempts.
-  shares: { backup: 2.5, defragmentation: 1 },
   hasChurn: false,
   cluster: { partitions: false },
 };
