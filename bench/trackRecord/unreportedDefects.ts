@@ -30,6 +30,18 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
+    title: 'A kill during a commit and a power failure during the restart corrupt the database',
+    checks: ['crash-points'],
+    alsoSeenIn: ['3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'A member never serves after a kill or a power failure during its first start',
+    checks: ['crash-points'],
+    alsoSeenIn: ['3.7.5'],
+  },
+  {
+    store: 'etcd',
     title: 'A partitioned leader reports a newly granted lease as missing',
     checks: ['lease-alive'],
     alsoSeenIn: ['3.7.4', '3.7.5'],

@@ -75,6 +75,15 @@ const shortScope: Scope = {
   cluster: { partitions: false },
 };
 
+/** Enough crashes to meet a common loss and to shrink its state. */
+const powerScope: Scope = {
+  activities: ['writes', 'recovery'],
+  methods: ['power'],
+  crashCount: 24,
+  hasChurn: true,
+  cluster: { disks: 'logged', partitions: false },
+};
+
 /** Some bugs need a single member, and others need peers, so a sweep uses one cluster of each. */
 function clustersOf(
   { cluster }: Scope,
@@ -249,6 +258,18 @@ export const crashes: Scenario = {
   }),
   isPoint: (name) => planNamed(name) !== undefined,
 };
+
+/**
+ * Cuts the power of new clusters during plain writes, and returns at most one failure with its
+ * shrunk state. One missing sync can damage files in many ways, of which a loss says the most.
+ */
+export async function shrunkPowerFailures(context: TestContext): Promise<readonly CheckResult[]> {
+  const stage = await context.startCluster('cluster-1', clustersOf(powerScope, context)[0]);
+  const result = await sweep(stage, { ...context, seconds: 0 }, powerScope);
+  const { findings } = result;
+  const found = findings.find(({ finding }) => finding.category === 'data') ?? findings[0];
+  return found ? searchResults(survivesCrashes, { ...result, findings: [found] }) : [];
+}
 
 export const shortCrashSweep: Situation = {
   ...survivesCrashes,

@@ -10,6 +10,7 @@ import { unsupportedReason } from '../../target';
 import { loopDiskSkipReason } from '../../targets/loopDisk';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { kubernetesWorkload, registerWorkload, txnWorkload, type Workload } from '../../workloads';
+import { shrunkPowerFailures } from '../crashes/sweep';
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
 import { underFaults } from '../underFaults';
 
@@ -176,7 +177,27 @@ const lyingDiskTest = faultTest({
   faults: () => [faults.powerFailure('all')],
 });
 
-export const power = scenarioOf(faultTest(powerRun), {
+const powerWorkload = faultTest(powerRun);
+
+/** A workload has many crash states and cannot be replayed, so a sweep looks for a small one. */
+const powerTest: LongTest = {
+  ...powerWorkload,
+  run: async (stage, context) => {
+    const results = await powerWorkload.run(stage, context);
+    const hasLog = stage.cluster.gateOf?.(stage.names[0]!)?.log !== undefined;
+    if (!hasLog || results.every(({ verdict }) => verdict !== 'fail')) return results;
+    let reason = 'no single power failure showed a defect';
+    const shrunk = await shrunkPowerFailures(context).catch((error: Error) => {
+      reason = error.message;
+      return [];
+    });
+    if (shrunk.length === 0)
+      stage.notes.push(`power: no crash state was shrunk (${reason}); try the crashes scenario`);
+    return [...shrunk, ...results];
+  },
+};
+
+export const power = scenarioOf(powerTest, {
   ...lyingDiskTest,
   tags: ['kubernetes', 'anySize'],
   // A cluster that lost synced data often never recovers, so the run does not wait for it.

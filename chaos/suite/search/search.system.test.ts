@@ -9,12 +9,12 @@ import { runTest, type MakeCluster, type RunTestOptions } from '../../stage';
 import { fileGateSkipReason } from '../../targets/fileCalls/fileGate';
 import { makeTarget } from '../../targets/makeTarget';
 import { canIdentifySockets } from '../../targets/socketTable';
-import { crashes } from '../crashes/sweep';
+import { crashes, shrunkPowerFailures } from '../crashes/sweep';
 import { corruption } from '../durability/corruption';
 import { drawMessagePlan } from '../messages/messagePlan';
 import { messages } from '../messages/messages';
 import { runScenarioList } from '../runScenarios';
-import type { Scenario } from '../scenario';
+import { scenarioOf, type Scenario } from '../scenario';
 import { clusterWithDefect, type PlantedDefect } from '../testing/plants';
 
 /** A search for a planted defect ends at its first finding, so only a failure takes so long. */
@@ -84,11 +84,23 @@ describe('the crash sweep', () => {
     ]);
   });
 
+  const neverSyncs = {
+    ...writesLate,
+    first: 'return Object.assign(right.apply(this, given), { sync: setImmediate });',
+  };
+
+  it('gives the power scenario one failure with a named state', async () => {
+    const scenario = scenarioOf({
+      ...crashes.tests[0]!,
+      run: (_, own) => shrunkPowerFailures(own),
+    });
+    const found = await results(scenario, { makeCluster: planted(neverSyncs), memberCount: 1 });
+    expect(found.map(({ finding }) => finding?.attempt?.point)).toEqual([
+      expect.stringMatching(/:power.*@\w+:/),
+    ]);
+  });
+
   it('rebuilds a crash state, and says what it lost', async () => {
-    const neverSyncs = {
-      ...writesLate,
-      first: 'return Object.assign(right.apply(this, given), { sync: setImmediate });',
-    };
     const state = 'recovery:power@append:member/wal/N.wal';
     const options = { makeCluster: planted(neverSyncs), memberCount: 1, point: state };
     const [result] = await results(crashes, { ...options, seconds: SEARCH_SECONDS });
