@@ -1,16 +1,14 @@
 /** Restores a member's data directory from a snapshot, using etcd's own tool. */
-import { execFile, spawnSync } from 'node:child_process';
 import { basename, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 
 import { isBefore } from '../../src/advice';
+import { runProgram, runProgramSync } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 import { findOnPath } from '../targets/etcdProcess';
 import type { VersionedBinary } from '../targets/binaryVersions';
 import type { DataLocation } from '../targets/processCluster';
 import { programEnvironment } from '../targets/programEnvironment';
 
-const execFileAsync = promisify(execFile);
 const VERSION_LIMIT_MS = 20_000;
 /** Matches `etcdutl version: 3.5.36`. */
 const VERSION_PATTERN = /version:\s*v?(\d+\.\d+\.\S+)/i;
@@ -47,9 +45,8 @@ export function restoreToolFor(etcd: VersionedBinary, explicitPath?: string): Ve
 }
 
 function toolVersion(command: string): string | undefined {
-  const env = programEnvironment(v3Api);
-  const options = { encoding: 'utf8', timeout: VERSION_LIMIT_MS, env } as const;
-  return VERSION_PATTERN.exec(spawnSync(command, ['version'], options).stdout)?.[1];
+  const options = { limitMs: VERSION_LIMIT_MS, env: programEnvironment(v3Api) };
+  return VERSION_PATTERN.exec(runProgramSync(command, ['version'], options).stdout)?.[1];
 }
 
 function isOlder(version: string, minimum: string): boolean {
@@ -75,14 +72,11 @@ export async function restore(
     'initial-advertise-peer-urls': location.peerUrl,
   };
   const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-  try {
-    const env = programEnvironment(v3Api);
-    await execFileAsync(command, ['snapshot', 'restore', snapshot, ...args, ...extraFlags], {
-      env,
-    });
-  } catch (error) {
-    const { stderr = '', message } = error as Error & { stderr?: string };
-    const lastLine = stderr.trim().split('\n').at(-1) ?? message;
-    throw new TargetError('notReady', `${command} cannot restore ${snapshot}: ${lastLine}`);
-  }
+  const argv = ['snapshot', 'restore', snapshot, ...args, ...extraFlags];
+  const { exit, stderr, error } = await runProgram(command, argv, {
+    env: programEnvironment(v3Api),
+  });
+  if (exit === 0) return;
+  const reason = error?.message ?? stderr.trim().split('\n').at(-1);
+  throw new TargetError('notReady', `${command} cannot restore ${snapshot}: ${reason}`);
 }

@@ -3,13 +3,13 @@
  * so one vote or entry that escaped could damage the real cluster. They therefore run in a Linux
  * network namespace with only a loopback interface, or not at all.
  */
-import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 
 import { bareHost } from '../../src/basics/hosts';
+import { runProgramSync } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 
 /** PATH inside the isolated namespace. It adds sbin, where `ip` is, for non-root users. */
@@ -20,9 +20,9 @@ export function unshareCommand(): readonly string[] {
   let problem = '';
   for (const userFlags of [[], ['--map-root-user']]) {
     const args = [...userFlags, '--net', '--mount'];
-    const options = { encoding: 'utf8', env: { PATH: NAMESPACE_PATH } } as const;
-    const result = spawnSync('unshare', [...args, 'ip', 'link', 'set', 'lo', 'up'], options);
-    if (result.status === 0) return ['unshare', ...args];
+    const options = { env: { PATH: NAMESPACE_PATH } };
+    const result = runProgramSync('unshare', [...args, 'ip', 'link', 'set', 'lo', 'up'], options);
+    if (result.exit === 0) return ['unshare', ...args];
     problem = result.error?.message ?? result.stderr.trim();
   }
   throw new TargetError(
@@ -46,9 +46,8 @@ export function claimAddresses(
   if (up.length > 0)
     throw new TargetError('notCapable', `the network is not isolated: it has ${up.join(', ')}`);
   const run = (program: string, ...args: readonly string[]): void => {
-    const { status, stderr } = spawnSync(program, args, { encoding: 'utf8' });
-    if (status !== 0)
-      throw new TargetError('notCapable', `${program} ${args.join(' ')}: ${stderr}`);
+    const { exit, stderr } = runProgramSync(program, args);
+    if (exit !== 0) throw new TargetError('notCapable', `${program} ${args.join(' ')}: ${stderr}`);
   };
   run('ip', 'link', 'set', 'lo', 'up');
   const hostOf = (url: string): string => bareHost(new URL(url).hostname);

@@ -1,7 +1,7 @@
 /** Reads the versions of etcd binaries and checks that they are at most one minor version apart. */
-import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 
+import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 import { programEnvironment } from './programEnvironment';
 
@@ -24,12 +24,12 @@ export function versionOf(command: string): string {
   return versions.get(key)!;
 }
 
+function query(command: string, argv: readonly string[]): ProgramResult {
+  return runProgramSync(command, argv, { limitMs: VERSION_LIMIT_MS, env: programEnvironment() });
+}
+
 function printedVersionOf(command: string): string {
-  const { stdout, stderr, error } = spawnSync(command, ['--version'], {
-    encoding: 'utf8',
-    timeout: VERSION_LIMIT_MS,
-    env: programEnvironment(),
-  });
+  const { stdout, stderr, error } = query(command, ['--version']);
   const match = VERSION_PATTERN.exec(stdout);
   if (match !== null) return match.slice(1).join('.');
   const firstLine = (error?.message ?? (stdout.trim() || stderr.trim())).split('\n', 1)[0];
@@ -41,12 +41,8 @@ function printedVersionOf(command: string): string {
 
 /** Returns all that a program prints for `--help`. */
 export function helpOf(command: string, argvPrefix: readonly string[]): string {
-  const { output } = spawnSync(command, [...argvPrefix, '--help'], {
-    encoding: 'utf8',
-    timeout: VERSION_LIMIT_MS,
-    env: programEnvironment(),
-  });
-  return (output ?? []).join('');
+  const { stdout, stderr } = query(command, [...argvPrefix, '--help']);
+  return stdout + stderr;
 }
 
 /** Throws TargetError `notCapable` if the two versions cannot run in one cluster. */

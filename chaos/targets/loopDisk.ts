@@ -7,13 +7,12 @@
  * the page cache survives. With `lies`, an overlay ignores every sync, like a write cache that is
  * never flushed, so acknowledged writes must get lost. Needs root.
  */
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
+import { programOutput } from '../../src/runtime/runProgram';
 import { MachineLimit, type MemberDisk } from '../target';
 import { waitFor } from '../wait';
 import { tryLaunch } from './launcher';
@@ -23,7 +22,7 @@ import { tryReadFile } from './systemFiles';
 /** Runs a program to its end, and returns its output. @throws with that output if it fails. */
 async function run(command: string, argv: readonly string[]): Promise<string> {
   const child = tryLaunch({ command, argv, cwd: process.cwd(), env: process.env });
-  if (child === undefined) return (await promisify(execFile)(command, argv)).stdout;
+  if (child === undefined) return programOutput(command, argv);
   await once(child, 'exit');
   if (child.exitCode === 0) return child.output!;
   throw new Error(`Command failed: ${[command, ...argv].join(' ')}\n${child.output}`);

@@ -7,12 +7,12 @@
  * directories. Pids are reused, so a process is killed only if its environment or command line
  * still has its marker (the data directory), which its descendants inherit.
  */
-import { execFileSync, type StdioOptions } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
+import { runProgramSync } from '../../src/runtime/runProgram';
 import { Reaper } from './reaper';
 import { familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { canSeeProcesses, commandLine, hasVariable } from './processTable';
@@ -117,13 +117,7 @@ export function removeGroup(group: string): boolean {
 }
 
 function tryRun(program: string, argv: readonly string[]): boolean {
-  try {
-    const stdio: StdioOptions = ['ignore', 'ignore', 'ignore'];
-    execFileSync(program, argv, { stdio });
-    return true;
-  } catch {
-    return false;
-  }
+  return runProgramSync(program, argv).exit === 0;
 }
 
 function isMounted(path: string): boolean {

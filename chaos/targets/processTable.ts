@@ -1,6 +1,6 @@
 /** The processes of this machine: from /proc on Linux, and from `ps` on other systems. */
-import { spawnSync } from 'node:child_process';
 
+import { runProgramSync } from '../../src/runtime/runProgram';
 import { hasProc, tryListDirectory, statOf, tryReadFile } from './systemFiles';
 
 export interface ProcessEntry {
@@ -16,8 +16,7 @@ const psColumns = ['pid=', 'ppid=', 'pgid=', 'stat='].flatMap((column) => ['-o',
 
 /** Returns the output of `ps`; empty if it finds no process or is not installed. */
 function ps(...argv: readonly string[]): string {
-  const options = { encoding: 'utf8', maxBuffer: 64 * 2 ** 20 } as const;
-  const { stdout, error } = spawnSync('ps', argv, options);
+  const { stdout, error } = runProgramSync('ps', argv);
   return error ? '' : stdout;
 }
 

@@ -4,7 +4,6 @@
  * Errors here go to standard error and change neither the result nor the exit code, so that a chat
  * outage does not fail a nightly job.
  */
-import { spawn } from 'node:child_process';
 
 import {
   chatMessageOf,
@@ -17,6 +16,7 @@ import {
   type Verdict,
 } from '../../reports';
 import { writeAtomically } from '../../reports/writeAtomically';
+import { runProgram } from '../runtime/runProgram';
 import { postToWebhook } from './webhook';
 
 export interface NotifyOptions {
@@ -112,7 +112,7 @@ export function metricsOf(report: RunReport, gauges: readonly Gauge[] = []): str
   ].join('\n');
 }
 
-function runCommand(
+async function runCommand(
   command: string,
   report: RunReport,
   directory: string,
@@ -129,20 +129,10 @@ function runCommand(
     CRUCIBLE_DIRECTORY: directory,
     CRUCIBLE_URL: url,
   };
-  return new Promise((resolve, reject) => {
-    // Standard output is reserved for the result, which may be JSON.
-    const child = spawn(command, { shell: true, env, stdio: ['ignore', 2, 2] });
-    const timer = setTimeout(() => {
-      child.kill('SIGKILL');
-      reject(new Error(`timed out after ${COMMAND_LIMIT_MS / 1_000} s`));
-    }, COMMAND_LIMIT_MS);
-    child.on('error', reject);
-    child.on('exit', (code, signal) => {
-      clearTimeout(timer);
-      if (code === 0) resolve();
-      else reject(new Error(`exited with ${code ?? signal}`));
-    });
-  });
+  // Standard output is reserved for the result, which may be JSON.
+  const options = { shell: true, env, outputTo: 2, limitMs: COMMAND_LIMIT_MS };
+  const { exit, error } = await runProgram(command, [], { ...options, killSignal: 'SIGKILL' });
+  if (exit !== 0) throw error ?? new Error(`exited with ${exit}`);
 }
 
 export async function warnOnError(label: string, work: () => Promise<void> | void): Promise<void> {

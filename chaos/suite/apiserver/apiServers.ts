@@ -4,13 +4,12 @@
  * Invariant: no process or secret outlives the run. The processes are registered like members, and
  * keys are kept in a temporary directory, away from the report that people share.
  */
-import { execFile } from 'node:child_process';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
+import { programOutput } from '../../../src/runtime/runProgram';
 import type { Stage } from '../../stage';
 import { TargetError, type UnexpectedExit } from '../../target';
 import { makeCertificates } from '../../targets/certificates';
@@ -30,9 +29,9 @@ const VERSION_LIMIT_MS = 60_000;
 
 /** Returns e.g. `Kubernetes v1.34.3`. @throws TargetError if the binary is not an API server. */
 export async function apiServerVersion(binary: string): Promise<string> {
-  const options = { timeout: VERSION_LIMIT_MS, env: programEnvironment() };
-  const execution = promisify(execFile)(binary, ['--version'], options);
-  const { stdout } = await execution.catch((error: NodeJS.ErrnoException) => {
+  const options = { limitMs: VERSION_LIMIT_MS, env: programEnvironment() };
+  const execution = programOutput(binary, ['--version'], options);
+  const stdout = await execution.catch((error: NodeJS.ErrnoException) => {
     const reasons: Readonly<Record<string, string>> = {
       ENOENT: 'there is no such file',
       EACCES: 'it is not an executable file',

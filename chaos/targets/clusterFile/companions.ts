@@ -4,12 +4,12 @@
  *
  * Invariant: disposal removes all of their processes, proxies and data.
  */
-import { spawn } from 'node:child_process';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runProgram } from '../../../src/runtime/runProgram';
 import { TargetError, type Companions, type CompanionView } from '../../target';
 import { waitFor } from '../../wait';
 import { freePorts } from '../freePorts';
@@ -246,15 +246,11 @@ async function run(
   const { command, argv } = expandCommand(text, variables);
   const log = openSync(logFile, 'a');
   try {
-    const child = spawn(command, argv, {
-      stdio: ['ignore', log, log],
-      cwd: String(variables['data']),
-      env: programEnvironment(document.environment),
-    });
-    return await new Promise<number>((resolve, reject) => {
-      child.once('error', reject);
-      child.once('exit', (code) => resolve(code ?? 1));
-    });
+    const env = programEnvironment(document.environment);
+    const options = { outputTo: log, cwd: String(variables['data']), env };
+    const { exit, error } = await runProgram(command, argv, options);
+    if (error) throw error;
+    return typeof exit === 'number' ? exit : 1;
   } finally {
     closeSync(log);
   }

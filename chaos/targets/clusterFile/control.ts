@@ -4,10 +4,10 @@
  * Exit code 0 proves nothing. A fault counts only once its effect is observed: a connection to the
  * member closes, or the member stops responding.
  */
-import { spawn } from 'node:child_process';
 import { connect as speakHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { bareHost } from '../../../src/basics/hosts';
+import { runProgram } from '../../../src/runtime/runProgram';
 import { TargetError, type MemberState } from '../../target';
 import { waitFor } from '../../wait';
 import type { MemberUnit } from '../memberUnit';
@@ -78,6 +78,7 @@ function dockerCommands(program: string, name: string): ControlCommands {
 }
 
 const COMMAND_LIMIT_MS = 180_000;
+const OUTPUT_MAX = 500;
 const EFFECT_LIMIT_MS = 15_000;
 
 export interface ControlledMember {
@@ -167,9 +168,12 @@ export function commandRunner(
     if (command === undefined) {
       throw new TargetError('notCapable', `the cluster file has no "${action}" for ${name}`);
     }
-    const { code, output } = await runCommand(command, directory);
-    if (code === 0) return;
-    throw new TargetError('wrongState', `${name}: "${command}" exited with ${code}: ${output}`);
+    const options = { cwd: directory, limitMs: COMMAND_LIMIT_MS };
+    const { exit, stdout, stderr, error } = await runProgram('/bin/sh', ['-c', command], options);
+    if (exit === 0) return;
+    if (exit === null) throw error!;
+    const output = (stdout + stderr).slice(-OUTPUT_MAX).trim();
+    throw new TargetError('wrongState', `${name}: "${command}" exited with ${exit}: ${output}`);
   };
 }
 
@@ -186,31 +190,6 @@ export async function restoreMembers(
   return results.flatMap((result) =>
     result.status === 'rejected' ? [(result.reason as Error).message] : [],
   );
-}
-
-const OUTPUT_MAX = 500;
-
-function runCommand(
-  command: string,
-  directory: string,
-): Promise<{ readonly code: number | string; readonly output: string }> {
-  return new Promise((resolve, reject) => {
-    const child = spawn('/bin/sh', ['-c', command], {
-      cwd: directory,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: COMMAND_LIMIT_MS,
-    });
-    let output = '';
-    const appendOutput = (chunk: Buffer): void => {
-      output = (output + chunk.toString()).slice(-OUTPUT_MAX);
-    };
-    child.stdout.on('data', appendOutput);
-    child.stderr.on('data', appendOutput);
-    child.once('error', reject);
-    child.once('close', (code, signal) => {
-      resolve({ code: code ?? signal ?? 1, output: output.trim() });
-    });
-  });
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Expands the templates of a cluster file into the programs and files of members and helpers. */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 
+import { programOutput } from '../../../src/runtime/runProgram';
 import type { Address, NamedPorts } from '../../addresses';
 import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
 import type { MemberProgram, Placement } from '../processCluster';
@@ -78,8 +77,8 @@ function expandProgram(
     if (text === undefined) return undefined;
     const { command: program, argv } = expandCommand(text, variables);
     const env = programEnvironment(document.environment);
-    const options = { cwd: workingDirectory, env, timeout: document.readySeconds * 1_000 };
-    return () => promisify(execFile)(program, argv, { ...options, killSignal: 'SIGKILL' });
+    const options = { cwd: workingDirectory, env, limitMs: document.readySeconds * 1_000 };
+    return () => programOutput(program, argv, { ...options, killSignal: 'SIGKILL' });
   };
   const contents = Object.entries(files).map(
     ([path, text]) => [expandTemplate(path, variables), expandTemplate(text, variables)] as const,

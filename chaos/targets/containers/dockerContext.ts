@@ -2,11 +2,11 @@
  * The engine of the current Docker context. Colima and Rancher Desktop announce their socket only
  * there, and Testcontainers does not read contexts.
  */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
+import { runProgramSync } from '../../../src/runtime/runProgram';
 import { tryReadFile } from '../systemFiles';
 
 const DEFAULT_ENDPOINT = 'unix:///var/run/docker.sock';
@@ -14,9 +14,8 @@ const DEFAULT_ENDPOINT = 'unix:///var/run/docker.sock';
 /** Returns the endpoint of the current Docker context; undefined if `docker` cannot tell. */
 function contextEndpoint(): string | undefined {
   const argv = ['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}'];
-  const options = { encoding: 'utf8', timeout: 10_000, env: process.env } as const;
-  const { status, stdout } = spawnSync('docker', argv, options);
-  return (status === 0 && stdout.trim()) || undefined;
+  const { exit, stdout } = runProgramSync('docker', argv, { limitMs: 10_000, env: process.env });
+  return (exit === 0 && stdout.trim()) || undefined;
 }
 
 /**

@@ -2,9 +2,9 @@
  * The builds that a worker can run: its own installation, and one per subdirectory of a builds
  * directory. Their names sort by age: `812-3014fe5` (commit count first), `1.4.0`.
  */
-import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { runProgramSync } from '../../runtime/runProgram';
 import type { Job } from '../job';
 import { UsageError } from '../../runtime/command/usageError';
 import { packageDirectory, packageVersion } from '../../runtime/packageDirectory';
@@ -75,12 +75,8 @@ export function ownBuild(): string {
   const root = packageDirectory();
   const version = packageVersion();
   if (!existsSync(join(root, '.git'))) return version;
-  try {
-    const args = ['describe', '--always', '--dirty', '--exclude=*'];
-    const commit = execFileSync('git', args, { cwd: root, stdio: ['ignore', 'pipe', 'ignore'] });
-    return `${version}-${commit.toString().trim()}`;
-  } catch {
-    // Without git, use the version alone.
-    return version;
-  }
+  const args = ['describe', '--always', '--dirty', '--exclude=*'];
+  const { exit, stdout } = runProgramSync('git', args, { cwd: root });
+  // Without git, use the version alone.
+  return exit === 0 ? `${version}-${stdout.trim()}` : version;
 }

@@ -3,9 +3,12 @@
  * `chaos/stores/etcd-pods/rights.yaml` grants. Each kubectl runs in its own process group, so that
  * Ctrl-C does not kill the commands that heal faults.
  */
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
+import {
+  spawn,
+  type ChildProcessWithoutNullStreams,
+  type SpawnOptionsWithoutStdio,
+} from 'node:child_process';
+import { runProgram } from '../../../../src/runtime/runProgram';
 import { podInfoOf, type PodInfo, type PodObject } from './podFacts';
 import type { Sidecar } from '../control';
 
@@ -37,26 +40,21 @@ export class Kubectl {
   /** Opens a shell in the sidecar. `marker` is an argument by which other shells find it. */
   shell(marker: string): ChildProcessWithoutNullStreams {
     const { container, pod } = this.sidecar;
-    return this.start(`exec --stdin --container ${container} ${pod} -- sh -s ${marker} 2>&1`);
+    const line = `exec kubectl exec --stdin --container ${container} ${pod} -- sh -s ${marker}`;
+    return spawn('/bin/sh', ['-c', `${line} 2>&1`], this.options);
+  }
+
+  private get options(): SpawnOptionsWithoutStdio {
+    return { cwd: this.directory, env: process.env, detached: true };
   }
 
   private async run(args: string): Promise<string> {
-    const child = this.start(`${args} ${this.sidecar.pod}`, REQUEST_LIMIT_MS);
-    child.stdin.end();
-    const [output, stderr] = await Promise.all([
-      text(child.stdout),
-      text(child.stderr),
-      once(child, 'close'),
-    ]);
-    if (child.exitCode === 0) return output;
-    if (child.exitCode === 127) throw new Error('there is no kubectl on PATH');
-    const reason =
-      stderr.trim().split('\n').at(-1) || `exited with ${child.exitCode ?? 'a signal'}`;
+    const argv = ['-c', `exec kubectl ${args} ${this.sidecar.pod}`];
+    const options = { ...this.options, limitMs: REQUEST_LIMIT_MS };
+    const { exit, stdout, stderr, error } = await runProgram('/bin/sh', argv, options);
+    if (exit === 0) return stdout;
+    if (exit === 127) throw new Error('there is no kubectl on PATH');
+    const reason = stderr.trim().split('\n').at(-1) || error?.message || `exited with ${exit}`;
     throw new Error(`kubectl ${args.split(' ')[0]}: ${reason}`);
-  }
-
-  private start(line: string, timeout?: number): ChildProcessWithoutNullStreams {
-    const options = { cwd: this.directory, env: process.env, detached: true, timeout };
-    return spawn('/bin/sh', ['-c', `exec kubectl ${line}`], options);
   }
 }

@@ -6,9 +6,9 @@
  * token, and a removed member, are rejected. The lock identifies a process by pid *and* start time,
  * so a reused pid (e.g. after a container restart) is not mistaken for the owner.
  */
-import { spawnSync } from 'node:child_process';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { runProgramSync } from '../../../runtime/runProgram';
 import { FileDisk } from '../../storage/fileDisk';
 import { ConfigError } from './clusterConfig';
 
@@ -154,9 +154,9 @@ function statFields(pid: number): readonly string[] | undefined {
 export function startTime(pid: number): string | undefined {
   if (process.platform === 'linux') return statFields(pid)?.[19];
   // Fix the locale and time zone, so that `ps` prints the same start time for every caller.
-  const options = { encoding: 'utf8', env: { ...process.env, LC_ALL: 'C', TZ: 'UTC' } } as const;
-  const { stdout, status } = spawnSync('ps', ['-o', 'lstart=', '-p', String(pid)], options);
-  return status === 0 ? stdout.trim().replaceAll(/\s+/g, '_') : undefined;
+  const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC' };
+  const { stdout, exit } = runProgramSync('ps', ['-o', 'lstart=', '-p', String(pid)], { env });
+  return exit === 0 ? stdout.trim().replaceAll(/\s+/g, '_') : undefined;
 }
 
 function readIfExists(path: string): string | undefined {
