@@ -20,7 +20,7 @@ export function checkConflicts(known: KnownObjects): RuleResult {
   const winners = new Map<string, ObjectChange>();
   const violation = firstViolation(known.acknowledged, (write): Violation | undefined => {
     const { from } = write.operation.input as ApiWrite;
-    const identity = `${from} ${write.name}`;
+    const identity = `${from} ${write.key}`;
     const other = winners.get(identity) ?? conflictingChange(write, from, known);
     if (from !== undefined) winners.set(identity, write);
     if (other === undefined) return undefined;
@@ -34,13 +34,13 @@ export function checkConflicts(known: KnownObjects): RuleResult {
 
 /** Returns the earlier change that should have made this creation or update fail. */
 function conflictingChange(
-  { name, version, value, operation }: ObjectChange,
+  { key, rev, value, operation }: ObjectChange,
   from: number | undefined,
   known: KnownObjects,
 ): ObjectChange | undefined {
-  const before = value === null ? undefined : known.at(name, version - 1);
+  const before = value === null ? undefined : known.changes.last(key, rev - 1);
   if (before === undefined) return undefined;
-  if (from !== undefined) return before.version > from ? before : undefined;
-  const isDeleted = before.value === null || known.mayBeDeleted(before, operation.return, version);
+  if (from !== undefined) return before.rev > from ? before : undefined;
+  const isDeleted = before.value === null || known.mayBeDeleted(before, operation.return, rev);
   return isDeleted ? undefined : before;
 }

@@ -13,11 +13,11 @@ export function describeApiResponse({ f, key, member, process }: Operation): str
 }
 
 /** Describes a change: `the update of ConfigMap a at resourceVersion 7 (acknowledged by a1)`. */
-export function describeObjectChange({ name, version, value, operation }: ObjectChange): string {
+export function describeObjectChange({ key, rev, value, operation }: ObjectChange): string {
   if (!isObjectWrite(operation)) {
-    const description = `${value === null ? 'deletion' : 'change'} of ConfigMap ${name}`;
+    const description = `${value === null ? 'deletion' : 'change'} of ConfigMap ${key}`;
     return (
-      `the ${description} at resourceVersion ${version} ` +
+      `the ${description} at resourceVersion ${rev} ` +
       `(shown by ${describeApiResponse(operation)})`
     );
   }
@@ -25,17 +25,17 @@ export function describeObjectChange({ name, version, value, operation }: Object
   const write = from === undefined ? 'creation' : 'update';
   const description =
     value === null
-      ? `deletion of ConfigMap ${name} with resourceVersion ${from}`
-      : `${write} of ConfigMap ${name} at resourceVersion ${version}`;
+      ? `deletion of ConfigMap ${key} with resourceVersion ${from}`
+      : `${write} of ConfigMap ${key} at resourceVersion ${rev}`;
   return `the ${description} (acknowledged by ${operation.member})`;
 }
 
 /** Describes the transaction that an API server sends to the store for a write. */
-function storeRequestOf({ name, version, value, operation }: ObjectChange): readonly string[] {
+function storeRequestOf({ key, rev, value, operation }: ObjectChange): readonly string[] {
   if (!isObjectWrite(operation)) return [];
   const { from = 0 } = operation.input as ApiWrite;
-  const [write, suffix] = value === null ? ['delete', ''] : ['put', ` at revision ${version}`];
-  return [`store: txn if mod(${name}) = ${from} then ${write} ${name} -> succeeded${suffix}`];
+  const [write, suffix] = value === null ? ['delete', ''] : ['put', ` at revision ${rev}`];
+  return [`store: txn if mod(${key}) = ${from} then ${write} ${key} -> succeeded${suffix}`];
 }
 
 /** Builds a violation. `request` describes the store request behind the wrong response. */

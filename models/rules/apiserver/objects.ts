@@ -5,12 +5,12 @@
 
 import type { Operation } from '../../../src/history';
 import { countWhile } from '../../../src/basics/countWhile';
+import { ChangeIndex, type IndexedChange } from '../changeIndex';
 import type { ApiView, ApiWatch, ApiWrite } from './operations';
 
-export interface ObjectChange {
-  readonly name: string;
+export interface ObjectChange extends IndexedChange {
   /** The resourceVersion. A deletion has none, so it gets the deleted version plus 0.5. */
-  readonly version: number;
+  readonly rev: number;
   /** Null if the object was deleted. */
   readonly value: string | null;
   /** The write that made the change or, if that is unknown, the watch or list that showed it. */
@@ -23,14 +23,10 @@ export function isObjectWrite({ f }: Operation): boolean {
   return /^(?:create|update|delete)Object$/.test(f);
 }
 
-function byVersion(a: ObjectChange, b: ObjectChange): number {
-  return a.version - b.version;
-}
-
 function changeOfWrite(operation: Operation): ObjectChange {
   const { from = 0, value = null } = operation.input as ApiWrite;
   const { version = from + DELETION_OFFSET } = (operation.output ?? {}) as { version?: number };
-  return { name: operation.key!, version, value, operation };
+  return { key: operation.key!, rev: version, knownAt: operation.return, value, operation };
 }
 
 function changesShownBy(operation: Operation): readonly ObjectChange[] {
@@ -39,30 +35,20 @@ function changesShownBy(operation: Operation): readonly ObjectChange[] {
     .filter(({ type }) => type !== 'BOOKMARK')
     .map((entry) => (entry.type === 'DELETED' ? { ...entry, value: null } : entry));
   return [...objects, ...changed].map(({ name, version, value }) => {
-    return { name, version, value, operation };
+    return { key: name, rev: version, knownAt: operation.return, value, operation };
   });
-}
-
-function byName(changes: readonly ObjectChange[]): ReadonlyMap<string, readonly ObjectChange[]> {
-  const groups = new Map<string, ObjectChange[]>();
-  for (const change of changes) {
-    if (!groups.has(change.name)) groups.set(change.name, []);
-    groups.get(change.name)!.push(change);
-  }
-  return groups;
 }
 
 export class KnownObjects {
   readonly succeeded: readonly Operation[];
   /** Acknowledged writes, in the order of their responses. */
   readonly acknowledged: readonly ObjectChange[];
-  /** All changes with a known version, sorted by version. */
-  readonly changes: readonly ObjectChange[];
-  private readonly changesByName: ReadonlyMap<string, readonly ObjectChange[]>;
-  /** Per object: the writes whose version was higher than any acknowledged before them. */
-  private readonly newestWrites: ReadonlyMap<string, readonly ObjectChange[]>;
-  /** Per object: the deletions that were not rejected. */
-  private readonly deletions: ReadonlyMap<string, readonly ObjectChange[]>;
+  /** All changes with a known version. */
+  readonly changes: ChangeIndex<ObjectChange>;
+  /** Only the acknowledged writes, including deletions. */
+  readonly writes: ChangeIndex<ObjectChange>;
+  /** The deletions that were not rejected. */
+  private readonly deletions: ChangeIndex<ObjectChange>;
 
   constructor(operations: readonly Operation[]) {
     this.succeeded = operations.filter(({ outcome }) => outcome === 'ok');
@@ -71,49 +57,20 @@ export class KnownObjects {
     const unique = new Map<string, ObjectChange>();
     const puts = this.acknowledged.filter(({ value }) => value !== null);
     for (const change of [...puts, ...this.succeeded.flatMap(changesShownBy)]) {
-      const identity = `${change.version} ${change.name}`;
+      const identity = `${change.rev} ${change.key}`;
       if (!unique.has(identity)) unique.set(identity, change);
     }
-    this.changes = [...unique.values()].sort(byVersion);
-    this.changesByName = byName(this.changes);
-    const newest = new Map<string, number>();
-    this.newestWrites = byName(
-      this.acknowledged.filter(({ name, version }) => {
-        return version > (newest.get(name) ?? 0) && newest.set(name, version);
-      }),
-    );
+    this.changes = new ChangeIndex(unique.values());
+    this.writes = new ChangeIndex(this.acknowledged);
     const sent = operations.filter(({ f, outcome }) => f === 'deleteObject' && outcome !== 'fail');
-    this.deletions = byName(sent.map(changeOfWrite).sort(byVersion));
-  }
-
-  get names(): readonly string[] {
-    return [...this.changesByName.keys()];
-  }
-
-  /** Returns the last known change of an object up to a version. */
-  at(name: string, version: number): ObjectChange | undefined {
-    const known = this.changesByName.get(name) ?? [];
-    return known[countWhile(known, (entry) => entry.version <= version) - 1];
-  }
-
-  /** Returns the newest write of an object that was acknowledged before `time`. */
-  acknowledgedBefore(name: string, time: number): ObjectChange | undefined {
-    const newestWrites = this.newestWrites.get(name) ?? [];
-    return newestWrites[countWhile(newestWrites, ({ operation }) => operation.return < time) - 1];
-  }
-
-  /** Returns the known changes with versions in (after, upTo]. */
-  between(after: number, upTo: number): readonly ObjectChange[] {
-    const countUpTo = (limit: number): number =>
-      countWhile(this.changes, ({ version }) => version <= limit);
-    return this.changes.slice(countUpTo(after), countUpTo(upTo));
+    this.deletions = new ChangeIndex(sent.map(changeOfWrite));
   }
 
   /** Whether a delete sent before `time` may have removed this version before version `before`. */
-  mayBeDeleted({ name, version }: ObjectChange, time: number, before = Infinity): boolean {
-    const sent = this.deletions.get(name) ?? [];
-    for (let i = countWhile(sent, (entry) => entry.version < version); i < sent.length; i++) {
-      if (sent[i]!.version >= before) return false;
+  mayBeDeleted({ key, rev }: ObjectChange, time: number, before = Infinity): boolean {
+    const sent = this.deletions.ofKey(key);
+    for (let i = countWhile(sent, (entry) => entry.rev < rev); i < sent.length; i++) {
+      if (sent[i]!.rev >= before) return false;
       if (sent[i]!.operation.call < time) return true;
     }
     return false;

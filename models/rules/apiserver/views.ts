@@ -80,22 +80,22 @@ function describeView(view: Operation, name: string, actual: ApiObject | undefin
 /** Describes the store response from which the API server must have built this get or list. */
 function describeStoreRequest(view: Operation, missed: ObjectChange): string {
   const { version } = view.output as ApiView;
-  if (version === undefined) return `range ${missed.name} -> without that change`;
+  if (version === undefined) return `range ${missed.key} -> without that change`;
   const watchRequest = `watch of all ConfigMaps -> at revision ${version} without that change`;
   if (view.f === 'informerCache') return watchRequest;
-  return version < missed.version
+  return version < missed.rev
     ? `range at the newest revision -> ${version} at most`
     : `range of all ConfigMaps, or the ${watchRequest}`;
 }
 
 function findStaleObject(view: Operation, known: KnownObjects): Violation | undefined {
   const objects = objectsOf(view);
-  return firstViolation(view.key === undefined ? known.names : [view.key], (name) => {
-    const expected = known.acknowledgedBefore(name, view.call);
+  return firstViolation(view.key === undefined ? known.changes.keys : [view.key], (name) => {
+    const expected = known.writes.lastKnownBefore(name, view.call);
     if (expected === undefined) return undefined;
     const actual = objects.get(name);
     const isRight = actual
-      ? actual.version >= expected.version
+      ? actual.version >= expected.rev
       : expected.value === null || known.mayBeDeleted(expected, view.return);
     if (isRight) return undefined;
     const message = `${describeView(view, name, actual)}, after ${describeObjectChange(expected)}`;
@@ -114,15 +114,15 @@ function findWrongObject(view: Operation, known: KnownObjects): Violation | unde
     const request = duplicate ? listed : `${listed}, or their watch -> progress back to ${version}`;
     return apiViolation(`${describeView(view, stray.name, stray)}, ${problem}`, [], view, request);
   }
-  return firstViolation(known.names, (name) => {
-    const expected = known.at(name, version);
+  return firstViolation(known.changes.keys, (name) => {
+    const expected = known.changes.last(name, version);
     if (expected === undefined) return undefined;
     const actual = objects.get(name);
     const isRight = actual
-      ? actual.version === expected.version && actual.value === expected.value
+      ? actual.version === expected.rev && actual.value === expected.value
       : expected.value === null || known.mayBeDeleted(expected, view.return, version);
     if (isRight) return undefined;
-    const other = actual?.version === expected.version ? ' with different data than' : ', despite';
+    const other = actual?.version === expected.rev ? ' with different data than' : ', despite';
     const message = `${describeView(view, name, actual)}${other} ${describeObjectChange(expected)}`;
     return apiViolation(message, [expected], view, describeStoreRequest(view, expected));
   });

@@ -74,9 +74,9 @@ function findGap(watch: Operation, known: KnownObjects): Violation | undefined {
   const reached = delivered.at(-1)?.version ?? from;
   const changes = delivered.filter(({ type }) => type !== 'BOOKMARK');
   const seen = new Set(changes.map(({ name, version }) => `${version} ${name}`));
-  const missed = known
+  const missed = known.changes
     .between(from, reached)
-    .find(({ name, version }) => !seen.has(`${version} ${name}`));
+    .find(({ key, rev }) => !seen.has(`${rev} ${key}`));
   if (missed === undefined) return undefined;
   const span = `goes from resourceVersion ${from} to ${reached}`;
   const message = `${describeApiResponse(watch)} ${span} without ${describeObjectChange(missed)}`;

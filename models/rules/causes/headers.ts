@@ -16,8 +16,8 @@ const WRONG_HEADERS_MIN = 5;
 
 /** Whether most writes have a wrong header revision, so that no header can be trusted. */
 export function hasWrongHeadersThroughout(subject: RuleInput): boolean {
-  const { corrected, all } = knownChangesOf(subject);
-  const confirmed = all.filter(({ writer, isConfirmed }) => isConfirmed && writer?.text);
+  const { corrected, changes } = knownChangesOf(subject);
+  const confirmed = changes.all.filter(({ writer, isConfirmed }) => isConfirmed && writer?.text);
   const writes = new Set(confirmed.map(({ writer }) => writer!.operation));
   return corrected.size >= WRONG_HEADERS_MIN && corrected.size > writes.size / 2;
 }
@@ -103,7 +103,7 @@ function checkWriteHeader(operation: Operation, known: KnownChanges): Proof | un
   }
   const ceiling = known.ceilingOf(operation);
   if (operation.rev! <= ceiling) return undefined;
-  const later = known.between(ceiling, ceiling + 1).flatMap(operationsProving);
+  const later = known.changes.between(ceiling, ceiling + 1).flatMap(operationsProving);
   return proofOf(operation, `a later write has revision ${ceiling + 1}`, later);
 }
 
@@ -115,7 +115,7 @@ function checkReadHeader(view: ReadView, known: KnownChanges): Proof | undefined
   const newer = kvs.find(({ mod }) => mod > rev);
   const [miss] = newer || state === 'any' ? [] : known.missedUpTo(view, rev);
   const isReal = ({ key, mod, value }: ReturnedKey): boolean =>
-    known
+    known.changes
       .between(mod - 1, mod)
       .some((other) => other.key === key && (value ?? other.value) === other.value);
   if ((!newer && !miss) || !kvs.every(isReal) || known.omittedIn(view).length > 0) return undefined;

@@ -9,6 +9,7 @@
 import { addTo, groupBy } from '../../../src/basics/lists';
 import type { Operation } from '../../../src/history';
 import { countWhile } from '../../../src/basics/countWhile';
+import { ChangeIndex } from '../changeIndex';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { isInKeyRange, coversKey } from './observations';
@@ -71,15 +72,11 @@ export function knownChangesOf(input: RuleInput): KnownChanges {
 
 export class KnownChanges {
   readonly sightings: SightingIndex;
-  /** All known changes, sorted by revision. */
-  readonly all: readonly KnownChange[];
+  readonly changes: ChangeIndex<KnownChange>;
   /** The true revision of each acknowledged write whose header is wrong. */
   readonly corrected = new Map<Operation, number>();
   /** The full watch history has every revision up to this one, without gaps. */
   readonly completeUpTo: number;
-  private readonly byKey = new Map<string, KnownChange[]>();
-  /** Per key: the changes that were the newest when they became known, in that order. */
-  private readonly newestOf = new Map<string, readonly KnownChange[]>();
   private readonly missed = new Map<ReadView, readonly MissedChange[]>();
   private readonly keys: readonly string[];
   /** Deletions by key; range deletions are under `undefined`. */
@@ -114,12 +111,11 @@ export class KnownChanges {
     for (const attempt of acked) this.noteAcknowledged(changes, attempt);
     for (const sighting of sightings) this.noteSighting(changes, sighting);
     for (const revisions of this.seenDeletions.values()) revisions.sort((a, b) => a - b);
-    this.all = [...changes.values()].flat().sort((a, b) => a.rev - b.rev);
-    for (const change of this.all) {
-      addTo(this.byKey, change.key, change);
+    this.changes = new ChangeIndex([...changes.values()].flat());
+    for (const change of this.changes.all) {
       if (change.writer?.isLeased) addTo(this.leasedRevisions, change.key, change.rev);
     }
-    this.byCall = this.all
+    this.byCall = this.changes.all
       .filter(({ writer, isConfirmed }) => writer !== undefined && isConfirmed)
       .sort((a, b) => a.writer!.operation.call - b.writer!.operation.call);
     const lowest = this.byCall.map(({ rev }) => rev);
@@ -135,16 +131,6 @@ export class KnownChanges {
     return this.corrected.get(operation) ?? operation.rev ?? 0;
   }
 
-  changesOfKey(key: string): readonly KnownChange[] {
-    return this.byKey.get(key) ?? [];
-  }
-
-  /** Returns the changes with revisions in (low, high]. */
-  between(low: number, high: number): readonly KnownChange[] {
-    const upTo = (revision: number): number => countWhile(this.all, ({ rev }) => rev <= revision);
-    return this.all.slice(upTo(low), upTo(high));
-  }
-
   /** Whether any source shows a deletion of the key above `low` and up to `high`. */
   wasDeleted(key: string, low: number, high: number): boolean {
     const revisions = this.seenDeletions.get(key) ?? [];
@@ -155,7 +141,9 @@ export class KnownChanges {
   rivalsOf({ rev, writer }: KnownChange): readonly KnownChange[] {
     const isRival = (change: KnownChange): boolean =>
       change.writer?.operation !== writer?.operation;
-    return this.between(rev - 1, rev).filter((change) => change.isConfirmed && isRival(change));
+    return this.changes
+      .between(rev - 1, rev)
+      .filter((change) => change.isConfirmed && isRival(change));
   }
 
   /** The highest revision that the store can have had when an operation returned. */
@@ -169,10 +157,9 @@ export class KnownChanges {
     const { call } = view.operation;
     const misses =
       this.missed.get(view) ??
-      this.missesOf(view, this.ceilingOf(view.operation), (key) => {
-        const newest = this.newestChangesOf(key);
-        return newest[countWhile(newest, ({ knownAt }) => knownAt < call) - 1];
-      });
+      this.missesOf(view, this.ceilingOf(view.operation), (key) =>
+        this.changes.lastKnownBefore(key, call),
+      );
     this.missed.set(view, misses);
     return misses;
   }
@@ -192,10 +179,7 @@ export class KnownChanges {
 
   /** Returns the changes up to a revision that the read misses. */
   missedUpTo(view: ReadView, revision: number, ceiling = revision): readonly MissedChange[] {
-    return this.missesOf(view, ceiling, (key) => {
-      const changes = this.changesOfKey(key);
-      return changes[countWhile(changes, ({ rev }) => rev <= revision) - 1];
-    });
+    return this.missesOf(view, ceiling, (key) => this.changes.last(key, revision));
   }
 
   /** Returns changes that a read misses although it shows a newer one, as no real state could. */
@@ -203,8 +187,7 @@ export class KnownChanges {
     const newest = view.kvs.reduce((most, { mod }) => Math.max(most, mod), 0);
     let ceiling = this.ceilingOf(view.operation);
     for (const { key, mod } of view.kvs) {
-      const changes = this.changesOfKey(key);
-      const next = changes[countWhile(changes, ({ rev }) => rev <= mod)];
+      const next = this.changes.firstAfter({ key, rev: mod });
       if (next?.isConfirmed && next.rev > newest) ceiling = Math.min(ceiling, next.rev - 1);
     }
     return this.missedUpTo(view, newest, ceiling);
@@ -234,9 +217,8 @@ export class KnownChanges {
   /** Whether the read returned a real version of the key from before the change. */
   private isOlder({ key, value, mod }: ReturnedKey, change: KnownChange): boolean {
     if (mod >= change.rev || (value !== undefined && value === change.value)) return false;
-    const changes = this.changesOfKey(key);
-    const upTo = (revision: number): number => countWhile(changes, ({ rev }) => rev <= revision);
-    const version = (mod === 0 ? changes : changes.slice(upTo(mod - 1), upTo(mod))).findLast(
+    const changes = mod === 0 ? this.changes.ofKey(key) : this.changes.between(mod - 1, mod, key);
+    const version = changes.findLast(
       (other) =>
         (mod > 0 && (value === undefined || other.value === undefined)) || other.value === value,
     );
@@ -251,7 +233,7 @@ export class KnownChanges {
     const { key, rev, value, writer, isConfirmed } = change;
     if (value === null || writer === undefined || writer.isLeased || this.isAbridged) return false;
     if (this.wasDeleted(key, rev, ceiling)) return false;
-    const upTo = Math.min(ceiling, this.all.at(-1)!.rev);
+    const upTo = Math.min(ceiling, this.changes.all.at(-1)!.rev);
     if (isConfirmed && upTo <= this.completeUpTo) return true;
     // The read is at the revision of the change itself, so no deletion can lie in between.
     if (reader.rev === rev && rev <= this.completeUpTo + 1) return true;
@@ -267,17 +249,6 @@ export class KnownChanges {
     return ![key, undefined].some((name) => {
       return this.deletions.get(name)?.some(writer.operation.call, reader.return, mayDelete);
     });
-  }
-
-  private newestChangesOf(key: string): readonly KnownChange[] {
-    let newestOf = this.newestOf.get(key);
-    if (newestOf !== undefined) return newestOf;
-    const newest: KnownChange[] = [];
-    for (const change of this.changesOfKey(key).toSorted((a, b) => a.knownAt - b.knownAt)) {
-      if (change.rev > (newest.at(-1)?.rev ?? 0)) newest.push(change);
-    }
-    this.newestOf.set(key, (newestOf = newest));
-    return newestOf;
   }
 
   /** Corrects a write's header revision if reads and watch events agree on a different one. */

@@ -44,7 +44,7 @@ export function findLostWrites(subject: RuleInput): SegmentDefect | undefined {
   const atEnd = missingFromFinalReads(subject);
   const replacedBy = previousRevisions(subject);
   const proveByFullHistory = fullHistoryProver(subject, known);
-  const suspected = known.all.flatMap((change): readonly Loss[] => {
+  const suspected = known.changes.all.flatMap((change): readonly Loss[] => {
     if (change.writer?.outcome !== 'done' || isSeenElsewhere(change, known)) return [];
     const later = (absences.get(change) ?? []).filter(({ view }) => {
       return view.operation.call > change.heldAt;
@@ -94,7 +94,7 @@ function findOverwriteProof(
   known: KnownChanges,
 ): Pick<Loss, 'because' | 'others'> | undefined {
   const { key, rev, knownAt, value } = change;
-  const changes = known.changesOfKey(key);
+  const changes = known.changes.ofKey(key);
   let at = countWhile(changes, (other) => other.rev < rev);
   while (at < changes.length && (changes[at]!.writer?.operation.call ?? 0) <= knownAt) at++;
   const next = changes[at];
@@ -135,7 +135,7 @@ function fullHistoryProver(
   if (replay === undefined || replay.problem !== undefined) return () => undefined;
   const isLogged = ({ key, rev, value }: KnownChange): boolean =>
     replay.change(key, rev)?.value === (value ?? undefined) && !!replay.change(key, rev);
-  const dropsChanges = known.between(0, replay.revision).some((change) => {
+  const dropsChanges = known.changes.between(0, replay.revision).some((change) => {
     return change.isConfirmed && !isLogged(change);
   });
   return (change, isMissedByRead) => {
@@ -187,7 +187,7 @@ const UNUSED_KEY = '\0';
 function repairLosses(subject: RuleInput, losses: readonly Loss[], known: KnownChanges): RuleInput {
   const unseen = losses.filter(({ change }) => !change.isConfirmed).map(({ change }) => change);
   // Find other puts that nobody observed and whose revision was reused: they may be lost too.
-  const similar = known.all.filter((change) => {
+  const similar = known.changes.all.filter((change) => {
     const isUnseenPut =
       !change.isConfirmed && change.value !== null && !isSeenElsewhere(change, known);
     return isUnseenPut && known.rivalsOf(change).length > 0;
@@ -196,7 +196,7 @@ function repairLosses(subject: RuleInput, losses: readonly Loss[], known: KnownC
   const neverApplied = new Map(unseen.map((change) => [change.writer!.operation, change]));
   const placeholders = new Map<Operation, WatchedChange>();
   for (const [operation, { rev }] of neverApplied) {
-    const isTaken = known.between(rev - 1, rev).some(({ isConfirmed }) => isConfirmed);
+    const isTaken = known.changes.between(rev - 1, rev).some(({ isConfirmed }) => isConfirmed);
     if (!isTaken) placeholders.set(operation, { rev, key: UNUSED_KEY, value: `${rev}` });
   }
   const operations = subject.operations.flatMap((op): readonly Operation[] => {

@@ -41,7 +41,7 @@ export type RollbackEvidence =
 
 export function findRollbacks(subject: RuleInput): readonly Rollback[] {
   const known = knownChangesOf(subject);
-  const writers = new Set(known.all.map(({ writer }) => writer?.operation));
+  const writers = new Set(known.changes.all.map(({ writer }) => writer?.operation));
   let atEnd: ReturnType<typeof missingFromFinalReads> | undefined;
   const finalReadWithout = (change: KnownChange): Operation | undefined =>
     (atEnd ??= missingFromFinalReads(subject)).get(change)?.views[0]!.operation;
@@ -58,7 +58,7 @@ export function findRollbacks(subject: RuleInput): readonly Rollback[] {
     if (after !== undefined && before !== undefined && before.rev > to && !refuted.has(to)) {
       const { time: from, rev: top } = peaks.at(-1)!;
       const since = rollbacks.at(-1)?.from ?? -Infinity;
-      const changes = known.between(to, top);
+      const changes = known.changes.between(to, top);
       const lost = changes.filter(({ knownAt, writer }) => {
         return knownAt <= from && knownAt > since && writer?.operation !== after;
       });
@@ -103,7 +103,7 @@ function sightingsOf({ operations }: RuleInput, known: KnownChanges): readonly O
   const responses = operations
     .filter((op) => op.outcome === 'ok' && isLinearizable(op) && known.revisionOf(op) > 0)
     .map((operation) => ({ rev: known.revisionOf(operation), time: operation.return, operation }));
-  const events = known.all
+  const events = known.changes.all
     .filter(({ knownBy, knownAt, writer }) => !knownBy && knownAt >= (writer?.operation.call ?? 0))
     .map(({ rev, knownAt: time }) => ({ rev, time }));
   return [...responses, ...events.filter(({ time }) => time < Infinity)].sort(

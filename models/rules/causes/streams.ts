@@ -108,7 +108,7 @@ function withoutSplits(log: WatchLog): readonly WatchResponse[] {
 function withCompleteLog(subject: RuleInput): RuleInput {
   const { replay } = subject;
   if (replay === undefined) return subject;
-  const known = knownChangesOf(subject).between(0, replay.revision);
+  const known = knownChangesOf(subject).changes.between(0, replay.revision);
   const written = known.flatMap(({ key, rev, value, writer }) => {
     const logged = replay.change(key, rev);
     // Skip range deletions, since the keys in the range may not have existed.

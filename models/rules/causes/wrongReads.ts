@@ -78,7 +78,7 @@ export function findStaleReads(subject: RuleInput): SegmentDefect | undefined {
 }
 
 function matchesRevision(view: ReadView, revision: number, known: KnownChanges): boolean {
-  const hasWritten = known.between(revision - 1, revision).some(({ writer }) => {
+  const hasWritten = known.changes.between(revision - 1, revision).some(({ writer }) => {
     return writer?.operation === view.operation;
   });
   if (hasWritten || known.corrected.has(view.operation)) return false;
@@ -154,7 +154,9 @@ export function findWrongValues(subject: RuleInput): SegmentDefect | undefined {
     for (const kv of kvs) {
       const { key, value, mod } = kv;
       if (value === undefined || known.sightings.writersOf(key, value).length > 0) continue;
-      const [change, other] = known.between(mod - 1, mod).filter((item) => item.key === key);
+      const [change, other] = known.changes
+        .between(mod - 1, mod)
+        .filter((item) => item.key === key);
       const isCertain = change?.isConfirmed && change.writer !== undefined && other === undefined;
       if (!isCertain || typeof change.value !== 'string' || change.value === value) continue;
       const actual = describeKey(key, kv);

@@ -77,7 +77,7 @@ function hasOtherWriter(
   rev: number,
   subject: RuleInput,
 ): boolean {
-  const changes = knownChangesOf(subject).between(rev - 1, rev);
+  const changes = knownChangesOf(subject).changes.between(rev - 1, rev);
   return changes.some(({ key: changed, writer }) => {
     return changed === key && writer?.outcome === 'done' && writer.operation !== operation;
   });

@@ -68,20 +68,20 @@ function checkSuccess(
     const message = `${base} ${opName(other.operation)} with the same guard had succeeded`;
     return { message, operations: [other.operation, operation], culprit: operation };
   }
-  const next = ledger.firstAfter({ key, rev: guard })?.rev ?? rev;
-  const known = ledger.lastKnownBefore(key, operation.call)?.rev ?? guard;
+  const next = ledger.changes.firstAfter({ key, rev: guard })?.rev ?? rev;
+  const known = ledger.changes.lastKnownBefore(key, operation.call)?.rev ?? guard;
   // Skip the slow scan unless the key is known to have changed since the expected revision.
   const between =
     next >= rev && known <= guard
       ? undefined
-      : ledger.firstAfter({ key, rev: guard }, (change) => {
+      : ledger.changes.firstAfter({ key, rev: guard }, (change) => {
           if (change.operation === operation) return false;
           return change.rev < rev || change.knownAt < operation.call;
         });
   if (between !== undefined) {
     return violationWith(`${base} it was ${describeLedgerChange(between)}`, between, write);
   }
-  const seen = ledger.last(key, guard);
+  const seen = ledger.changes.last(key, guard);
   const existed = seen?.rev === guard && seen.value !== null;
   if (existed || ledger.mayBeRecreated(key, operation.return)) return undefined;
   return {
@@ -94,7 +94,7 @@ function checkSuccess(
 function checkCreation(write: ObjectWrite, ledger: ObjectLedger): Violation | undefined {
   const { operation, key, value, rev } = write;
   if (value === null) return undefined;
-  const before = ledger.last(key, rev - 1);
+  const before = ledger.changes.last(key, rev - 1);
   if (before === undefined || before.value === null) return undefined;
   if (ledger.mayBeGone(before, operation.return)) return undefined;
   const message =

@@ -104,7 +104,7 @@ function findEarlyExpiry(
 ): Violation | undefined {
   const { key, operation } = write;
   const validUntil = grant.operation.call + grant.ttlMs * (1 - CLOCK_DRIFT) * NANOSECONDS_PER_MS;
-  const next = ledger.firstAfter({ key, rev });
+  const next = ledger.changes.firstAfter({ key, rev });
   const isDeletion = next !== undefined && next.value === null && !next.isAcknowledged;
   const endedAt = isDeletion ? (endTimes.get(`${next.rev} ${key}`) ?? Infinity) : Infinity;
   if (endedAt >= validUntil) return undefined;

@@ -5,8 +5,9 @@
  * known changes only, so an object may be missing wherever an unobserved deletion is possible:
  * through an indeterminate write or a lease expiry.
  */
-import { countWhile } from '../../../src/basics/countWhile';
+import { addTo } from '../../../src/basics/lists';
 import type { Operation, WatchLog } from '../../../src/history';
+import { ChangeIndex } from '../changeIndex';
 import type { Violation } from '../rule';
 import { describeReceipt } from '../watchLines';
 import { ExistingObjects, type LedgerChange } from './existingObjects';
@@ -25,31 +26,13 @@ function byRevision(a: LedgerChange, b: LedgerChange): number {
   return a.rev - b.rev || (a.key < b.key ? -1 : 1);
 }
 
-/** Counts the sorted changes of one key that are at or below a revision. */
-function countUpTo(changes: readonly LedgerChange[], revision: number): number {
-  return countWhile(changes, ({ rev }) => rev <= revision);
-}
-
-/** Drops each change that clients learned of only after a newer change of the same key. */
-function newestChanges(changes: readonly LedgerChange[]): readonly LedgerChange[] {
-  const newest: LedgerChange[] = [];
-  for (const change of [...changes].sort((a, b) => a.knownAt - b.knownAt || a.rev - b.rev)) {
-    if (change.rev > (newest.at(-1)?.rev ?? 0)) newest.push(change);
-  }
-  return newest;
-}
-
 export class ObjectLedger {
   readonly writes: readonly ObjectWrite[];
   readonly views: readonly ObjectView[];
-  /** All known changes, sorted by revision. */
-  readonly changes: readonly LedgerChange[];
+  readonly changes: ChangeIndex<LedgerChange>;
   contradiction: ValueConflict | undefined;
   /** A write whose header revision differs from the object's mod revision. */
   wrongHeader: { readonly write: ObjectWrite; readonly rev: number } | undefined;
-  private readonly objects = new Map<string, LedgerChange[]>();
-  /** Per key: the changes that were the newest when a client first saw them, in that order. */
-  private readonly newest = new Map<string, readonly LedgerChange[]>();
   private byRevision: ExistingObjects | undefined;
   private byTime: ExistingObjects | undefined;
   /** Per key: the writes that may have taken effect at an unknown revision. */
@@ -73,76 +56,28 @@ export class ObjectLedger {
     for (const log of watches) this.noteEvents(log, note);
     for (const view of this.views) this.noteObjects(view, note);
     this.noteDeletions(deletions, changes, note);
-    this.changes = [...changes.values()].sort(byRevision);
-    for (const change of this.changes) {
-      const known = this.objects.get(change.key);
-      if (known === undefined) this.objects.set(change.key, [change]);
-      else known.push(change);
-    }
+    this.changes = new ChangeIndex([...changes.values()].sort(byRevision));
   }
 
   /** Returns the keys of a range that must exist at a revision; without `end`, just `from`. */
   existingAt(revision: number, from: string, end: string | undefined): readonly string[] {
-    this.byRevision ??= new ExistingObjects(this.changes, ({ rev }) => rev, this.existsAfter);
+    this.byRevision ??= new ExistingObjects(this.changes.all, ({ rev }) => rev, this.existsAfter);
     return this.byRevision.before(revision + 1, from, end);
   }
 
   /** Returns the keys of a range that must exist, going by the changes known before `time`. */
   knownBefore(time: number, from: string, end: string | undefined): readonly string[] {
     this.byTime ??= new ExistingObjects(
-      [...this.objects.keys()].flatMap((key) => this.newestChanges(key)),
+      this.changes.keys.flatMap((key) => this.changes.newestOf(key)),
       ({ knownAt }) => knownAt,
       this.existsAfter,
     );
     return this.byTime.before(time, from, end);
   }
 
-  /** Returns the known changes with revisions in [from, to]. */
-  between(from: number, to: number): readonly LedgerChange[] {
-    return this.changes.slice(this.firstFrom(from), this.firstFrom(to + 1));
-  }
-
-  private firstFrom(revision: number): number {
-    return countWhile(this.changes, ({ rev }) => rev < revision);
-  }
-
-  changesOf(key: string): readonly LedgerChange[] {
-    return this.objects.get(key) ?? [];
-  }
-
-  /** Returns the last known change of a key up to a revision. */
-  last(key: string, revision: number): LedgerChange | undefined {
-    const known = this.changesOf(key);
-    return known[countUpTo(known, revision) - 1];
-  }
-
-  /** Returns the first matching change of a key after a revision. */
-  firstAfter(
-    { key, rev }: Pick<LedgerChange, 'key' | 'rev'>,
-    matches: (change: LedgerChange) => boolean = () => true,
-  ): LedgerChange | undefined {
-    const known = this.changesOf(key);
-    for (let i = countUpTo(known, rev); i < known.length; i++) {
-      if (matches(known[i]!)) return known[i];
-    }
-    return undefined;
-  }
-
-  /** Returns the newest change of a key that was known before `time`. */
-  lastKnownBefore(key: string, time: number): LedgerChange | undefined {
-    const newest = this.newestChanges(key);
-    return newest[countWhile(newest, ({ knownAt }) => knownAt < time) - 1];
-  }
-
   /** Whether the object must exist after the change; a leased one may expire unobserved. */
   private readonly existsAfter = (change: LedgerChange): boolean =>
     change.value !== null && this.leaseOf(change) === undefined;
-
-  private newestChanges(key: string): readonly LedgerChange[] {
-    let newest = this.newest.get(key);
-    if (newest === undefined) this.newest.set(key, (newest = newestChanges(this.changesOf(key))));
-    return newest;
-  }
 
   leaseOf({ value }: Pick<LedgerChange, 'value'>): string | undefined {
     return value === null ? undefined : this.leases.get(value);
@@ -189,7 +124,7 @@ export class ObjectLedger {
       const { operation, key, value, lease, outcome, rev } = write;
       if (value !== null && lease !== undefined && lease !== '0') this.leases.set(value, lease);
       if (outcome === 'unknown' || (outcome === 'done' && rev === 0)) {
-        this.unknown.set(key, [...(this.unknown.get(key) ?? []), write]);
+        addTo(this.unknown, key, write);
       } else if (outcome === 'done' && value === null) {
         if (!write.deletedNothing) deletions.push(write);
       } else if (outcome === 'done') {

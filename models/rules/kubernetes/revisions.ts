@@ -61,7 +61,7 @@ function findConflict({ contradiction }: ObjectLedger): Violation | undefined {
 /** Finds two acknowledged writes with the same revision; only lease expiry may share one. */
 function findShared({ changes }: ObjectLedger): Violation | undefined {
   const writers = new Map<number, LedgerChange>();
-  for (const change of changes) {
+  for (const change of changes.all) {
     if (!change.isAcknowledged) continue;
     const other = writers.get(change.rev);
     writers.set(change.rev, change);

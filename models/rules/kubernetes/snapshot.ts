@@ -37,7 +37,7 @@ export function findSnapshotMismatch(
   }
   return compareWithExpected(view, ledger, {
     existing: ledger.existingAt(revision, view.key, view.end),
-    changeOf: (key) => ledger.last(key, revision),
+    changeOf: (key) => ledger.changes.last(key, revision),
   });
 }
 
@@ -50,7 +50,7 @@ export function findMissedChange(
   if (!isNewest) return undefined;
   return compareWithExpected(view, ledger, {
     existing: ledger.knownBefore(operation.call, view.key, view.end),
-    changeOf: (key) => ledger.lastKnownBefore(key, operation.call),
+    changeOf: (key) => ledger.changes.lastKnownBefore(key, operation.call),
     isGone: (change) => isDeletedBy(operation.return, change, ledger),
   });
 }
@@ -93,7 +93,7 @@ function compareWithExpected(
 
 /** Whether the key may have been deleted after `change` and before `time`. */
 function isDeletedBy(time: number, change: LedgerChange, ledger: ObjectLedger): boolean {
-  const deletion = ledger.firstAfter(change, ({ value, isAcknowledged, operation }) => {
+  const deletion = ledger.changes.firstAfter(change, ({ value, isAcknowledged, operation }) => {
     return value === null && (!isAcknowledged || operation!.call < time);
   });
   return deletion !== undefined;

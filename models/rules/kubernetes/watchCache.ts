@@ -187,8 +187,8 @@ function findSkipped(log: WatchLog, ledger: ObjectLedger, lists: ListIndex): Pro
     const lastRev = events.at(-1)?.rev ?? (isProgress === true ? rev : 0);
     const upTo = isFragment === true ? lastRev - 1 : lastRev;
     if (upTo <= passed) continue;
-    const lost = ledger
-      .between(passed + 1, upTo)
+    const lost = ledger.changes
+      .between(passed, upTo)
       .find(({ key, rev: at }) => covers(request, key) && !seen.has(`${at} ${key}`));
     if (lost !== undefined) return skippedChange(lost, upTo, i + 1, lists.before(log));
     passed = upTo;
@@ -200,8 +200,8 @@ function findSkipped(log: WatchLog, ledger: ObjectLedger, lists: ListIndex): Pro
 function findStalled(log: WatchLog, ledger: ObjectLedger, upTo: number): Problem | undefined {
   const { request, responses } = log;
   const seen = deliveredEventsOf(log);
-  const lost = ledger
-    .between(request.revision ?? Infinity, upTo)
+  const lost = ledger.changes
+    .between((request.revision ?? Infinity) - 1, upTo)
     .find(({ key, rev }) => covers(request, key) && !seen.has(`${rev} ${key}`));
   if (lost === undefined) return undefined;
   const why =
@@ -293,7 +293,7 @@ function checkPrevValues(
     for (const event of events) {
       const why = isPrevCompacted(event, time) ? undefined : prevValueError(event, ledger, time);
       if (why === undefined) continue;
-      const before = ledger.last(event.key, event.rev - 1);
+      const before = ledger.changes.last(event.key, event.rev - 1);
       const kind = event.isCreate === true ? findingKinds.creations : findingKinds.previous;
       return { why: `shows ${nameOf(event)} ${why}`, responses: i + 1, kind, ...proofOf(before) };
     }
@@ -303,7 +303,7 @@ function checkPrevValues(
 
 function prevValueError(event: WatchEvent, ledger: ObjectLedger, time: number): string | undefined {
   const { key, rev, isCreate, prev } = event;
-  const before = ledger.last(key, rev - 1);
+  const before = ledger.changes.last(key, rev - 1);
   if (isCreate === true) {
     if (before === undefined || before.value === null) return undefined;
     if (ledger.mayBeGone(before, time)) return undefined;
