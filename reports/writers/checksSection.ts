@@ -1,14 +1,20 @@
 /** Renders the checks of a run, collapsed by verdict, and the reasons of an inconclusive run. */
 import { groupBy } from '../../src/basics/lists';
 import { capitalized, counted } from '../../src/basics/words';
-import { evidencePhrases, groupDigits, overallVerdict, verdictLabels } from '../runReport';
-import type { PropertyResult } from '../runReport';
+import type { RootCause } from '../diagnosis/diagnose';
+import {
+  evidencePhrases,
+  groupDigits,
+  overallVerdict,
+  verdictLabels,
+  type PropertyResult,
+  type RunReport,
+} from '../runReport';
 import { anchorOf, linkTo } from './anchors';
 import { counterexampleBody } from './counterexampleBody';
 import { truncate } from './fit';
 import { collapsible, html, type Markup } from './markup';
 import { checkMatrix, hasSeveralWorkloads, type MatrixEntry } from './matrix';
-import { checksOf, type ShownCheck, type ShownFinding } from './shownChecks';
 import { table } from './table';
 
 /** The top of an inconclusive run's page shows this many reasons; the checks have all of them. */
@@ -43,8 +49,7 @@ function explanation(property: PropertyResult, { numbers, unconfirmed }: CheckLi
   if (number !== undefined) {
     return html`<a class="small" href="${linkTo(anchorOf(property))}">finding ${number}</a>`;
   }
-  const check = unconfirmed.get(property);
-  const example = check && html`<div id="${anchorOf(property)}">${counterexampleBody(check)}</div>`;
+  const example = unconfirmed.get(property);
   return html`${verdict === 'ok' ? undefined : html`<div class="muted small">${reason}</div>`}
   ${example && collapsible('Counterexample', example)}`;
 }
@@ -52,8 +57,8 @@ function explanation(property: PropertyResult, { numbers, unconfirmed }: CheckLi
 interface CheckLinks {
   /** The number of the finding that each failed check belongs to. */
   readonly numbers: ReadonlyMap<PropertyResult, number>;
-  /** The checks that have a counterexample although they did not fail. */
-  readonly unconfirmed: ReadonlyMap<PropertyResult, ShownCheck>;
+  /** The counterexamples of checks that did not fail. */
+  readonly unconfirmed: ReadonlyMap<PropertyResult, Markup>;
 }
 
 function checkTable(properties: readonly PropertyResult[], links: CheckLinks): Markup {
@@ -69,15 +74,22 @@ function checkTable(properties: readonly PropertyResult[], links: CheckLinks): M
 }
 
 export function checksSection(
-  properties: readonly PropertyResult[],
-  findings: readonly ShownFinding[],
-  unconfirmed: readonly ShownCheck[],
+  { properties, histories }: RunReport,
+  causes: readonly RootCause[],
+  unconfirmed: readonly PropertyResult[],
 ): Markup {
   const links: CheckLinks = {
     numbers: new Map(
-      findings.flatMap((one) => checksOf(one).map(({ property }) => [property, one.number])),
+      causes.flatMap((cause, i) =>
+        [...cause.properties, ...cause.symptoms].map((check) => [check, i + 1]),
+      ),
     ),
-    unconfirmed: new Map(unconfirmed.map((check) => [check.property, check])),
+    unconfirmed: new Map(
+      unconfirmed.map((check) => [
+        check,
+        html`<div id="${anchorOf(check)}">${counterexampleBody(check, histories)}</div>`,
+      ]),
+    ),
   };
   const groups = groupOrder.flatMap((group) => {
     const members = properties

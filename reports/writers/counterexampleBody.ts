@@ -1,17 +1,19 @@
 /** Renders the counterexample of a check, with links to its places on the timeline. */
 import { pastable } from '../invocation';
+import { legacySteps } from '../legacy/steps';
+import type { NamedHistory, PropertyResult } from '../runReport';
 import { anchorOf, linkTo } from './anchors';
 import { contradictionProof, contradictionSteps, contradictionTitle } from './contradictionCard';
 import { contradictionRows, stepRows } from './counterexampleRows';
 import { copyable } from './findingDetails';
 import { collapsible, html, type Markup } from './markup';
-import type { ShownCheck, TimelinePlace } from './shownChecks';
 import { stepList } from './stepList';
+import { historyOf, placesOf, type TimelinePlace } from './timelinePlaces';
 
 /** Whether the counterexample's actual and expected values say all that the observation says. */
-export function repeatsObservation({ property }: ShownCheck): boolean {
+export function repeatsObservation(check: PropertyResult): boolean {
   // In older runs, the observation may have evidence that the counterexample lacks.
-  return property.counterexample?.steps?.some(({ role }) => role === 'comparison') ?? false;
+  return check.counterexample?.steps?.some(({ role }) => role === 'comparison') ?? false;
 }
 
 function links(place: TimelinePlace | undefined, pageHref?: string): Markup | undefined {
@@ -23,9 +25,14 @@ function links(place: TimelinePlace | undefined, pageHref?: string): Markup | un
 }
 
 /** Renders one block per key. The first has no heading, because the check's reason is about it. */
-function contradictionBlocks(check: ShownCheck, shownText: string): readonly Markup[] {
-  const { property, history, places } = check;
-  const { contradictions = [], page } = property.counterexample!;
+function contradictionBlocks(
+  check: PropertyResult,
+  histories: readonly NamedHistory[],
+  shownText: string,
+): readonly Markup[] {
+  const history = historyOf(check, histories)?.history;
+  const places = placesOf(check, histories);
+  const { contradictions = [], page } = check.counterexample!;
   return contradictions.map((contradiction, i) => {
     const pageHref = page && `${page}#key=${encodeURIComponent(contradiction.key ?? '')}`;
     return html`${i === 0 ? undefined : html`<h4>${contradictionTitle(contradiction)}</h4>`}
@@ -35,15 +42,19 @@ function contradictionBlocks(check: ShownCheck, shownText: string): readonly Mar
 }
 
 /** Renders a counterexample. `shownText` is the sentence above it, which is not repeated. */
-export function counterexampleBody(check: ShownCheck, shownText = ''): Markup | undefined {
-  const { property, finding, history, places } = check;
-  const { counterexample } = property;
+export function counterexampleBody(
+  check: PropertyResult,
+  histories: readonly NamedHistory[],
+  shownText = '',
+): Markup | undefined {
+  const { counterexample, finding } = check;
   if (counterexample === undefined) return undefined;
-  const { page, replay } = counterexample;
-  const [first, ...others] = contradictionBlocks(check, shownText);
+  const history = historyOf(check, histories)?.history;
+  const { page, replay, steps = legacySteps(counterexample, finding, history) } = counterexample;
+  const [first, ...others] = contradictionBlocks(check, histories, shownText);
   const parts = [
-    first ?? stepList(stepRows(check.steps, finding, history)),
-    first ? undefined : links(places[0], page),
+    first ?? stepList(stepRows(steps, finding, history)),
+    first ? undefined : links(placesOf(check, histories)[0], page),
     others.length === 0 ? undefined : collapsible(`Other keys (${others.length})`, html`${others}`),
     replay === undefined
       ? undefined
@@ -53,12 +64,12 @@ export function counterexampleBody(check: ShownCheck, shownText = ''): Markup | 
 }
 
 /** Renders a check as a collapsed entry, with its reason and its counterexample. */
-export function checkEntry(check: ShownCheck): Markup {
-  const { property } = check;
-  const { title, counterexample, reason = counterexample?.title } = property;
+export function checkEntry(check: PropertyResult, histories: readonly NamedHistory[]): Markup {
+  const { title, counterexample, reason = counterexample?.title } = check;
   const shownReason = repeatsObservation(check) ? undefined : reason;
-  return html`<details class="check" id="${anchorOf(property)}">
+  return html`<details class="check" id="${anchorOf(check)}">
     <summary>${title}</summary>
-    ${shownReason && html`<p>${shownReason}</p>`} ${counterexampleBody(check, shownReason)}
+    ${shownReason && html`<p>${shownReason}</p>`}
+    ${counterexampleBody(check, histories, shownReason)}
   </details>`;
 }

@@ -2,12 +2,13 @@
 import type { Category } from '../../models/check';
 import type { RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, scripted } from '../diagnosis/findingText';
+import type { NamedHistory, PropertyResult } from '../runReport';
 import { anchorOf, findingAnchor, linkTo } from './anchors';
 import { bugReportPaths } from './bugReport';
 import { checkEntry, counterexampleBody, repeatsObservation } from './counterexampleBody';
 import { detailRow, findingMarkup } from './findingDetails';
 import { collapsible, html, type Markup } from './markup';
-import type { ShownCheck, ShownFinding } from './shownChecks';
+import { checksOf, placesOf } from './timelinePlaces';
 
 /** The CSS class of each category. The three classes differ in their fill as well as in colour. */
 const severities: Readonly<Record<Category, 'high' | 'medium' | 'low'>> = {
@@ -26,7 +27,7 @@ function severityOf({ harm, known }: RootCause): string {
   return `severity-${known === undefined ? severities[harm] : 'known'}`;
 }
 
-function label({ number, cause: { harm, known } }: ShownFinding): Markup {
+function label({ number, cause: { harm, known } }: Card): Markup {
   return html`<span class="ordinal">${number}</span>
     <span class="pill">${known === undefined ? harm : 'known'}</span>`;
 }
@@ -41,18 +42,21 @@ function titleMarkup(cause: RootCause): Markup {
   return html`${before}<span class="issue">${issue}</span>${after}`;
 }
 
-function traceAnchor({ number }: ShownFinding): string {
+function traceAnchor({ number }: Card): string {
   return `trace-${number}`;
 }
 
 /** A finding with its rendered counterexample, which is undefined if there is nothing to show. */
-interface Card extends ShownFinding {
+interface Card {
+  /** The position in the list, starting at 1. The terminal prints the same number. */
+  readonly number: number;
+  readonly cause: RootCause;
   readonly evidence: Markup | undefined;
 }
 
-function listEntry(card: Card): Markup {
-  const { number, cause, main, evidence } = card;
-  const [place] = main.places;
+function listEntry(card: Card, histories: readonly NamedHistory[]): Markup {
+  const { number, cause, evidence } = card;
+  const [place] = placesOf(checksOf(cause)[0], histories);
   const [anchor, text] = place ? [place.anchor, 'timeline'] : [traceAnchor(card), 'trace'];
   const name = `${text} of finding ${number}`;
   const link = html`<a class="small" href="${linkTo(anchor)}" aria-label="${name}">${text}</a>`;
@@ -63,11 +67,6 @@ function listEntry(card: Card): Markup {
   </li>`;
 }
 
-function relatedChecks(title: string, checks: readonly ShownCheck[]): Markup | undefined {
-  if (checks.length === 0) return undefined;
-  return collapsible(`${title} (${checks.length})`, html`${checks.map(checkEntry)}`);
-}
-
 function bugReportRows({ cause, number }: Card): Markup {
   const paths = bugReportPaths(cause, number);
   const script = scripted(cause).counterexample?.script;
@@ -76,9 +75,16 @@ function bugReportRows({ cause, number }: Card): Markup {
   ${detailRow('script', html`${script?.text && link(paths.script)} ${describeScript(script)}`)}`;
 }
 
-function cardMarkup(card: Card): Markup {
-  const { number, cause, main, others, symptoms, evidence } = card;
+function cardMarkup(card: Card, histories: readonly NamedHistory[]): Markup {
+  const { number, cause, evidence } = card;
   const { title, id } = cause.witness;
+  const relatedChecks = (
+    heading: string,
+    checks: readonly PropertyResult[],
+  ): Markup | undefined => {
+    const entries = checks.map((check) => checkEntry(check, histories));
+    return checks[0] && collapsible(`${heading} (${checks.length})`, html`${entries}`);
+  };
   const trace = evidence && html`<div id="${traceAnchor(card)}">${evidence}</div>`;
   const rows = html`${trace && detailRow('counterexample', trace)}
   ${detailRow('failed check', html`${title} <code class="muted">${id}</code>`)}
@@ -90,27 +96,31 @@ function cardMarkup(card: Card): Markup {
         <h3 class="title">${titleMarkup(cause)}</h3>
       </summary>
       <div class="content">
-        ${findingMarkup(repeatsObservation(main) ? { ...cause, seen: '' } : cause, rows)}
-        ${relatedChecks('Other checks with this finding', others)}
-        ${relatedChecks('Checks that probably failed for the same reason', symptoms)}
+        ${findingMarkup(repeatsObservation(cause.witness) ? { ...cause, seen: '' } : cause, rows)}
+        ${relatedChecks('Other checks with this finding', cause.properties.slice(1))}
+        ${relatedChecks('Checks that probably failed for the same reason', cause.symptoms)}
       </div>
     </details>
   </article>`;
 }
 
-export function findingsSection(findings: readonly ShownFinding[]): Markup | undefined {
-  if (findings.length === 0) return undefined;
-  const cards = findings.map((finding): Card => {
-    return { ...finding, evidence: counterexampleBody(finding.main, finding.cause.seen) };
+export function findingsSection(
+  causes: readonly RootCause[],
+  histories: readonly NamedHistory[],
+): Markup | undefined {
+  if (causes.length === 0) return undefined;
+  const cards = causes.map((cause, i): Card => {
+    const evidence = counterexampleBody(checksOf(cause)[0], histories, cause.seen);
+    return { number: i + 1, cause, evidence };
   });
   // The card of a single finding is numbered and open, so a list would only repeat its title.
   const list = html`<section>
     <h2>Findings <span class="muted small">most severe first</span></h2>
     <ol class="causes">
-      ${cards.map(listEntry)}
+      ${cards.map((card) => listEntry(card, histories))}
     </ol>
   </section>`;
   return html`<div id="findings">
-    ${cards.length > 1 ? list : undefined} ${cards.map(cardMarkup)}
+    ${cards.length > 1 ? list : undefined} ${cards.map((card) => cardMarkup(card, histories))}
   </div>`;
 }

@@ -13,7 +13,7 @@ import { findingsSection } from './findingCards';
 import { html, htmlDocument, withScripts, type Markup } from './markup';
 import { notesSection, runSection } from './runDetails';
 import { runHeader, runHeadline } from './runHeader';
-import { checksOf, shownCheck, shownFindings } from './shownChecks';
+import { checksOf } from './timelinePlaces';
 import { timelineData, timelineSection } from './timelineSection';
 
 const scripts = [
@@ -46,20 +46,19 @@ function navigation(sections: readonly Section[]): Markup {
 export function writeHtml(report: RunReport): string {
   const { properties, histories } = report;
   const causes = diagnose(report);
-  const findings = shownFindings(causes, histories);
-  const unconfirmed = properties
-    .filter(({ verdict, counterexample }) => verdict !== 'fail' && counterexample !== undefined)
-    .map((property) => shownCheck(property, histories));
+  const unconfirmed = properties.filter(
+    ({ verdict, counterexample }) => verdict !== 'fail' && counterexample !== undefined,
+  );
   const sections: readonly Section[] = [
     { id: 'reasons', link: 'Reasons', content: reasonsSection(properties) },
-    { id: 'findings', link: 'Findings', content: findingsSection(findings) },
+    { id: 'findings', link: 'Findings', content: findingsSection(causes, histories) },
     { id: 'notes', link: 'Notes', content: notesSection(report) },
-    { id: 'timeline', link: 'Timeline', content: timelineSection(report, findings, unconfirmed) },
-    { id: 'checks', link: 'Checks', content: checksSection(properties, findings, unconfirmed) },
+    { id: 'timeline', link: 'Timeline', content: timelineSection(report, causes, unconfirmed) },
+    { id: 'checks', link: 'Checks', content: checksSection(report, causes, unconfirmed) },
     { id: 'run', link: 'Run', content: runSection(report) },
   ];
   const uPlot = uPlotFiles();
-  const data = timelineData(report, [...findings.flatMap(checksOf), ...unconfirmed]);
+  const data = timelineData(report, [...causes.flatMap(checksOf), ...unconfirmed]);
   const body = html`${runHeader(report, causes)} ${navigation(sections)}
   ${sections.flatMap(({ content }) => content ?? [])}
   ${withScripts(data, uPlot.script, pageFiles(...scripts))}`;

@@ -1,11 +1,12 @@
 /** Renders the timeline section of a run's page, and the data from which scripts draw it. */
 import { bucketsOf } from '../buckets';
 import { encodeColumns } from '../columns';
+import type { RootCause } from '../diagnosis/diagnose';
 import { faultWindows, type FaultWindow } from '../faultWindows';
-import type { FaultKind, NamedHistory, RunReport } from '../runReport';
+import type { FaultKind, NamedHistory, RunReport, PropertyResult } from '../runReport';
 import { anchorOf, linkTo } from './anchors';
 import { html, type Markup } from './markup';
-import { checksOf, timelineHistories, type ShownCheck, type ShownFinding } from './shownChecks';
+import { checksOf, placesOf, timelineHistories } from './timelinePlaces';
 
 const COLOUR_DEFAULT = '#7a8790';
 
@@ -35,8 +36,10 @@ function historySeconds({ history }: NamedHistory): number {
 }
 
 /** Returns the data that the page's scripts read, with times in seconds. */
-export function timelineData(report: RunReport, checks: readonly ShownCheck[]): unknown {
-  const places = checks.flatMap((check) => check.places).filter((place) => place !== undefined);
+export function timelineData(report: RunReport, checks: readonly PropertyResult[]): unknown {
+  const places = checks
+    .flatMap((check) => placesOf(check, report.histories))
+    .filter((place) => place !== undefined);
   const histories = timelineHistories(report.histories).map((named) => {
     const { name, history } = named;
     const ownPlaces = places.filter((place) => place.history === name);
@@ -65,13 +68,18 @@ export function timelineData(report: RunReport, checks: readonly ShownCheck[]): 
 }
 
 /** Renders the target of each link to a place. It is shown while the timeline is at that place. */
-function captions({ property, places }: ShownCheck, name: string, title: string): Markup[] {
-  return places
+function captions(
+  { histories }: RunReport,
+  check: PropertyResult,
+  name: string,
+  title: string,
+): Markup[] {
+  return placesOf(check, histories)
     .filter((place) => place !== undefined)
     .map(
       ({ anchor, history }) =>
         html`<p class="place" id="${anchor}">
-          <a href="${linkTo(anchorOf(property))}">${name}</a>: ${title}
+          <a href="${linkTo(anchorOf(check))}">${name}</a>: ${title}
           <span class="muted">(${history})</span>
         </p>`,
     );
@@ -79,18 +87,16 @@ function captions({ property, places }: ShownCheck, name: string, title: string)
 
 export function timelineSection(
   report: RunReport,
-  findings: readonly ShownFinding[],
-  unconfirmed: readonly ShownCheck[],
+  causes: readonly RootCause[],
+  unconfirmed: readonly PropertyResult[],
 ): Markup | undefined {
   const histories = timelineHistories(report.histories);
   if (histories.length === 0) return undefined;
   const tabs = histories.map(
     ({ name }) => html`<button data-history="${name}" aria-pressed="false">${name}</button>`,
   );
-  const findingCaptions = findings.flatMap((finding) =>
-    checksOf(finding).flatMap((check) =>
-      captions(check, `Finding ${finding.number}`, finding.cause.title),
-    ),
+  const findingCaptions = causes.flatMap((cause, i) =>
+    checksOf(cause).flatMap((check) => captions(report, check, `Finding ${i + 1}`, cause.title)),
   );
   return html`<section id="timeline">
     <div class="bar">
@@ -98,7 +104,7 @@ export function timelineSection(
       ${tabs.length > 1 ? tabs : undefined}
     </div>
     ${findingCaptions}
-    ${unconfirmed.flatMap((check) => captions(check, 'Inconclusive check', check.property.title))}
+    ${unconfirmed.flatMap((check) => captions(report, check, 'Inconclusive check', check.title))}
     <div class="bar">
       <span id="range" class="muted small"></span>
       <button class="right" data-zoom="in" title="Zoom in (+)" aria-label="Zoom in">+</button>
