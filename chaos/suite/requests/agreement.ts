@@ -11,8 +11,8 @@ import { pause } from '../../wait';
 import { describeResponse } from './comparison';
 import type { ResponseDiff, SequenceResult } from './difference';
 import type { Sandbox } from './sandbox';
-import { describeStep, readOwnKeys, type ModelStep, type SequenceStep } from './steps';
-import { NoResponse, type SearchedStore } from './store';
+import { readOwnKeys, type ModelStep, type SequenceStep } from './steps';
+import { SequenceLog, type SearchedStore } from './store';
 
 export async function runAgreement(
   store: SearchedStore,
@@ -20,25 +20,19 @@ export async function runAgreement(
   steps: readonly SequenceStep[],
 ): Promise<SequenceResult> {
   const { client, members } = store;
-  const lines: string[] = [];
-  const sent: SequenceStep[] = [];
+  const log = new SequenceLog(store, sandbox);
   let keys = 0;
   for (const [i, step] of steps.entries()) {
     const member = i % members.length;
-    sent.push(step);
-    lines.push(`${members[member]}: ${describeStep(sandbox.withSentRevisions(step))}`);
+    log.record(step, member);
     const outcome = await client.send(step as ModelStep, sandbox.optionsFor(member));
     const hasResponse =
       outcome.type === 'ok' || (outcome.type === 'fail' && outcome.code !== 'unavailable');
-    if (!hasResponse) throw new NoResponse(`${outcome.code}: ${outcome.error}`, lines, sent);
-    if ((await store.areMembersAlive?.()) === false) {
-      throw new NoResponse('a member crashed', lines, sent);
-    }
-    lines.push(
-      `${lines.pop()} -> ${outcome.type === 'ok' ? 'done' : `rejected (${outcome.error})`}`,
-    );
+    if (!hasResponse) throw log.noResponse(`${outcome.code}: ${outcome.error}`);
+    await log.assertAlive();
+    log.recordResponse(outcome.type === 'ok' ? 'done' : `rejected (${outcome.error})`);
     const sinceMs = performance.now();
-    const views = await readAllMembers(store, sandbox, { lines, sentSteps: sent });
+    const views = await readAllMembers(store, sandbox, log);
     const [first, ...others] = views;
     if (others.every(({ text }) => text === first!.text)) {
       keys = Math.max(keys, first!.count);
@@ -49,10 +43,10 @@ export async function runAgreement(
       .map(({ keys, shown }, at) => `${members[at]} has ${keysDiffer ? keys : shown}`)
       .join('; ');
     const difference: ResponseDiff = {
-      lines,
+      lines: log.lines,
       expected: 'the same data on every member',
       actual,
-      sent,
+      sent: log.sent,
       wrong: 'agreement',
       offence: { sinceMs },
       shows: (await hasConverged(store, sandbox)) ? 'stale' : 'diverged',
@@ -96,14 +90,14 @@ interface MemberView {
 async function readAllMembers(
   { client, members }: SearchedStore,
   sandbox: Sandbox,
-  { lines, sentSteps: sent }: Pick<NoResponse, 'lines' | 'sentSteps'>,
+  log: SequenceLog,
 ): Promise<readonly MemberView[]> {
   const views: MemberView[] = [];
   const newestRevisions = members.map((_, member) => sandbox.newestRevision(member));
   for (const endpoint of members.keys()) {
     const outcome = await client.send(readOwnKeys, sandbox.optionsFor(endpoint));
     if (outcome.type !== 'ok') {
-      throw new NoResponse(`${outcome.code}: ${outcome.error}`, lines, sent);
+      throw log.noResponse(`${outcome.code}: ${outcome.error}`);
     }
     const written = outcome.revision - newestRevisions[endpoint]!;
     if (endpoint === 0) {

@@ -1,6 +1,10 @@
 /** Compares a store's responses with the responses that the model expects. */
-import { describeOutput } from '../../../models/etcd/etcdDescribe';
-import { OracleRejection, type OracleResponse } from '../../../models/oracle/naiveModel';
+import { describeOutput, describeKv, quoted } from '../../../models/etcd/etcdDescribe';
+import {
+  OracleRejection,
+  type OracleResponse,
+  type OracleEvent,
+} from '../../../models/oracle/naiveModel';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { EtcdOutput, OutputOf } from '../../../src/history';
 import { ALL_VERSIONS, type SkippedComparisons } from './difference';
@@ -10,6 +14,12 @@ export function describeResponse(response: OracleResponse): string {
   if (response instanceof OracleRejection)
     return `rejected (${response.code}: ${response.message})`;
   return describeOutput(response, true);
+}
+
+export function describeEvent({ type, kv }: OracleEvent): string {
+  return type === 'put'
+    ? `put ${describeKv(kv, true)}`
+    : `delete ${quoted(kv.key)} (changed ${kv.mod})`;
 }
 
 /** The mismatch of a keys-only read that is right except for the leases of its keys. */

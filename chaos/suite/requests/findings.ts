@@ -4,7 +4,7 @@
  * the kind, so that it is merged with the same finding from a workload.
  */
 import { findingKinds, findingOf } from '../../../models';
-import type { Crash, Finding, FindingDetails, FindingKind } from '../../../models';
+import type { Finding, FindingDetails, FindingKind } from '../../../models';
 import { crashFinding } from '../../checks/crash';
 import { responsesCheck, durabilityCheck } from './checks';
 import { isRecurring } from './comparison';
@@ -25,11 +25,7 @@ export const wronglyRejected: FindingKind = {
 };
 
 /** Reads that every sequence makes to inspect the store, so they do not characterize a defect. */
-const inspections: ReadonlySet<string> = new Set([
-  'watch',
-  'leaseTimeToLive',
-  'range with revision',
-]);
+const inspections: ReadonlySet<string> = new Set(['leaseTimeToLive', 'range with revision']);
 
 /** Text added to a finding of these kinds: the evidence that follow-up requests gave. */
 const evidenceTexts: Partial<Record<keyof typeof findingKinds, string>> = {
@@ -46,8 +42,8 @@ export function furtherEvidence({ shows }: SequenceFailure): readonly string[] {
 
 export function sequenceFinding(failure: SequenceFailure): Finding {
   const details = detailsOf(failure);
-  if (failure.crash !== undefined) return fromCrash(failure.crash, failure.sent, details);
-  const { shows, actual, expected } = failure;
+  const { crash, sent, shows, actual, expected } = failure;
+  if (crash !== undefined) return crashFinding(crash, `after-${nameOf(sent.at(-1))}`, details);
   const kind = shows === undefined ? responseKindOf(failure) : findingKinds[shows];
   const needs = triggersOf(failure);
   const names = needs.map((feature) => feature.replaceAll(/\W+/g, '-'));
@@ -64,14 +60,6 @@ export function sequenceFinding(failure: SequenceFailure): Finding {
 
 function nameOf(step: SequenceStep | undefined): string {
   return step?.f === 'call' ? step.rpc : (step?.f ?? 'request');
-}
-
-function fromCrash(
-  crash: Crash,
-  sent: readonly SequenceStep[],
-  details: Partial<FindingDetails>,
-): Finding {
-  return crashFinding(crash, `after-${nameOf(sent.at(-1))}`, details);
 }
 
 function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
@@ -99,7 +87,6 @@ function responseKindOf({ sent, wrong, field, isRejected }: SequenceFailure): Fi
   if (field === 'error' || isRecurring(wrong)) return responsesCheck;
   if (isRejected) return wronglyRejected;
   const { f } = sent.at(-1)!;
-  if (f === 'watch') return { ...responsesCheck, category: 'events' };
   if (sent.some((step) => step.f === 'restart')) return durabilityCheck;
   return f === 'range' && /^(?:kvs|key|value)\b/.test(wrong)
     ? { ...responsesCheck, category: 'reads' }
@@ -119,8 +106,7 @@ function triggersOf(failure: SequenceFailure): readonly string[] {
   const isUnusual = stepFeatures.at(-1)!.some((feature) => !inspections.has(feature));
   const isLastOnly = isUnusual || sent.length > SHRUNK_STEPS_MAX;
   const features = [...new Set(isLastOnly ? stepFeatures.at(-1) : stepFeatures.flat())].sort();
-  if (shows !== undefined) return features.filter((feature) => feature !== 'watch');
-  if (features.length > 0) return features;
+  if (shows !== undefined || features.length > 0) return features;
   if (field === 'served') return [nameOf(last), ...rejectionOf(sent)];
   return [isRejected ? `rejected ${nameOf(last)}` : `${wrong} of ${nameOf(last)}`];
 }

@@ -14,7 +14,7 @@ const basicSteps: readonly SequenceStep[] = [
 ];
 
 /** A few puts and a delete, which run first so that even a very short test has keys to read. */
-export const basicWrites: readonly SequenceStep[] = basicSteps.filter(
+const basicWrites: readonly SequenceStep[] = basicSteps.filter(
   ({ f }) => f === 'put' || f === 'delete',
 );
 
@@ -34,14 +34,14 @@ const afterDeleteAll = (put: ReturnType<typeof op.put>): readonly SequenceStep[]
 ];
 
 /** Sequences in which a transaction deletes and rewrites a key (etcd-io/etcd#22445, #22376). */
-export const rewrittenKeys: readonly (readonly SequenceStep[])[] = [
+const rewrittenKeys: readonly (readonly SequenceStep[])[] = [
   afterDeleteAll(op.put('a', '1', { ignoreLease: true })),
   afterDeleteAll(op.put('a', '', { ignoreValue: true })),
   [...afterDeleteAll(op.put('a', '1')), { f: 'compact', value: { revision: 3, physical: true } }],
 ];
 
 /** Sequences in which only one member rejects a transaction (etcd-io/etcd#18667). */
-export const rejectedWrites: readonly (readonly SequenceStep[])[] = [
+const rejectedWrites: readonly (readonly SequenceStep[])[] = [
   [op.txn({ success: [op.put('a', '1'), op.range('a', { revision: 5 })] })],
 ];
 
@@ -58,10 +58,18 @@ const grant = (perm: object | undefined): SequenceStep =>
   call('roleGrantPermission', { name: 'a', perm });
 
 /** Call sequences that crash etcd only in this order, which `edgeCaseCalls` may not produce. */
-export const multiCallCrashes: readonly (readonly SequenceStep[])[] = [
+const multiCallCrashes: readonly (readonly SequenceStep[])[] = [
   [
     call('roleAdd', { name: 'a' }),
     grant({ permType: 0, key, rangeEnd: Buffer.alloc(0) }),
     grant(undefined),
   ],
 ];
+
+/** The sequences with which each search begins. */
+export const fixedSequences = {
+  durability: [...basicSequences, ...rewrittenKeys],
+  calls: multiCallCrashes,
+  responses: [basicWrites, leasedKeyRead],
+  agreement: [basicWrites, ...rejectedWrites],
+} as const;

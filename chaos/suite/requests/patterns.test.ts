@@ -8,7 +8,7 @@ import { arePlainTraits, traitsOf } from './traits';
 
 const compact: SequenceStep = { f: 'compact', value: { revision: 3, physical: true } };
 const restart: SequenceStep = { f: 'restart' };
-const watch: SequenceStep = { f: 'watch', value: { revision: 2 } };
+const readLease: SequenceStep = { f: 'leaseTimeToLive', value: { lease: '1' } };
 
 const put: SequenceStep = op.put('a', '1');
 const putNothing: SequenceStep = op.put('a', '');
@@ -18,12 +18,16 @@ const readPast: SequenceStep = op.range('\0', { end: '\0', revision: 2 });
 
 it('avoiding a known defect removes only the triggering request from a sequence', () => {
   const patterns = [patternOf([compact, restart])];
-  expect(withoutPatterns([restart, compact, watch, restart], patterns)).toEqual([
+  expect(withoutPatterns([restart, compact, readLease, restart], patterns)).toEqual([
     restart,
-    watch,
+    readLease,
     restart,
   ]);
-  expect(withoutPatterns([restart, watch, compact], patterns)).toEqual([restart, watch, compact]);
+  expect(withoutPatterns([restart, readLease, compact], patterns)).toEqual([
+    restart,
+    readLease,
+    compact,
+  ]);
 });
 
 it.each<readonly [string, readonly SequenceStep[]]>([

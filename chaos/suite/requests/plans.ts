@@ -3,14 +3,12 @@ import { join } from 'node:path';
 
 import type { Step } from '../explore/plan/plan';
 import { writePlan } from '../explore/plan/planFile';
-import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import type { CheckSearch } from './results';
 import type { SequenceStep } from './steps';
 
 function stepsOf(step: SequenceStep, member: number): readonly Step[] {
   if (step.f === 'restart') return [{ f: 'kill', member: 'all' }, { f: 'recover' }];
-  if (step.f !== 'watch') return [{ ...step, member }];
-  return [{ ...rangeOfAllKeys, f: 'watch', value: { end: '\0', ...step.value }, member }];
+  return [{ ...step, member }];
 }
 
 export async function writePlans(

@@ -285,13 +285,13 @@ it('a wrong response that does not reproduce in an empty store is inconclusive',
       findingsMax: 1,
       shrinkTries: Infinity,
     });
-    const steps = [{ f: 'watch', value: { revision: 1 } }] as const;
+    const steps = [{ f: 'leaseTimeToLive', value: { lease: '1' } }] as const;
     const difference: ResponseDiff = {
       lines: ['m1: put'],
       expected: 'ok',
       actual: 'nothing',
       sent: steps,
-      wrong: 'events',
+      wrong: 'lease',
     };
     const seen = { keys: 1, 'keys after compactions': 0, 'keys after restarts': 0 };
     let isFirst = true;

@@ -23,14 +23,7 @@ import { runCalls } from './calls/runCalls';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
-import {
-  leasedKeyRead,
-  multiCallCrashes,
-  rejectedWrites,
-  rewrittenKeys,
-  basicSequences,
-  basicWrites,
-} from './fixedSequences';
+import { leasedKeyRead, fixedSequences } from './fixedSequences';
 import { writePlans } from './plans';
 import { searchResults, type CheckSearch } from './results';
 import { RequestSearch, type SearchOptions, type SearchWork } from './search';
@@ -72,14 +65,14 @@ const searchPlans = {
   durability: {
     check: durabilityCheck,
     play: runSequence,
-    first: () => [...basicSequences, ...rewrittenKeys],
+    first: () => fixedSequences.durability,
     timeShare: 0,
     countShare: 0,
   },
   calls: {
     check: rawCallsCheck,
     play: runCalls,
-    first: () => [...multiCallCrashes, ...edgeCaseCalls()],
+    first: () => [...fixedSequences.calls, ...edgeCaseCalls()],
     timeShare: 0,
     countShare: 0,
   },
@@ -87,7 +80,7 @@ const searchPlans = {
     check: responsesCheck,
     drawn: sequences,
     play: runSequence,
-    first: () => [basicWrites, leasedKeyRead],
+    first: () => fixedSequences.responses,
     timeShare: 0.85,
     countShare: 1,
   },
@@ -95,7 +88,7 @@ const searchPlans = {
     check: agreementCheck,
     drawn: anySequences,
     play: runAgreement,
-    first: () => [basicWrites, ...rejectedWrites],
+    first: () => fixedSequences.agreement,
     timeShare: 0.15,
     countShare: 0.3,
   },

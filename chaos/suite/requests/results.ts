@@ -126,7 +126,7 @@ function distinctDefects(searches: readonly CheckSearch[]): readonly ReportedDef
 function checkFor({ crash, sent }: Discovery, searchedFor: Check): Check {
   if (crash !== undefined) return noCrashCheck;
   if (searchedFor !== durabilityCheck) return searchedFor;
-  return sent.some(({ f }) => /^(?:compact|restart|watch)$/.test(f))
+  return sent.some(({ f }) => f === 'compact' || f === 'restart')
     ? durabilityCheck
     : responsesCheck;
 }

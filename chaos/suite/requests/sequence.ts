@@ -16,7 +16,6 @@ import { type Failure, type Ok, type RequestOutcome, isUnsupported } from '../..
 import { op, type OutputOf } from '../../../src/history';
 import { describeResponse, mismatchIn } from './comparison';
 import {
-  ALL_VERSIONS,
   comparisonNameOf,
   type ResponseDiff,
   type SkippedComparisons,
@@ -39,8 +38,7 @@ import {
   type ModelStep,
   type SequenceStep,
 } from './steps';
-import { restartAfter, NoResponse, type SearchedStore } from './store';
-import { describeEvent, kindOfEvents, watchedEvents } from './watchedEvents';
+import { SequenceLog, type SearchedStore } from './store';
 
 export async function runSequence(
   store: SearchedStore,
@@ -48,7 +46,7 @@ export async function runSequence(
   steps: readonly SequenceStep[],
   leftOut: SkippedComparisons = new Set(),
 ): Promise<SequenceResult> {
-  const runner = new SequenceRunner(store, sandbox, leftOut);
+  const runner = new ModelRunner(store, sandbox, leftOut);
   if (await runner.runAll(steps)) await runner.verifyAll();
   await runner.probe();
   return runner.result;
@@ -61,10 +59,9 @@ const userErrorCodes: ReadonlySet<string> = new Set([
   'resourceExhausted',
 ]);
 
-class SequenceRunner {
+class ModelRunner {
   private readonly model = new NaiveModel();
-  private readonly lines: string[] = [];
-  private readonly steps: SequenceStep[] = [];
+  private readonly log: SequenceLog;
   private readonly unsupported: string[] = [];
   private readonly grantedLeases = new Set<string>();
   private difference: ResponseDiff | undefined;
@@ -80,12 +77,14 @@ class SequenceRunner {
     private readonly store: SearchedStore,
     private readonly sandbox: Sandbox,
     private readonly leftOut: SkippedComparisons,
-  ) {}
+  ) {
+    this.log = new SequenceLog(store, sandbox);
+  }
 
   get result(): SequenceResult {
-    const { difference, unsupported, keys, steps } = this;
+    const { difference, unsupported, keys } = this;
     const answered = this.asked - unsupported.length;
-    const isRestarted = steps.some(({ f }) => f === 'restart');
+    const isRestarted = this.log.sent.some(({ f }) => f === 'restart');
     const seen = {
       'keys read': keys,
       'keys after compactions': this.model.compacted > 1 ? keys : 0,
@@ -114,8 +113,7 @@ class SequenceRunner {
     const { client, members } = this.store;
     const [first] = steps;
     this.sentMs = performance.now();
-    if (first?.f === 'restart') return this.restart();
-    if (first?.f === 'watch') return this.watch(first);
+    if (first?.f === 'restart') return this.log.restart().then(() => true);
     const asked = steps.map((step) => ({ step, member: this.asked++ % members.length }));
     const outcomes = await Promise.all(
       asked.map(({ step, member }) =>
@@ -134,49 +132,12 @@ class SequenceRunner {
   private async assertAlive(step: SequenceStep, member: number): Promise<void> {
     if ((await this.store.areMembersAlive?.()) ?? true) return;
     this.record(step, member);
-    throw new NoResponse('a member crashed', this.lines, this.steps);
+    throw this.log.noResponse('a member crashed');
   }
 
-  private record(step: SequenceStep, member?: number): void {
-    const where = member === undefined ? 'all members' : this.store.members[member]!;
-    this.steps.push(step);
-    this.member = member ?? 0;
-    this.lines.push(`${where}: ${describeStep(this.sandbox.withSentRevisions(step))}`);
-  }
-
-  /** Removes the last recorded step, which the store did not apply. */
-  private dropLast(): void {
-    this.steps.pop();
-    this.lines.pop();
-  }
-
-  private async restart(): Promise<true> {
-    this.record({ f: 'restart' });
-    await restartAfter(this.store, this.lines, this.steps);
-    return true;
-  }
-
-  /** Checks that a watch from a past revision delivers every change since that revision. */
-  private async watch(step: Extract<SequenceStep, { readonly f: 'watch' }>): Promise<boolean> {
-    const { revision } = step.value;
-    const member = this.asked++ % this.store.members.length;
-    this.record(step, member);
-    // Situations check watches from compacted and future revisions, and report each defect once.
-    if (revision <= this.model.compacted || revision > this.model.revision) return true;
-    const wanted = this.model.events.slice(revision).flat();
-    const { events, canceled, doubt } = await watchedEvents(this.store.client, this.sandbox, {
-      revision,
-      member,
-      count: wanted.length,
-    });
-    if (doubt !== undefined) throw this.noResponse(doubt);
-    const end = canceled === undefined ? [] : [`canceled (${canceled})`];
-    const expected = wanted.map(describeEvent).join(', ') || 'nothing';
-    const actual = [...events.map(describeEvent), ...end].join(', ') || 'nothing';
-    if (actual === expected) return true;
-    const details = end.length > 0 ? { isRejected: true } : { shows: kindOfEvents(wanted, events) };
-    if (details.shows === 'versions' && this.leftOut.has(ALL_VERSIONS)) return true;
-    return this.recordMismatch(expected, actual, 'events', details);
+  private record(step: SequenceStep, member: number): void {
+    this.log.record(step, member);
+    this.member = member;
   }
 
   /** If a lease response has no revision, derives the revision from a follow-up read. */
@@ -189,7 +150,7 @@ class SequenceRunner {
     if (isOwn || outcome.type !== 'ok' || outcome.revision > 0 || !isLeaseRequest(step))
       return outcome;
     const read = await client.send(readOwnKeys, this.sandbox.optionsFor(member));
-    if (read.type !== 'ok') throw this.noResponse(`${read.code}: ${read.error}`);
+    if (read.type !== 'ok') throw this.log.noResponse(`${read.code}: ${read.error}`);
     const { kvs } = read.value;
     const newestMod = Math.max(0, ...kvs.map(({ mod }) => mod));
     const isNew = newestMod > this.sandbox.newestRevision(member);
@@ -262,17 +223,13 @@ class SequenceRunner {
   private checkFailure(step: SequenceStep, failure: Failure): boolean {
     const { code, error } = failure;
     if (isUnsupported(failure)) {
-      this.dropLast();
+      this.log.dropLast();
       this.unsupported.push(`${describeStep(step)}: ${error}`);
       return true;
     }
-    if (this.isIndeterminate(failure)) throw this.noResponse(`${code}: ${error}`);
-    if (this.isLeftOut('refused')) {
-      this.dropLast();
-      return true;
-    }
-    if (!this.store.isOwn && failure.reason === 'compacted') {
-      this.dropLast();
+    if (this.isIndeterminate(failure)) throw this.log.noResponse(`${code}: ${error}`);
+    if (this.isLeftOut('refused') || (!this.store.isOwn && failure.reason === 'compacted')) {
+      this.log.dropLast();
       return true;
     }
     const received = new OracleRejection(code, error);
@@ -281,10 +238,6 @@ class SequenceRunner {
     const compactsFirstRevision = step.f === 'compact' && step.value.revision === 1;
     const isRight = compactsFirstRevision && failure.reason === 'compacted';
     return this.compare(step, isRight ? received : wanted, received);
-  }
-
-  private noResponse(reason: string): NoResponse {
-    return new NoResponse(reason, this.lines, this.steps);
   }
 
   private applyToModel(step: SequenceStep): OracleResponse {
@@ -314,12 +267,12 @@ class SequenceRunner {
         isRejected: received instanceof OracleRejection,
       });
     }
-    this.lines.push(`${this.lines.pop()} -> ${describeResponse(received)}`);
+    this.log.recordResponse(describeResponse(received));
     return true;
   }
 
   private isLeftOut(wrong: string): boolean {
-    return this.leftOut.has(comparisonNameOf(this.steps, wrong));
+    return this.leftOut.has(comparisonNameOf(this.log.sent, wrong));
   }
 
   private recordMismatch(
@@ -328,22 +281,22 @@ class SequenceRunner {
     field: string,
     details: Pick<ResponseDiff, 'field' | 'shows' | 'isRejected'> = {},
   ): false {
-    const last = this.steps.at(-1);
+    const last = this.log.sent.at(-1);
     // Report the initial revision separately: many stores can read every revision but that one.
     const isOldest = last?.f === 'range' && last.value.revision === 1;
     const wrong = isOldest ? `${field} at the beginning` : field;
-    const { lines, steps: asked } = this;
+    const { lines, sent } = this.log;
     const member = this.store.members[this.member];
     const offence = { sinceMs: this.sentMs, untilMs: performance.now() };
-    this.difference = { lines, expected, actual, wrong, sent: asked, member, offence, ...details };
+    this.difference = { lines, expected, actual, wrong, sent, member, offence, ...details };
     return false;
   }
 
   /** Sends further requests if the wrong response alone does not show the kind of defect. */
   async probe(): Promise<void> {
-    const { difference, store, sandbox, model, member, steps, wrongResponse } = this;
+    const { difference, store, sandbox, model, member, wrongResponse } = this;
     if (difference === undefined) return;
-    const last = steps.at(-1)!;
+    const last = this.log.sent.at(-1)!;
     const involvesCompaction =
       last.f === 'compact' || (difference.field === 'served' && model.compacted > 0);
     if (involvesCompaction && (await ignoresCompaction(store, sandbox))) {
@@ -355,7 +308,7 @@ class SequenceRunner {
     if (outdated.length === 0) return;
     const values = new Map(outdated.map((key) => [key, valueIn(model.current, key)]));
     const missedWriteKind = await classifyMissed(store, sandbox, { member, read: last, values });
-    const isRestarted = steps.some(({ f }) => f === 'restart');
+    const isRestarted = this.log.sent.some(({ f }) => f === 'restart');
     this.difference = { ...difference, shows: findingKindFor(missedWriteKind, isRestarted) };
   }
 }

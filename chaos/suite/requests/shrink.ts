@@ -102,12 +102,12 @@ function simplerSteps(step: SequenceStep): readonly SequenceStep[] {
   return simplerMessages(step.request).map((request) => ({ ...step, request }));
 }
 
-/** Lowers the revisions of watches and compactions after `offset` earlier writes were removed. */
+/** Lowers the revisions of compactions after `offset` earlier writes were removed. */
 function shiftRevisions(
   steps: readonly SequenceStep[],
   offset: number,
 ): readonly SequenceStep[] | undefined {
-  const hasRevision = ({ f }: SequenceStep): boolean => f === 'watch' || f === 'compact';
+  const hasRevision = ({ f }: SequenceStep): boolean => f === 'compact';
   if (!steps.some(hasRevision)) return undefined;
   const revision = (rev: number): number => Math.max(1, rev - offset);
   return steps.map((step) => (hasRevision(step) ? mapFields(step, { revision }) : step));

@@ -10,7 +10,6 @@ import {
   withoutDefaults,
   writeRequests,
   compares,
-  rangeOfAllKeys,
   keys,
   putRequests,
   rangeEnds,
@@ -36,8 +35,6 @@ import { abbreviateHuge } from './calls/text';
 export type SequenceStep =
   | ModelStep
   | RequestOf<'leaseTimeToLive'>
-  /** A watch on all keys of the sequence. */
-  | { readonly f: 'watch'; readonly value: { readonly revision: number } }
   | { readonly f: 'restart' }
   /** A protobuf message of any RPC, which may be malformed. */
   | { readonly f: 'call'; readonly rpc: string; readonly request: object };
@@ -46,7 +43,7 @@ export type ModelStep = Write | TxnOperation;
 
 /** Whether the model can apply this step. */
 export function isModelStep(step: SequenceStep): step is ModelStep {
-  return !['watch', 'restart', 'leaseTimeToLive', 'call'].includes(step.f);
+  return !['restart', 'leaseTimeToLive', 'call'].includes(step.f);
 }
 
 export function describeStep(step: SequenceStep): string {
@@ -54,12 +51,7 @@ export function describeStep(step: SequenceStep): string {
   if (step.f === 'call') {
     return abbreviateHuge(`${step.rpc} ${describeFields(plainMessage(step.request), true)}`);
   }
-  if (step.f !== 'watch') return describeRequest(step, true);
-  return describeRequest({
-    ...rangeOfAllKeys,
-    f: 'watch',
-    value: { ...rangeOfAllKeys.value, ...step.value },
-  });
+  return describeRequest(step, true);
 }
 
 /** Lease TTL: long enough to outlast a sequence, short enough to leave nothing behind. */

@@ -1,6 +1,7 @@
-/** The store that random requests are sent to, and the errors for when it does not respond. */
+/** The store that random requests are sent to, and the log of what one sequence has sent to it. */
 import type { EtcdClient } from '../../../src/client';
-import type { SequenceStep } from './steps';
+import type { Sandbox } from './sandbox';
+import { describeStep, type SequenceStep } from './steps';
 
 export interface SearchedStore {
   readonly client: EtcdClient;
@@ -38,15 +39,46 @@ export class NoResponse extends Error {
   }
 }
 
-/** Restarts the store. On a hang, throws `NoResponse` with the steps sent so far. */
-export async function restartAfter(
-  store: SearchedStore,
-  lines: readonly string[],
-  sentSteps: readonly SequenceStep[],
-): Promise<void> {
-  try {
-    await store.restart?.();
-  } catch (error) {
-    throw error instanceof Hang ? new NoResponse(error.message, lines, sentSteps, true) : error;
+/** The steps that one sequence has sent, each with its line of the counterexample. */
+export class SequenceLog {
+  readonly lines: string[] = [];
+  readonly sent: SequenceStep[] = [];
+
+  constructor(
+    private readonly store: SearchedStore,
+    private readonly sandbox: Sandbox,
+  ) {}
+
+  record(step: SequenceStep, member?: number): void {
+    const where = member === undefined ? 'all members' : this.store.members[member]!;
+    this.sent.push(step);
+    this.lines.push(`${where}: ${describeStep(this.sandbox.withSentRevisions(step))}`);
+  }
+
+  recordResponse(text: string): void {
+    this.lines.push(`${this.lines.pop()} -> ${text}`);
+  }
+
+  /** Removes the last recorded step, which the store did not apply. */
+  dropLast(): void {
+    this.sent.pop();
+    this.lines.pop();
+  }
+
+  noResponse(reason: string, isHang = false): NoResponse {
+    return new NoResponse(reason, this.lines, this.sent, isHang);
+  }
+
+  /** Throws if a member has crashed, which can happen just after it responds. */
+  async assertAlive(): Promise<void> {
+    if ((await this.store.areMembersAlive?.()) === false) throw this.noResponse('a member crashed');
+  }
+
+  /** Restarts the store. On a hang, throws `NoResponse` with the steps sent so far. */
+  async restart(): Promise<void> {
+    this.record({ f: 'restart' });
+    await this.store.restart?.().catch((error: unknown) => {
+      throw error instanceof Hang ? this.noResponse(error.message, true) : error;
+    });
   }
 }

@@ -6,7 +6,7 @@ import { counted } from '../../../../src/basics/words';
 import { covers } from '../../../../src/history';
 import { reasonIn } from '../../../../src/client';
 import { Undecided } from '../../../stage';
-import { describeEvent } from '../../requests/watchedEvents';
+import { describeEvent } from '../../requests/comparison';
 import { SETTLE_MS } from '../../watches/watchAudit';
 import { describePlanned, withoutPadding } from '../plan/traits';
 import { CaseFailure, type Failure } from './failure';

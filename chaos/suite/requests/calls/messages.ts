@@ -20,6 +20,11 @@ export function message<Message>(fields: Fields<Message>): fc.Arbitrary<Message>
   return fc.record(fields, { noNullPrototype: true });
 }
 
+/** Generates one case of a protobuf `oneof`. */
+function caseOf<const Name, Value>($case: Name, values: fc.Arbitrary<Value>) {
+  return values.map((value) => ({ $case, value }));
+}
+
 const INT64_MAX = 2n ** 63n - 1n;
 
 /** Generates mostly one of the `usual` numbers, and sometimes an edge case. */
@@ -94,11 +99,11 @@ const compare = message<Compare>({
   // The compared value may have another type than `target` says, or be missing.
   targetUnion: fc.oneof(
     fc.constant(undefined),
-    revision.map((value) => ({ $case: 'version' as const, value })),
-    revision.map((value) => ({ $case: 'createRevision' as const, value })),
-    revision.map((value) => ({ $case: 'modRevision' as const, value })),
-    bytes.map((value) => ({ $case: 'value' as const, value })),
-    lease.map((value) => ({ $case: 'lease' as const, value })),
+    caseOf('version', revision),
+    caseOf('createRevision', revision),
+    caseOf('modRevision', revision),
+    caseOf('value', bytes),
+    caseOf('lease', lease),
   ),
 });
 
@@ -108,21 +113,11 @@ function transaction(depth: number): fc.Arbitrary<TxnRequest> {
   const operation: fc.Arbitrary<RequestOp> = fc
     .oneof(
       { weight: 1, arbitrary: fc.constant(undefined) },
-      { weight: 3, arbitrary: range.map((value) => ({ $case: 'requestRange' as const, value })) },
-      { weight: 6, arbitrary: put.map((value) => ({ $case: 'requestPut' as const, value })) },
-      {
-        weight: 4,
-        arbitrary: deleteRange.map((value) => ({ $case: 'requestDeleteRange' as const, value })),
-      },
+      { weight: 3, arbitrary: caseOf('requestRange', range) },
+      { weight: 6, arbitrary: caseOf('requestPut', put) },
+      { weight: 4, arbitrary: caseOf('requestDeleteRange', deleteRange) },
       ...(depth < DEPTH_MAX
-        ? [
-            {
-              weight: 2,
-              arbitrary: transaction(depth + 1).map((value) => {
-                return { $case: 'requestTxn' as const, value };
-              }),
-            },
-          ]
+        ? [{ weight: 2, arbitrary: caseOf('requestTxn', transaction(depth + 1)) }]
         : []),
     )
     .map((request) => ({ request }));
@@ -150,7 +145,7 @@ const watchCreate = message<WatchCreateRequest>({
 export const watch = message<WatchRequest>({
   requestUnion: fc.oneof<fc.MaybeWeightedArbitrary<WatchRequest['requestUnion']>[]>(
     { weight: 1, arbitrary: fc.constant(undefined) },
-    { weight: 8, arbitrary: watchCreate.map((value) => ({ $case: 'createRequest', value })) },
+    { weight: 8, arbitrary: caseOf('createRequest', watchCreate) },
     {
       weight: 2,
       arbitrary: number(0n, 1n).map((watchId) => ({ $case: 'cancelRequest', value: { watchId } })),

@@ -11,8 +11,8 @@ import type { EtcdKeyValue } from '../../../../src/history';
 import type { ResponseDiff, SequenceResult } from '../difference';
 import type { Sandbox } from '../sandbox';
 import { classifyMissed, findingKindFor } from '../probes';
-import { describeStep, type SequenceStep } from '../steps';
-import { restartAfter, NoResponse, type SearchedStore } from '../store';
+import type { SequenceStep } from '../steps';
+import { SequenceLog, type SearchedStore } from '../store';
 import { rpcs } from './rpcs';
 import { abbreviateHuge } from './text';
 
@@ -41,8 +41,7 @@ interface KeyDump {
 }
 
 class CallRunner {
-  private readonly lines: string[] = [];
-  private readonly sent: SequenceStep[] = [];
+  private readonly log: SequenceLog;
   private responseCount = 0;
   /** Number of calls that timed out; each of them may still change the store later. */
   private timeouts = 0;
@@ -52,7 +51,9 @@ class CallRunner {
   constructor(
     private readonly store: SearchedStore,
     private readonly sandbox: Sandbox,
-  ) {}
+  ) {
+    this.log = new SequenceLog(store, sandbox);
+  }
 
   get result(): SequenceResult {
     const { responseCount: answered, difference, keyCount } = this;
@@ -63,21 +64,21 @@ class CallRunner {
   async send(step: SequenceStep): Promise<true> {
     if (step.f !== 'call') throw new Error(`${step.f} is not a raw call`);
     const { client, members } = this.store;
-    const endpoint = this.sent.length % members.length;
-    this.record(members[endpoint]!, step);
+    const endpoint = this.log.sent.length % members.length;
+    this.log.record(step, endpoint);
     const outcome = await rpcs[step.rpc]!.send(client, step.request, {
       endpoint,
       timeoutMs: TIMEOUT_MS,
     });
-    await this.assertAlive();
+    await this.log.assertAlive();
     if (outcome.type !== 'ok' && outcome.code === 'unavailable') {
-      throw this.noResponse(outcome.error);
+      throw this.log.noResponse(outcome.error);
     }
     const response = outcome.type === 'ok' ? 'ok' : `${outcome.code} (${outcome.error})`;
-    this.lines.push(`${this.lines.pop()} -> ${response}`);
+    this.log.recordResponse(response);
     this.responseCount += 1;
     if (outcome.type !== 'ok' && outcome.code === 'deadlineExceeded') this.timeouts += 1;
-    if (this.timeouts === TIMEOUTS_MAX) throw this.noResponse(response);
+    if (this.timeouts === TIMEOUTS_MAX) throw this.log.noResponse(response);
     return true;
   }
 
@@ -93,7 +94,7 @@ class CallRunner {
       this.keyCount = Math.max(this.keyCount, before.kvs.length);
       return true;
     }
-    const sent: readonly SequenceStep[] = [...this.sent, rangeOfAllKeys];
+    this.log.record(rangeOfAllKeys, 0);
     const outdated = before.kvs.filter(({ key, mod }) => {
       return !after.kvs.some((kv) => kv.key === key && kv.mod >= mod);
     });
@@ -102,7 +103,7 @@ class CallRunner {
     const fate =
       values.size === 0 ? undefined : await classifyMissed(this.store, this.sandbox, missed);
     const findingKind = fate && findingKindFor(fate, true);
-    const lines = [...this.lines, `${this.store.members[0]}: ${describeStep(rangeOfAllKeys)}`];
+    const { lines, sent } = this.log;
     this.difference = {
       lines,
       actual: after.text,
@@ -116,31 +117,16 @@ class CallRunner {
   }
 
   private async restartMembers(): Promise<void> {
-    this.record('all members', { f: 'restart' });
-    await restartAfter(this.store, this.lines, this.sent);
-    await this.assertAlive();
+    await this.log.restart();
+    await this.log.assertAlive();
     this.timeouts = 0;
-  }
-
-  private record(where: string, step: SequenceStep): void {
-    this.sent.push(step);
-    this.lines.push(`${where}: ${describeStep(step)}`);
-  }
-
-  private noResponse(reason: string): NoResponse {
-    return new NoResponse(reason, this.lines, this.sent);
-  }
-
-  /** Throws if a member has crashed, which can happen just after it responds. */
-  private async assertAlive(): Promise<void> {
-    if ((await this.store.areMembersAlive?.()) === false) throw this.noResponse('a member crashed');
   }
 
   private async unleasedKeys(): Promise<KeyDump> {
     await this.disarm();
     const { client } = this.store;
     const outcome = await client.range({ key: '\0', end: FROM_KEY }, { timeoutMs: TIMEOUT_MS });
-    if (outcome.type !== 'ok') throw this.noResponse(outcome.error);
+    if (outcome.type !== 'ok') throw this.log.noResponse(outcome.error);
     const unleased = outcome.value.kvs.filter(({ lease }) => lease === undefined);
     const texts = unleased.map(({ key, value, mod }) => {
       return `${abbreviateHuge(quoted(key))} = ${toBuffer(value).length} bytes (${mod})`;
@@ -155,7 +141,8 @@ class CallRunner {
     const all = { action: GET, memberID: 0n, alarm: 0 };
     const raised = await client.call(MaintenanceService.alarm, all, { timeoutMs: TIMEOUT_MS });
     // A store without alarms may reject the call with the indeterminate code `unknown`.
-    if (raised.type === 'info' && raised.code !== 'unknown') throw this.noResponse(raised.error);
+    if (raised.type === 'info' && raised.code !== 'unknown')
+      throw this.log.noResponse(raised.error);
     // A store without alarms has nothing to disarm.
     if (raised.type !== 'ok') return;
     for (const { memberID, alarm } of raised.value.alarms) {
