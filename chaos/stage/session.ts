@@ -17,7 +17,7 @@ import { disablingCrash } from './liveness';
 import { failureContextOf, type StepMark, type FailureContext } from './offence';
 import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
-import { traceOf, type TraceStep, type TraceOptions } from './trace';
+import { traceOf, type TraceStep } from './trace';
 
 export interface StageOptions {
   /** Name of the history in reports. */
@@ -74,7 +74,6 @@ export class Session {
   private readonly requests = new RequestLog();
   private readonly membersAllowedToExit = new Set<string>();
   private traceStart = 0;
-  private traceFilter: TraceOptions['shows'];
   private defaultClient: EtcdClient | undefined;
 
   constructor(
@@ -278,16 +277,6 @@ export class Session {
     this.traceStart = this.recordings.clock();
   }
 
-  /** Limits the trace to the matching requests, such as those of a shrunk counterexample. */
-  filterTrace(shows: TraceOptions['shows']): void {
-    this.traceFilter = shows;
-  }
-
-  /** The test script's most recent action on the cluster, such as a kill; never a request. */
-  get lastAction(): TraceStep | undefined {
-    return this.actions.at(-1);
-  }
-
   get scriptedFaults(): readonly ScriptedFault[] {
     return scriptedFaults(this.actions);
   }
@@ -323,7 +312,6 @@ export class Session {
     const history = this.recorder.history();
     return traceOf(history, this.actions, {
       from: this.traceStart,
-      shows: this.traceFilter,
       namesMembers: this.names.length > 1,
       marked: this.findMarkedStep(mark, history.operations),
     });

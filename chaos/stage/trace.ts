@@ -7,6 +7,7 @@
  */
 import { describeOutcome, describeRequest } from '../../models/etcd/etcdDescribe';
 import type { TraceLine } from '../../reports';
+import { addTo } from '../../src/basics/lists';
 import { counted, shortened } from '../../src/basics/words';
 import { covers, type FaultRecord, type History, type Operation } from '../../src/history';
 
@@ -27,8 +28,6 @@ export interface TraceStep {
 export interface TraceOptions {
   /** Steps before this time are left out. */
   readonly from: number;
-  /** Selects the requests to show. Default: all. */
-  readonly shows?: ((request: Operation) => boolean) | undefined;
   /** Whether each line names the member that received the request. */
   readonly namesMembers: boolean;
   /** The offending step. It is always shown, with a mark. */
@@ -45,11 +44,11 @@ const SIMILAR_MAX = 12;
 export function traceOf(
   { operations, faults }: Pick<History, 'operations' | 'faults'>,
   actions: readonly TraceStep[],
-  { from, shows = () => true, namesMembers, marked }: TraceOptions,
+  { from, namesMembers, marked }: TraceOptions,
 ): readonly TraceLine[] {
   const needed = dependenciesOf(marked && 'call' in marked ? marked : undefined, operations);
   const requests = operations
-    .filter((step) => step === marked || needed.has(step) || (step.call >= from && shows(step)))
+    .filter((step) => step === marked || needed.has(step) || step.call >= from)
     .map((step) => ({
       ...requestStep(step, namesMembers),
       isMarked: step === marked,
@@ -112,8 +111,7 @@ function foldSimilarSteps(steps: readonly TraceStep[]): readonly TraceStep[] {
     if (isFault) faultCount += 1;
     if (isMarked || isNeeded) continue;
     const kind = `${faultCount} ${maskNumbers(text)}`;
-    if (!groups.has(kind)) groups.set(kind, []);
-    groups.get(kind)!.push(i);
+    addTo(groups, kind, i);
   }
   const lines: (TraceStep | undefined)[] = [...steps];
   let count = lines.length;

@@ -55,8 +55,6 @@ export interface ContainerClusterOptions extends StartedClusterOptions {
   readonly entrypoint?: readonly string[] | undefined;
   /** How long the members may take to become ready. Default 60,000 ms. */
   readonly readyLimitMs?: number;
-  /** Memory limit of each member's container in bytes. Default none. */
-  readonly memoryBytesMax?: number;
   /** Whether to support partitions, for which pods request NET_ADMIN. Default true. */
   readonly partitions?: boolean;
   /** Image for network pods, with sh, sleep and iptables or arp. Default: ours, or busybox. */
@@ -264,7 +262,6 @@ export class ContainerCluster implements Cluster {
       image: helper?.image ? await provideImage(runtime, helper.image) : context.image,
       entrypoint: helper?.image ? undefined : options.entrypoint,
       environment: options.environment ?? {},
-      memoryBytesMax: options.memoryBytesMax,
       pod,
       logFile,
       files: tls?.files ?? [],

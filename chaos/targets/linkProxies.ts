@@ -9,6 +9,7 @@
  * and after healing the bytes arrive late but intact. Links can also be slowed and connections
  * reset. Packet-level faults are not possible at this layer. Cuts and delays also apply to UDP.
  */
+import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 import { TargetError, TestMistake } from '../target';
@@ -237,10 +238,7 @@ export class LinkProxies {
 
   private async listen(port: number, onConnection: (near: Socket) => void): Promise<void> {
     const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, onConnection);
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(port, '127.0.0.1', () => resolve());
-    });
+    await once(server.listen(port, '127.0.0.1'), 'listening');
     server.on('error', () => undefined);
     this.servers.push(server);
   }

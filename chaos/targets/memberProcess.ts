@@ -7,14 +7,14 @@
  * child may be a wrapper script.
  */
 import { spawn, type StdioOptions } from 'node:child_process';
-import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
-import { resolve as resolvePath, sep } from 'node:path';
+import { once } from 'node:events';
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeFileSync } from 'node:fs';
+import { resolve as resolvePath, sep, dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
 import type { Action } from '../reproduce/transcript';
 import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitFor } from '../wait';
-import { writeFiles } from './configFiles';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
@@ -140,7 +140,11 @@ export class MemberProcess implements MemberUnit {
     const program = { ...this.program, environment, workingDirectory };
     this.options.onAction?.({ type: 'start', program });
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
-    writeFiles(this.unwrittenFiles);
+    for (const [path, text] of this.unwrittenFiles) {
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+      // Without a sync, a file in the data directory would be empty after a power failure.
+      writeFileSync(path, Buffer.from(text), { flush: true });
+    }
     this.unwrittenFiles = new Map();
     const log = openSync(logFile, 'a');
     try {
@@ -159,11 +163,8 @@ export class MemberProcess implements MemberUnit {
       // A gate needs a pipe to this process.
       const launch = { command, argv, cwd, env, logFile: resolvePath(logFile) };
       const child = (gate ? undefined : tryLaunch(launch)) ?? startDirectly();
-      await new Promise<void>((resolve, reject) => {
-        child.once('spawn', resolve);
-        child.once('error', (cause: Error) => {
-          reject(new TargetError('notFound', `${name}: cannot run ${command}: ${cause.message}`));
-        });
+      await once(child, 'spawn').catch((cause: Error) => {
+        throw new TargetError('notFound', `${name}: cannot run ${command}: ${cause.message}`);
       });
       this.child = child;
       this.current = 'running';

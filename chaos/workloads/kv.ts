@@ -6,10 +6,7 @@
 import type { OperationRequest } from '../../src/client';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
 
-export interface KvWorkloadOptions {
-  /** Number of keys. Default 5. */
-  readonly keyCount?: number;
-}
+const KEY_COUNT = 5;
 
 function kvGenerator(keys: readonly string[], options: GeneratorOptions): Generator {
   const { random, client } = options;
@@ -30,8 +27,8 @@ function kvGenerator(keys: readonly string[], options: GeneratorOptions): Genera
   };
 }
 
-export function kvWorkload(options: KvWorkloadOptions = {}): Workload {
-  const keys = numberedKeys(options.keyCount ?? 5);
+export function kvWorkload(): Workload {
+  const keys = numberedKeys(KEY_COUNT);
   return {
     name: 'kv',
     property: 'Single-key puts, appends, deletes and gets are linearizable',

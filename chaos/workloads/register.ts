@@ -8,10 +8,7 @@ import type { OperationRequest } from '../../src/client';
 import type { RecordedCompletion } from '../../src/history';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
 
-export interface RegisterWorkloadOptions {
-  /** Number of keys. Default 5. */
-  readonly keyCount?: number;
-}
+const KEY_COUNT = 5;
 
 class RegisterGenerator implements Generator {
   private readonly lastValues = new Map<string, unknown>();
@@ -48,8 +45,8 @@ class RegisterGenerator implements Generator {
   }
 }
 
-export function registerWorkload(options: RegisterWorkloadOptions = {}): Workload {
-  const keys = numberedKeys(options.keyCount ?? 5);
+export function registerWorkload(): Workload {
+  const keys = numberedKeys(KEY_COUNT);
   return {
     name: 'register',
     property: 'Single-key reads, writes and compare-and-set are linearizable',

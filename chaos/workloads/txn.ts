@@ -17,9 +17,9 @@ import type {
 import type { Random } from '../random';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
 
+const KEY_COUNT = 6;
+
 export interface TxnWorkloadOptions {
-  /** Number of keys. Default 6. */
-  readonly keyCount?: number;
   /**
    * Whether clients also compact and read the past inside transactions. Default false: etcd up
    * to 3.6 applies a transaction that reads a compacted revision differently on its members.
@@ -182,7 +182,7 @@ class TxnGenerator implements Generator {
 }
 
 export function txnWorkload(options: TxnWorkloadOptions = {}): Workload {
-  const keys = numberedKeys(options.keyCount ?? 6);
+  const keys = numberedKeys(KEY_COUNT);
   const compaction = options.compaction ?? false;
   return {
     name: compaction ? 'compaction' : 'txn',

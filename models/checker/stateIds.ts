@@ -31,10 +31,6 @@ export class StateIds<State> {
 
   constructor(private readonly model: Pick<Model<State>, 'hash' | 'equal'>) {}
 
-  get count(): number {
-    return this.states.length;
-  }
-
   state(id: number): State {
     return this.states[id]!;
   }

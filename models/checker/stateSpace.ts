@@ -80,10 +80,6 @@ export class StateSpace<State> {
     return this.ids.bytes + this.table.byteLength;
   }
 
-  state(id: number): State {
-    return this.ids.state(id);
-  }
-
   effect(action: number): Effect {
     return this.effects[action]!;
   }

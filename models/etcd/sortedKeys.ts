@@ -42,14 +42,7 @@ export class SortedKeys {
 
   /** The last block that begins at or before a key. */
   private blockOf(key: string): number {
-    let low = 0;
-    let high = this.blocks.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if (this.blocks[middle]![0]! <= key) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return Math.max(0, countWhile(this.blocks, (block) => block[0]! <= key) - 1);
   }
 }
 

@@ -4,6 +4,7 @@
  * pass.
  */
 
+import { addTo } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
@@ -45,9 +46,7 @@ function findFork({ operations }: Partition): Conflict | InconclusiveResult | un
       .sort()
       .join(' ');
     const seen = new Set(all.flatMap(({ register, value }) => (value === null ? [] : [register])));
-    const others = groups.get(group);
-    if (others === undefined) groups.set(group, [{ at, seen }]);
-    else others.push({ at, seen });
+    addTo(groups, group, { at, seen });
   }
   for (const reads of groups.values()) {
     reads.sort((a, b) => a.seen.size - b.seen.size);

@@ -56,8 +56,6 @@ export interface MemoryJudgement {
   readonly verdict: 'ok' | 'fail' | 'unknown';
   readonly samples: number;
   readonly estimate: SlopeEstimate | undefined;
-  /** 95th percentile of the memory samples. */
-  readonly q95Bytes: number | undefined;
   /** One sentence that gives the measured figures and their limits. */
   readonly because: string;
 }
@@ -80,7 +78,7 @@ export function judgeMemory(
       `${counted.length} samples after the first ${formatMib(warmUpBytes)} are too few: ` +
       `at least ${samplesMin} are needed`;
     const tooFew = { growth: 'too few', capStatus: 'too few', verdict: 'unknown' } as const;
-    return { ...base, ...tooFew, estimate, q95Bytes: undefined, because };
+    return { ...base, ...tooFew, estimate, because };
   }
   const q95Bytes = quantile(
     counted.map(({ anonBytes }) => anonBytes),
@@ -95,7 +93,7 @@ export function judgeMemory(
     `[${estimate.low.toFixed(3)}, ${estimate.high.toFixed(3)}], limit ${slopeMax}; ` +
     `95% of ${counted.length} samples are at most ${formatMib(q95Bytes)}, ` +
     `cap ${formatMib(levelMaxBytes)}`;
-  return { ...base, growth, capStatus, verdict, estimate, q95Bytes, because };
+  return { ...base, growth, capStatus, verdict, estimate, because };
 }
 
 function growthOf({ low, high }: SlopeEstimate, slopeMax: number): MemoryJudgement['growth'] {

@@ -20,15 +20,14 @@ export interface SlopeEstimate {
 }
 
 export interface SlopeOptions {
-  /** Number of bootstrap resamples. Default 300, which makes the bounds stable to a few %. */
-  readonly resamples?: number;
   /** Seed for the resampling. Default 1. */
   readonly seed?: number;
 }
 
 /** Larger inputs are downsampled to this many points, since the cost is quadratic. */
 export const POINTS_MAX = 240;
-const RESAMPLES_DEFAULT = 300;
+/** This many bootstrap resamples make the bounds stable to a few %. */
+const RESAMPLES = 300;
 const TAIL_SHARE = 0.025;
 
 /** Quantile by linear interpolation between the neighbours; `values` need not be sorted. */
@@ -79,7 +78,7 @@ export function estimateSlope(
   const points = downsample(allPoints);
   const slope = theilSen(points);
   if (slope === undefined) return undefined;
-  const { resamples = RESAMPLES_DEFAULT, seed = 1 } = options;
+  const { seed = 1 } = options;
   const intercept = median(points.map(({ x, y }) => y - slope * x));
   const fitted = points.map(({ x }) => intercept + slope * x);
   const residuals = points.map(({ y }, i) => y - fitted[i]!);
@@ -88,7 +87,7 @@ export function estimateSlope(
   const nextRandom = mulberry(seed);
   const draw = (below: number): number => Math.floor((nextRandom() / 2 ** 32) * below);
   const slopes: number[] = [];
-  for (let round = 0; round < resamples; round += 1) {
+  for (let round = 0; round < RESAMPLES; round += 1) {
     const resample: Point[] = [];
     while (resample.length < n) {
       const start = draw(n - blockLength + 1);

@@ -7,6 +7,7 @@
  * use, or a response that contradicts a known change, is a violation.
  */
 
+import { addTo } from '../../src/basics/lists';
 import { sameValue, formatValue } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { RevisionPlan } from './revisionPlan';
@@ -152,9 +153,7 @@ export class TimelineReader {
     for (const operation of this.plan.observers) {
       for (const read of this.store.observations(this.part.operations[operation]!)) {
         if (read.at === undefined) continue;
-        const list = past.get(read.at);
-        if (list === undefined) past.set(read.at, [{ operation, observation: read }]);
-        else list.push({ operation, observation: read });
+        addTo(past, read.at, { operation, observation: read });
       }
     }
     return past;

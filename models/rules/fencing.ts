@@ -13,7 +13,7 @@
  * A lock that can expire does not guarantee fencing by itself, so each is a separate rule.
  */
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy, firstResult } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import { defineRule, opName, precedes, ruleResult, responseEvidence } from './rule';
 import type { RuleResult, Violation } from './rule';
@@ -81,14 +81,19 @@ export function checkFencing(
   const acquired = [...locks.values()].map((list) => list.filter(isAcquired));
   const count = acquired.reduce((sum, list) => sum + list.length, 0);
   const writes = [...guarded.values()].reduce((sum, list) => sum + list.length, 0);
-  const overlap = firstIn([...locks.values()], (list) => findOverlap(list, options));
+  const overlap = firstResult([...locks.values()], (list) => findOverlap(list, options));
   return [
     ruleResult(exclusive, count, overlap, 'no lock was acquired'),
-    ruleResult(rising, count, firstIn(acquired, findDecrease('acquired')), 'no lock was acquired'),
+    ruleResult(
+      rising,
+      count,
+      firstResult(acquired, findDecrease('acquired')),
+      'no lock was acquired',
+    ),
     ruleResult(
       fenced,
       writes,
-      firstIn([...guarded.values()], findDecrease('wrote')),
+      firstResult([...guarded.values()], findDecrease('wrote')),
       'no write with a fencing token was accepted',
     ),
   ];
@@ -100,17 +105,6 @@ function isAcquired({ f, outcome }: Operation): boolean {
 
 function byKey(operations: readonly Operation[]): ReadonlyMap<string, readonly Operation[]> {
   return groupBy(operations, ({ key = '' }) => key);
-}
-
-function firstIn(
-  groups: readonly (readonly Operation[])[],
-  find: (group: readonly Operation[]) => Violation | undefined,
-): Violation | undefined {
-  for (const group of groups) {
-    const violation = find(group);
-    if (violation !== undefined) return violation;
-  }
-  return undefined;
 }
 
 /** Returns the interval in which each acquired lock was certainly held. */

@@ -14,6 +14,7 @@
  * late to expire (the leader may have paused).
  */
 
+import { firstResult } from '../../src/basics/lists';
 import type {
   EtcdKeyValue,
   LeaseInput,
@@ -24,7 +25,7 @@ import type {
   TxnOutput,
 } from '../../src/history';
 import { downgradeViolation } from './liveCluster';
-import { defineRule, firstViolation, opName, precedes, ruleResult, responseEvidence } from './rule';
+import { defineRule, opName, precedes, ruleResult, responseEvidence } from './rule';
 import type { RuleResult, Violation } from './rule';
 import { findingKinds } from '../findingKinds';
 
@@ -158,7 +159,7 @@ export function checkLeases(
   const total = (count: (lease: Lease) => number): number =>
     leases.reduce((sum, lease) => sum + count(lease), 0);
   const sights = ({ sights: seen }: Lease): number => seen.length;
-  const late = firstViolation(leases, (lease) => findLateExpiry(lease, options));
+  const late = firstResult(leases, (lease) => findLateExpiry(lease, options));
   const expiry = ruleResult(expires, total(sights), late, NO_LEASES);
   // Expiry can be late because elections reset every TTL and leases are revoked one at a time.
   const why = 'etcd sets no limit for lease expiry';
@@ -166,10 +167,10 @@ export function checkLeases(
     ruleResult(
       alive,
       total(({ renewals }) => renewals.length),
-      firstViolation(leases, (lease) => findEarlyExpiry(lease, options)),
+      firstResult(leases, (lease) => findEarlyExpiry(lease, options)),
       NO_LEASES,
     ),
-    ruleResult(revoked, total(sights), firstViolation(leases, seenAfterRevocation), NO_LEASES),
+    ruleResult(revoked, total(sights), firstResult(leases, seenAfterRevocation), NO_LEASES),
     options.isInUse === true ? downgradeViolation(expiry, why) : expiry,
   ];
 }

@@ -7,7 +7,13 @@
  * Wrong values, counts, orders and revisions are well-formed; other checks find those.
  */
 import { counted } from '../../src/basics/words';
-import type { History, Operation, RangeOutput, TxnOutput } from '../../src/history';
+import {
+  isFields,
+  type History,
+  type Operation,
+  type RangeOutput,
+  type TxnOutput,
+} from '../../src/history';
 import { describeSpan, quoted } from '../etcd/etcdDescribe';
 import { isInRange } from '../etcd/keyRanges';
 import { COMPACTION_KEY } from './kubernetes/requests';
@@ -92,7 +98,7 @@ const shapes = new Map<unknown, Shape>([
 /** Whether the history comes from another tool that never records how many keys were deleted. */
 function lacksDeleteCounts({ operations, meta }: PartialHistory): boolean {
   const isCounted = (output: unknown): boolean =>
-    isObject(output) && ('deleted' in output || [output['results']].flat().some(isCounted));
+    isFields(output) && ('deleted' in output || [output['results']].flat().some(isCounted));
   return meta?.['target'] === undefined && !operations.some(({ output }) => isCounted(output));
 }
 
@@ -142,18 +148,18 @@ function isCertainlyEtcd(operation: Operation): boolean {
 function isEtcdRequest({ f, input, output }: Operation): boolean {
   switch (f) {
     case 'put':
-      return isObject(input) && ('value' in input || 'ignoreValue' in input);
+      return isFields(input) && ('value' in input || 'ignoreValue' in input);
     case 'delete':
-      return isObject(input) || isObject(output);
+      return isFields(input) || isFields(output);
     case 'txn':
       return (
-        isObject(input) && (Array.isArray(input['success']) || Array.isArray(input['failure']))
+        isFields(input) && (Array.isArray(input['success']) || Array.isArray(input['failure']))
       );
     case 'acquire':
-      return isObject(input) && 'ttlSeconds' in input && isObject(output);
+      return isFields(input) && 'ttlSeconds' in input && isFields(output);
     case 'guarded':
     case 'release':
-      return isObject(input) && 'fence' in input;
+      return isFields(input) && 'fence' in input;
     default:
       return shapes.has(f);
   }
@@ -171,14 +177,14 @@ function mismatchOf(
   // Accept the response if this request returns no data, or may return none.
   if (shape.marker === undefined || (marker === undefined && shape.mayBeEmpty)) return undefined;
   if (marker !== undefined && marker === shape.marker) {
-    return shape.contents?.(key, isObject(input) ? input : {}, output as Fields);
+    return shape.contents?.(key, isFields(input) ? input : {}, output as Fields);
   }
   const lacksCount = f === 'delete' && marker === undefined;
   return { expected: kindByField[shape.marker], actual: describeResponse(output), lacksCount };
 }
 
 function markerOf(output: unknown): Marker | undefined {
-  if (!isObject(output)) return undefined;
+  if (!isFields(output)) return undefined;
   for (const marker of markerNames) if (output[marker] !== undefined) return marker;
   return undefined;
 }
@@ -186,7 +192,7 @@ function markerOf(output: unknown): Marker | undefined {
 function describeResponse(output: unknown): string {
   const marker = markerOf(output);
   if (marker !== undefined) return kindByField[marker];
-  if (isObject(output)) return 'a response without data, like that of a put';
+  if (isFields(output)) return 'a response without data, like that of a put';
   return output === undefined ? 'no response data' : quoted(output, false);
 }
 
@@ -208,7 +214,7 @@ function keysMismatch(from: unknown, to: unknown, kvs: unknown): Mismatch | unde
   if (!Array.isArray(kvs)) return listMismatch(kvs);
   const end = typeof to === 'string' ? to : '';
   for (const kv of kvs as readonly unknown[]) {
-    const key = isObject(kv) ? kv['key'] : undefined;
+    const key = isFields(kv) ? kv['key'] : undefined;
     if (typeof key !== 'string') return { expected: 'a key', actual: quoted(kv, false) };
     const { mod, create, version } = kv as Fields;
     // Only imported files can have bigints here; our client clamps the numbers that it records.
@@ -241,7 +247,7 @@ function txnMismatch(_: unknown, input: Fields, output: Fields): Mismatch | unde
   let missingCount: Mismatch | undefined;
   for (const [i, inner] of branch.entries()) {
     const result: unknown = results[i];
-    const mismatch = isObject(result)
+    const mismatch = isFields(result)
       ? mismatchOf(inner?.['f'], inner?.['key'], inner?.['value'], result)
       : { expected: 'a response', actual: describeResponse(result) };
     if (mismatch === undefined) continue;
@@ -272,16 +278,12 @@ function leaseMismatch(_: unknown, __: Fields, { ttlSeconds, keys }: Fields): Mi
 
 function membersMismatch(_: unknown, __: Fields, { members }: Fields): Mismatch | undefined {
   if (!Array.isArray(members)) return listMismatch(members);
-  const at = members.findIndex((member) => !isObject(member));
+  const at = members.findIndex((member) => !isFields(member));
   return at < 0 ? undefined : { expected: 'a member', actual: quoted(members[at], false) };
 }
 
 function listMismatch(list: unknown): Mismatch | undefined {
   return Array.isArray(list) ? undefined : { expected: 'a list', actual: describeResponse(list) };
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 const rule = defineRule(

@@ -115,17 +115,6 @@ export function opName({ f, key, process, member }: Operation): string {
   return `the ${f}${target} by process ${process}${member === undefined ? '' : ` at ${member}`}`;
 }
 
-export function firstViolation<Item>(
-  items: Iterable<Item>,
-  check: (item: Item) => Violation | undefined,
-): Violation | undefined {
-  for (const item of items) {
-    const violation = check(item);
-    if (violation !== undefined) return violation;
-  }
-  return undefined;
-}
-
 /** Returns the operation without its response: it may take effect any time after its call. */
 export function indeterminate(operation: Operation): Operation {
   const response = { output: undefined, rev: undefined, mod: undefined, return: Infinity };

@@ -1,5 +1,6 @@
 /** Types shared by the watch rules. */
 
+import { firstResult } from '../../src/basics/lists';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
 import type { Replay, ReplayedEvent } from './replay';
 import type { FindingKind } from '../check';
@@ -44,11 +45,7 @@ export function findInEvents<Found>(
   log: WatchLog,
   check: (event: WatchEvent, response: WatchResponse) => Found | undefined,
 ): Found | undefined {
-  for (const response of log.responses) {
-    for (const event of response.events) {
-      const message = check(event, response);
-      if (message !== undefined) return message;
-    }
-  }
-  return undefined;
+  return firstResult(log.responses, (response) =>
+    firstResult(response.events, (event) => check(event, response)),
+  );
 }

@@ -70,7 +70,7 @@ export interface WatchLog {
 
 /** Whether a key is in the requested range. */
 export function covers(
-  request: { readonly key: string; readonly end?: string },
+  request: { readonly key: string; readonly end?: string | undefined },
   key: string,
 ): boolean {
   const { key: from, end } = request;

@@ -1,7 +1,7 @@
 /** Detects snapshot installs in the logs of etcd (both log formats) and the reference store. */
-import { readFileSync } from 'node:fs';
 
 import type { RunningCluster } from '../../target';
+import { tryReadFile } from '../../targets/systemFiles';
 
 const installLines = [
   /"msg":"applied snapshot"/, // etcd with the zap logger
@@ -13,11 +13,6 @@ const installLines = [
 export function snapshotsInstalled(cluster: RunningCluster, name: string): number | undefined {
   const file = cluster.log(name);
   if (file === undefined) return undefined;
-  let text: string;
-  try {
-    text = readFileSync(file, 'utf8');
-  } catch {
-    return undefined;
-  }
-  return text.split('\n').filter((line) => installLines.some((regex) => regex.test(line))).length;
+  const text = tryReadFile(file);
+  return text?.split('\n').filter((line) => installLines.some((regex) => regex.test(line))).length;
 }

@@ -3,6 +3,7 @@
  * speed drifts, which affects both values of a pair, so each pair yields one ratio. The result is
  * the Hodges-Lehmann estimate with a distribution-free Wilcoxon signed-rank interval.
  */
+import { median } from '../../../models/memory';
 
 export interface Ratio {
   readonly middle: number;
@@ -23,10 +24,8 @@ export function ratioOf(pairs: readonly (readonly [first: number, second: number
   const means = logRatios.flatMap((log, i) => logRatios.slice(i).map((other) => (log + other) / 2));
   means.sort((a, b) => a - b);
   const criticalRank = rankSumsBelow(pairs.length);
-  const half = means.length >> 1;
-  const middle = means.length % 2 === 1 ? means[half]! : (means[half - 1]! + means[half]!) / 2;
   return {
-    middle: Math.exp(middle),
+    middle: Math.exp(median(means)),
     low: Math.exp(means[criticalRank - 1]!),
     high: Math.exp(means[means.length - criticalRank]!),
   };

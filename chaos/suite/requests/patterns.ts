@@ -4,6 +4,7 @@
  * a basic put, read, delete or restart is removed. Basic requests always stay, since every sequence
  * needs them; a defect that they trigger is reported only once.
  */
+import { firstResult } from '../../../src/basics/lists';
 import type { SequenceStep } from './steps';
 import { arePlainTraits, traitsOf, type Traits } from './traits';
 
@@ -28,7 +29,7 @@ export function withoutPatterns(
   let remaining = steps;
   for (;;) {
     const traits = traitsOf(remaining);
-    const index = firstOf(unusual, (pattern) => indexToRemove(traits, pattern));
+    const index = firstResult(unusual, (pattern) => indexToRemove(traits, pattern));
     if (index === undefined) return remaining;
     remaining = remaining.filter((_, i) => i !== index);
   }
@@ -83,12 +84,4 @@ function matchIndexes(
 
 function hasAll(traits: Traits, wanted: Traits): boolean {
   return [...wanted].every((trait) => traits.has(trait));
-}
-
-function firstOf<T, R>(items: readonly T[], find: (item: T) => R | undefined): R | undefined {
-  for (const item of items) {
-    const found = find(item);
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }

@@ -35,8 +35,6 @@ export interface MemberContainerOptions {
   readonly contents: FileContents;
   /** Directories to copy into the container before its first start, writable by any user. */
   readonly directories: readonly { readonly source: string; readonly target: string }[];
-  /** Memory limit in bytes, above which the container is OOM-killed. Default none. */
-  readonly memoryBytesMax?: number | undefined;
   /** File that stdout and stderr are appended to. */
   readonly logFile: string;
 }
@@ -173,7 +171,7 @@ export class MemberContainer implements MemberUnit {
 
   private async create(): Promise<void> {
     const { GenericContainer } = this.runtime.library;
-    const { image, entrypoint, environment, labels, pod, memoryBytesMax, files } = this.options;
+    const { image, entrypoint, environment, labels, pod, files } = this.options;
     const { contents, directories } = this.options;
     const beforeStart = async (id: string): Promise<void> => {
       this.container = this.runtime.engine.getContainer(id);
@@ -184,11 +182,6 @@ export class MemberContainer implements MemberUnit {
       protected override beforeContainerCreated(): Promise<void> {
         // The engine unsets a variable that is listed without a value.
         this.createOpts.Env?.push(...shadowedNames.filter((name) => !(name in environment)));
-        if (memoryBytesMax !== undefined) {
-          // Setting the memory-plus-swap limit to the same value disables swap.
-          this.hostConfig.Memory = memoryBytesMax;
-          this.hostConfig.MemorySwap = memoryBytesMax;
-        }
         return Promise.resolve();
       }
 

@@ -1,6 +1,7 @@
 /** Optimistic concurrency: a write succeeds only if the object has the expected version. */
 
-import { defineRule, firstViolation, ruleResult, responseEvidence } from '../rule';
+import { firstResult } from '../../../src/basics/lists';
+import { defineRule, ruleResult, responseEvidence } from '../rule';
 import type { RuleResult, Violation } from '../rule';
 import type { ObjectChange, KnownObjects } from './objects';
 import type { ApiWrite } from './operations';
@@ -18,7 +19,7 @@ const rule = defineRule({
 
 export function checkConflicts(known: KnownObjects): RuleResult {
   const winners = new Map<string, ObjectChange>();
-  const violation = firstViolation(known.acknowledged, (write): Violation | undefined => {
+  const violation = firstResult(known.acknowledged, (write): Violation | undefined => {
     const { from } = write.operation.input as ApiWrite;
     const identity = `${from} ${write.key}`;
     const other = winners.get(identity) ?? conflictingChange(write, from, known);

@@ -1,7 +1,8 @@
 /** Checks that gets, lists and informer caches are fresh and match their resourceVersion. */
 
+import { firstResult } from '../../../src/basics/lists';
 import type { Operation } from '../../../src/history';
-import { defineRule, firstViolation, ruleResult, responseEvidence } from '../rule';
+import { defineRule, ruleResult, responseEvidence } from '../rule';
 import type { Rule, RuleResult, Violation } from '../rule';
 import type { ObjectChange, KnownObjects } from './objects';
 import type { ApiObject, ApiView } from './operations';
@@ -47,7 +48,7 @@ export function checkViews(known: KnownObjects): readonly RuleResult[] {
     emptyReason: string,
   ): RuleResult => {
     const checkedCount = known.acknowledged.length === 0 ? 0 : views.length;
-    return ruleResult(rule, checkedCount, firstViolation(views, check), emptyReason);
+    return ruleResult(rule, checkedCount, firstResult(views, check), emptyReason);
   };
   const consistentReads = named(/^(?:getObject|listObjects)$/).filter(
     ({ input }) => (input as { mayBeOld?: boolean } | undefined)?.mayBeOld !== true,
@@ -90,7 +91,7 @@ function describeStoreRequest(view: Operation, missed: ObjectChange): string {
 
 function findStaleObject(view: Operation, known: KnownObjects): Violation | undefined {
   const objects = objectsOf(view);
-  return firstViolation(view.key === undefined ? known.changes.keys : [view.key], (name) => {
+  return firstResult(view.key === undefined ? known.changes.keys : [view.key], (name) => {
     const expected = known.writes.lastKnownBefore(name, view.call);
     if (expected === undefined) return undefined;
     const actual = objects.get(name);
@@ -114,7 +115,7 @@ function findWrongObject(view: Operation, known: KnownObjects): Violation | unde
     const request = duplicate ? listed : `${listed}, or their watch -> progress back to ${version}`;
     return apiViolation(`${describeView(view, stray.name, stray)}, ${problem}`, [], view, request);
   }
-  return firstViolation(known.changes.keys, (name) => {
+  return firstResult(known.changes.keys, (name) => {
     const expected = known.changes.last(name, version);
     if (expected === undefined) return undefined;
     const actual = objects.get(name);

@@ -1,7 +1,8 @@
 /** Checks that informer watches deliver each change once, in order, and do not expire early. */
 
+import { firstResult } from '../../../src/basics/lists';
 import type { Operation } from '../../../src/history';
-import { defineRule, firstViolation, ruleResult, responseEvidence } from '../rule';
+import { defineRule, ruleResult, responseEvidence } from '../rule';
 import type { RuleResult, Violation } from '../rule';
 import type { KnownObjects } from './objects';
 import type { ApiWatch } from './operations';
@@ -34,10 +35,7 @@ const relists = defineRule(
 export function checkApiWatches(known: KnownObjects): readonly RuleResult[] {
   const watches = known.succeeded.filter(({ f }) => f === 'watchObjects');
   const count = watches.reduce((sum, { output }) => sum + (output as ApiWatch).events.length, 0);
-  const violation = firstViolation(
-    watches,
-    (watch) => findDisorder(watch) ?? findGap(watch, known),
-  );
+  const violation = firstResult(watches, (watch) => findDisorder(watch) ?? findGap(watch, known));
   // Check only watches that ended before any fault or election, since those may cancel watches.
   const faultFreePeriod = known.succeeded.find(
     ({ f, output }) => f === 'calmEnds' && (output as { elections: number }).elections === 0,
@@ -46,7 +44,7 @@ export function checkApiWatches(known: KnownObjects): readonly RuleResult[] {
   const emptyReason = 'no watch ended before the first fault or election';
   return [
     ruleResult(eventsRule, count, violation, 'no watch delivered an event'),
-    ruleResult(relists, earlyWatches.length, firstViolation(earlyWatches, findExpiry), emptyReason),
+    ruleResult(relists, earlyWatches.length, firstResult(earlyWatches, findExpiry), emptyReason),
   ];
 }
 

@@ -7,12 +7,12 @@
  */
 
 import { addTo, groupBy } from '../../../src/basics/lists';
-import type { Operation } from '../../../src/history';
+import { covers, type Operation } from '../../../src/history';
 import { countWhile } from '../../../src/basics/countWhile';
 import { ChangeIndex } from '../changeIndex';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
-import { isInKeyRange, coversKey } from './observations';
+import { coversKey } from './observations';
 import type { WriteAttempt, ReturnedKey, ReadView } from './observations';
 import { SightingIndex, type Sighting } from './sightings';
 
@@ -203,7 +203,7 @@ export class KnownChanges {
     const { keys } = this;
     for (let i = countWhile(keys, (key) => key < view.key); i < keys.length; i++) {
       const key = keys[i]!;
-      if (!isInKeyRange(view, key)) break;
+      if (!covers(view, key)) break;
       const [change, shown] = [expectedChangeOf(key), shownKeys.get(key)];
       if (change === undefined || change.writer?.operation === view.operation) continue;
       const isMissed = shown
@@ -243,7 +243,7 @@ export class KnownChanges {
       const { operation } = write;
       const isAcknowledged = operation.outcome === 'ok' && (operation.rev ?? 0) > 0;
       const isEarlier = isAcknowledged && isConfirmed && operation.rev! < rev;
-      if (!isInKeyRange(write, key) || precedes(operation, writer.operation)) return false;
+      if (!covers(write, key) || precedes(operation, writer.operation)) return false;
       return !(isEarlier && operation.call < change.knownAt);
     };
     return ![key, undefined].some((name) => {
@@ -277,7 +277,7 @@ export class KnownChanges {
     if (rev === 0 || (text === null && !hasDeleted)) return;
     const value = operation.f === 'append' ? undefined : text;
     const known = { rev, value, isConfirmed: false, knownAt: operation.return };
-    const keys = end ? this.keys.filter((key) => isInKeyRange(writer, key)) : [writer.key];
+    const keys = end ? this.keys.filter((key) => covers(writer, key)) : [writer.key];
     for (const key of keys) {
       const heldAt = operation.call;
       const change: KnownChange = { key, ...known, writer, knownBy: operation, heldAt };
@@ -289,11 +289,11 @@ export class KnownChanges {
   private deleterOf({ key, rev, value, source }: Sighting): WriteAttempt | undefined {
     if (value !== null || source !== 'log') return undefined;
     const [first, second] =
-      this.deletionsByRev.get(rev)?.filter((write) => isInKeyRange(write, key)) ?? [];
+      this.deletionsByRev.get(rev)?.filter((write) => covers(write, key)) ?? [];
     const isOnly =
       second === undefined &&
       !this.deletionsByRev.get(0)?.some((write) => {
-        return isInKeyRange(write, key) && write.operation.call < (first?.operation.call ?? 0);
+        return covers(write, key) && write.operation.call < (first?.operation.call ?? 0);
       });
     return isOnly ? first : undefined;
   }

@@ -1,14 +1,15 @@
 /** Extracts the writes and reads of an operation in one form, whichever workload sent it. */
 
-import type {
-  DeleteOutput,
-  EtcdOutput,
-  Operation,
-  RangeInput,
-  RangeOutput,
-  TxnInput,
-  TxnOperation,
-  TxnOutput,
+import {
+  covers,
+  type DeleteOutput,
+  type EtcdOutput,
+  type Operation,
+  type RangeInput,
+  type RangeOutput,
+  type TxnInput,
+  type TxnOperation,
+  type TxnOutput,
 } from '../../../src/history';
 import { writeOf } from '../kubernetes/requests';
 import { storedValueOf } from '../replay';
@@ -157,15 +158,7 @@ function readViewsIn(
   return [{ ...view, state: revision > 0 ? 'past' : state }];
 }
 
-export function isInKeyRange(
-  { key: from, end }: Pick<WriteAttempt, 'key' | 'end'>,
-  key: string,
-): boolean {
-  if (end === undefined || end === '') return key === from;
-  return key >= from && (end === '\0' || key < end);
-}
-
 /** Whether the response reveals if the key exists: it is in range and not cut off by a limit. */
 export function coversKey(view: ReadView, key: string): boolean {
-  return isInKeyRange(view, key) && (view.completeUpTo === null || key <= view.completeUpTo);
+  return covers(view, key) && (view.completeUpTo === null || key <= view.completeUpTo);
 }

@@ -4,13 +4,13 @@
  */
 import { countWhile } from '../../../src/basics/countWhile';
 import { groupBy } from '../../../src/basics/lists';
-import type { Operation } from '../../../src/history';
+import { covers, type Operation } from '../../../src/history';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { eventsOf } from '../watchExpectations';
 import { isFinalRead } from './finalReads';
 import { knownChangesOf } from './knownChanges';
-import { coversKey, isInKeyRange, type WriteAttempt } from './observations';
+import { coversKey, type WriteAttempt } from './observations';
 import type { Sighting, SightingIndex } from './sightings';
 
 /** An operation that found a key with some value, or without one. */
@@ -180,7 +180,7 @@ export class ValueProofs {
 
   private observe(key: string): Record<'reads' | 'overwrites', readonly Observation[]> {
     const { sightings, subject } = this;
-    const writes = sightings.attempts.filter((write) => isInKeyRange(write, key));
+    const writes = sightings.attempts.filter((write) => covers(write, key));
     const appends = writes.filter(({ operation }) => operation.f === 'append');
     const removals = writes
       .filter(

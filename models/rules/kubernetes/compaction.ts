@@ -3,6 +3,7 @@
  * key, and the winner compacts. Reads below that revision must be rejected or fully correct.
  */
 import { countWhile } from '../../../src/basics/countWhile';
+import { firstResult } from '../../../src/basics/lists';
 import type {
   History,
   Operation,
@@ -15,14 +16,7 @@ import type {
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';
 import { isDeclinedCompaction } from '../responseShape';
-import {
-  defineRule,
-  firstViolation,
-  opName,
-  precedes,
-  ruleResult,
-  responseEvidence,
-} from '../rule';
+import { defineRule, opName, precedes, ruleResult, responseEvidence } from '../rule';
 import type { RuleResult, Violation } from '../rule';
 import { describeWatch, lastStepOf } from '../watchLines';
 import type { ObjectLedger } from './ledger';
@@ -106,7 +100,7 @@ export function checkCompaction(
   const violation =
     findWrongRound(rounds) ??
     findDecrease(rounds, [...rounds, ...versionReads]) ??
-    firstViolation(watches, (log) => findSkippedRound(log, rounds));
+    firstResult(watches, (log) => findSkippedRound(log, rounds));
   return ruleResult(rule, checked, violation, 'nothing was compacted');
 }
 

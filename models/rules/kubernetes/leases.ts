@@ -5,9 +5,10 @@
  * is two TTLs plus a tolerance, counted from the last fault.
  */
 
+import { firstResult } from '../../../src/basics/lists';
 import type { FaultRecord, LeaseGrantOutput, Operation, WatchLog } from '../../../src/history';
 import { downgradeViolation } from '../liveCluster';
-import { defineRule, firstViolation, opName, ruleResult, responseEvidence } from '../rule';
+import { defineRule, opName, ruleResult, responseEvidence } from '../rule';
 import type { RuleResult, Violation } from '../rule';
 import { proofOf, type ObjectLedger } from './ledger';
 import { nameOfView, viewCoversKey, type ObjectWrite } from './requests';
@@ -62,11 +63,11 @@ export function checkObjectLeases(ledger: ObjectLedger, input: LeaseCheckInput):
     return granted === undefined ? [] : [{ write, rev, grant: granted }];
   });
   const endTimes = deletionTimesOf(input.watches);
-  const early = firstViolation(leased, (put) => findEarlyExpiry(put, ledger, endTimes));
+  const early = firstResult(leased, (put) => findEarlyExpiry(put, ledger, endTimes));
   const result = ruleResult(rule, leased.length, early, 'no object was written with a lease');
   if (early !== undefined) return result;
   const shown = lastShown(leased, ledger);
-  const late = firstViolation(leased, (put) => findLateExpiry(put, ledger, input, shown.get(put)));
+  const late = firstResult(leased, (put) => findLateExpiry(put, ledger, input, shown.get(put)));
   const expiry = ruleResult(rule, leased.length, late, 'no object was written with a lease');
   return input.isInUse ? downgradeViolation(expiry, 'etcd sets no limit for lease expiry') : expiry;
 }

@@ -7,6 +7,7 @@
  * the previous value, which Kubernetes needs as the object of a deletion.
  */
 
+import { addTo } from '../../../src/basics/lists';
 import { covers } from '../../../src/history';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../../src/history';
 import { downgradeViolation } from '../liveCluster';
@@ -246,9 +247,7 @@ class ListIndex {
     for (const view of ledger.views) {
       if (view.end === undefined) continue;
       const place = `${view.revision} ${view.end}`;
-      const views = this.byPlace.get(place);
-      if (views === undefined) this.byPlace.set(place, [view]);
-      else views.push(view);
+      addTo(this.byPlace, place, view);
     }
   }
 

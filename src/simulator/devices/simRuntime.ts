@@ -93,10 +93,6 @@ export class SimRuntime implements Runtime, EventHandler {
     return this.paused;
   }
 
-  get isDead(): boolean {
-    return this.dead;
-  }
-
   nowMs(): number {
     return this.clock.nowMs();
   }

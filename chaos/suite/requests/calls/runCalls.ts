@@ -16,8 +16,6 @@ import { SequenceLog, type SearchedStore } from '../store';
 import { rpcs } from './rpcs';
 import { abbreviateHuge } from './text';
 
-export type Call = Extract<SequenceStep, { readonly f: 'call' }>;
-
 const TIMEOUT_MS = 3_000;
 /** A sequence is abandoned after this many timeouts, since the rest would take minutes. */
 const TIMEOUTS_MAX = 3;
