@@ -24,7 +24,6 @@ import { memberListSituations } from './members/lists';
 import { membershipSituations } from './members/membership';
 import { outsiderSituations } from './members/outsiders';
 import { removedLeaderSituations } from './members/removedLeaders';
-import { upgradeSituations } from './members/upgrades';
 import { messages } from './messages/messages';
 import { permissionSituations } from './permissions/permissions';
 import { costSituations } from './resources/costs';
@@ -68,7 +67,6 @@ const situationGroups: readonly (readonly Situation[])[] = [
   pairSituations,
   permissionSituations,
   sharedConnectionSituations,
-  upgradeSituations,
   costSituations,
   memorySituations,
 ];

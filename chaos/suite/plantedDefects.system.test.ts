@@ -41,11 +41,11 @@ function binaryOf(version = '3.5.0', program = 'etcd'): string {
   throw new Error(`${file} is missing: run UTL=1 .ci/buildEtcd "$ETCDS" ${version}`);
 }
 
-/** Runs a situation once. Its signatures must have these kinds; undefined stands for none. */
+/** Runs a situation once. Its signatures must have these kinds, or be just its name. */
 async function expectFindings(
   name: string,
   makeCluster: MakeCluster,
-  kinds: readonly (string | undefined)[],
+  kinds: readonly string[],
 ): Promise<readonly Finding[]> {
   const situation = situations.find((one) => one.name === name)!;
   // The reference gets its proxy from this test.
@@ -54,13 +54,13 @@ async function expectFindings(
     makeCluster,
     directory: newDirectory(),
     seed: 'test',
+    // Only the crash sweep heeds this. With peers, the kind of its finding would depend on timing.
+    memberCount: 1,
   });
   const findings = [...run.crashes, ...run.failures].map(({ finding }) => finding);
-  const actual = new Set(
-    findings.map(({ signature, kind }) => (signature === name ? undefined : kind)),
-  );
+  const actual = new Set(findings.map(({ signature, kind }) => (signature === name ? name : kind)));
   const story = JSON.stringify([run.judgement, ...findings.map(({ observed }) => observed)]);
-  expect({ kinds: [...actual], story }).toEqual({ kinds, story });
+  expect({ kinds: [...actual], story }).toStrictEqual({ kinds, story });
   return findings;
 }
 
@@ -112,7 +112,7 @@ for (const [name, plant] of Object.entries(plantedDefects)) {
   check(
     `${name} fails on a member that ${plant.what}`,
     async () => {
-      await expectFindings(name, planted(name, plant), plant.kinds ?? [undefined]);
+      await expectFindings(name, planted(name, plant), plant.kinds ?? [name]);
     },
     LIMIT_MS,
   );
@@ -122,7 +122,7 @@ if (runsAll) {
   check.each(Object.entries(releasedBugs))(
     '%s fails on a release of etcd',
     async (name, bug) => {
-      const [finding] = await expectFindings(name, released(bug), [bug.kind]);
+      const [finding] = await expectFindings(name, released(bug), [bug.kind ?? name]);
       const issues = candidateIssues(name, finding!).map(({ id }) => id);
       expect(issues).toEqual(expect.arrayContaining(bug.issue === undefined ? [] : [bug.issue]));
     },

@@ -35,37 +35,6 @@ export async function changeMembers(
   });
 }
 
-/** Kills and removes a member, then restarts it as an empty learner. @returns its new id. */
-export async function replaceByLearner(
-  stage: Stage,
-  endpoint: number,
-  via: number,
-): Promise<bigint> {
-  const { client, cluster } = stage;
-  const name = stage.names[endpoint]!;
-  const url = cluster.peerUrl(name);
-  const isAtUrl = ({ peerURLs }: Member): boolean => peerURLs.includes(url);
-  const change = (send: () => Promise<RequestOutcome<unknown>>, isListed: boolean) =>
-    changeMembers(stage, via, send, (members) => members.some(isAtUrl) === isListed);
-  const oldMember = (await listMembers(stage, via)).find(isAtUrl)!;
-  await cluster.kill(name);
-  // etcd changes the membership only when its members have been connected for 5 s.
-  await change(() => client.memberRemove(oldMember.ID, { endpoint: via }), false);
-  await cluster.wipe(name);
-  await change(
-    () => client.memberAdd({ peerUrls: [url], isLearner: true }, { endpoint: via }),
-    true,
-  );
-  const members = await listMembers(stage, via);
-  const initialCluster = members
-    .map((peer) => `${peer.name === '' ? name : peer.name}=${peer.peerURLs[0]}`)
-    .join(',');
-  await cluster.startAnew(name, initialCluster);
-  // The learner exits if it gets no member list in time; the test is about the other members.
-  cluster.allowExit(name);
-  return members.find(isAtUrl)!.ID;
-}
-
 const storedPeerUrls: Situation = {
   name: 'stored-peer-urls',
   promise: 'MemberUpdate rejects the peer URLs that MemberAdd rejects',

@@ -205,10 +205,12 @@ const otherPlants: Readonly<Record<string, Plant>> = {
   'crash-points': ofKinds(
     ['lost'],
     plant(
-      'never syncs a file',
-      patchOf('storage/fileDisk', 'FileDisk')(
-        'open',
-        'return Object.assign(right.apply(this, given), { sync: setImmediate });',
+      'skips the writes that it replays after a kill',
+      proposal("globalThis.isServing ||= ['put', 'txn'].includes(command.kind);"),
+      machine(
+        'apply',
+        `if (wasKilled && !globalThis.isServing && ['put', 'txn'].includes(given[0].kind))
+          return void this.skip(given[1]);`,
       ),
     ),
   ),
@@ -267,6 +269,11 @@ const otherPlants: Readonly<Record<string, Plant>> = {
     unchecked("given[2].kind === 'readTxn'"),
   ),
   'permissions-after-restarts': plant('checks no read after a restart', unchecked('isRestarted')),
+  'permissions-after-snapshot': plant(
+    'checks no read after it has received a snapshot',
+    hub('restored', 'globalThis.hasSnapshot = true;'),
+    unchecked('globalThis.hasSnapshot'),
+  ),
   'cost-of-large-ranges': plant(
     'hashes in quadratic time',
     machine('hashKv', burn('this.keyCount ** 2 / 400')),

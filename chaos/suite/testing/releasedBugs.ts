@@ -40,7 +40,6 @@ export const releasedBugs: Readonly<Record<string, ReleasedBug>> = {
   'permissions-that-change': issue(21845),
   'permissions-refused-transactions': issue(18667),
   'permissions-without-space': issue(22386),
-  'permissions-after-snapshot': issue(14571),
   'permissions-locks': issue(14850),
   'permissions-abandoned-locks': issue(13330),
   'permissions-nested-transactions': { issue: 'GHSA-rfx7-8w68-q57q' },

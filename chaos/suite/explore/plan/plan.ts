@@ -155,6 +155,8 @@ export type ClusterStep =
   /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
   | { readonly f: 'recover'; readonly bySnapshot?: boolean }
   | { readonly f: 'lead'; readonly member?: MemberChoice }
+  /** Restarts a member with the newer of the target's two versions. */
+  | { readonly f: 'upgrade'; readonly member?: MemberChoice }
   | { readonly f: 'wait'; readonly ms: number }
   /** Writes until the store is over its quota. */
   | { readonly f: 'fill' }
@@ -193,6 +195,7 @@ const clusterStepNames: readonly ClusterStep['f'][] = [
   'section',
   'force',
   'restore',
+  'upgrade',
 ];
 
 export function isRequest(step: Step): step is RequestStep {

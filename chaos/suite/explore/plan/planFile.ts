@@ -292,7 +292,7 @@ const stepShape = byName(
       { member: memberOr('leader', 'recovered', 'all'), isUnderLoad: flag },
     ] as const),
     ...each(membershipChanges, [{}, { member, atFollower: flag }] as const),
-    lead: [{}, { member }],
+    ...each(['lead', 'upgrade'], [{}, { member }] as const),
     ...each(['fill', 'progress', 'check'], [{}] as const),
     unwatch: [{}, { stream: text, id: count }],
     close: [{}, { stream: text }],

@@ -24,6 +24,7 @@ const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   call: 'calls',
   fill: 'quota',
   lead: 'leadership',
+  upgrade: 'stop',
   force: 'membership',
   restore: 'membership',
   ...Object.fromEntries(inspections.map((f) => [f, 'maintenance'])),

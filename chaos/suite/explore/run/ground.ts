@@ -56,6 +56,7 @@ export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
     cheapHashes: true,
     cheapStarts: true,
     partitions: has('partition'),
+    ...(has('upgrade') && { upgraded: 0 }),
     ...(has('power') && { disks: 'own' }),
     ...(cluster.tls === true && { tls: true }),
   };

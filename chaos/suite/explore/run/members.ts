@@ -151,6 +151,20 @@ export class Members {
     }
   }
 
+  async upgrade(member: number): Promise<void> {
+    const {
+      cluster: { versions },
+      names,
+      lines,
+    } = this.scene;
+    if (versions === undefined) throw new Undecided('an upgrade needs a target with two versions');
+    await this.recover();
+    await this.inject('stop', [member]);
+    lines.push(`switch ${names[member]} to version ${versions.newer}`);
+    versions.choose(names[member]!, versions.newer);
+    await this.recover();
+  }
+
   markRecovered(member: number): void {
     this.recovered.delete(member);
     this.recovered.add(member);

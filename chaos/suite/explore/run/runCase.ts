@@ -218,6 +218,8 @@ class Case {
         return this.recover(step);
       case 'lead':
         return members.lead(await members.chosen(step.member));
+      case 'upgrade':
+        return members.upgrade(await members.present(step.member));
       case 'wait':
         scene.lines.push(`wait ${step.ms} ms`);
         return scene.sleep(step.ms);
