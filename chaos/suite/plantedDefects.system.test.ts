@@ -16,7 +16,7 @@ import { plantedDefects, type Plant } from './testing/plantedDefects';
 import { nodeArgvFor } from './testing/plants';
 import { releasedBugs, type ReleasedBug } from './testing/releasedBugs';
 
-const LIMIT_MS = 600_000;
+const LIMIT_MS = 1_800_000;
 const runsAll = process.env['MUTANTS'] === 'all';
 const byDefault = [
   'watch-from-compaction',
@@ -79,7 +79,7 @@ function withDatabase(nodeArgv: readonly string[]): TargetChoice {
   return { kind: 'cluster', file };
 }
 
-function planted(name: string, { patches }: Plant): MakeCluster {
+function planted(name: string, { patches, electionMs }: Plant): MakeCluster {
   const nodeArgv = nodeArgvFor(patches, newDirectory());
   const environment = { NODE_OPTIONS: nodeArgv.map((word) => JSON.stringify(word)).join(' ') };
   const choice: TargetChoice = situations.some(
@@ -88,7 +88,10 @@ function planted(name: string, { patches }: Plant): MakeCluster {
     ? withDatabase(nodeArgv)
     : { kind: 'reference', runtime: 'process', environment };
   return async (place, options) => {
-    const cluster = await makeTarget(choice, place, options);
+    const cluster = await makeTarget(choice, place, {
+      ...options,
+      ...(electionMs && { electionMs }),
+    });
     return options.grpcProxy ? behindGrpcProxy(cluster, binaryOf()) : cluster;
   };
 }

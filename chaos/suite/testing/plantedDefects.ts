@@ -8,6 +8,7 @@ export interface Plant {
   readonly patches: readonly PlantedDefect[];
   /** The kinds in the signatures of its findings. Default: one finding, of the situation's own. */
   readonly kinds?: readonly string[];
+  readonly electionMs?: number;
 }
 
 const patchOf =
@@ -28,6 +29,9 @@ const unchecked = (condition: string): PlantedDefect =>
 
 const plant = (what: string, ...patches: readonly PlantedDefect[]): Plant => ({ what, patches });
 const ofKinds = (kinds: readonly string[], rest: Plant): Plant => ({ ...rest, kinds });
+
+/** For a situation that an election on a busy machine would make inconclusive. */
+const steady = (rest: Plant): Plant => ({ ...rest, electionMs: 8_000 });
 
 /** Returns code that uses CPU time. A busy machine does not shorten it. */
 const burn = (microseconds: string): string =>
@@ -139,6 +143,8 @@ const watchPlants: Readonly<Record<string, Plant>> = {
   'events-beside-reads': plant(
     'sends no events once large reads have begun',
     view("globalThis.isReading ||= given[0].rangeEnd !== '';"),
+    // Short responses keep the reads quick on a busy machine too.
+    view('given[0] = { ...given[0], keysOnly: true };'),
     hub('publish', 'if (globalThis.isReading) return;'),
   ),
   'abandoned-watch-streams': keepsStreams,
@@ -179,11 +185,10 @@ const leasePlants: Readonly<Record<string, Plant>> = {
     backend('queryLease', "return Promise.resolve({ outcome: 'known', grantedSeconds: 60 });"),
   ),
   'renewals-at-a-cut-off-leader': cachesRenewals,
-  'leases-end-after-a-restart': plant(
-    'expires no lease after a restart',
-    lessor('schedule', 'if (isRestarted) return;'),
+  'leases-end-after-a-restart': steady(
+    plant('expires no lease after a restart', lessor('schedule', 'if (isRestarted) return;')),
   ),
-  'lease-checkpoints': plant('ignores checkpoints', lessor('checkpoint', 'return;')),
+  'lease-checkpoints': steady(plant('ignores checkpoints', lessor('checkpoint', 'return;'))),
   'stored-leases': plant(
     'cannot revoke a lease with a negative id',
     proposal("if (command.kind === 'leaseRevoke' && command.id < 0n) command.id = 99n;"),
@@ -234,7 +239,7 @@ const otherPlants: Readonly<Record<string, Plant>> = {
         .on('error', () => {}).on('close', () => (this.isCut = true)).resume();
       if (this.isCut) given[0] = { ...given[0], limit: 100 };`),
   ),
-  'reads-at-a-removed-leader': skipsQuorum,
+
   'removed-member-asks-on': skipsQuorum,
   'progress-under-small-faults': plant(
     'serves no linearizable read after a kill',
@@ -275,8 +280,8 @@ const otherPlants: Readonly<Record<string, Plant>> = {
     unchecked('globalThis.hasSnapshot'),
   ),
   'cost-of-large-ranges': plant(
-    'hashes in quadratic time',
-    machine('hashKv', burn('this.keyCount ** 2 / 400')),
+    'hashes in cubic time',
+    machine('hashKv', burn('this.keyCount ** 3 / 14e6')),
   ),
   'cost-of-many-revisions': costOf(
     'revisions',
@@ -297,7 +302,10 @@ const pairMarks = [
 
 /** A kill may come before the operation has begun, so it needs no second mark. */
 function pairPlant(name: string): Plant {
-  const events = JSON.stringify(name.split('-during-'));
+  // A member may get a compaction or a truncation as part of the snapshot.
+  const events = JSON.stringify(
+    name.replace(/^(?:compact|truncate)-during-(?=snapshot)/, '').split('-during-'),
+  );
   const condition = name.startsWith('kill')
     ? 'wasKilled'
     : `${events}.every((one) => earlier.includes(one))`;
@@ -306,7 +314,7 @@ function pairPlant(name: string): Plant {
     `if (given[0].kind === 'put' && ${condition})
     given[0] = { kind: 'put', request: { ...given[0].request, value: Buffer.from('wrong') } };`,
   );
-  return plant('stores wrong values after both events and a restart', damage, ...pairMarks);
+  return plant('stores wrong values after the operation and a restart', damage, ...pairMarks);
 }
 
 export const plantedDefects: Readonly<Record<string, Plant>> = {

@@ -31,6 +31,7 @@ export const releasedBugs: Readonly<Record<string, ReleasedBug>> = {
   'elected-without-a-lease': issue(11051),
   'learner-after-an-update': issue(21694),
   'member-added-while-one-is-down': issue(21669),
+  'reads-at-a-removed-leader': issue(22652),
   'stored-peer-urls': issue(9173),
   'nested-writes-without-space': issue(22167),
   'defragment-on-a-full-disk': issue(18842, 'crash'),
