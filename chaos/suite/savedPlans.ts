@@ -11,7 +11,7 @@ import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { shortened } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
 import { profiles } from '../profile';
-import { noVerdict, pass, Unsupported, violation } from '../stage';
+import { hasTag, noVerdict, pass, Unsupported, violation } from '../stage';
 import type { ProvenFinding, Stage, TestContext, TestVerdict } from '../stage';
 import type { Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
@@ -119,7 +119,7 @@ async function runSections(
   const run = async (): Promise<CaseResult> => {
     if (runCount++ > 0)
       stage = await stage.close().then(() => context.startCluster(`run-${runCount}`));
-    return runOn(stage, saved, { cluster, steps }, isKubernetes);
+    return runOn(stage, saved, { cluster, steps });
   };
   const findings: ProvenFinding[] = [];
   let verdict: TestVerdict | undefined;
@@ -143,13 +143,10 @@ async function runSections(
   return findings.length > 0 ? { ...violation(actual, expected), findings } : verdict!;
 }
 
-async function runOn(
-  stage: Stage,
-  saved: Saved,
-  plan: Plan,
-  isKubernetes: boolean,
-): Promise<CaseResult> {
+async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<CaseResult> {
   const { cluster, target, signal } = stage;
+  // In any profile, such a plan must work on a store that serves only the requests of Kubernetes.
+  const isKubernetes = hasTag(saved, 'kubernetes');
   const sender = new Sender(stage.connect(), PREFIX, 0n);
   // A missing tool skips the test before its steps take any time.
   for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);

@@ -280,8 +280,18 @@ const otherPlants: Readonly<Record<string, Plant>> = {
     unchecked('globalThis.hasSnapshot'),
   ),
   'cost-of-large-ranges': plant(
-    'hashes in cubic time',
-    machine('hashKv', burn('this.keyCount ** 3 / 14e6')),
+    'counts keys in cubic time',
+    // The work comes in slices, so that the member keeps serving its connections.
+    view('globalThis.keyCount = this.keyCount;'),
+    patchOf('server/maintenance/rangeReads', 'RangeReads')(
+      'read',
+      `const work = (left) => {
+        if (!(left >= 1)) return right.apply(this, given);
+        ${burn('10_000')}
+        setImmediate(work, left - 1);
+      };
+      if (given[0].countOnly) return void work(globalThis.keyCount ** 3 / 16e10);`,
+    ),
   ),
   'cost-of-many-revisions': costOf(
     'revisions',
