@@ -72,7 +72,7 @@ export async function runTest<Result>(
 ): Promise<TestRun<Result>> {
   const { makeCluster, directory, signal, healLimitMs = test.healLimitMs } = options;
   const settings = settingsOf(options);
-  const stages: Stage[] = [];
+  let stages: Stage[] = [];
   let target: Cluster | undefined;
   const openStage = async (
     name: string,
@@ -89,6 +89,10 @@ export async function runTest<Result>(
       throw isNotCapable(error) ? new Unsupported(error.message, { cause: error }) : error;
     });
     stages.push(stage);
+    // A long search uses hundreds of clusters, whose transcripts must not stay in memory.
+    const closed = stages.filter(({ isClosed }, i) => isClosed && i > 0);
+    await Promise.all(closed.map((one) => one.close()));
+    stages = stages.filter((one) => !closed.includes(one));
     return stage;
   };
   const another = (name: string, clusterOptions?: TargetOptions) =>
