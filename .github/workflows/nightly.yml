@@ -26,6 +26,8 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: '${{ matrix.node }}', cache: npm }
+      - uses: actions/setup-go@v6
+        with: { go-version: '1.26.8', cache-dependency-path: docs/go/go.sum }
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.

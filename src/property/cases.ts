@@ -28,6 +28,10 @@ export interface PropertyUnderTest<State> {
   readonly faultNames: readonly string[];
   /** Whether runs are deterministic, so that a failing plan can be rerun to record its trace. */
   readonly isDeterministic: boolean;
+  /** Called before each run with the counts so far. Returning false cuts shrinking short. */
+  readonly mayRun?: ((plans: number, shrinkRuns: number) => boolean) | undefined;
+  /** Whether timeouts were measured, so that a stall without faults is a failure of the store. */
+  readonly isMeasured?: boolean | undefined;
   readonly run: PropertyRunOptions & { readonly diagram?: string | false };
 }
 
@@ -58,6 +62,7 @@ export class CaseRunner<State> {
   readonly firstPlans: Plan[] = [];
   /** Number of upcoming plans that run twice, to test that runs are repeatable. */
   replaysLeft = 0;
+  private shrinkRuns = 0;
   private inconclusiveRuns = 0;
   private uncheckableRuns = 0;
   private lastReason = '';
@@ -77,6 +82,8 @@ export class CaseRunner<State> {
   async passes(plan: Plan): Promise<boolean> {
     // A usage error in the test is not a store failure, so there is nothing to shrink.
     if (this.usageError !== undefined) return true;
+    if (this.latestFailure !== undefined) this.shrinkRuns++;
+    if (this.property.mayRun?.(this.property.evidence.runs, this.shrinkRuns) === false) return true;
     try {
       if (performance.now() - this.lastYieldAt >= YIELD_EVERY_MS) await this.yieldToTest();
       this.property.run.signal?.throwIfAborted();
@@ -98,9 +105,10 @@ export class CaseRunner<State> {
 
   /** @throws NoEvidence if the store makes no progress even without faults. */
   async failure(plan: Plan, search: SearchResult): Promise<PropertyFailure> {
-    const { model, run: options, isDeterministic } = this.property;
+    const { model, run: options, isDeterministic, isMeasured } = this.property;
     const failed = this.latestFailure!;
-    if (failed.result.failure === 'stall' && isDeterministic) await this.requireCalmProgress(plan);
+    if (failed.result.failure === 'stall' && isDeterministic && isMeasured !== true)
+      await this.requireCalmProgress(plan);
     const { run, steps, isRepeatable, notes }: Replay = isDeterministic
       ? await replayFailure(this.runAndCheck, plan, failed)
       : { run: failed, steps: failed.trace.steps, isRepeatable: false, notes: [] };

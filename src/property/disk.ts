@@ -21,11 +21,12 @@ export class SyncedDisk {
     this.written.set(name, { value: copyOf(value), order: this.writeCount++ });
   }
 
-  /** Snapshots the current writes and returns a function that makes them durable. */
-  startSync(): () => void {
-    const written = new Map(this.written);
+  /** Snapshots the current writes and returns a function that makes them, or `names`, durable. */
+  startSync(names: Iterable<string> = this.written.keys()): () => void {
+    const written = Array.from(names, (name) => [name, this.written.get(name)] as const);
     return () => {
       for (const [name, entry] of written) {
+        if (entry === undefined) continue;
         if (entry.order > (this.synced.get(name)?.order ?? -1)) this.synced.set(name, entry);
       }
     };

@@ -32,13 +32,17 @@ export class PropertyFailure extends Error {
   readonly history: History;
   readonly seed: number;
   readonly path: string;
+  /** The message, without the advice on how to reproduce the failure. */
+  readonly summary: string;
   /** The full trace of the run, one step per line. */
   readonly story: string;
   /** The path of the HTML page with the sequence diagram, if one was written. */
   readonly diagram: string | undefined;
 
   constructor(parts: FailureParts) {
-    super(formatFailure(parts));
+    const summary = summaryOf(parts);
+    super(`${summary}\nTo reproduce: ${reproductionsOf(parts)}`);
+    this.summary = summary;
     this.plan = parts.plan;
     this.history = parts.history;
     this.seed = parts.seed;
@@ -51,14 +55,17 @@ export class PropertyFailure extends Error {
 /** Maximum length of a plan printed in the message. Longer plans are only in `error.plan`. */
 const PLAN_LENGTH_MAX = 400;
 
-function formatFailure(parts: FailureParts): string {
-  const { message, steps, hasFullTrace, seed, path, cases, shrinks, notes, plan } = parts;
+function reproductionsOf({ seed, path, plan }: FailureParts): string {
   const written = planToJson(plan);
   const example = written === undefined || written.length > PLAN_LENGTH_MAX ? undefined : written;
-  const reproductions = [
+  return [
     ...(path === '' || path.startsWith('{') ? [] : [`{ seed: ${seed}, path: '${path}' }`]),
     example === undefined ? "this error's `plan` in `examples`" : `{ examples: [${example}] }`,
-  ];
+  ].join(', or as a regression test: ');
+}
+
+function summaryOf(parts: FailureParts): string {
+  const { message, steps, hasFullTrace, cases, shrinks, notes } = parts;
   return [
     message,
     '',
@@ -67,7 +74,6 @@ function formatFailure(parts: FailureParts): string {
     ...notes,
     ...(parts.diagram === undefined ? [] : [`Sequence diagram: ${parts.diagram}`]),
     `Failed on case ${cases}, shrunk ${counted(shrinks, 'time')}.`,
-    `To reproduce: ${reproductions.join(', or as a regression test: ')}`,
   ].join('\n');
 }
 

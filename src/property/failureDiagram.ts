@@ -50,7 +50,7 @@ function pageOf(summary: string, steps: readonly TraceStep[]): string | undefine
   if (all.length === 0) return undefined;
   const drawn = all.length <= MESSAGES_MAX ? all : relevantMessages(steps).filter(isDrawable);
   const notes = steps
-    .filter(({ delivery }) => delivery === undefined)
+    .filter(({ delivery, isLog }) => delivery === undefined && isLog !== true)
     .map(({ ms, member, text }): DiagramNote => ({
       lane: laneOf(member),
       atMs: ms,

@@ -47,7 +47,7 @@ export class FaultTable<Store> {
       if (typeof fault === 'boolean' && !(builtInNames as readonly string[]).includes(name)) {
         const intended = intendedName(name, builtInNames);
         const hint = intended === undefined ? '' : `. Did you mean "${intended}"?`;
-        throw new TypeError(
+        throw new TestMistake(
           `"${name}" is not a built-in fault; those are ${builtInNames.join(', ')}${hint}`,
         );
       }

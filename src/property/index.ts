@@ -5,6 +5,8 @@ export type { Answers, Reached } from './evidence';
 export type { RunView } from './invariants';
 export { linearizable } from './linearizable';
 export type { ClientOptions, NodeOptions, PropertyOptions, StoreOptions } from './options';
+export { checkGoNode } from './go/checkGoNode';
+export type { GoNodeOptions } from './options';
 export { NoEvidence, PropertyFailure } from './failure';
 export { Refused } from './methods';
 export { raftInvariants } from './raftInvariants';

@@ -12,6 +12,7 @@
  */
 
 import type { ValueArbitrary } from './arbitrary';
+import type { PropertyUnderTest } from './cases';
 import { checkPlans } from './checkPlans';
 import { RunEvidence } from './evidence';
 import { FaultTable, type BuiltInFault } from './faults';
@@ -40,6 +41,8 @@ interface StoreKind<Store> {
   /** Number of nodes that a plan can send a client to; 0 if the store routes its own requests. */
   readonly nodes: number;
   readonly mustProgress: boolean;
+  readonly search?: Pick<PropertyUnderTest<unknown>, 'mayRun' | 'isMeasured'>;
+  readonly routines?: readonly string[];
 }
 
 const inProcessDefaults = {
@@ -52,7 +55,7 @@ const inProcessDefaults = {
 } as const;
 
 /** Defaults for sans-I/O nodes. Their test plans are longer, because elections take time. */
-const nodeDefaults = {
+export const nodeDefaults = {
   sizes: { clients: 3, operations: 12, faults: 4, heldMs: 60, gapMs: 15, jitterMs: 8 },
   timeoutMs: 50,
   numRuns: 2000,
@@ -114,7 +117,8 @@ function canAlwaysRecover<State, Store>({
   return nonBlockingModels.includes(model.name) && !hasCustomFault && !isPermanent;
 }
 
-async function check<State, Store>(
+/** Runs a property in virtual time. */
+export async function check<State, Store>(
   options: PropertyOptions<State, Store>,
   vocabulary: ModelOperations,
   kind: StoreKind<Store>,
@@ -154,12 +158,14 @@ async function check<State, Store>(
       operationNames,
       faultNames: faults.names,
       isDeterministic: true,
+      ...kind.search,
       run: { ...options, numRuns: options.numRuns ?? kind.numRuns },
       plans: new PlanArbitrary({
         ...sizes,
         operationsOf,
         faultsOf: faults.arbitraries,
         nodes: kind.nodes,
+        routines: kind.routines ?? [],
         isVirtual: true,
       }),
       runPlan: (plan, trace) => runPlan(runOptions, plan, trace),

@@ -78,6 +78,12 @@ function checkNames(options: unknown, names: readonly string[], prefix: string):
   }
 }
 
+export function checkGoOptionNames(options: { readonly sizes?: object }): void {
+  const own = ['count', 'env', 'faults', 'sizes', 'timeoutMs', 'links', 'diagram'];
+  checkNames(options, [...runNames, ...own], '');
+  checkNames(options.sizes, nestedNames.sizes, 'sizes.');
+}
+
 /** Throws for a misspelled option, and warns about any other option that has no effect. */
 export function checkOptionNames(options: object): void {
   const values = options as Readonly<Record<string, object | undefined>>;

@@ -137,6 +137,19 @@ export interface NodeOptions<
   readonly nodes: NodesOptions<Message, Saved, Node>;
 }
 
+/** Options of `checkGoNode`. Times follow the election timeout, and links are unordered. */
+export interface GoNodeOptions
+  extends
+    Partial<PropertyRunOptions>,
+    Pick<PropertyOptions<unknown, void>, 'sizes' | 'timeoutMs' | 'links' | 'diagram'> {
+  /** Number of nodes. Default 3. */
+  readonly count?: number;
+  /** The environment variables of each node. Default: none. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Turns faults on or off. Default: all that the node supports, except `tornWrites`. */
+  readonly faults?: Readonly<Record<string, boolean>>;
+}
+
 /** Options for a store that runs in external processes, in real time. */
 export interface ClientOptions<State>
   extends

@@ -22,6 +22,8 @@ export interface PlanParts extends PlanSizes {
   readonly isVirtual: boolean;
   /** Number of nodes that a plan can send a client to. Default 0: the store routes requests. */
   readonly nodes?: number;
+  /** Faults that are routine work, such as snapshots. They matter most on top of other faults. */
+  readonly routines?: readonly string[];
 }
 
 /** Number of messages per operation that a plan may delay. */
@@ -165,14 +167,17 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
 
   private faults(draw: DrawState, lastCallAt: number): readonly PlannedFault[] {
     const { random, biasFactor, focus, drawn } = draw;
-    const { faults: max, gapMs, heldMs } = this.parts;
-    if (this.faultNames.length === 0 || max === 0 || focus === 'quorums') return [];
+    const { gapMs, heldMs } = this.parts;
+    if (this.faultNames.length === 0 || this.parts.faults === 0 || focus === 'quorums') return [];
     const faults: PlannedFault[] = [];
     const add = (fault: string, at: number, durationMs: number): void => {
       const argument = this.faultsOf[fault]!.generate(random, biasFactor);
       drawn.faults.push(argument);
       faults.push({ at, fault, argument: argument.value, for: durationMs, held: this.held(draw) });
     };
+    for (const routine of this.parts.routines ?? [])
+      while (oneIn(random, 2)) add(routine, random.nextInt(0, lastCallAt + heldMs), 0);
+    const max = this.parts.faults + faults.length;
     if (focus === 'leaders') {
       // Make the loss last long enough for the other members to elect a successor.
       add('leaderLoss', random.nextInt(0, lastCallAt >> 1), random.nextInt(heldMs >> 1, heldMs));

@@ -36,6 +36,10 @@ export interface StoreUnderTest<Store> {
     open: PendingRequest,
     onResponse: (response: OperationResponse) => void,
   ) => void;
+  /** The operations that must succeed after the faults. Default: chosen from the plan. */
+  readonly finalOperations?: readonly PlannedOperation[];
+  /** A last check, which runs when the faults are healed and the clients are idle. */
+  readonly settle?: (done: (violation?: string) => void) => void;
 }
 
 export interface PlanRunOptions<Store> {
@@ -166,8 +170,13 @@ class PlanRun<Store> {
     }
     await loop.until(() => this.pendingOperations === 0);
     if (options.invariants.eventually !== undefined) await this.converge();
-    const retried = this.attempts?.toRetry(this.healedMs) ?? [];
+    const { finalOperations, settle } = this.target!;
+    const retried = finalOperations ?? this.attempts?.toRetry(this.healedMs) ?? [];
     if (retried.length > 0) await this.requireProgress(retried);
+    if (settle === undefined || this.violation !== undefined) return;
+    let isSettled = false;
+    settle((violation) => (violation === undefined ? (isSettled = true) : this.fail(violation)));
+    await loop.until(() => isSettled);
   }
 
   /** Returns whether the store has started. */

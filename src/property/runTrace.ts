@@ -10,6 +10,8 @@ export interface SimulatedMessage {
   readonly to?: number;
   /** Whether the message is never duplicated, as on a client connection. */
   readonly isNeverDuplicated?: boolean;
+  /** Whether message faults pass it by, because it does not cross the network. */
+  readonly isReliable?: boolean;
   /** Whether the message stays in order with others of its label. Unset for client messages. */
   readonly isOrderedByLabel?: boolean;
   /** Whether the receiver has crashed; used for the trace. */
@@ -34,6 +36,8 @@ export interface TraceStep {
   readonly member?: number | undefined;
   /** Set if the step is a message rather than an event. */
   readonly delivery?: Delivery;
+  /** Whether the step is a line of a node's own log, which may be far too long to show. */
+  readonly isLog?: boolean | undefined;
 }
 
 export type Arrival = SimulatedMessage & { readonly ms: number };
@@ -54,8 +58,8 @@ export class RunTrace {
     readonly locatesRejections = false,
   ) {}
 
-  record(ms: number, text: string, member?: number): void {
-    if (this.isRecording) this.steps.push({ ms, text, cause: this.handling, member });
+  record(ms: number, text: string, member?: number, isLog?: boolean): void {
+    if (this.isRecording) this.steps.push({ ms, text, cause: this.handling, member, isLog });
   }
 
   recordArrival(ms: number, { label, from, to }: SimulatedMessage): void {

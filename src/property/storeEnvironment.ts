@@ -205,7 +205,7 @@ export class StoreEnvironment {
     const { cause, trace } = this;
     const plannedMs = cause.held[cause.sent++] ?? 0;
     const held = plannedMs + this.jitterOf(message);
-    const armed = this.takeArmedFault();
+    const armed = message.isReliable === true ? undefined : this.takeArmedFault();
     const isTargeted = plannedMs > 0 || armed !== undefined;
     const origin = trace.isRecording
       ? { sentMs: this.time.now, isTargeted, cause: trace.handling }

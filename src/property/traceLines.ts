@@ -16,6 +16,7 @@ const CAUSES_MAX = 3;
 /** Fewer omitted messages in a row get no line of their own. */
 const FOLD_MIN = 8;
 const FOLD_LABELS_MAX = 3;
+const LOG_LINES_MAX = 8;
 
 function formatterOf(steps: readonly TraceStep[]): (step: TraceStep) => string {
   const round = (ms: number): string => String(Math.round(ms * 100) / 100);
@@ -38,7 +39,7 @@ function causesOf({ cause }: TraceStep, depth: number): readonly TraceStep[] {
  * event, latest first. A heartbeat that changed nothing is in none of these groups.
  */
 export function relevantMessages(steps: readonly TraceStep[]): readonly TraceStep[] {
-  const events = steps.filter(({ delivery }) => delivery === undefined).reverse();
+  const events = steps.filter(({ delivery, isLog }) => delivery === undefined && !isLog).reverse();
   const last = events.slice(0, 1).flatMap((event) => causesOf(event, CAUSES_MAX));
   const targeted = steps.filter(({ delivery }) => delivery?.isTargeted === true);
   const direct = events.flatMap((event) => causesOf(event, 1));
@@ -64,8 +65,10 @@ function foldText(omitted: readonly TraceStep[]): string {
 }
 
 /** Formats all events and the most relevant messages. A very long trace also loses its middle. */
-export function shortTraceLines(steps: readonly TraceStep[]): readonly string[] {
-  if (steps.length <= LINES_MAX) return fullTraceLines(steps);
+export function shortTraceLines(all: readonly TraceStep[]): readonly string[] {
+  if (all.length <= LINES_MAX) return fullTraceLines(all);
+  const lastLogs = all.filter(({ isLog }) => isLog).slice(-LOG_LINES_MAX);
+  const steps = all.filter((step) => step.isLog !== true || lastLogs.includes(step));
   const events = steps.filter(({ delivery }) => delivery === undefined);
   // Keep more of the end than of the beginning, since the end is closer to the failure.
   const cutCount = Math.max(0, events.length - EVENTS_MAX);

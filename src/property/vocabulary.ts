@@ -118,7 +118,11 @@ export function defaultOperations(
 export class ModelOperations {
   private readonly specs: OperationSpecs;
 
-  constructor(model: string) {
+  constructor(
+    model: string,
+    /** What a compare expects instead of a missing key, for a protocol that has no null. */
+    private readonly unobserved?: number,
+  ) {
     this.specs = specs[model] ?? {};
   }
 
@@ -131,7 +135,7 @@ export class ModelOperations {
   ): Request | undefined {
     const fields = typeof argument === 'string' ? { key: argument } : (argument ?? {});
     const spec = this.specs[f];
-    const lastObserved = lastObservedOf(fields.key);
+    const lastObserved = lastObservedOf(fields.key) ?? this.unobserved;
     if (spec?.isApplicable?.(lastObserved) === false) return undefined;
     if ('value' in fields || spec?.value === undefined) return { f, ...fields };
     return { f, ...fields, value: spec.value({ fresh, client, lastObserved }) };

@@ -107,7 +107,7 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'simulate',
     audience: 'Develop raft-crucible',
-    summary: 'simulate the reference store under faults, one cluster per seed',
+    summary: 'simulate the reference store, or your Go node, under faults',
     load: () => (require('./simulate') as Loader<'simulateCommand'>).simulateCommand(),
   },
   {

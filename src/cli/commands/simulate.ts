@@ -25,17 +25,11 @@ import { counted } from '../../basics/words';
 import { addHelpSections, examples, paragraph, RUN_EXIT_CODES } from '../help/layout';
 import { groupOptions } from '../help/optionGroups';
 import { duration } from '../units';
+import { UsageError } from '../../runtime/command/usageError';
+import { simulateNode, type NodeFlags } from './simulateNode';
 
-interface SimulateFlags {
-  readonly seeds?: number;
-  readonly seed?: string;
-  readonly from: number;
-  readonly minutes?: number;
-  readonly members?: number;
+interface SimulateFlags extends NodeFlags {
   readonly rate?: number;
-  readonly shrinkSeconds: number;
-  readonly out: string;
-  readonly json?: boolean;
   readonly shard?: Shard;
   readonly workers?: number;
   readonly requireMarks?: boolean;
@@ -55,18 +49,23 @@ const helpSections = [
   examples(
     ['As many seeds as fit into five minutes', 'crucible simulate --minutes 5'],
     ['One seed again', 'crucible simulate --seed 42'],
+    ['Your own Raft code in Go, under 1,000 plans', 'crucible simulate --node ./cmd/node'],
   ),
   paragraph(RUN_EXIT_CODES),
 ];
 
+const nodeFlags = ['env', 'faults', 'plan'];
+const referenceFlags = ['rate', 'shard', 'workers', 'requireMarks', 'exhaustive'];
+
 const optionGroups = {
   'Common options': '--seeds --minutes --seed --from --shard --workers',
   Simulation: '--members --rate --shrink-seconds --require-marks --exhaustive --steer',
+  'Go nodes': '--node --env --faults --plan',
 };
 
 export function simulateCommand(): Command {
   const command = new Command('simulate')
-    .option('--seeds <n>', `number of seeds (default: ${SEEDS_DEFAULT})`, positiveInteger)
+    .option('--seeds <n>', `number of seeds (default: ${SEEDS_DEFAULT}) or plans`, positiveInteger)
     .option('--seed <seed>', 'run exactly this seed')
     .option('--from <n>', 'number of the first seed', positiveInteger, 1)
     .option(
@@ -87,11 +86,21 @@ export function simulateCommand(): Command {
       'instead of seeds, explore all message orders and losses, up to this many states',
       positiveInteger,
     )
+    .option('--node <path>', 'test this Maelstrom node: a Go main package, or its .wasm file')
+    .option('--env <name=value...>', 'environment variables of the node')
+    .option('--faults <list>', 'faults to turn on or off, as in tornWrites,no-doubled')
+    .option('--plan <file>', 'replay the plan.json of a failure')
     .option('--json', 'print one JSON record per seed, then a summary')
     .action(async (flags: SimulateFlags) => {
+      const { node } = flags;
+      const misplaced = (node === undefined ? nodeFlags : referenceFlags).find((f) => f in flags);
+      const flag = command.options.find((option) => option.attributeName() === misplaced)?.long;
+      if (flag) throw new UsageError(`${flag} ${node ? 'does not apply to' : 'needs'} --node`);
       noteSteer(flags);
       const { exhaustive: worldsMax } = flags;
-      process.exitCode = worldsMax === undefined ? await sweep(flags) : search(worldsMax, flags);
+      if (node !== undefined) process.exitCode = await simulateNode(node, flags);
+      else
+        process.exitCode = worldsMax === undefined ? await sweep(flags) : search(worldsMax, flags);
     });
   return groupOptions(addHelpSections(command, ...helpSections), optionGroups);
 }

@@ -1,0 +1,96 @@
+/** `crucible simulate --node`: runs the property test of a Go node, and saves its failure. */
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { escapeTerminalLines } from '../../basics/escapes';
+import { shellWord } from '../../basics/shell';
+import { counted } from '../../basics/words';
+import { NoEvidence, PropertyFailure, type GoNodeOptions, type Reached } from '../../property';
+import { checkMeasuredNode, PLANS_DEFAULT, prepareNode } from '../../property/go/checkGoNode';
+import { TestMistake } from '../../property/testMistake';
+import { exitCodes } from '../../runtime/command/exitCodes';
+import { ProgressLine } from '../../runtime/command/progress';
+import { UsageError } from '../../runtime/command/usageError';
+
+export interface NodeFlags {
+  readonly node?: string;
+  readonly env?: readonly string[];
+  readonly faults?: string;
+  readonly plan?: string;
+  readonly seeds?: number;
+  readonly seed?: string;
+  readonly from: number;
+  readonly minutes?: number;
+  readonly members?: number;
+  readonly shrinkSeconds: number;
+  readonly out: string;
+  readonly json?: boolean;
+}
+
+function readPlan(file: string): string {
+  const text = statSync(file, { throwIfNoEntry: false })?.isFile() && readFileSync(file, 'utf8');
+  if (text && text.startsWith('{')) return text;
+  throw new UsageError(`--plan needs the plan.json of a failure, got ${file}`);
+}
+
+function optionsOf({ members = 3, env = [], faults, ...flags }: NodeFlags): GoNodeOptions {
+  const seed = Number(flags.seed ?? flags.from);
+  if (!Number.isInteger(seed)) throw new UsageError('with --node, --seed must be an integer');
+  if (!env.every((word) => /^\w+=/.test(word))) throw new UsageError('--env needs NAME=VALUE');
+  const switches = faults?.split(',').map((f) => [f.replace(/^no-/, ''), !f.startsWith('no-')]);
+  return {
+    seed,
+    count: members,
+    env: Object.fromEntries(env.map((word) => word.split(/=(.*)/s) as [string, string])),
+    faults: Object.fromEntries((switches ?? []) as [string, boolean][]),
+    numRuns: flags.seeds ?? (flags.minutes === undefined ? PLANS_DEFAULT : Infinity),
+    timeLimitMs: flags.minutes && flags.minutes * 60_000,
+    path: flags.plan && readPlan(flags.plan),
+  };
+}
+
+/** Saves a failure, and returns its description. */
+function save(failure: PropertyFailure, folder: string, flags: NodeFlags): string {
+  const [plan, trace] = [join(folder, 'plan.json'), join(folder, 'trace.txt')];
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(plan, `${JSON.stringify(failure.plan)}\n`);
+  writeFileSync(trace, `${failure.story}\n`);
+  const words = ['--node', flags.node!, ...(flags.env ?? []).flatMap((word) => ['--env', word])];
+  if (flags.members !== undefined) words.push('--members', String(flags.members));
+  const replay = `crucible simulate ${[...words, '--plan', plan].map(shellWord).join(' ')}`;
+  return `${failure.summary}\nFull trace, with the nodes' logs: ${trace}\nReplay: ${replay}`;
+}
+
+export async function simulateNode(path: string, flags: NodeFlags): Promise<number> {
+  const progress = new ProgressLine(process.stderr);
+  const options = optionsOf(flags);
+  const folder = join(flags.out, `simulate-node-${flags.plan ? 'replay' : options.seed}`);
+  let reached: Reached | undefined;
+  const end = (verdict: 'ok' | 'fail' | 'unknown', text: string): number => {
+    const json = JSON.stringify({ summary: true, verdict, ...reached, text });
+    const lines = escapeTerminalLines(`${counted(reached!.runs, 'plan')}: ${text}`);
+    process.stdout.write(`${flags.json === true ? json : lines}\n`);
+    return { ok: exitCodes.ok, fail: exitCodes.violated, unknown: exitCodes.undecided }[verdict];
+  };
+  try {
+    progress.line(`Building and measuring ${path} ...`);
+    const node = await prepareNode(path, options);
+    const { electionMs, hasDisk } = node.profile;
+    progress.line(`An election takes ${electionMs} ms.`);
+    if (!hasDisk) progress.line('The node keeps no data in files, so crashes are off by default.');
+    const diagram = join(folder, 'diagram.html');
+    const report = (coverage: Reached): unknown => (reached = coverage);
+    let shrinkEndMs: number | undefined;
+    await checkMeasuredNode(node, { ...options, diagram, report }, (plans, shrinkRuns) => {
+      progress.update(shrinkRuns > 0 ? `plan ${plans} failed; shrinking` : counted(plans, 'plan'));
+      if (shrinkRuns > 0)
+        shrinkEndMs ??= Date.now() + (flags.plan ? 0 : flags.shrinkSeconds * 1000);
+      return Date.now() < (shrinkEndMs ?? Infinity);
+    }).finally(() => progress.clear());
+    return end('ok', `passed\nFaults: ${Object.keys(reached!.faults).sort().join(', ') || 'none'}`);
+  } catch (error) {
+    if (error instanceof PropertyFailure)
+      return end('fail', `FAILED\n${save(error, folder, flags)}`);
+    if (error instanceof NoEvidence) return end('unknown', `inconclusive\n${error.message}`);
+    throw error instanceof TestMistake ? new UsageError(error.message) : error;
+  }
+}

@@ -1,0 +1,6 @@
+// This program needs cgo.
+package main
+
+import "C"
+
+func main() {}

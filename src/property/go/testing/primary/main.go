@@ -1,0 +1,119 @@
+// A lin-kv node that forwards all requests to n0. MODE selects a variant or plants a mistake.
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"time"
+)
+
+type fields = map[string]any
+
+var mode = os.Getenv("MODE")
+
+func send(src, dest string, body fields) {
+	json.NewEncoder(os.Stdout).Encode(fields{"src": src, "dest": dest, "body": body})
+}
+
+func main() {
+	misbehave()
+	data := fields{}
+	saved, _ := os.ReadFile("data")
+	json.Unmarshal(saved, &data)
+	started := time.Now()
+	for input := json.NewDecoder(os.Stdin); ; {
+		var m struct {
+			Src, Dest string
+			Body      fields
+		}
+		input.Decode(&m)
+		kind, key := m.Body["type"].(string), fmt.Sprint(m.Body["key"])
+		fmt.Fprintln(os.Stderr, "got", kind, "✓")
+		reply := fields{"type": kind + "_ok", "in_reply_to": m.Body["msg_id"]}
+		switch {
+		case kind == "init":
+		case kind == "echo":
+			send(m.Dest, m.Src, m.Body)
+			if mode == "storm" {
+				send(m.Dest, m.Src, m.Body)
+			}
+			continue
+		case kind != "read" && kind != "write" && kind != "cas":
+			panic("no handler") // Maelstrom's Go library exits too.
+		case mode == "slow" && time.Since(started) < 20*time.Second:
+			reply["type"], reply["code"] = "error", 11
+		case m.Dest != "n0":
+			send(m.Src, "n0", m.Body)
+			continue
+		case kind == "read":
+			reply["value"] = data[key]
+		case kind == "write":
+			data[key] = m.Body["value"]
+			save(data)
+		case data[key] == m.Body["from"]:
+			data[key] = m.Body["to"]
+			save(data)
+		default:
+			reply["type"], reply["code"] = "error", 22
+			afterConflict()
+		}
+		send(m.Dest, m.Src, reply)
+	}
+}
+
+func save(data fields) {
+	if mode == "memory" {
+		return
+	}
+	file, _ := os.Create("new")
+	json.NewEncoder(file).Encode(data)
+	if mode != "no file sync" {
+		file.Sync()
+	}
+	os.Rename("new", "data")
+	if directory, _ := os.Open("."); mode != "no directory sync" {
+		directory.Sync()
+	}
+}
+
+func afterConflict() {
+	switch mode {
+	case "panic":
+		panic("conflict")
+	case "hang":
+		select {}
+	case "echo", "storm":
+		send("n0", "n1", fields{"type": "echo"})
+	case "lag":
+		send("n0", "observer", fields{"index": 1, "state": "a"})
+	case "diverge":
+		send("n0", "observer", fields{"index": 1, "state": time.Now().String()})
+	}
+}
+
+func misbehave() {
+	switch mode {
+	case "busy":
+		for {
+		}
+	case "print":
+		fmt.Println("starting")
+	case "service":
+		send("n0", "lin-kv", fields{"type": "read"})
+	case "bad report":
+		send("n0", "observer", fields{"role": "leader"})
+	case "two leaders":
+		send("n0", "observer", fields{"role": "leader", "term": 1})
+	case "socket":
+		_, err := net.Dial("tcp", "127.0.0.1:1") // On js/wasm, this never leaves the program.
+		panic(err)
+	case "files":
+		fmt.Fprintln(os.Stderr, useFiles())
+		os.Exit(1)
+	case "look around":
+		entries, _ := os.ReadDir("../..")
+		panic(fmt.Sprint(os.Environ(), entries))
+	}
+}
