@@ -126,7 +126,8 @@ export class GoCluster {
         if (verdict !== true) world.defect ??= verdict;
         continue;
       }
-      if (node.isReady) sent = body.type;
+      // A planned crash waits for a message that may rely on the disk, unlike a rejection.
+      if (peers.has(dest) || /^(?:write|cas)_ok$/.test(body.type)) sent = body.type;
       if (peers.has(dest)) {
         // A leader sends a request to all of its peers, and a follower only to the leader.
         const isForward = (this.isHandlingRequest && peers.size === 1) || FORWARDED.test(body.type);

@@ -55,12 +55,11 @@ export class GoProcess implements System {
     const files = (this.files = new Files(self));
     const fs: Record<string, unknown> = { constants: { ...constants } };
     for (const f of ['fsync', ...Object.keys(files.calls)]) fs[f] = this.systemCall.bind(this, f);
-    const pid = 2 + Math.floor(self.random() * 2 ** 22);
     const chdir = (path: string): string => (files.cwd = files.directory(path));
     this.globals = {
       fs,
       path: { resolve: (path: string) => files.resolve(path) },
-      process: { ...rootUser, pid, ppid: 1, cwd: () => files.cwd, chdir },
+      process: { ...rootUser, pid: 2 + (offsetNs % 2 ** 22), ppid: 1, cwd: () => files.cwd, chdir },
       crypto: { getRandomValues: (into: Bytes) => (into.text = this.randomBytes(into.length)) },
       Uint8Array: (length: number): Bytes => ({ length, text: '' }),
       Date: () => ({ getTimezoneOffset: () => 0 }),
