@@ -33,7 +33,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
 
   it('prints a command that replays a failure exactly in a new process', () => {
     const found = simulate('--node src/property/go/testing/primary --env MODE=diverge --members 2');
-    const replayed = simulate(/^Replay: crucible simulate (.*)/m.exec(found.stdout)![1]!);
+    const replayed = simulate(/Replay: crucible simulate (.*)/.exec(found.stdout)![1]!);
     expect([found.status, replayed.status]).toEqual([1, 1]);
     const traceOf = (name: string): string =>
       readFileSync(join(scratch, `simulate-node-${name}`, 'trace.txt'), 'utf8');
