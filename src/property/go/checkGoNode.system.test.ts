@@ -46,7 +46,9 @@ describeWithGo('a Go node', (scratch) => {
     ['diverge', /^state machines differ at applied index 1/],
     ['two leaders', /^term 1 has two leaders/],
   ])('fails with the bug "%s"', async (mode, message) => {
-    await expect(check(mode)).rejects.toThrow(message);
+    // One conflict triggers most of these bugs, and each further one would only add messages.
+    const examples = [{ operations: [{ f: 'cas', argument: '1' }] }];
+    await expect(check(mode, { examples })).rejects.toThrow(message);
   });
 
   it("shrinks a panic, and shows Go's stack and the node's log", async () => {
