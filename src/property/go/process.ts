@@ -159,7 +159,7 @@ export class GoProcess implements System {
     const complete = member.bound(() => {
       finish();
       this.pendingSyncs--;
-      this.chainLength = chainLength;
+      this.chainLength = Math.max(this.chainLength, chainLength);
       this.turn(() => done(null));
     });
     world.send({ label: `${member.name}: sync completion`, isReliable: true }, complete);
