@@ -118,7 +118,10 @@ function mayAffectOthers(step: Step): boolean {
 }
 
 /** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */
-function fitted({ cluster, steps }: Plan, { features, isLive, flags: offered }: Scope): Plan {
+export function fitted(
+  { cluster, steps }: Plan,
+  { features, isLive, flags: offered }: Scope,
+): Plan {
   const sizes = [...features.keys()];
   if (sizes.length === 1 && !features.has(cluster.members))
     throw new Unsupported(
