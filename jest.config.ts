@@ -34,6 +34,7 @@ const shared = {
     'WeakMap',
   ],
   setupFiles: ['<rootDir>/properties/setup/seeds.ts'],
+  setupFilesAfterEnv: ['<rootDir>/properties/setup/arrayLengths.ts'],
   testPathIgnorePatterns: ignored,
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/reports/runs/'],
 } satisfies Config;
