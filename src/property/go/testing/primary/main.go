@@ -89,6 +89,7 @@ func afterConflict() {
 	case "lag":
 		send("n0", "observer", fields{"index": 1, "state": "a"})
 	case "diverge":
+		send("n0", "observer", fields{"index": 1, "state": "a"})
 		send("n0", "observer", fields{"index": 1, "state": time.Now().String()})
 	}
 }
