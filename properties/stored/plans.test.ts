@@ -1,0 +1,9 @@
+import { readPlan } from '../../chaos/suite/explore/plan/planFile';
+import { storedBy } from './testing/versions';
+
+it('the saved situation of bbba896a opens as a plan, with its blocks expanded', () => {
+  const { steps } = readPlan(storedBy('bbba896a', 'situation.json'));
+  expect(steps.filter(({ f }) => f === 'range')).toHaveLength(15);
+  expect(steps).toContainEqual({ f: 'force', members: [2] });
+  expect(steps.at(-1)).toEqual({ f: 'until', key: 'leased', isGone: true });
+});
