@@ -164,7 +164,8 @@ describe('an LMDB store on a full disk', () => {
   /** Runs in a child process whose file size is limited to 4 MB. */
   const script = `
     const { OverlayStore } = require('./src/reference/kv');
-    const { loadLmdb, StateDirectory } = require('./src/reference/stateStore');
+    const { loadLmdb } = require('./src/reference/stateStore/loadLmdb');
+    const { StateDirectory } = require('./src/reference/stateStore/stateDirectory');
     loadLmdb().then((lmdb) => {
       const directory = new StateDirectory(lmdb, process.argv[1]);
       const log = (label) => (error) => console.log(label + ': ' + (error ? error.message : 'ok'));

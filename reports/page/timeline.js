@@ -175,7 +175,7 @@
       schedule();
     }
 
-    /** Zooms to a place (`writers/shownChecks.ts`), and marks its offending step. */
+    /** Zooms to a place, and marks its offending step. */
     function jumpTo({ ids, offendingId, event }) {
       const wantedIds = new Set([...ids, offendingId]);
       const indexes = [...operations.id.keys()].filter((i) => wantedIds.has(operations.id[i]));
