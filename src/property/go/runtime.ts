@@ -12,7 +12,10 @@ interface Exports {
 }
 
 declare const WebAssembly: {
-  Module: { new (bytes: Buffer): object; imports(of: object): { module: string; name: string }[] };
+  Module: {
+    new (bytes: Uint8Array): object;
+    imports(of: object): { module: string; name: string }[];
+  };
   Instance: new (module: object, imports: object) => { exports: Exports };
 };
 
@@ -100,9 +103,10 @@ export class GoModule {
   /** In older releases, heap addresses may depend on how far the memory has already grown. */
   private readonly isReusable: boolean;
 
-  constructor(wasm: Buffer) {
+  constructor(wasm: Uint8Array) {
     this.compiled = new WebAssembly.Module(wasm);
-    this.isReusable = Number(/language..Go.go1\.(\d+)/s.exec(wasm.toString('latin1'))?.[1]) >= 26;
+    const text = Buffer.from(wasm).toString('latin1');
+    this.isReusable = Number(/language..Go.go1\.(\d+)/s.exec(text)?.[1]) >= 26;
     const needed = WebAssembly.Module.imports(this.compiled);
     const unknown = needed.find(({ module, name }) => module !== 'gojs' || !(name in imports));
     if (unknown === undefined && needed.length > 0) return;
