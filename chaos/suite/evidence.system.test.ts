@@ -14,6 +14,10 @@ jest.mock('./resources/gauges', () => {
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
 jest.mock('../storeClient');
+jest.mock('../machine', () => ({
+  ...jest.requireActual<object>('../machine'),
+  touchDisk: () => Promise.resolve(),
+}));
 jest.mock('./explore/run/restoreTool');
 
 const HOUR_MS = 3_600_000;
@@ -37,6 +41,9 @@ async function verdictOf(
   });
   for (let ms = 0; verdict === undefined && ms < HOUR_MS; ms += STEP_MS) {
     await jest.advanceTimersByTimeAsync(STEP_MS);
+    // Otherwise the virtual hour could pass during one call to a slow disk.
+    while (process.getActiveResourcesInfo().some((name) => name.startsWith('FSReq')))
+      await new Promise(setImmediate);
   }
   return verdict ?? 'never ended';
 }
