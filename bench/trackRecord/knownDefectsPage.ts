@@ -5,7 +5,7 @@
  * infers nothing from a release in which a run did not see one.
  */
 import { kineIssues } from '../../reports/diagnosis/kineIssues';
-import { describeIssue, issueWithId } from '../../reports/diagnosis/upstream';
+import { describeIssue } from '../../reports/diagnosis/upstream';
 import { affects, compareVersions, newestReleases } from '../../reports/diagnosis/upstreamIssue';
 import type { UpstreamIssue } from '../../reports/diagnosis/upstreamIssue';
 import { upstreamIssues } from '../../reports/diagnosis/upstreamIssues';
@@ -83,14 +83,15 @@ function robustnessTable(releases: Releases): string {
       ),
     );
     const time = measured ?? recorded[0];
+    const link = `[#${number}](https://github.com/etcd-io/etcd/issues/${number})`;
+    const remark = entry === number ? title : `Listed above and in reports as #${entry}`;
     return [
-      `[#${number}](https://github.com/etcd-io/etcd/issues/${number})`,
-      title ?? issueWithId(id)!.title + (entry === number ? '' : ` (#${entry} in our reports)`),
+      remark === undefined ? link : `${link}: ${remark}`,
       command === undefined ? '' : code(command),
       ...(typeof time === 'object' ? [time.release, String(time.seconds)] : ['', time ?? '']),
     ];
   });
-  return table(['Issue', 'Defect', 'Command', 'Release', 'Seconds'], rows);
+  return table(['Issue', 'Command', 'Release', 'Seconds'], rows);
 }
 
 const legend = table(
@@ -105,10 +106,6 @@ const legend = table(
       'Seen in',
       'Releases in which raft-crucible observed the defect. Others may have it too: few releases ' +
         'were tested, and many defects depend on timing.',
-    ],
-    [
-      'Trigger',
-      'What can cause the defect: any client, an administrator, or a fault such as a crash.',
     ],
     ['Kubernetes', 'Whether Kubernetes sends the requests involved.'],
     ['Checks', 'The [checks](checks.md) that fail if a run triggers the defect.'],
@@ -158,8 +155,7 @@ export function knownDefectsPage(record: Releases): string {
   const isFixed = (issue: UpstreamIssue): boolean =>
     issue.fixedIn !== undefined && !affects(issue, newestReleases.at(-1)!);
   return page('Known defects', 'knownDefectsPage', [
-    'This page lists known defects of etcd and of etcd-compatible stores. A report links a ' +
-      'finding to an upstream issue when the store, version and symptom match.',
+    'A report links a finding to an upstream issue when the store, version and symptom match.',
     'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
       '(scripted test), most of which were written for one of these defects. The defects that ' +
       'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +

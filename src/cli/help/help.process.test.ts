@@ -8,6 +8,7 @@ import { commands } from '../commands/registry';
 import { buildProgram } from '../program';
 import { parsed } from '../testing/parseWords';
 import { leafCommands, referencePage } from '../testing/referencePage';
+import { describeOption } from './layout';
 import { groupOptions } from './optionGroups';
 
 const ROOT = join(__dirname, '../../..');
@@ -58,6 +59,12 @@ describe('the help', () => {
     expect(helps.join('')).not.toMatch(/default: \d{6}/);
   });
 
+  it('has no default that depends on the machine', () => {
+    const options = everyCommand.flatMap((one) => one.options.map(describeOption)).join('\n');
+    expect(options).not.toContain(ROOT);
+    expect(options).not.toMatch(/threads.*\(default: \d+\)$/m);
+  });
+
   it('has only examples that parse', async () => {
     const text = helps.join('').replaceAll(/\\\n +/g, '');
     const lines = new Set(text.match(/(?<=^ {2}crucible ).*/gm));
@@ -79,11 +86,6 @@ describe('docs/reference/cli.md', () => {
   const page = referencePage();
 
   it('is current', () => expectGeneratedPage('docs/reference/cli.md', page));
-
-  it('has no default that depends on the machine', () => {
-    expect(page).not.toContain(ROOT);
-    expect(page.match(/threads.*\|\d+\|$/gm)).toBeNull();
-  });
 
   it('names every environment variable that src/cli reads or sets', () => {
     const directory = join(ROOT, 'src/cli');

@@ -5,7 +5,7 @@ import type { Command, Option } from 'commander';
 export type OptionGroups = Readonly<Record<string, string>>;
 
 /** The headings of flags that several commands have. */
-export const sharedGroups: OptionGroups = {
+const sharedGroups: OptionGroups = {
   Store: '--target --endpoints --profile',
   'Members that crucible starts':
     '--members --runtime --etcd-flags --tls --auth --env --entrypoint',

@@ -32,11 +32,7 @@ describe('the API generator', () => {
   it('follows re-exports, and shows parameters and the first sentence', () => {
     fileWith('add', '/** Returns a | b. More text. */', 'export function add(a: 1, b = 2) {}');
     const index = fileWith('index', 'export { add } from "./add";', 'export type Sum = 3;');
-    expect(exportsSection(index).split('\n').slice(2)).toEqual([
-      '|`add(a, b?)`|Returns a \\| b.|',
-      '',
-      'Types: `Sum`.',
-    ]);
+    expect(exportsSection(index).split('\n').slice(2)).toEqual(['|`add(a, b?)`|Returns a \\| b.|']);
   });
 
   it.each(['function bare() {}', 'class bare {}', 'const bare = 1;'])(

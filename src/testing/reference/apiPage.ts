@@ -3,7 +3,7 @@ import type ts from 'typescript';
 
 import { declarationOf, docOf, exportsOf, membersOf, nameOf } from './declarations';
 import { signatureOf, summaryOf } from './declarations';
-import { code, codeList, page, table } from './markdown';
+import { code, page, table } from './markdown';
 
 /** The source file of each entry point of the package. */
 export const entryPoints = {
@@ -16,11 +16,10 @@ export const entryPoints = {
 
 type Members = readonly ts.NamedDeclaration[];
 
-/** Formats the exports of a file. Throws if an exported value has no doc comment. */
+/** Formats the values that a file exports. Throws if one has no doc comment. */
 export function exportsSection(file: string): string {
-  const { values, types } = exportsOf(file);
-  const declarations = values.map((name) => declarationOf(file, name));
-  return `${memberTable('Export', declarations)}\n\nTypes: ${codeList(types)}.`;
+  const declarations = exportsOf(file).map((name) => declarationOf(file, name));
+  return memberTable('Export', declarations);
 }
 
 function memberTable(heading: string, members: Members): string {
@@ -122,7 +121,7 @@ function propertyBlocks(): readonly string[] {
 export function apiPage(): string {
   return page('API', 'apiPage', [
     '[Checks and faults](checks.md) lists the built-in models, workloads and faults. ' +
-      'The type declarations document further options.',
+      'The type declarations document the exported types and further options.',
     ...libraryBlocks(),
     ...chaosBlocks(),
     ...propertyBlocks(),

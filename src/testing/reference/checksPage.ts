@@ -6,7 +6,6 @@ import ts from 'typescript';
 
 import { apiServerTest, faults, hasTag, profiles, scenarios, situations } from '../../../chaos';
 import { workloads, type Scenario } from '../../../chaos';
-import { pairSituations } from '../../../chaos/suite/durability/pairs';
 import { exemptions } from '../../../chaos/suite/requests/exemptions';
 import { catalogue } from '../../../models/rules/catalogue';
 import { ruleInputOf } from '../../../models/rules/subject';
@@ -84,8 +83,7 @@ function workloadBlocks(): readonly string[] {
   const apiServer = apiServerTest({ binary: '', clients: 1, faults: [], seconds: 0 });
   return [
     '## Workloads',
-    'In a workload, concurrent clients send random requests while faults are injected. ' +
-      '`crucible verify` runs the workloads of its `--profile`, or those named by `--workload`.',
+    '`crucible verify` runs the workloads of its `--profile`, or those named by `--workload`.',
     table(
       ['Workload', 'Passes if', 'Profile'],
       [...rows, [code(apiServer.name), apiServer.promise, '`kubernetes`, with `--apiserver`']],
@@ -98,8 +96,7 @@ function ruleBlocks(): readonly string[] {
   const checks = historyChecks();
   return [
     '## Rules',
-    "A rule checks a workload's history, which is the record of its requests, responses and " +
-      'watch events. Reports can prefix the id with the workload, as in `kv/durable`.',
+    "A rule checks a workload's history. Reports can prefix its id, as in `kv/durable`.",
     checkTable(checks.filter((check) => !isKubernetes(check))),
     '### Kubernetes rules',
     checkTable(checks.filter(isKubernetes)),
@@ -138,43 +135,32 @@ function modelBlocks(): readonly string[] {
 }
 
 function situationBlocks(): readonly string[] {
-  const sorted = situations.toSorted((a, b) => a.name.localeCompare(b.name, 'en'));
-  const pairs = sorted.filter((situation) => pairSituations.includes(situation));
-  const rows = sorted
-    .filter((situation) => !pairs.includes(situation))
-    .map(({ name, promise, seconds }) => [code(name), promise, String(seconds)]);
+  const names = situations.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
   return [
     '## Situations',
     'A situation is a scripted test on its own cluster. A default `crucible verify` runs all ' +
-      'that take less than two minutes. Select situations with `--situation`.',
-    table(['Situation', 'Passes if', 'Approx. seconds'], rows),
-    'The remaining situations disrupt a member during a long operation, and pass if no ' +
-      'acknowledged write is lost. In their names, `snapshot` means that the member receives a ' +
-      'Raft snapshot, `saving` that a client downloads a backup, and `truncate` that the Raft ' +
-      'log is truncated.',
-    `${codeList(pairs.map(({ name }) => name))}.`,
+      'that take less than two minutes. `crucible verify --list` says what each one checks, and ' +
+      '`--situation` selects them by name:',
+    `${codeList(names)}.`,
   ];
 }
 
-function durationOf({ tests }: Scenario): string {
-  if (tests.some((test) => hasTag(test, 'timed'))) return 'shared';
-  return String(Math.round(sum(tests.map(({ seconds }) => seconds)) / 60));
-}
-
 function scenarioBlocks(): readonly string[] {
-  const rows = scenarios.map((one) => [code(one.name), one.promise, durationOf(one)]);
+  const isTimed = ({ tests }: Scenario): boolean => tests.some((test) => hasTag(test, 'timed'));
+  const withMinutes = ({ name, tests }: Scenario): string =>
+    `${code(name)} (${Math.round(sum(tests.map(({ seconds }) => seconds)) / 60)})`;
+  const fixed = scenarios.filter((one) => !isTimed(one)).map(withMinutes);
   return [
     '## Scenarios',
-    'A scenario is a longer test that `crucible chaos` runs by name. Scenarios marked "shared" ' +
-      'do a minimum of work, and then share the time that is left. The others do a fixed amount ' +
-      'of work, which `--short` reduces for most of them; their minutes are estimates.',
-    table(['Scenario', 'Passes if', 'Minutes'], rows),
+    '`crucible chaos --help` says what each [scenario](../test-a-store/chaos.md) checks. ' +
+      `The timed ones are ${codeList(scenarios.filter(isTimed).map(({ name }) => name))}.`,
+    `The others do a fixed amount of work, in about this many minutes: ${fixed.join(', ')}.`,
   ];
 }
 
 function faultTable(): string {
   const declarations = filesIn('chaos/faults', /[a-z]Faults\.ts$/).flatMap((file) =>
-    exportsOf(file).values.map((name) => declarationOf(file, name)),
+    exportsOf(file).map((name) => declarationOf(file, name)),
   );
   const byName = new Map(declarations.map((declaration) => [nameOf(declaration), declaration]));
   const rows = Object.entries(faults)
@@ -207,11 +193,10 @@ function faultBlocks(): readonly string[] {
       '`aim` selects the affected members: `leader`, `follower`, `minority`, `majority`, `all`, ' +
       "`random`, a list such as `['m1', 'm2']`, or `{ member: 'm1' }`. " +
       'Network faults affect only traffic between members. ' +
-      'A companion is a process that the members depend on, such as a database.',
+      '[Companions](../test-a-store/targets.md#companions) have their own faults.',
     faultTable(),
     '### Capabilities',
-    'A fault is skipped if the cluster lacks a capability in its "Needs" column. If ' +
-      'raft-crucible starts the cluster itself, only the following capabilities can be missing. ' +
+    'A cluster that raft-crucible starts has every capability that a fault needs, except these. ' +
       'For other clusters, see [Targets](../test-a-store/targets.md).',
     capabilityTable(),
     '### Faults in property tests',

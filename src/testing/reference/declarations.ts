@@ -50,13 +50,8 @@ export function declarationOf(path: string, name: string): ts.NamedDeclaration {
   return declarationOf(target, found.propertyName?.text ?? name);
 }
 
-export interface Exports {
-  readonly values: readonly string[];
-  readonly types: readonly string[];
-}
-
-/** Lists the names that a file exports, in alphabetical order. */
-export function exportsOf(path: string): Exports {
+/** Lists the values that a file exports, in alphabetical order. */
+export function exportsOf(path: string): readonly string[] {
   const exported = topLevelOf(parse(path)).filter(
     (node) =>
       ts.isExportSpecifier(node) || ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Export,
@@ -65,12 +60,8 @@ export function exportsOf(path: string): Exports {
     ts.isTypeOnlyExportDeclaration(node) ||
     ts.isInterfaceDeclaration(node) ||
     ts.isTypeAliasDeclaration(node);
-  const namesOf = (nodes: readonly ts.NamedDeclaration[]): readonly string[] =>
-    [...new Set(nodes.map(nameOf))].sort((a, b) => a.localeCompare(b, 'en'));
-  return {
-    values: namesOf(exported.filter((node) => !isType(node))),
-    types: namesOf(exported.filter(isType)),
-  };
+  const names = new Set(exported.filter((node) => !isType(node)).map(nameOf));
+  return [...names].sort((a, b) => a.localeCompare(b, 'en'));
 }
 
 /** Returns the public members that an interface, a class or an object constant declares itself. */
