@@ -251,9 +251,9 @@ export interface RunningCluster extends AsyncDisposable {
   /** The keys and lease ids reserved for this run; absent if it owns the whole store. */
   readonly part?: StorePart;
   /** Controls the processes that the members depend on. Needs the capability `companion`. */
-  readonly companions?: Companions;
+  readonly companions?: Companions | undefined;
   /** Controls which version each member runs. Needs the capability `upgrade`. */
-  readonly versions?: MemberVersions;
+  readonly versions?: MemberVersions | undefined;
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   /** Returns the current state of the members, in a fixed order. */
@@ -379,6 +379,10 @@ export class MachineLimit extends TargetError {
 /** A mistake in a test or in its set-up. It fails the test; the message says what to change. */
 export class TestMistake extends Error {
   override readonly name = 'TestMistake';
+}
+
+export function isTargetError(error: unknown): error is TargetError {
+  return error instanceof TargetError;
 }
 
 /** Whether the error means that the target does not support the operation. */

@@ -43,11 +43,7 @@ export interface WaitOptions {
 
 /** Thrown when an awaited condition does not become true within the time limit. */
 export class WaitTimeout extends Error {
-  constructor(
-    readonly what: string,
-    readonly limitMs: number,
-    options?: ErrorOptions,
-  ) {
+  constructor(what: string, limitMs: number, options?: ErrorOptions) {
     super(`waited ${limitMs} ms for ${what}`, options);
     this.name = 'WaitTimeout';
   }
@@ -81,5 +77,34 @@ export async function waitFor<T>(
     await pause(intervalMs, options.signal);
     const pausedMs = performance.now() - nowMs;
     if (isLate(pausedMs, intervalMs)) busyMs += pausedMs;
+  }
+}
+
+/** Like `waitFor`, for a condition. */
+export async function waitUntil(
+  what: string,
+  limitMs: number,
+  condition: () => boolean | Promise<boolean>,
+  options?: Omit<WaitOptions, 'what' | 'limitMs'>,
+): Promise<void> {
+  await waitFor(async () => (await condition()) || undefined, { ...options, what, limitMs });
+}
+
+/** Like `Promise.all`, but rejects only after all have settled, so that none outlasts a cleanup. */
+export async function settleAll<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
+}
+
+/** Rejects with WaitTimeout if `work` takes too long. The work itself is not cancelled. */
+export async function withTimeout<T>(limitMs: number, label: string, work: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new WaitTimeout(label, limitMs)), limitMs);
+  });
+  try {
+    return await Promise.race([work, timeout]);
+  } finally {
+    clearTimeout(timer);
   }
 }

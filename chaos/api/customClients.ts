@@ -6,13 +6,12 @@
  */
 import { checkExercised } from '../checks/exercised';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
-import { withTimeout } from '../targets/containers/withTimeout';
 import { chaosDefaults } from '../options';
 import type { Random } from '../random';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
-import { memberAddressOf, type Address } from '../targets/customStore';
-import { pause, WaitTimeout } from '../wait';
+import { memberAddressOf } from '../targets/customStore';
+import { pause, WaitTimeout, withTimeout } from '../wait';
 import { defineCheck, findingKinds, findingOf, findLostWrites, type Model } from '../../models';
 import {
   countDuringFaults,
@@ -30,6 +29,7 @@ import {
 } from '../../src/history';
 import { wrapClient, type WrappedMethods } from '../../src/history/wrapClient';
 import { Refused } from '../../src/property/methods';
+import type { Address } from '../addresses';
 import { checkOptions } from '../checkOptions';
 import { checkAgainstModel, metaOf, registered } from './customChecks';
 import { awaitProgress } from './evidence';

@@ -171,7 +171,7 @@ export async function buildTestTarget(
 ): Promise<Cluster> {
   const buildCluster = async (access?: UserAccess): Promise<Cluster> => {
     const { binary, image, command, cluster, name } = store;
-    const options = { ...clusterOptions(store), directory, ...(access && { access }) };
+    const options = { ...clusterOptions(store), directory, access };
     if (image !== undefined) {
       const target = name ?? `image:${image}`;
       return new ContainerCluster({ ...options, target, image }).probe(signal);
@@ -196,16 +196,7 @@ export async function buildTestTarget(
 }
 
 function clusterOptions(store: StoreOptions) {
-  const {
-    electionMs = 500,
-    disks = 'shared',
-    fakeClock = false,
-    fileCalls = false,
-    messages = false,
-    ready,
-    leader,
-    readyLimitMs,
-  } = store;
+  const { electionMs = 500, disks = 'shared', fakeClock, fileCalls, ready, leader } = store;
   const noPowerReason = "power failures need the option `fileCalls: true` or `disks: 'own'`";
   const noDiskReason = "disk faults need the option `disks: 'own'`";
   return {
@@ -225,8 +216,8 @@ function clusterOptions(store: StoreOptions) {
     disks: disks === 'shared' && fileCalls ? ('logged' as const) : disks,
     fakeClock,
     fileCalls,
-    messages,
-    ...(readyLimitMs !== undefined && { readyLimitMs }),
+    messages: store.messages,
+    readyLimitMs: store.readyLimitMs,
     known: {
       ...(disks === 'shared' && { disk: noDiskReason, slowDisk: noDiskReason }),
       ...(disks === 'shared' && !fileCalls && { power: noPowerReason }),

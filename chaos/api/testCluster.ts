@@ -12,7 +12,6 @@ import type { Random } from '../random';
 import type { MemoryOptions, Stage, WriteOptions } from '../stage';
 import { capabilities, MachineLimit, unsupportedReason } from '../target';
 import type { Capability, Member, MemberState, RunningCluster } from '../target';
-import { memberAddressOf } from '../targets/customStore';
 import { workloads, type Workload } from '../workloads';
 import { requireEvidence } from '../../reports';
 import type { EtcdClient } from '../../src/client';
@@ -288,12 +287,7 @@ export class TestCluster {
   }
 
   private describe(processes: readonly Member[]): TestCluster['members'] {
-    const members = processes.map(memberAddressOf);
-    // A store that was already running reveals only its client addresses.
-    const known = { members, peers: [], helpers: [], dataDirectory: undefined };
-    return processes.map(({ name, state }, index) => {
-      return { ...(this.control.info?.(name) ?? { ...members[index]!, index, ...known }), state };
-    });
+    return processes.map(({ name, state }) => ({ ...this.control.info!(name), state }));
   }
 
   private requireEtcdApi(what: string): Stage {

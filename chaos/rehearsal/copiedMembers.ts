@@ -10,23 +10,24 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { fetchMetrics } from '../../src/client';
-import { etcdFlags, timingsOf } from '../targets/clusterStart';
+import { etcdFlags } from '../targets/clusterStart';
 import { MemberProbe } from '../targets/memberProbe';
 import { MemberProcess } from '../targets/memberProcess';
+import { flagsOf } from '../targets/memberSetup';
 import { RunningProcessCluster, type PlacedProcess } from '../targets/runningProcessCluster';
 import { writeCertificates, type ClusterTlsFiles } from '../targets/tlsFiles';
-import { waitFor, WaitTimeout } from '../wait';
+import { WaitTimeout, waitUntil } from '../wait';
 import type { DataCopy } from './dataCopy';
 import type { RecordedMember } from './records';
 import { claimAddresses } from './sealedNetwork';
-import { startFailureOf, StartError } from './startFailure';
+import { isStartError, StartError, startFailureOf } from './startFailure';
+import { READY_LIMIT_MS } from './upgradeMembers';
 
 export interface CopiedMembersOptions {
   readonly copies: readonly DataCopy[];
   readonly command: string;
   readonly directory: string;
   readonly quotaBytes: number;
-  readonly limitMs: number;
 }
 
 interface CopiedMember extends PlacedProcess {
@@ -56,30 +57,20 @@ export class CopiedMembers {
     this.listenUrl = claimAddresses(this.peerUrls, directory);
   }
 
-  get standIns(): readonly string[] {
-    return [...this.membersById.values()].slice(this.options.copies.length).map(({ name }) => name);
-  }
-
   /** Starts the members. If they form no cluster, kills them all and throws StartError. */
   async start(signal: AbortSignal): Promise<RunningProcessCluster> {
-    const { copies, directory, command, limitMs } = this.options;
+    const { copies, directory, command } = this.options;
+    const limitMs = READY_LIMIT_MS;
     // We do not know root's password, so with auth enabled log in with a client certificate.
     const hasUsers = copies.some(({ records }) => records.hasAuthentication);
     if (hasUsers) this.tls = await writeCertificates(directory, { user: 'root' });
     try {
       for (const copy of copies) await this.run(copy.member, copy.directory, [copy.member]);
-      const isFinal = (error: unknown): boolean => error instanceof StartError;
-      const waitOptions = {
-        what: 'the members to be ready',
-        limitMs,
-        intervalMs: 250,
-        signal,
-        isFinal,
-      };
-      await waitFor(() => this.formCluster(), waitOptions);
+      const options = { intervalMs: 250, signal, isFinal: isStartError };
+      await waitUntil('the members to be ready', limitMs, () => this.formCluster(), options);
     } catch (error) {
-      const all = [...this.membersById.values()].map(({ unit }) => unit);
-      for (const unit of all) if (unit.state !== 'down') await unit.kill();
+      const all = this.units;
+      for (const unit of all) await unit.killUnlessDown();
       if (!(error instanceof WaitTimeout)) throw error;
       const log = (all.find((unit) => unit.unexpectedExits.length > 0) ?? all[0]!).logTail();
       const message = `the members did not form a cluster within ${limitMs / 1_000} s`;
@@ -89,16 +80,14 @@ export class CopiedMembers {
     return new RunningProcessCluster({
       description: { target: 'etcd', how: command, memberCount: members.length },
       capabilities: new Set(['leader']),
-      members,
-      access: this.tlsOptions,
-      proxies: undefined,
-      cleanUp: () => Promise.resolve(),
+      placed: members,
+      access: { ...(this.tls && { tls: this.tls.client }) },
     });
   }
 
-  /** Sets the binary that a member runs from its next start on. */
-  setCommand(name: string, command: string): void {
-    [...this.membersById.values()].find((peer) => peer.name === name)!.unit.setCommand(command);
+  /** The members that run on copies, followed by the stand-ins. */
+  get units(): readonly MemberProcess[] {
+    return [...this.membersById.values()].map(({ unit }) => unit);
   }
 
   /**
@@ -113,12 +102,8 @@ export class CopiedMembers {
     return (await fetchAll('/members')).some((text) => membersIn(text).length !== this.listedCount);
   }
 
-  private get tlsOptions() {
-    return this.tls === undefined ? {} : { tls: this.tls.client };
-  }
-
   /** Starts the next member that has no data copy. Returns true once all members have a leader. */
-  private async formCluster(): Promise<true | undefined> {
+  private async formCluster(): Promise<boolean> {
     const { copies, directory } = this.options;
     const all = [...this.membersById.values()];
     for (const { name, unit } of all.slice(0, copies.length)) {
@@ -138,18 +123,17 @@ export class CopiedMembers {
       ({ id, name }) =>
         name !== id && this.recordedMembers.has(id) && !running.some((peer) => peer.id === id),
     );
-    if (missingMember === undefined) return haveLeader || undefined;
-    if (copies.some(({ member }) => member.id === missingMember.id)) return undefined;
+    if (missingMember === undefined) return haveLeader;
+    if (copies.some(({ member }) => member.id === missingMember.id)) return false;
     const dataDirectory = join(directory, `stand-in-${missingMember.id}`);
     await rm(dataDirectory, { recursive: true, force: true });
     await this.run(missingMember, dataDirectory, listedMembers);
-    return undefined;
+    return false;
   }
 
   private async hasLeader({ clientUrl }: CopiedMember): Promise<boolean> {
-    const probe = new MemberProbe(clientUrl, this.tlsOptions);
+    using probe = new MemberProbe(clientUrl, this.tls && { tls: this.tls.client });
     const status = await probe.status().catch(() => undefined);
-    probe.close();
     return (status?.leaderId ?? 0n) !== 0n;
   }
 
@@ -168,46 +152,25 @@ export class CopiedMembers {
     const { id, name, peerUrls } = member;
     const [clientUrl, httpUrl] = [this.nextUrl(this.tls ? 'https' : 'http'), this.nextUrl('http')];
     const { caFile, certFile, keyFile } = this.tls?.paths ?? {};
-    const tlsFlags = [
-      `--cert-file=${certFile}`,
-      `--key-file=${keyFile}`,
-      `--trusted-ca-file=${caFile}`,
+    const files = { 'cert-file': certFile, 'key-file': keyFile, 'trusted-ca-file': caFile };
+    const argvExtra = [
+      ...flagsOf({ 'quota-backend-bytes': quotaBytes, ...files }),
+      ...(this.peerUrls.some((url) => url.startsWith('https:')) ? ['--peer-auto-tls'] : []),
+      ...(this.tls ? ['--client-cert-auth'] : []),
     ];
-    const argv = etcdFlags({
-      name,
-      dataDirectory,
-      listenClient: clientUrl,
-      advertiseClient: clientUrl,
-      listenPeer: [...new Set(peerUrls.map(this.listenUrl)), httpUrl].join(','),
-      advertisePeer: peerUrls.join(','),
-      initialCluster: cluster
-        .flatMap((peer) => peer.peerUrls.map((url) => `${peer.name}=${url}`))
-        .join(','),
-      state: 'existing',
-      token: 'crucible',
-      ...timingsOf({ target: 'etcd' }),
-      extraFlags: [
-        `--quota-backend-bytes=${quotaBytes}`,
-        ...(this.peerUrls.some((url) => url.startsWith('https:')) ? ['--peer-auto-tls'] : []),
-        ...(this.tls ? [...tlsFlags, '--client-cert-auth'] : []),
-      ],
-    });
+    const place = { name, dataDirectory, clientUrl };
+    const listenUrls = [...new Set(peerUrls.map(this.listenUrl)), httpUrl];
+    const argv = etcdFlags(
+      { ...place, peerUrl: listenUrls.join(), advertised: { url: peerUrls.join() }, peers: [] },
+      { argvExtra },
+      { token: 'crucible', tls: undefined },
+      cluster.flatMap((peer) => peer.peerUrls.map((url) => `${peer.name}=${url}`)).join(),
+    );
     const logFile = join(directory, `${id}.log`);
     const process = { name, command, argv, logFile, environment: {}, marker: dataDirectory };
     const unit = new MemberProcess({ ...process, workingDirectory: directory });
-    const unusedFields = { disk: undefined, clockFile: undefined, joinArgv: () => argv };
     const peerUrl = peerUrls[0]!;
-    this.membersById.set(id, {
-      id,
-      name,
-      unit,
-      clientUrl,
-      peerUrl,
-      httpUrl,
-      logFile,
-      dataDirectory,
-      ...unusedFields,
-    });
+    this.membersById.set(id, { ...place, id, unit, peerUrl, httpUrl, joinArgv: () => argv });
     await unit.start();
   }
 }

@@ -6,7 +6,7 @@ import { runProgram, runProgramSync } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 import { findOnPath } from '../targets/etcdProcess';
 import type { VersionedBinary } from '../targets/binaryVersions';
-import type { DataLocation } from '../targets/processCluster';
+import type { DataLocation } from '../targets/clusterOptions';
 import { programEnvironment } from '../targets/programEnvironment';
 
 const VERSION_LIMIT_MS = 20_000;

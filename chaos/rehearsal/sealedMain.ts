@@ -6,17 +6,11 @@ import { rmSync } from 'node:fs';
 
 import { counted } from '../../src/basics/words';
 import { TargetError } from '../target';
-import { RunningVersions } from '../targets/runningVersions';
+import { versionsOfUnits } from '../targets/runningVersions';
 import { CopiedMembers } from './copiedMembers';
 import type { SealedMessage, SealedWork } from './rehearseData';
 import { StartError } from './startFailure';
-import {
-  quotaFor,
-  READY_LIMIT_MS,
-  secondsSince,
-  upgradeMembers,
-  type RehearsalReporter,
-} from './upgradeMembers';
+import { quotaFor, secondsSince, upgradeMembers, type RehearsalReporter } from './upgradeMembers';
 
 async function rehearseOn(
   { copies, plan, directory }: SealedWork,
@@ -25,36 +19,22 @@ async function rehearseOn(
   let startedMs = performance.now();
   const { command } = plan.upgrades[0]!.older;
   const quotaBytes = quotaFor(plan.databaseBytes);
-  const members = new CopiedMembers({
-    copies,
-    command,
-    directory,
-    quotaBytes,
-    limitMs: READY_LIMIT_MS,
-  });
+  const members = new CopiedMembers({ copies, command, directory, quotaBytes });
   reporter.onProgress?.('starting the members on their copies');
   try {
     await using cluster = await members.start(reporter.signal);
     const names = cluster.members().map(({ name }) => name);
-    const { standIns } = members;
+    const standIns = names.slice(copies.length);
     for (const { older, newer } of plan.upgrades) {
-      const versions = new RunningVersions(names, older.version, newer.version, (name, version) =>
-        members.setCommand(name, (version === newer.version ? newer : older).command),
-      );
-      const first = (keys: number) => {
+      const versions = versionsOfUnits(members.units, { older, newer });
+      const firstStep = (keys: number) => {
         const what = `${counted(keys, 'key')} in ${names.join(', ')} of etcd ${older.version}`;
         return { what, seconds: secondsSince(startedMs), standIns };
       };
       const isFull = copies.some(({ records }) => records.alarms.includes('NOSPACE'));
       const isUpgraded = () => members.isAtVersion(newer.version);
-      if (
-        !(await upgradeMembers(
-          cluster,
-          { versions, firstStep: first, isFull, isUpgraded },
-          reporter,
-        ))
-      )
-        return;
+      const upgrade = { versions, firstStep, isFull, isUpgraded };
+      if (!(await upgradeMembers(cluster, upgrade, reporter))) return;
       startedMs = performance.now();
     }
   } catch (error) {

@@ -31,6 +31,8 @@ export class StartError extends Error {
   }
 }
 
+export const isStartError = (error: unknown): boolean => error instanceof StartError;
+
 interface Restart {
   readonly name: string;
   readonly version: string;
@@ -54,9 +56,8 @@ export async function untilBack(
     return (await isDone()) || undefined;
   };
   const what = `${name} to be back`;
-  const isFinal = (error: unknown): boolean => error instanceof StartError;
   try {
-    await waitFor(attempt, { what, limitMs, intervalMs: PROBE_MS, signal, isFinal });
+    await waitFor(attempt, { what, limitMs, intervalMs: PROBE_MS, signal, isFinal: isStartError });
   } catch (error) {
     if (!(error instanceof WaitTimeout)) throw error;
     const log = shortened(logSince(cluster, restart));

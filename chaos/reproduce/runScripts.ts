@@ -34,7 +34,7 @@ export async function runScript(
     await shell.start();
     const endMs = performance.now() + LIMIT_MS;
     while (shell.state !== 'down' && !signal?.aborted && performance.now() < endMs) await pause(50);
-    if (shell.state !== 'down') await shell.kill();
+    await shell.killUnlessDown();
     const [exit] = shell.unexpectedExits;
     if (exit === undefined && signal?.aborted) return undefined;
     const outcome = outcomes[exit?.exitCode ?? -1] ?? 'inconclusive';

@@ -29,6 +29,7 @@ export interface Program {
   readonly command: string;
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
+  /** It is created if missing. Default: that of this process. */
   readonly workingDirectory?: string | undefined;
 }
 

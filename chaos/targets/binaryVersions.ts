@@ -14,6 +14,8 @@ export interface VersionedBinary {
   readonly version: string;
 }
 
+export type VersionPair = Readonly<Record<'older' | 'newer', VersionedBinary>>;
+
 /** The version of each file. A search starts thousands of clusters, and asks before each. */
 const versions = new Map<string, string>();
 

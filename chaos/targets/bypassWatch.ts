@@ -29,7 +29,7 @@ export class BypassWatch {
   constructor(
     private readonly sockets: MemberSockets,
     private readonly proxies: Pick<LinkProxies, 'hasDialledFrom'>,
-    private readonly processes: readonly { name: string; unit: MemberProcess }[],
+    private readonly units: readonly MemberProcess[],
   ) {}
 
   /** Starts to poll, unless it already does. */
@@ -76,8 +76,8 @@ export class BypassWatch {
     const closed = table.filter(({ state }) => state === 'closed');
     const suspects = this.sockets.listeners(table).filter((one) => this.isSuspect(one, closed));
     for (const { socket } of suspects) this.clearedPorts.add(socket.local);
-    for (const { name, unit } of this.processes) {
-      if (unit.state !== 'running' || !suspects.some(({ member }) => member.name === name))
+    for (const unit of this.units) {
+      if (unit.state !== 'running' || !suspects.some(({ member }) => member.name === unit.name))
         continue;
       const pids = unit.pids(allProcesses());
       signalAll(pids, 'SIGSTOP');

@@ -10,6 +10,7 @@ async function errorOf(
 ): Promise<string> {
   const running = {
     capabilities: new Set(hasLeader ? ['leader'] : []),
+    description: { target: 'my store', how: '', memberCount: Object.keys(members).length },
     access: {},
     assertNoneExited: () => undefined,
     members: () => Object.keys(members).map((name) => ({ name })),
@@ -20,9 +21,8 @@ async function errorOf(
       return Promise.resolve({ leaderId: response });
     },
   } as unknown as Running;
-  const description = { target: 'my store', how: '', memberCount: Object.keys(members).length };
-  const options = { limitMs: 0, signal: undefined, leaderHint: '`leader: false`, if it has none' };
-  const failure = untilReady(running, description, options).then(() => new Error('ready'));
+  const hint = '`leader: false`, if it has none';
+  const failure = untilReady(running, { limitMs: 0 }, hint).then(() => new Error('ready'));
   return (await failure.catch((error: Error) => error)).message;
 }
 

@@ -1,105 +1,141 @@
 /** Startup code shared by process and container clusters whose members take etcd's flags. */
-import { counted, listed } from '../../src/basics/words';
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { counted, listed, plural } from '../../src/basics/words';
+import type { Address } from '../addresses';
 import {
+  isTargetError,
   membersAndHelpers,
   TargetError,
   TestMistake,
+  type Capability,
+  type Cluster,
   type ClusterDescription,
-  type MemberStatus,
-  type StoreAccess,
   type LogTail,
+  type RunningCluster,
 } from '../target';
 import { WaitTimeout, waitFor } from '../wait';
+import type { Abilities } from './abilities';
+import type { StartedClusterOptions } from './clusterOptions';
+import type { HelperOptions } from './customStore';
 import { FIRST_CONTACT_MS, measureLatency } from './memberProbe';
-import type { MemberUnit } from './memberUnit';
-import type { CustomStoreOptions } from './customStore';
-import type { PlacedMember, RunningMembers } from './runningMembers';
-
-/** Options shared by process and container clusters. */
-export interface StartedClusterOptions extends CustomStoreOptions {
-  /** Short name for reports. */
-  readonly target: string;
-  /** More flags for every member, e.g. `--snapshot-count 100`. Default none. */
-  readonly argvExtra?: readonly string[];
-  readonly environment?: Readonly<Record<string, string>>;
-  /** Number of members. Default 3. */
-  readonly memberCount?: number;
-  /** Directory for logs and process data. Default: a temporary one, removed at the end. */
-  readonly directory?: string;
-  /** Heartbeat interval. Default 100 ms, as in etcd. */
-  readonly heartbeatMs?: number;
-  /** Election timeout. Default 1000 ms, as in etcd. */
-  readonly electionMs?: number;
-  /** Enables client and peer TLS, with certificates generated for this run. Default false. */
-  readonly tls?: boolean;
-  /** Client credentials. Default: the store has no authentication. */
-  readonly access?: Pick<StoreAccess, 'login' | 'rootLogin'>;
-}
+import {
+  buildMemberCommand,
+  flagsOf,
+  rolesOf,
+  type MemberLocation,
+  type MemberSetup,
+  type Role,
+} from './memberSetup';
+import type { RunningMembers, StartWait } from './runningMembers';
+import type { ClusterTlsFiles } from './tlsFiles';
 
 /** Most attempts to start, each with new ports because another process took one of them. */
 export const START_ATTEMPTS_MAX = 5;
 
-export interface MemberFlags {
-  readonly name: string;
-  readonly dataDirectory: string;
-  readonly listenClient: string;
-  readonly advertiseClient: string;
-  readonly listenPeer: string;
-  readonly advertisePeer: string;
-  readonly initialCluster: string;
-  /** `existing` for a member that joins a running cluster. */
-  readonly state: 'new' | 'existing';
+/** What all members of one cluster are started with. */
+export interface ClusterLayout {
+  readonly directory: string;
+  /** The members, followed by the helpers. */
+  readonly locations: readonly MemberLocation[];
   readonly token: string;
-  readonly heartbeatMs: number;
-  readonly electionMs: number;
-  readonly extraFlags: readonly string[];
+  readonly tls: ClusterTlsFiles | undefined;
 }
 
-export function timingsOf({
-  heartbeatMs = 100,
-  electionMs = 1_000,
-}: StartedClusterOptions): Pick<MemberFlags, 'heartbeatMs' | 'electionMs'> {
-  return { heartbeatMs, electionMs };
+interface EtcdMember extends Pick<MemberSetup, 'name' | 'dataDirectory' | 'clientUrl' | 'peerUrl'> {
+  readonly advertised: Pick<Address, 'url'>;
+  /** Default: `clientUrl`, on which it listens. */
+  readonly advertisedClientUrl?: string;
+  readonly peers: readonly Address[];
 }
 
-export function etcdFlags(flags: MemberFlags): readonly string[] {
-  return [
-    '--name',
-    flags.name,
-    '--data-dir',
-    flags.dataDirectory,
-    '--listen-client-urls',
-    flags.listenClient,
-    '--advertise-client-urls',
-    flags.advertiseClient,
-    '--listen-peer-urls',
-    flags.listenPeer,
-    '--initial-advertise-peer-urls',
-    flags.advertisePeer,
-    '--initial-cluster',
-    flags.initialCluster,
-    '--initial-cluster-state',
-    flags.state,
-    '--initial-cluster-token',
-    flags.token,
-    '--heartbeat-interval',
-    String(flags.heartbeatMs),
-    '--election-timeout',
-    String(flags.electionMs),
-    ...flags.extraFlags,
-  ];
+/** Builds a member's flags. `joins` lists the running cluster to join; omit it for a new one. */
+export function etcdFlags(
+  member: EtcdMember,
+  { heartbeatMs = 100, electionMs = 1_000, argvExtra = [] }: Partial<StartedClusterOptions>,
+  { token, tls }: Pick<ClusterLayout, 'token' | 'tls'>,
+  joins?: string,
+): readonly string[] {
+  const flags = flagsOf({
+    name: member.name,
+    'data-dir': member.dataDirectory,
+    'listen-client-urls': member.clientUrl,
+    'advertise-client-urls': member.advertisedClientUrl ?? member.clientUrl,
+    'listen-peer-urls': member.peerUrl,
+    'initial-advertise-peer-urls': member.advertised.url,
+    'initial-cluster': joins ?? member.peers.map(({ name, url }) => `${name}=${url}`).join(','),
+    'initial-cluster-state': joins === undefined ? 'new' : 'existing',
+    'initial-cluster-token': token,
+    'heartbeat-interval': heartbeatMs,
+    'election-timeout': electionMs,
+  });
+  return [...flags, ...argvExtra, ...(tls?.flags ?? [])];
 }
 
-export function assertMemberCount(count: number): void {
-  if (Number.isInteger(count) && count >= 1 && count <= 9) return;
-  throw new TargetError('notReady', `a cluster has 1..9 members, not ${count}`);
+type CustomProgram = Partial<HelperOptions> & { readonly words: readonly string[] };
+
+export abstract class StartedCluster<Options extends StartedClusterOptions> implements Cluster {
+  readonly description: ClusterDescription;
+  readonly capabilities: ReadonlySet<Capability>;
+  readonly missing: ReadonlyMap<Capability, string>;
+  readonly machineLacks: ReadonlySet<Capability> | undefined;
+  protected readonly roles: readonly Role[];
+  /** Whether the cluster's directory is removed with it. */
+  protected readonly isTemporary: boolean;
+
+  constructor(
+    protected readonly options: Options,
+    runtime: Pick<ClusterDescription, 'how' | 'isInContainers'>,
+    abilities: Abilities,
+  ) {
+    const { target, memberCount = 3, api } = options;
+    if (!Number.isInteger(memberCount) || memberCount < 1 || memberCount > 9)
+      throw new TargetError('notReady', `a cluster has 1..9 members, not ${memberCount}`);
+    this.description = { target, ...runtime, memberCount, ...(api && { hasOwnApi: true }) };
+    this.capabilities = abilities.capabilities;
+    this.missing = abilities.missing;
+    this.machineLacks = abilities.machineLacks;
+    this.roles = rolesOf(memberCount, options.helpers);
+    this.isTemporary = options.directory === undefined;
+  }
+
+  abstract start(signal?: AbortSignal): Promise<RunningCluster>;
+
+  protected async makeDirectory(temporaryPrefix: string): Promise<string> {
+    const { directory } = this.options;
+    if (directory === undefined) return mkdtemp(join(tmpdir(), temporaryPrefix));
+    await mkdir(resolve(directory), { recursive: true });
+    return resolve(directory);
+  }
+
+  /** Returns what the user has specified for a member or helper: its command, files and so on. */
+  protected customProgram(role: Role, setup: MemberSetup): CustomProgram | undefined {
+    const { memberCommand, files, helpers, argvExtra = [] } = this.options;
+    if (memberCommand === undefined) return undefined;
+    const helper = role.helper === undefined ? undefined : helpers?.[role.helper];
+    const words = buildMemberCommand(helper?.command ?? memberCommand, setup);
+    return helper
+      ? { ...helper, words }
+      : { ...(files && { files }), words: [...words, ...argvExtra] };
+  }
 }
 
-export interface ReadyOptions {
-  readonly limitMs: number;
-  readonly signal: AbortSignal | undefined;
-  /** Hint to add to the error if members report no leader. Default none. */
-  readonly leaderHint?: string | undefined;
+/** Adds a step to the start of a cluster, which is removed again if that step fails. */
+export function afterStart(
+  cluster: Cluster,
+  step: (running: RunningCluster, signal: AbortSignal | undefined) => Promise<RunningCluster>,
+): Cluster {
+  const start = async (signal?: AbortSignal): Promise<RunningCluster> => {
+    const running = await cluster.start(signal);
+    try {
+      return await step(running, signal);
+    } catch (error) {
+      await running[Symbol.asyncDispose]();
+      throw error;
+    }
+  };
+  return { ...cluster, start };
 }
 
 const STATUS_MS = 500;
@@ -108,11 +144,12 @@ const STATUS_MS = 500;
  * Waits until all members respond and know a leader, if any, and measures their latency. A timeout
  * names the members that are not ready.
  */
-export async function untilReady<Unit extends MemberUnit>(
-  running: RunningMembers<Unit, PlacedMember<Unit>>,
-  { memberCount, target }: ClusterDescription,
-  { limitMs, signal, leaderHint }: ReadyOptions,
+export async function untilReady(
+  running: RunningMembers,
+  { limitMs, signal }: StartWait,
+  leaderHint?: string,
 ): Promise<void> {
+  const { memberCount, target } = running.description;
   let problems = '';
   const startMs = performance.now();
   const attempt = async (): Promise<true | undefined> => {
@@ -120,13 +157,25 @@ export async function untilReady<Unit extends MemberUnit>(
     const names = membersAndHelpers(running).map(({ name }) => name);
     // The timeout grows, since the store may be slow and its latency is not known yet.
     const timeoutMs = Math.min(FIRST_CONTACT_MS, STATUS_MS + performance.now() - startMs);
-    const results = await Promise.allSettled(names.map((name) => running.status(name, timeoutMs)));
     const needsLeader = running.capabilities.has('leader');
-    const memberNames = names.slice(0, memberCount);
-    problems = [
-      ...unresponsiveAmong(names, results),
-      ...(needsLeader ? leaderlessAmong(memberNames, results, leaderHint) : []),
-    ].join('; ');
+    const statuses = await Promise.all(
+      names.map((name) =>
+        running
+          .status(name, timeoutMs)
+          .catch((error: Error) => `${name} is unresponsive (${error.message})`),
+      ),
+    );
+    const phrases = statuses.filter((status) => typeof status === 'string');
+    const leaderless = names.slice(0, memberCount).filter((_, i) => {
+      const status = statuses[i]!;
+      return typeof status !== 'string' && status.leaderId === 0n && !status.isFollower;
+    });
+    if (needsLeader && leaderless.length > 0) {
+      const verbs = plural(leaderless.length, 'responds but reports', 'respond but report');
+      const hint = leaderHint === undefined ? '' : `: ${leaderHint}`;
+      phrases.push(`${listed(leaderless)} ${verbs} no leader${hint}`);
+    }
+    problems = phrases.join('; ');
     if (problems !== '') return undefined;
     if (needsLeader && (await running.leader(timeoutMs)) === undefined) {
       problems = 'no member reports that it is the leader';
@@ -137,40 +186,12 @@ export async function untilReady<Unit extends MemberUnit>(
     return true;
   };
   const what = `${counted(memberCount, 'member')} of ${target} to be ready`;
-  const isFinal = (error: unknown): boolean => error instanceof TargetError;
   try {
-    await waitFor(attempt, { what, limitMs, intervalMs: 50, signal, isFinal });
+    await waitFor(attempt, { what, limitMs, intervalMs: 50, signal, isFinal: isTargetError });
   } catch (error) {
     if (!(error instanceof WaitTimeout) || problems === '') throw error;
     throw new WaitTimeout(`${what}: ${problems}`, limitMs, { cause: error.cause });
   }
-}
-
-type StatusResults = readonly PromiseSettledResult<MemberStatus>[];
-
-function unresponsiveAmong(names: readonly string[], results: StatusResults): readonly string[] {
-  return results.flatMap((result, i) => {
-    if (result.status === 'fulfilled') return [];
-    return [`${names[i]} is unresponsive (${(result.reason as Error).message})`];
-  });
-}
-
-/** Returns a phrase such as `m1 and m3 respond but report no leader`. */
-function leaderlessAmong(
-  names: readonly string[],
-  results: StatusResults,
-  leaderHint: string | undefined,
-): readonly string[] {
-  const leaderless = names.filter((_, i) => {
-    const result = results[i]!;
-    return (
-      result.status === 'fulfilled' && result.value.leaderId === 0n && !result.value.isFollower
-    );
-  });
-  if (leaderless.length === 0) return [];
-  const verbs = leaderless.length === 1 ? 'responds but reports' : 'respond but report';
-  const hint = leaderHint === undefined ? '' : `: ${leaderHint}`;
-  return [`${listed(leaderless)} ${verbs} no leader${hint}`];
 }
 
 /** Builds the error for a failed start. `logs` holds the members' last log lines. */

@@ -7,9 +7,8 @@
  * the next start, and `docker ps --filter label=raft-crucible`.
  */
 import { randomUUID } from 'node:crypto';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 
 import {
   LOCAL_ETCD_IMAGE,
@@ -19,44 +18,32 @@ import {
   REFERENCE_IMAGE,
 } from './containers/images';
 import { MemberContainer } from './containers/memberContainer';
-import { CLIENT_PORT, Pod, PortTaken } from './containers/pod';
-import type { PodTools } from './containers/podLinks';
+import { CLIENT_PORT, PortTaken, startPod, type Pod } from './containers/pod';
+import type { PodLinks, PodTools } from './containers/podLinks';
 import { connectContainerRuntime, type ContainerRuntime } from './containers/runtime';
 import { labelsOf, MEMBER_LABEL, removeCluster, sweepDeadRunners } from './containers/sweep';
+import type { RunningCluster } from '../target';
+import { settleAll } from '../wait';
+import { containerAbilities } from './abilities';
+import type { StartedClusterOptions } from './clusterOptions';
+import { startReaper } from './reaper';
 import {
-  TargetError,
-  type Capability,
-  type Cluster,
-  type ClusterDescription,
-  type RunningCluster,
-} from '../target';
-import { Reaper } from './reaper';
-import {
-  assertMemberCount,
   etcdFlags,
   START_ATTEMPTS_MAX,
+  StartedCluster,
   startError,
-  timingsOf,
   untilReady,
-  type StartedClusterOptions,
+  type ClusterLayout,
 } from './clusterStart';
 import { RunningContainerCluster, type PlacedContainer } from './containerRunning';
-import { containerAbilities } from './containerAbilities';
 import { freePorts } from './freePorts';
-import { buildMemberCommand, buildMemberFiles, rolesOf, setupOf } from './memberSetup';
-import type { MemberLocation, MemberSetup, Role } from './memberSetup';
-import { writeCertificates, type ClusterTlsFiles } from './tlsFiles';
+import { buildMemberFiles, rolesOf, setupOf, type MemberLocation, type Role } from './memberSetup';
+import { writeCertificates } from './tlsFiles';
 
 export interface ContainerClusterOptions extends StartedClusterOptions {
   readonly image: string;
-  /** Arguments before etcd's flags. Default: derived from the image, see `programOf`. */
-  readonly program?: readonly string[];
   /** Replaces the image's entry point and command, e.g. `['etcd']`. Default: the image's own. */
   readonly entrypoint?: readonly string[] | undefined;
-  /** How long the members may take to become ready. Default 60,000 ms. */
-  readonly readyLimitMs?: number;
-  /** Whether to support partitions, for which pods request NET_ADMIN. Default true. */
-  readonly partitions?: boolean;
   /** Image for network pods, with sh, sleep and iptables or arp. Default: ours, or busybox. */
   readonly podImage?: string;
 }
@@ -88,30 +75,11 @@ export function imageContainers(image: string, options: ContainerOptions = {}): 
 }
 
 /** A cluster of containers. Constructing it does not contact the engine. */
-export class ContainerCluster implements Cluster {
-  readonly description: ClusterDescription;
-  readonly capabilities: ReadonlySet<Capability>;
-  readonly missing: ReadonlyMap<Capability, string>;
-  readonly machineLacks: ReadonlySet<Capability> | undefined;
-
-  constructor(
-    private readonly options: ContainerClusterOptions,
-    /** The network tools that were found to work in a pod; undefined before probing. */
-    tools?: PodTools,
-  ) {
-    const { target, image, memberCount = 3 } = options;
-    assertMemberCount(memberCount);
-    this.description = {
-      target,
-      how: `containers of ${image}`,
-      isInContainers: true,
-      memberCount,
-      ...(options.api && { hasOwnApi: true }),
-    };
-    const abilities = containerAbilities(options, tools);
-    this.capabilities = abilities.capabilities;
-    this.missing = abilities.missing;
-    this.machineLacks = abilities.machineLacks;
+export class ContainerCluster extends StartedCluster<ContainerClusterOptions> {
+  /** `tools` are the network tools that were found to work in a pod; undefined before probing. */
+  constructor(options: ContainerClusterOptions, tools?: PodTools) {
+    const how = `containers of ${options.image}`;
+    super(options, { how, isInContainers: true }, containerAbilities(options, tools));
   }
 
   /**
@@ -125,14 +93,13 @@ export class ContainerCluster implements Cluster {
     if (!this.capabilities.has('partition')) return this;
     const podImage = await providePodImage(runtime, this.options.podImage);
     const id = randomUUID();
-    const reaper = startReaper(id);
+    const remove = removerOf(runtime, id);
     try {
       const [pod] = await this.startPods({ runtime, podImage, signal }, id, rolesOf(1));
-      pod!.close();
-      return new ContainerCluster(this.options, pod!.tools);
+      pod!.links.close();
+      return new ContainerCluster(this.options, pod!.links.tools);
     } finally {
-      await removeCluster(runtime.engine, id);
-      await reaper.dismiss();
+      await remove();
     }
   }
 
@@ -141,17 +108,13 @@ export class ContainerCluster implements Cluster {
     await sweepDeadRunners(runtime.engine);
     const image = await provideImage(runtime, this.options.image);
     const podImage = await providePodImage(runtime, this.options.podImage);
-    const isTemporary = this.options.directory === undefined;
-    const directory = isTemporary
-      ? await mkdtemp(join(tmpdir(), 'crucible-containers-'))
-      : resolve(this.options.directory);
-    await mkdir(directory, { recursive: true });
+    const directory = await this.makeDirectory('crucible-containers-');
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await this.attempt({ runtime, image, podImage, directory, isTemporary, signal });
+        return await this.attempt({ runtime, image, podImage, directory, signal });
       } catch (error) {
         if (error instanceof PortTaken && attempt < START_ATTEMPTS_MAX) continue;
-        if (isTemporary) await rm(directory, { recursive: true, force: true });
+        if (this.isTemporary) await rm(directory, { recursive: true, force: true });
         throw error;
       }
     }
@@ -159,47 +122,41 @@ export class ContainerCluster implements Cluster {
 
   /** Tries to start the cluster on one set of ports. Leaves no container behind if it fails. */
   private async attempt(context: StartContext): Promise<RunningCluster> {
-    const { runtime, directory, isTemporary, signal } = context;
-    const id = randomUUID();
-    const reaper = startReaper(id, isTemporary ? directory : undefined);
-    let runningCluster: RunningContainerCluster | undefined;
-    const remove = async (): Promise<void> => {
-      await removeCluster(runtime.engine, id);
-      await reaper.dismiss();
-    };
+    const { runtime, directory, signal } = context;
+    const { options, roles, isTemporary } = this;
+    const token = randomUUID();
+    const remove = removerOf(runtime, token, isTemporary ? directory : undefined);
+    let running: RunningContainerCluster | undefined;
     try {
-      const { memberCount } = this.description;
-      const roles = rolesOf(memberCount, this.options.helpers);
-      const pods = await this.startPods(context, id, roles);
-      const hosts = [runtime.host, ...pods.map(({ address }) => address)];
-      const tls = this.options.tls
+      const pods = await this.startPods(context, token, roles);
+      const hosts = [runtime.host, ...pods.map(({ links }) => links.address)];
+      const tls = options.tls
         ? await writeCertificates(directory, { hosts, seenIn: TLS_DIRECTORY })
         : undefined;
-      const locations = roles.map((role, i) => this.locationOf(role, pods[i]!));
+      const locations = roles.map((role, i) => this.locationOf(role, pods[i]!.links));
+      const layout = { ...context, token, locations, tls };
       const placed: PlacedContainer[] = [];
-      for (const i of pods.keys())
-        placed.push(await this.placeMember(context, { id, pods, locations, tls }, i));
-      runningCluster = new RunningContainerCluster({
+      for (const [i, pod] of pods.entries())
+        placed.push(await this.placeMember(layout, locations[i]!, pod));
+      running = new RunningContainerCluster({
         description: this.description,
-        capabilities: containerAbilities(this.options, pods[0]?.tools).capabilities,
-        members: placed.slice(0, memberCount),
-        helpers: placed.slice(memberCount),
-        api: this.options.api,
-        access: { ...this.options.access, ...(tls && { tls: tls.client }) },
+        capabilities: containerAbilities(options, pods[0]?.links.tools).capabilities,
+        placed,
+        api: options.api,
+        access: { ...options.access, ...(tls && { tls: tls.client }) },
         cleanUp: async () => {
           await remove();
           if (isTemporary) await rm(directory, { recursive: true, force: true });
         },
       });
       signal?.throwIfAborted();
-      await runningCluster.startAll();
-      const limitMs = this.options.readyLimitMs ?? READY_LIMIT_MS_DEFAULT;
-      await runningCluster.initialize(limitMs, signal);
-      await untilReady(runningCluster, this.description, { limitMs, signal });
-      return runningCluster;
+      const wait = { limitMs: options.readyLimitMs ?? READY_LIMIT_MS_DEFAULT, signal };
+      await running.startAll(wait);
+      await untilReady(running, wait);
+      return running;
     } catch (error) {
-      const report = runningCluster?.logTails();
-      runningCluster?.close();
+      const report = running?.logTails();
+      running?.close();
       await remove();
       throw error instanceof PortTaken ? error : startError(error, signal, report);
     }
@@ -211,8 +168,7 @@ export class ContainerCluster implements Cluster {
     roles: readonly Role[],
   ): Promise<readonly Pod[]> {
     const network = `raft-crucible-${id}`;
-    const Labels = { ...labelsOf(id) };
-    await runtime.client.network.create({ Name: network, Driver: 'bridge', Labels });
+    await runtime.client.network.create({ Name: network, Driver: 'bridge', Labels: labelsOf(id) });
     if (signal?.aborted) throw startError(signal.reason, signal);
     const ports = [CLIENT_PORT, ...Object.values(this.namedPorts)];
     const hostPorts = [...(await freePorts(roles.length * ports.length))];
@@ -220,55 +176,45 @@ export class ContainerCluster implements Cluster {
     const podStarts = roles.map(({ name }) => {
       const published = ports.map((container) => ({ container, host: hostPorts.pop()! }));
       const labels = { ...labelsOf(id), [MEMBER_LABEL]: name };
-      return Pod.start(runtime, { name, image, network, published, labels, partitions });
+      return startPod(runtime, { name, image, network, published, labels, partitions });
     });
-    // Await all starts before reporting a failure, so that no pod is created after the cleanup.
-    const settled = await Promise.allSettled(podStarts);
-    return settled.map((outcome) => {
-      if (outcome.status === 'fulfilled') return outcome.value;
-      throw outcome.reason;
-    });
+    return settleAll(podStarts);
   }
 
   private async placeMember(
-    context: StartContext,
-    layout: ClusterLayout,
-    index: number,
+    layout: ClusterLayout & StartContext,
+    own: MemberLocation,
+    pod: Pod,
   ): Promise<PlacedContainer> {
-    const { runtime, directory } = context;
     const { options } = this;
-    const { id, pods, locations, tls } = layout;
-    const [pod, own] = [pods[index]!, locations[index]!];
+    const { runtime, image, directory, token, locations, tls } = layout;
+    const { links, hostPortOf } = pod;
     const { name } = own;
-    const helper = own.helper === undefined ? undefined : options.helpers?.[own.helper];
     // Use /tmp, which is writable in any image: some stores do not create their data directory.
     const paths = { dataDirectory: '/tmp', configDirectory: `${FILES_DIRECTORY}/config` };
     const setup = setupOf(own, locations, { ...paths, tls: tls?.paths });
-    const hostPortOf = await publishedPorts(pod);
     const clientUrl = `${tls ? 'https' : 'http'}://${runtime.host}:${hostPortOf(CLIENT_PORT)}`;
-    const joinCommand = await this.etcdCommand(context, layout, setup, clientUrl);
-    const { memberCommand, argvExtra = [] } = options;
-    const ownCommand = memberCommand && [
-      ...buildMemberCommand(helper?.command ?? memberCommand, setup),
-      ...(helper ? [] : argvExtra),
-    ];
-    const contents = buildMemberFiles((helper ?? options).files, setup);
+    const program = options.entrypoint ? [] : await programOfImage(runtime, image);
+    const member = { ...setup, dataDirectory: DATA_DIRECTORY, advertisedClientUrl: clientUrl };
+    const joinCommand = (joins?: string): readonly string[] =>
+      program.concat(etcdFlags(member, options, layout, joins));
+    const custom = this.customProgram(own, setup);
+    const contents = buildMemberFiles(custom?.files, setup);
     // The engine would create the directory for root alone, and a store may rewrite its files.
     const source = join(directory, 'files');
     if (contents.size > 0) await mkdir(join(source, 'config'), { recursive: true });
-    const logFile = join(directory, `${name}.log`);
     const unit = new MemberContainer(runtime, {
       name,
-      image: helper?.image ? await provideImage(runtime, helper.image) : context.image,
-      entrypoint: helper?.image ? undefined : options.entrypoint,
+      image: custom?.image ? await provideImage(runtime, custom.image) : image,
+      entrypoint: custom?.image ? undefined : options.entrypoint,
       environment: options.environment ?? {},
       pod,
-      logFile,
+      logFile: join(directory, `${name}.log`),
       files: tls?.files ?? [],
       contents,
       directories: contents.size > 0 ? [{ source, target: FILES_DIRECTORY }] : [],
-      command: ownCommand ?? joinCommand(),
-      labels: { ...labelsOf(id), [MEMBER_LABEL]: name },
+      command: custom?.words ?? joinCommand(),
+      labels: { ...labelsOf(token), [MEMBER_LABEL]: name },
     });
     const ports = Object.entries(own.ports).map(([key, port]) => [key, hostPortOf(port)] as const);
     const addresses = {
@@ -276,36 +222,8 @@ export class ContainerCluster implements Cluster {
       peerUrl: setup.advertised.url,
       ports: Object.fromEntries(ports),
     };
-    const probes = { ready: helper?.ready, init: options.init };
-    return { name, ...addresses, ...probes, setup, logFile, pod, unit, joinCommand };
-  }
-
-  /** Returns a function that builds a command with etcd's flags, to found a cluster or join one. */
-  private async etcdCommand(
-    { runtime, image }: StartContext,
-    { id, tls }: ClusterLayout,
-    setup: MemberSetup,
-    advertiseClient: string,
-  ): Promise<(joins?: string) => readonly string[]> {
-    const { entrypoint, argvExtra = [] } = this.options;
-    const program =
-      this.options.program ?? (entrypoint ? [] : await programOfImage(runtime, image));
-    return (joins) => [
-      ...program,
-      ...etcdFlags({
-        name: setup.name,
-        dataDirectory: DATA_DIRECTORY,
-        initialCluster: joins ?? setup.peers.map(({ name, url }) => `${name}=${url}`).join(','),
-        state: joins === undefined ? 'new' : 'existing',
-        token: id,
-        extraFlags: [...argvExtra, ...(tls?.flags ?? [])],
-        listenClient: setup.clientUrl,
-        advertiseClient,
-        listenPeer: setup.peerUrl,
-        advertisePeer: setup.advertised.url,
-        ...timingsOf(this.options),
-      }),
-    ];
+    const probes = { ready: custom?.ready, init: options.init };
+    return { name, ...addresses, ...probes, setup, links, unit, joinCommand };
   }
 
   /** The named ports inside each pod, which follow the peer port. */
@@ -314,7 +232,7 @@ export class ContainerCluster implements Cluster {
     return Object.fromEntries(ports.map((name, i) => [name, PEER_PORT_DEFAULT + 1 + i]));
   }
 
-  private locationOf(role: Role, { address }: Pod): MemberLocation {
+  private locationOf(role: Role, { address }: PodLinks): MemberLocation {
     const peerPort = this.options.singlePort ? CLIENT_PORT : PEER_PORT_DEFAULT;
     const ports = this.namedPorts;
     const advertised = { host: address, port: peerPort, ports };
@@ -322,18 +240,11 @@ export class ContainerCluster implements Cluster {
   }
 }
 
-/** Starts the process that removes the cluster if this one dies. Call it before any container. */
-function startReaper(cluster: string, directory?: string): Reaper {
+/** Returns the removal of a cluster, which a reaper does if this process dies. Call it first. */
+function removerOf({ engine }: ContainerRuntime, cluster: string, directory?: string) {
   const argv = directory === undefined ? [cluster] : [cluster, directory];
-  return Reaper.start(join(__dirname, 'containers', 'reaperMain'), argv);
-}
-
-/** State shared by all members of one cluster. */
-interface ClusterLayout {
-  readonly id: string;
-  readonly pods: readonly Pod[];
-  readonly locations: readonly MemberLocation[];
-  readonly tls: ClusterTlsFiles | undefined;
+  const dismiss = startReaper(join(__dirname, 'containers', 'reaperMain'), argv);
+  return (): Promise<void> => removeCluster(engine, cluster).then(dismiss);
 }
 
 interface PodContext {
@@ -346,15 +257,4 @@ interface StartContext extends PodContext {
   /** The members' image, under the name that the engine knows. */
   readonly image: string;
   readonly directory: string;
-  readonly isTemporary: boolean;
-}
-
-/** Returns a function that maps a port in the pod to its port on the Docker host. */
-async function publishedPorts(pod: Pod): Promise<(port: number) => number> {
-  const { NetworkSettings } = await pod.container.inspect();
-  return (port) => {
-    const hostPort = NetworkSettings.Ports[`${port}/tcp`]?.[0]?.HostPort;
-    if (hostPort !== undefined) return Number(hostPort);
-    throw new TargetError('notReady', `port ${port} of pod ${pod.name} is not published`);
-  };
 }

@@ -1,55 +1,45 @@
 /** A running container cluster. Disposal releases all its resources, in any member state. */
 import type { MemberContainer } from './containers/memberContainer';
-import type { Pod } from './containers/pod';
-import { cutPodLink, needsNetem, shapeLink, wasLinkHit } from './containers/podLinks';
+import { needsNetem, type PodLinks } from './containers/podLinks';
 import { MachineLimit, type LinkShape, type MemberLimits } from '../target';
 import { RunningMembers, type PlacedMember } from './runningMembers';
 
-/** A member with its addresses, log, pod and container. */
+/** A member with its addresses, links and container. */
 export interface PlacedContainer extends PlacedMember<MemberContainer> {
-  readonly pod: Pod;
+  readonly links: PodLinks;
   /** Builds the member's command for joining a running cluster. */
   readonly joinCommand: (initialCluster: string) => readonly string[];
 }
 
-export class RunningContainerCluster extends RunningMembers<MemberContainer, PlacedContainer> {
+export class RunningContainerCluster extends RunningMembers<PlacedContainer> {
+  breakConnections = (): Promise<void> => this.reject('support for resetting connections');
+  setClock = (): Promise<void> => this.reject('adjustable clock');
   async cut(from: string, to: string): Promise<void> {
-    const sender = this.memberNamed(from).pod;
-    const receiver = this.memberNamed(to).pod;
     this.assertCanCut();
-    await cutPodLink(sender, receiver);
+    await this.memberNamed(from).links.cut(this.memberNamed(to).links);
   }
 
   async shape(from: string, to: string, shape: LinkShape): Promise<void> {
-    const sender = this.memberNamed(from).pod;
+    const sender = this.memberNamed(from).links;
     if (needsNetem(shape) && !sender.tools.hasNetem)
       throw new MachineLimit('the kernel has no netem');
-    await shapeLink(sender, this.memberNamed(to).pod, shape);
+    await sender.shape(this.memberNamed(to).links, shape);
   }
 
   async wasHit(from: string, to: string): Promise<boolean | undefined> {
-    return wasLinkHit(this.memberNamed(from).pod, this.memberNamed(to).pod);
-  }
-
-  breakConnections(): Promise<void> {
-    return Promise.reject(this.notCapable('support for resetting connections'));
+    return this.memberNamed(from).links.wasHit(this.memberNamed(to).links);
   }
 
   async mendAll(): Promise<void> {
     this.assertCanCut();
-    await Promise.all(this.placed.map(({ pod }) => pod.heal()));
+    await Promise.all(this.parts.placed.map(({ links }) => links.heal()));
   }
 
   async limit(name: string, { memoryBytes, diskBytesPerSecond, cpus }: MemberLimits) {
     const { unit } = this.memberNamed(name);
-    if (memoryBytes ?? diskBytesPerSecond) {
-      throw this.notCapable('support for limiting the memory or disk of a running container');
-    }
+    if (memoryBytes ?? diskBytesPerSecond)
+      this.lack('support for limiting the memory or disk of a running container');
     await unit.limitCpus(cpus);
-  }
-
-  setClock(): Promise<void> {
-    return Promise.reject(this.notCapable('adjustable clock'));
   }
 
   /** Discards the container, which holds all of the member's data. */
@@ -60,16 +50,16 @@ export class RunningContainerCluster extends RunningMembers<MemberContainer, Pla
   async startAnew(name: string, initialCluster: string): Promise<void> {
     const { unit, joinCommand } = this.memberNamed(name);
     await unit.discard();
-    unit.setCommand(joinCommand(initialCluster));
+    unit.command = joinCommand(initialCluster);
     await unit.start();
   }
 
   /** Closes this process's own resources: status probes, shells and log files. */
   close(): void {
     this.closeProbes();
-    for (const { unit, pod } of this.placed) {
+    for (const { unit, links } of this.parts.placed) {
       unit.close();
-      pod.close();
+      links.close();
     }
   }
 

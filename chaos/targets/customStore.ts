@@ -1,11 +1,9 @@
 /** Support for stores with a custom command line or a non-etcd API, in processes and containers. */
-import { withTimeout } from './containers/withTimeout';
-import type { Capability, Member, MemberStatus } from '../target';
+import type { Member, MemberStatus } from '../target';
 import type { Address, MemberInfo } from '../addresses';
+import { withTimeout } from '../wait';
 import type { MemberCommand, MemberFiles } from './memberSetup';
 import type { PortLayout } from './setupSchema';
-
-export type { Address };
 
 type LeaderReport = string | boolean | null | undefined;
 
@@ -49,9 +47,8 @@ export interface CustomStoreOptions extends PortLayout {
   readonly api?: CustomApi | undefined;
 }
 
-export interface StatusProbe {
+export interface StatusProbe extends Partial<Disposable> {
   status(timeoutMs?: number): Promise<MemberStatus>;
-  close(): void;
 }
 
 export function memberAddressOf(member: Pick<Member, 'name' | 'clientUrl' | 'ports'>): Address {
@@ -60,20 +57,6 @@ export function memberAddressOf(member: Pick<Member, 'name' | 'clientUrl' | 'por
   const { hostname, port, protocol } = new URL(url);
   const defaultPort = protocol === 'https:' ? 443 : 80;
   return { name, host: hostname, port: Number(port || defaultPort), url, ports };
-}
-
-/** Returns the capabilities that a custom store lacks, with the reasons. */
-export function unsupportedByCustomStore(
-  options: CustomStoreOptions,
-): Partial<Record<Capability, string>> {
-  const { api, memberCommand } = options;
-  const noApi = "the store does not speak etcd's API";
-  return {
-    ...(memberCommand && { rejoin: 'a custom command cannot describe how a new member joins' }),
-    ...(api && { rejoin: noApi, compaction: noApi, defragment: noApi, moveLeader: noApi }),
-    ...(api && { hash: noApi }),
-    ...(api && !api.leader && { leader: 'the store has no `leader` function' }),
-  };
 }
 
 /**
@@ -113,6 +96,5 @@ export function statusProbeOf(
   };
   return {
     status: (timeoutMs = 1_000) => withTimeout(timeoutMs, `${member.name} to respond`, query()),
-    close: () => undefined,
   };
 }

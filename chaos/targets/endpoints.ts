@@ -8,7 +8,7 @@ import { formatMib } from '../../models/memory';
 import { EtcdClient, Latency, Login, type TlsOptions } from '../../src/client';
 import { COMPACTION_KEY } from '../../src/kubernetes';
 import { FIRST_CONTACT_MS, measureLatency, MemberProbe } from './memberProbe';
-import { noSuchMember } from './runningMembers';
+import { RunningMembers } from './runningMembers';
 import { Allowance, intrusionNames, QUOTA_SHARE, type Intrusion } from './storeInUse/allowance';
 import { COMMON_PREFIX, Footprint } from './storeInUse/footprint';
 import { freeQuotaOf } from './storeInUse/freeQuota';
@@ -16,28 +16,23 @@ import { StoreGate } from './storeInUse/gate';
 import { BLOCKS_MAX } from './storeInUse/runLeases';
 import {
   capabilities,
+  isTargetError,
   TargetError,
   type Capability,
   type Cluster,
   type ClusterDescription,
   type LinkShape,
-  type Member,
   type RunningCluster,
   type StoreAccess,
   type StorePart,
 } from '../target';
 import { WaitTimeout, waitFor } from '../wait';
-import {
-  restoreMembers,
-  commandRunner,
-  ControlledUnit,
-  type Control,
-  type ControlAction,
-} from './clusterFile/control';
-import { podAbilities, type PodAbilities } from './clusterFile/pods/podAbilities';
+import { abilitiesOf, lacking, testClusterAbilities, type Abilities } from './abilities';
+import { ControlledUnit, restoreMembers, runCommand, type Control } from './clusterFile/control';
+import { podAbilities } from './clusterFile/pods/podAbilities';
 import { PodGroup } from './clusterFile/pods/podGroup';
-import { leaderAmong } from './leader';
-import { abilitiesOf, testClusterAbilities } from './processAbilities';
+import type { MissingReason, Reasons } from './clusterOptions';
+import type { UnitAction } from './memberUnit';
 
 export interface EndpointsOptions {
   /** `http://host:port` or `host:port` of each member. */
@@ -60,6 +55,8 @@ export interface EndpointsOptions {
   readonly readyLimitMs?: number;
 }
 
+type LiveStore = EndpointsOptions & { readonly allowance: Allowance };
+
 const NOT_STARTED_HERE = 'the members were not started by this run';
 
 /** Returns the capabilities of a store whose members the run did not start. */
@@ -67,13 +64,12 @@ function abilities(
   isOwn: boolean,
   { intrusions }: Allowance,
   control: EndpointsOptions['control'],
-  podSupport: PodAbilities | undefined,
-): ReturnType<typeof abilitiesOf> {
+  podSupport: Reasons | undefined,
+): Abilities {
   const reasonUnlessAllowed = (name: Intrusion): string | undefined =>
     intrusions.has(name) ? undefined : `others use this store (--allow ${name})`;
-  const reasons = Object.fromEntries(
-    Object.keys(capabilities).map((name) => [name, NOT_STARTED_HERE]),
-  ) as Record<Capability, string | undefined>;
+  const names = Object.keys(capabilities) as Capability[];
+  const reasons = lacking<Capability, MissingReason>(names, NOT_STARTED_HERE);
   for (const name of ['kill', 'stop', 'pause'] as const) {
     if (control === undefined) break;
     const hasCommand = control.commands.every((commands) => commands[name] !== undefined);
@@ -100,27 +96,21 @@ export async function probedEndpoints(options: EndpointsOptions): Promise<Cluste
 }
 
 /** Creates a target for a cluster that is known only by its endpoints. */
-export function endpoints(options: EndpointsOptions, podSupport?: PodAbilities): Cluster {
-  const { urls, isOwn = false } = options;
+export function endpoints(options: EndpointsOptions, podSupport?: Reasons): Cluster {
+  const { isOwn = false } = options;
   const allowance = isOwn
     ? new Allowance({ intrusions: intrusionNames })
     : (options.allowance ?? new Allowance());
-  const members = urls.map((url, i): Member => {
-    const clientUrl = url.includes('://') ? url : `http://${url}`;
-    return { name: `m${i + 1}`, clientUrl, pid: undefined, state: 'running' };
-  });
-  if (members.length === 0) throw new TargetError('noSuchMember', 'no endpoints were given');
-  const how = members.map(({ clientUrl }) => clientUrl).join(', ');
-  const description = {
-    target: 'endpoints',
-    how,
-    memberCount: members.length,
-    ...(isOwn ? { isOwn } : {}),
-  };
+  const urls = options.urls.map((url) => (url.includes('://') ? url : `http://${url}`));
+  if (urls.length === 0) throw new TargetError('noSuchMember', 'no endpoints were given');
+  const how = urls.join(', ');
+  const store = { ...options, urls, allowance };
+  const memberCount = urls.length;
+  const description = { target: 'endpoints', how, memberCount, ...(isOwn && { isOwn }) };
   const support = abilities(isOwn, allowance, options.control, podSupport);
   const start = async (signal?: AbortSignal): Promise<RunningCluster> => {
-    const access = await untilAccessible(options, members, how, signal);
-    const running = new RunningEndpoints(description, members, support, allowance, access, options);
+    const access = await untilAccessible(store, signal);
+    const running = new RunningEndpoints(description, support, access, store);
     try {
       await running.claim();
       return running;
@@ -134,51 +124,32 @@ export function endpoints(options: EndpointsOptions, podSupport?: PodAbilities):
 }
 
 /** Waits until every endpoint responds and permits reads, and returns the credentials. */
-async function untilAccessible(
-  options: EndpointsOptions,
-  members: readonly Member[],
-  how: string,
-  signal: AbortSignal | undefined,
-): Promise<StoreAccess> {
-  const limitMs = options.readyLimitMs ?? READY_LIMIT_MS;
+async function untilAccessible(options: LiveStore, signal?: AbortSignal): Promise<StoreAccess> {
+  const { urls, readyLimitMs: limitMs = READY_LIMIT_MS } = options;
+  const how = urls.join(', ');
+  const attempt = async (): Promise<StoreAccess> => {
+    const latency = new Latency();
+    const access = { ...(await resolveAccess(options, urls[0]!)), latency };
+    for (const [i, url] of urls.entries()) {
+      using probe = new MemberProbe(url, access);
+      const status = () => probe.status(Math.min(limitMs, FIRST_CONTACT_MS));
+      latency.ms = Math.max(latency.ms, await measureLatency(status));
+      const denial = await probe.authError();
+      if (denial === undefined) continue;
+      throw new TargetError('notReady', `m${i + 1} (${how}) ${describeDenial(options, denial)}`);
+    }
+    return access;
+  };
+  const what = `${how} to respond`;
   try {
-    return await waitFor(
-      async () => {
-        const latency = new Latency();
-        const access = { ...(await resolveAccess(options, members[0]!.clientUrl)), latency };
-        for (const { name, clientUrl } of members) {
-          const probe = new MemberProbe(clientUrl, access);
-          try {
-            const status = () => probe.status(Math.min(limitMs, FIRST_CONTACT_MS));
-            latency.ms = Math.max(latency.ms, await measureLatency(status));
-            const denial = await probe.authError();
-            if (denial === undefined) continue;
-            throw new TargetError(
-              'notReady',
-              `${name} (${how}) ${describeDenial(options, denial)}`,
-            );
-          } finally {
-            probe.close();
-          }
-        }
-        return access;
-      },
-      {
-        what: `${how} to respond`,
-        limitMs,
-        signal,
-        isFinal: (error) => error instanceof TargetError,
-      },
-    );
+    return await waitFor(attempt, { what, limitMs, signal, isFinal: isTargetError });
   } catch (error) {
     if (signal?.aborted) throw new TargetError('aborted', 'aborted before the store responded');
     if (!(error instanceof WaitTimeout)) throw error;
     const cause = error.cause instanceof Error ? error.cause.message : '';
-    const hint = hintFor(cause);
-    const message = [error.message, cause.replace(/ Resolution note: $/, ''), hint]
-      .filter((part) => part !== '')
-      .join(': ');
-    throw new TargetError('notReady', message, { cause: error });
+    const hint = hints.find(([pattern]) => pattern.test(cause))?.[1];
+    const parts = [error.message, cause.replace(/ Resolution note: $/, ''), hint];
+    throw new TargetError('notReady', parts.filter(Boolean).join(': '), { cause: error });
   }
 }
 
@@ -200,17 +171,13 @@ export async function resolveAccess(
 ): Promise<StoreAccess> {
   const access = { healthKey: `${COMMON_PREFIX}health`, ...(tls === undefined ? {} : { tls }) };
   if (user === undefined) return access;
-  const client = new EtcdClient({ endpoints: [endpoint], ...access });
-  try {
-    const outcome = await client.authenticate(user, { timeoutMs: LOGIN_LIMIT_MS });
-    const isDisabled = outcome.type !== 'ok' && outcome.reason === 'authDisabled';
-    if (outcome.type === 'ok' || isDisabled) return { ...access, login: new Login(user) };
-    const message = `user ${user.name} at ${endpoint}: ${outcome.code}: ${outcome.error}`;
-    if (/^(?:unavailable|deadlineExceeded)$/.test(outcome.code)) throw new Error(message);
-    throw new TargetError('notReady', message);
-  } finally {
-    client.close();
-  }
+  using client = new EtcdClient({ endpoints: [endpoint], ...access });
+  const outcome = await client.authenticate(user, { timeoutMs: LOGIN_LIMIT_MS });
+  const isDisabled = outcome.type !== 'ok' && outcome.reason === 'authDisabled';
+  if (outcome.type === 'ok' || isDisabled) return { ...access, login: new Login(user) };
+  const message = `user ${user.name} at ${endpoint}: ${outcome.code}: ${outcome.error}`;
+  if (/^(?:unavailable|deadlineExceeded)$/.test(outcome.code)) throw new Error(message);
+  throw new TargetError('notReady', message);
 }
 
 /** Hints for the most common connection errors. */
@@ -229,113 +196,54 @@ const hints: readonly (readonly [RegExp, string])[] = [
   [/Failed to connect|socket hang up|ECONNRESET/, 'the server may require TLS; try https://'],
 ];
 
-function hintFor(error: string): string {
-  return hints.find(([pattern]) => pattern.test(error))?.[1] ?? '';
-}
-
-class RunningEndpoints implements RunningCluster {
-  readonly capabilities: ReadonlySet<Capability>;
-  readonly access: StoreAccess;
+class RunningEndpoints extends RunningMembers {
   readonly part: StorePart;
   private readonly footprint: Footprint;
-  private readonly probes: ReadonlyMap<string, MemberProbe>;
-  private readonly units: ReadonlyMap<string, ControlledUnit>;
   private readonly pods: PodGroup | undefined;
 
   constructor(
-    readonly description: ClusterDescription,
-    private readonly memberList: readonly Member[],
-    support: ReturnType<typeof abilitiesOf>,
-    private readonly allowance: Allowance,
+    description: ClusterDescription,
+    support: Abilities,
     private readonly credentials: StoreAccess,
-    private readonly options: Pick<EndpointsOptions, 'control' | 'onLeftover'>,
+    private readonly store: LiveStore,
   ) {
-    this.capabilities = support.capabilities;
-    this.footprint = new Footprint(randomInt(1, BLOCKS_MAX), {
-      ...credentials,
-      endpoints: this.urls,
-    });
-    const { prefix, leases } = this.footprint;
-    const isOwn = support.capabilities.has('ownStore');
-    const gate = new StoreGate({
-      prefix,
-      allowance,
-      leases,
-      ownKeys: isOwn ? [COMPACTION_KEY] : [],
-    });
-    this.access = { ...credentials, gate, healthKey: `${prefix}health` };
-    this.part = { keyPrefix: prefix, leaseRoot: leases.root, spent: allowance.budgetSignal };
-    this.probes = new Map(
-      memberList.map(({ name, clientUrl }) => [name, new MemberProbe(clientUrl, this.access)]),
-    );
-    const { commands = [], directory = '', sidecars } = options.control ?? {};
+    const { urls, allowance, control } = store;
+    const footprint = new Footprint(randomInt(1, BLOCKS_MAX), { ...credentials, endpoints: urls });
+    const { prefix, leases } = footprint;
+    const ownKeys = support.capabilities.has('ownStore') ? [COMPACTION_KEY] : [];
+    const gate = new StoreGate({ prefix, allowance, leases, ownKeys });
+    const { commands = [], directory = '', sidecars } = control ?? {};
     const hasLeader = async (name: string): Promise<boolean> =>
       (await this.status(name, 1_000)).leaderId !== 0n;
     const pods = sidecars && new PodGroup(sidecars, directory, support, hasLeader);
+    const placed = urls.map((clientUrl, i) => {
+      const name = `m${i + 1}`;
+      const responds = (timeoutMs: number): Promise<boolean> =>
+        this.status(name, timeoutMs).then(Boolean, () => false);
+      const perform = (action: UnitAction): Promise<void> =>
+        pods?.perform(name, action) ?? runCommand(name, action, commands[i]!, directory);
+      return { name, clientUrl, unit: new ControlledUnit({ name, clientUrl, perform, responds }) };
+    });
+    const access = { ...credentials, gate, healthKey: `${prefix}health` };
+    super({ description, capabilities: support.capabilities, placed, access });
+    this.part = { keyPrefix: prefix, leaseRoot: leases.root, spent: allowance.budgetSignal };
+    this.footprint = footprint;
     this.pods = pods;
-    this.units = new Map(
-      commands.map((memberCommands, i) => {
-        const { name, clientUrl } = memberList[i]!;
-        const responds = (timeoutMs: number): Promise<boolean> =>
-          this.status(name, timeoutMs).then(
-            () => true,
-            () => false,
-          );
-        const perform =
-          pods === undefined
-            ? commandRunner(name, memberCommands, directory)
-            : (action: ControlAction) => pods.perform(name, action);
-        return [name, new ControlledUnit({ name, clientUrl, perform, responds })];
-      }),
-    );
   }
 
   /** Sets the write budget from the free quota, and reserves a key prefix and lease ids. */
   async claim(): Promise<void> {
-    const client = new EtcdClient({ ...this.credentials, endpoints: this.urls });
-    try {
-      const { freeBytes, isKnown, version } = await freeQuotaOf(client, this.credentials.tls);
-      this.allowance.limitBytes(freeBytes, (maxBytes) => {
-        const quota = isKnown ? 'its free quota' : 'the usual quota for its database size';
-        const share = `${QUOTA_SHARE * 100}% of ${quota}`;
-        const versionText = version === '' ? 'unknown version' : `version ${version}`;
-        return `${versionText}; at most ${formatMib(maxBytes)} will be written (${share})`;
-      });
-    } finally {
-      client.close();
-    }
+    using client = new EtcdClient({ ...this.credentials, endpoints: this.store.urls });
+    const { freeBytes, isKnown, version } = await freeQuotaOf(client, this.credentials.tls);
+    this.store.allowance.limitBytes(freeBytes, (maxBytes) => {
+      const quota = isKnown ? 'its free quota' : 'the usual quota for its database size';
+      const share = `${QUOTA_SHARE * 100}% of ${quota}`;
+      const versionText = version === '' ? 'unknown version' : `version ${version}`;
+      return `${versionText}; at most ${formatMib(maxBytes)} will be written (${share})`;
+    });
     await this.footprint.begin(this.capabilities.has('ownStore'));
   }
 
-  members(): readonly Member[] {
-    return this.memberList.map((view) => {
-      return { ...view, state: this.units.get(view.name)?.state ?? view.state };
-    });
-  }
-
-  unexpectedExits(): readonly never[] {
-    return [];
-  }
-
-  status(name: string, timeoutMs?: number): ReturnType<MemberProbe['status']> {
-    const probe = this.probes.get(name);
-    if (probe) return probe.status(timeoutMs);
-    return Promise.reject(noSuchMember(name));
-  }
-
-  leader(timeoutMs?: number): Promise<string | undefined> {
-    return leaderAmong(this, timeoutMs);
-  }
-
-  log(): undefined {
-    return undefined;
-  }
-
-  kill = this.controlAction('kill');
-  stop = this.controlAction('stop');
-  start = this.controlAction('start');
-  pause = this.controlAction('pause');
-  resume = this.controlAction('resume');
   breakConnections = notCapable('reset the connections of');
   limit = notCapable('limit');
   setClock = notCapable('shift the clock of');
@@ -358,34 +266,19 @@ class RunningEndpoints implements RunningCluster {
     return this.pods?.mendAll() ?? notCapable('heal')();
   }
 
-  disk(): never {
-    throw new TargetError('notCapable', `${this.description.how}: ${NOT_STARTED_HERE}`);
-  }
-
-  allowExit(): void {
-    // Exits of members that the run did not start are not monitored.
-  }
-
-  peerUrl(): never {
-    throw new TargetError('notCapable', `${this.description.how} have no known peer URLs`);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
+  protected async stopAll(): Promise<void> {
     const healError = await this.pods?.mendAll().catch((error: Error) => error.message);
-    const errors = await restoreMembers(this.units.values());
+    const errors = await restoreMembers(this.parts.placed.map(({ unit }) => unit));
     await this.pods?.close();
-    for (const probe of this.probes.values()) probe.close();
+    this.closeProbes();
     const left = await this.footprint.end();
-    const { onLeftover = (line) => this.allowance.say(line) } = this.options;
+    const { onLeftover = (line) => this.store.allowance.say(line) } = this.store;
     for (const line of [healError, ...errors, left]) if (typeof line === 'string') onLeftover(line);
   }
 
-  private controlAction(action: ControlAction): (name: string) => Promise<void> {
-    return (name) => this.units.get(name)?.[action]() ?? notCapable(action)();
-  }
-
-  private get urls(): readonly string[] {
-    return this.memberList.map(({ clientUrl }) => clientUrl);
+  /** No cold start is recorded, because a supervisor may restart the members by itself. */
+  protected override async act(name: string, action: UnitAction): Promise<void> {
+    await (this.store.control ? this.memberNamed(name).unit[action]() : notCapable(action)());
   }
 }
 

@@ -1,42 +1,34 @@
 /** Runs etcd as child processes, from the binary on PATH or a given one. */
-import { accessSync, constants, statSync } from 'node:fs';
+import { constants, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 
 import { TargetError } from '../target';
-import { assertMixable, versionOf, type VersionedBinary } from './binaryVersions';
-import { ProcessCluster, type ProcessClusterOptions } from './processCluster';
+import { assertMixable, versionOf, type VersionedBinary, type VersionPair } from './binaryVersions';
+import type { ProcessClusterOptions } from './clusterOptions';
+import { ProcessCluster } from './processCluster';
+import { canAccess } from './systemFiles';
 
 export interface EtcdProcessOptions extends Omit<
   ProcessClusterOptions,
   'target' | 'command' | 'argvPrefix' | 'versions'
 > {
   /** Path of the binary. Default: `etcd` on PATH. */
-  readonly binary?: string;
+  readonly binary?: string | undefined;
   /** Path of another version, to which members can be upgraded. Default none. */
-  readonly newer?: string;
+  readonly newer?: string | undefined;
   /** Options whose flags differ by etcd version. Default none. */
   readonly byVersion?: VersionedOptions;
   /** Whether to speed up logins with the lowest bcrypt cost (etcd only). Default false. */
   readonly cheapHashes?: boolean | undefined;
 }
 
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
-}
-
 /** The full path of a program on PATH, or undefined. */
 export function findOnPath(program: string): string | undefined {
-  if (program.includes('/')) {
-    const path = isAbsolute(program) ? program : resolve(program);
-    return isExecutable(path) ? path : undefined;
-  }
   const directories = (process.env['PATH'] ?? '').split(delimiter).filter(Boolean);
-  return directories.map((directory) => join(directory, program)).find(isExecutable);
+  const paths = program.includes('/')
+    ? [isAbsolute(program) ? program : resolve(program)]
+    : directories.map((directory) => join(directory, program));
+  return paths.find((path) => canAccess(path, constants.X_OK) && statSync(path).isFile());
 }
 
 export function findBinary(binary: string): string {
@@ -51,7 +43,7 @@ export function findBinary(binary: string): string {
 }
 
 /** Resolves two binaries. @throws TargetError if one is missing or the versions cannot mix. */
-export function versionsOf(binary: string, newer: string): EtcdVersions {
+export function versionsOf(binary: string, newer: string): VersionPair {
   const [from, to] = [findBinary(binary), findBinary(newer)].map((command): VersionedBinary => {
     return { command, version: versionOf(command) };
   }) as [VersionedBinary, VersionedBinary];
@@ -60,8 +52,6 @@ export function versionsOf(binary: string, newer: string): EtcdVersions {
   const version = from.version === to.version ? `${to.version} (2)` : to.version;
   return { older: from, newer: { ...to, version } };
 }
-
-type EtcdVersions = NonNullable<ProcessClusterOptions['versions']>;
 
 /** Returns the bcrypt flag only for etcd 3.4+, since other stores would reject it and not start. */
 export function cheapHashFlags(command: string): readonly string[] {

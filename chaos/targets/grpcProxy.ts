@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 
 import { TargetError, type Cluster, type RunningCluster } from '../target';
 import { waitFor } from '../wait';
-import { START_ATTEMPTS_MAX } from './clusterStart';
+import { afterStart, START_ATTEMPTS_MAX } from './clusterStart';
 import { freePorts } from './freePorts';
 import { MemberProbe } from './memberProbe';
 import { MemberProcess } from './memberProcess';
@@ -11,37 +11,20 @@ import { MemberProcess } from './memberProcess';
 const NAME = 'grpc-proxy';
 const READY_LIMIT_MS = 30_000;
 
-interface RunningProxy {
-  readonly unit: MemberProcess;
-  readonly clientUrl: string;
-  readonly logFile: string;
-}
-
 /**
  * Returns a cluster whose first member's client URL is that of `command grpc-proxy`. Faults and
  * status queries still go to the member itself.
  */
 export function behindGrpcProxy(cluster: Cluster, command: string): Cluster {
-  return {
-    ...cluster,
-    start: async (signal) => {
-      const running = await cluster.start(signal);
-      running.transcript?.endAt('the gRPC proxy');
-      try {
-        return withProxy(running, await startProxy(running, command, signal));
-      } catch (error) {
-        await running[Symbol.asyncDispose]();
-        throw error;
-      }
-    },
-  };
+  return afterStart(cluster, (running, signal) => startProxy(running, command, signal));
 }
 
 async function startProxy(
   running: RunningCluster,
   command: string,
   signal: AbortSignal | undefined,
-): Promise<RunningProxy> {
+): Promise<RunningCluster> {
+  running.transcript?.endAt('the gRPC proxy');
   const member = running.members()[0]!;
   const logFile = join(dirname(running.log(member.name)!), `${NAME}.log`);
   const marker = `${running.dataDirectory!(member.name)}-${NAME}`;
@@ -59,40 +42,28 @@ async function startProxy(
     ];
     const unit = new MemberProcess({ name: NAME, command, argv, environment: {}, marker, logFile });
     await unit.start();
-    if (await becomesReady(unit, clientUrl, signal)) return { unit, clientUrl, logFile };
+    using probe = new MemberProbe(clientUrl);
+    const hasSettled = async () => unit.state === 'down' || (await probe.status());
+    try {
+      await waitFor(hasSettled, { what: 'the gRPC proxy', limitMs: READY_LIMIT_MS, signal });
+    } catch (error) {
+      await unit.killUnlessDown();
+      throw error;
+    }
+    if (unit.state !== 'down') return withProxy(running, unit, clientUrl);
     if (attempt < START_ATTEMPTS_MAX) continue;
     const reason = unit.logTail().trim().split('\n').at(-1);
     throw new TargetError('notCapable', `${command} ${NAME} does not start: ${reason}`);
   }
 }
 
-/** Returns false if the proxy exits. Kills it if it never responds. */
-async function becomesReady(
-  unit: MemberProcess,
-  clientUrl: string,
-  signal: AbortSignal | undefined,
-): Promise<boolean> {
-  const probe = new MemberProbe(clientUrl, {});
-  const hasSettled = async () => (unit.state === 'down' ? true : await probe.status());
-  try {
-    await waitFor(hasSettled, { what: 'the gRPC proxy', limitMs: READY_LIMIT_MS, signal });
-    return unit.state !== 'down';
-  } catch (error) {
-    if (unit.state !== 'down') await unit.kill();
-    throw error;
-  } finally {
-    probe.close();
-  }
-}
-
-function withProxy(running: RunningCluster, proxy: RunningProxy): RunningCluster {
-  const { unit, clientUrl, logFile } = proxy;
+function withProxy(running: RunningCluster, unit: MemberProcess, url: string): RunningCluster {
   const overrides: Partial<RunningCluster> = {
-    members: () => running.members().map((one, i) => (i === 0 ? { ...one, clientUrl } : one)),
+    members: () => running.members().map((one, i) => (i === 0 ? { ...one, clientUrl: url } : one)),
     unexpectedExits: () => [...running.unexpectedExits(), ...unit.unexpectedExits],
-    log: (name) => (name === NAME ? logFile : running.log(name)),
+    log: (name) => (name === NAME ? unit.logFile : running.log(name)),
     [Symbol.asyncDispose]: async () => {
-      if (unit.state !== 'down') await unit.kill();
+      await unit.killUnlessDown();
       await running[Symbol.asyncDispose]();
     },
   };

@@ -39,17 +39,7 @@ describe("a member's loop-mounted disk", () => {
     disk = await LoopDisk.create({
       directory,
       sizeBytes: 64 * 2 ** 20,
-      pauseMember: async () => {
-        if (writer.state === 'running') await writer.pause();
-      },
-      untilIdle: () => writer.untilIdle(),
-      resumeMember: async () => {
-        if (writer.state === 'paused') await writer.resume();
-      },
-      kill: async () => {
-        if (writer.state !== 'down') await writer.kill();
-      },
-      allowExit: () => writer.allowExit(),
+      member: () => writer,
     });
   });
 

@@ -14,8 +14,9 @@ import { join } from 'node:path';
 
 import { programOutput } from '../../src/runtime/runProgram';
 import { MachineLimit, type MemberDisk } from '../target';
-import { waitFor } from '../wait';
+import { waitUntil } from '../wait';
 import { tryLaunch } from './launcher';
+import type { MemberProcess } from './memberProcess';
 import { forgetMount, rememberMount } from './processRegistry';
 import { tryReadFile } from './systemFiles';
 
@@ -32,19 +33,11 @@ export interface LoopDiskOptions {
   /** Directory for the image and the mount points. */
   readonly directory: string;
   /** Size of the disk. Default 384 MiB, since etcd alone preallocates two 64 MB WAL files. */
-  readonly sizeBytes?: number;
+  readonly sizeBytes?: number | undefined;
   /** Whether the disk ignores fsync. Default false. */
   readonly lies?: boolean;
-  /** Pauses the member, unless it is down. */
-  readonly pauseMember: () => Promise<void>;
-  /** Resolves once no thread of the paused member is inside a system call. */
-  readonly untilIdle: () => Promise<void>;
-  /** Resumes the paused member. */
-  readonly resumeMember: () => Promise<void>;
-  /** Kills the member if it is running. */
-  readonly kill: () => Promise<void>;
-  /** Stops treating the member's exit as a crash. */
-  readonly allowExit: () => void;
+  /** Returns the member that uses the disk. */
+  readonly member: () => MemberProcess;
 }
 
 const SIZE_BYTES_DEFAULT = 384 * 2 ** 20;
@@ -142,28 +135,28 @@ export class LoopDisk implements MemberDisk {
    * during the shutdown may report success for lost data (Linux 6.18), unlike on a real disk.
    */
   async fail(): Promise<void> {
-    this.options.allowExit();
-    await this.options.pauseMember();
+    const member = this.options.member();
+    member.allowExit();
+    if (member.state === 'running') await member.pause();
     try {
-      await this.options.untilIdle();
-      this.isBroken = true;
+      await member.untilIdle();
       await this.shutDown();
     } finally {
-      await this.options.resumeMember();
+      if (member.state === 'paused') await member.resume();
     }
   }
 
   async cutPower(): Promise<void> {
-    this.options.allowExit();
+    const member = this.options.member();
+    member.allowExit();
     // Pause first, so that nothing is acknowledged between the disk's shutdown and the kill.
-    await this.options.pauseMember();
-    this.isBroken = true;
+    if (member.state === 'running') await member.pause();
     await this.shutDown();
     await this.replug();
   }
 
   async replug(): Promise<void> {
-    await this.options.kill();
+    await this.options.member().killUnlessDown();
     await this.thaw();
     if (!this.isBroken) return;
     await this.unmount();
@@ -192,6 +185,7 @@ export class LoopDisk implements MemberDisk {
   }
 
   private async shutDown(): Promise<void> {
+    this.isBroken = true;
     await run('perl', ['-e', SHUTDOWN_WITHOUT_FLUSH, this.mountPoint]);
   }
 
@@ -220,24 +214,20 @@ export class LoopDisk implements MemberDisk {
   private async unmount(): Promise<void> {
     const mounts = this.options.lies ? [this.path, this.mountPoint] : [this.mountPoint];
     for (const mount of mounts) {
-      await waitFor(() => tryUnmount(mount), {
-        what: `${mount} to be unmounted`,
-        limitMs: 10_000,
-        intervalMs: 20,
-      });
+      const what = `${mount} to be unmounted`;
+      await waitUntil(what, 10_000, () => tryUnmount(mount), { intervalMs: 20 });
       forgetMount(mount);
     }
   }
 }
 
 /** Tries to unmount, and returns true once nothing is mounted there. */
-async function tryUnmount(mount: string): Promise<true | undefined> {
+async function tryUnmount(mount: string): Promise<boolean> {
   try {
     await run('umount', [mount]);
     return true;
   } catch (error) {
     // Other errors are retried: a killed process may close its last descriptor a moment later.
-    if (/not mounted|no mount point|not found/.test((error as Error).message)) return true;
-    return undefined;
+    return /not mounted|no mount point|not found/.test((error as Error).message);
   }
 }

@@ -5,22 +5,19 @@ import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
 import { probedEndpoints, type EndpointsOptions } from './endpoints';
-import { etcdProcess, findBinary, type VersionedOptions } from './etcdProcess';
+import {
+  etcdProcess,
+  findBinary,
+  type EtcdProcessOptions,
+  type VersionedOptions,
+} from './etcdProcess';
 import { behindGrpcProxy } from './grpcProxy';
-import type { DiskKind } from './processAbilities';
+import { flagsOf } from './memberSetup';
 import type { Environment } from './programEnvironment';
 import { referenceProcess } from './referenceProcess';
-import { withUsers, type UserAccess } from './users';
+import { withUsers } from './users';
 
 export type MemberRuntime = 'process' | 'container';
-
-/** Security options for members that run as processes. */
-interface SecurityOptions {
-  /** Whether members use TLS. Default false. */
-  readonly tls?: boolean;
-  /** Whether authentication is enabled and clients log in. Default false. */
-  readonly auth?: boolean;
-}
 
 /** Settings of the members that a run starts. */
 interface StartOptions {
@@ -28,19 +25,25 @@ interface StartOptions {
   readonly environment?: Environment;
 }
 
+/** Settings of the reference store and of etcd. */
+interface StoreChoice extends StartOptions {
+  readonly runtime: MemberRuntime;
+  /** Whether member processes use TLS. Default false. */
+  readonly tls?: boolean;
+  /** Whether authentication is enabled and clients log in. Default false. */
+  readonly auth?: boolean;
+}
+
 export type TargetChoice =
-  | ({ readonly kind: 'reference'; readonly runtime: MemberRuntime } & SecurityOptions &
-      StartOptions)
+  | ({ readonly kind: 'reference' } & StoreChoice)
   | ({
       readonly kind: 'etcd';
-      readonly runtime: MemberRuntime;
       readonly binary?: string;
       /** Another version, to which members are upgraded. */
       readonly newer?: string;
       /** Flags for each process. A test's own cluster options override them. */
       readonly flags?: readonly string[];
-    } & SecurityOptions &
-      StartOptions)
+    } & StoreChoice)
   | ({
       readonly kind: 'image';
       readonly image: string;
@@ -50,39 +53,23 @@ export type TargetChoice =
   | ({ readonly kind: 'cluster'; readonly file: string } & StartOptions)
   | ({ readonly kind: 'endpoints' } & EndpointsOptions);
 
+type FaultOption = 'disks' | 'diskBytes' | 'fakeClock' | 'fileCalls' | 'partitions' | 'messages';
+type SharedOption = FaultOption | 'memberCount' | 'electionMs' | 'tls' | 'cheapHashes' | 'upgraded';
+
 /** The cluster options that a test requests. A target ignores those it does not support. */
-export interface TargetOptions extends VersionedOptions {
-  /** Number of members. Default 3. */
-  readonly memberCount?: number;
+export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions, SharedOption> {
   /** Applied entries between snapshots. Default: the store's own setting. */
   readonly snapshotCount?: number;
   /** Log entries kept for slow followers, if the target can configure that. */
   readonly catchUpEntries?: number;
   /** Storage quota. Default: the target's own, usually 2 GiB. */
   readonly quotaBytes?: number;
-  /** Election timeout. Default 1000 ms. */
-  readonly electionMs?: number;
   /** How many heartbeats fit into `electionMs`; at least 5. Default 10. */
   readonly electionTicks?: number;
-  readonly disks?: DiskKind;
-  /** Size of each member's own disk. Default 384 MiB. */
-  readonly diskBytes?: number;
-  readonly fakeClock?: boolean;
-  /** Whether the members' file system calls can be intercepted. Default false. */
-  readonly fileCalls?: boolean;
-  /** Whether peer traffic passes through proxies for network faults. Default true on Linux. */
-  readonly partitions?: boolean;
-  /** Whether Raft messages can be intercepted. Default false. */
-  readonly messages?: boolean;
-  readonly tls?: boolean;
-  /** Whether to hash passwords in about 1 ms instead of 60 ms. */
-  readonly cheapHashes?: boolean;
   /** Whether a store written in Go may use more memory, to start with less CPU. Default false. */
   readonly cheapStarts?: boolean;
   /** Whether etcd accepts a new member within seconds of a restart. Default false. */
   readonly quickChanges?: boolean;
-  /** With two versions, how many members start as the newer one. Default half of them. */
-  readonly upgraded?: number;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
   readonly grpcProxy?: boolean;
   /** More flags for each member, from the target's `flagChoices`. Default none. */
@@ -111,80 +98,53 @@ export async function makeTarget(
   return behindGrpcProxy(cluster, findBinary(choice.binary ?? 'etcd'));
 }
 
-interface MakeOptions extends TargetOptions {
-  readonly access?: UserAccess;
-}
-
-function flags(...names: readonly (readonly [string, number | undefined])[]): string[] {
-  return names.flatMap(([name, value]) => (value === undefined ? [] : [name, String(value)]));
-}
-
 async function buildTarget(
   choice: TargetChoice,
   directory: string,
-  options: MakeOptions,
+  options: TargetOptions & Pick<EtcdProcessOptions, 'access'>,
   signal: AbortSignal | undefined,
 ): Promise<Cluster> {
-  const { memberCount = 3, electionMs, snapshotCount, catchUpEntries, ...otherOptions } = options;
-  const { quotaBytes, progressSeconds, leaseCheckpoints, cheapHashes, ...rest } = otherOptions;
-  const { flags: drawn = [], cheapStarts, quickChanges, electionTicks = 10, ...own } = rest;
-  const hasTls = 'tls' in choice && choice.tls === true;
-  const processOptions = hasTls ? { ...own, tls: true } : own;
-  const timings =
-    electionMs === undefined ? {} : { electionMs, heartbeatMs: electionMs / electionTicks };
+  const { memberCount = 3, electionMs, electionTicks = 10, flags = [] } = options;
+  // Use cheap password hashes with auth: clients log in again after restarts, which is slow.
+  const { cheapHashes = options.access !== undefined, progressSeconds, leaseCheckpoints } = options;
+  const heartbeatMs = electionMs && electionMs / electionTicks;
   const environment = {
-    ...(cheapStarts && { GOGC: process.env['GOGC'] ?? '400' }),
+    ...(options.cheapStarts && { GOGC: process.env['GOGC'] ?? '400' }),
     ...('environment' in choice && choice.environment),
   };
-  const common = { directory: join(directory, 'cluster'), memberCount, environment, ...timings };
   // Do not pass `catchUpEntries` to etcd: it keeps 5,000, and had no flag for it up to 3.5.13.
-  const quotaFlag = ['--quota-backend-bytes', quotaBytes] as const;
-  const optionFlags = flags(['--snapshot-count', snapshotCount], quotaFlag);
-  if (quickChanges) optionFlags.push('--strict-reconfig-check=false');
-  const etcd = { ...common, argvExtra: [...optionFlags, ...drawn] };
-  const catchUpFlag = ['--snapshot-catchup-entries', catchUpEntries] as const;
-  // Use cheap password hashes with auth: clients log in again after restarts, which is slow.
-  const hashing = { cheapHashes: cheapHashes ?? options.access !== undefined };
-  const costFlag = ['--bcrypt-cost', hashing.cheapHashes ? 4 : undefined] as const;
-  const reference = { ...common, argvExtra: [...etcd.argvExtra, ...flags(catchUpFlag, costFlag)] };
+  const { snapshotCount, quotaBytes, catchUpEntries } = options;
+  const argvExtra = [
+    ...flagsOf({ 'snapshot-count': snapshotCount, 'quota-backend-bytes': quotaBytes }),
+    ...(options.quickChanges ? ['--strict-reconfig-check=false'] : []),
+    ...flags,
+  ];
+  if (choice.kind === 'reference') {
+    const cost = cheapHashes ? 4 : undefined;
+    argvExtra.push(...flagsOf({ 'snapshot-catchup-entries': catchUpEntries, 'bcrypt-cost': cost }));
+  }
+  const members = { memberCount, environment, electionMs, heartbeatMs, argvExtra };
+  const common = { ...members, directory: join(directory, 'cluster') };
+  const processes = { ...options, ...common, ...('tls' in choice && choice.tls && { tls: true }) };
   switch (choice.kind) {
     case 'reference':
-      return choice.runtime === 'process'
-        ? referenceProcess({ ...reference, ...processOptions })
-        : referenceContainers(reference).probe(signal);
+      if (choice.runtime === 'container') return referenceContainers(common).probe(signal);
+      return referenceProcess(processes);
     case 'etcd': {
-      if (choice.runtime === 'container') return etcdContainers(etcd).probe(signal);
-      const { binary, newer } = choice;
-      const binaries = { ...(binary && { binary }), ...(newer && { newer }) };
-      const versionedOptions = { progressSeconds, leaseCheckpoints };
+      if (choice.runtime === 'container') return etcdContainers(common).probe(signal);
       // Repeat the timing flags after the user's flags, since the last value of a flag wins.
-      const timingFlags = flags(
-        ['--election-timeout', electionMs],
-        ['--heartbeat-interval', electionMs && electionMs / electionTicks],
-      );
-      const userFlags = choice.flags === undefined ? [] : [...choice.flags, ...timingFlags];
-      const argvExtra = [...userFlags, ...etcd.argvExtra];
-      return etcdProcess({
-        ...etcd,
-        ...processOptions,
-        ...binaries,
-        ...hashing,
-        byVersion: versionedOptions,
-        argvExtra,
-      });
+      const timings = { 'election-timeout': electionMs, 'heartbeat-interval': heartbeatMs };
+      if (choice.flags) argvExtra.unshift(...choice.flags, ...flagsOf(timings));
+      const binaries = { binary: choice.binary || undefined, newer: choice.newer || undefined };
+      const byVersion = { progressSeconds, leaseCheckpoints };
+      return etcdProcess({ ...processes, ...binaries, cheapHashes, byVersion });
     }
-    case 'image':
-      return imageContainers(choice.image, { ...etcd, entrypoint: choice.entrypoint }).probe(
-        signal,
-      );
+    case 'image': {
+      const { image, entrypoint } = choice;
+      return imageContainers(image, { ...common, entrypoint }).probe(signal);
+    }
     case 'cluster':
-      return clusterFromFile({
-        ...processOptions,
-        file: choice.file,
-        flags: drawn,
-        directory: common.directory,
-        environment,
-      });
+      return clusterFromFile({ ...processes, file: choice.file });
     case 'endpoints':
       return probedEndpoints(choice);
   }

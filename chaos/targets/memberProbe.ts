@@ -27,12 +27,9 @@ export async function measureLatency(request: () => Promise<unknown>): Promise<n
 
 export class MemberProbe {
   private readonly client: EtcdClient;
-  /** The key to read if the Status call is unavailable; the user must be allowed to read it. */
-  private readonly key: string;
 
   constructor(clientUrl: string, access: StoreAccess = {}) {
     this.client = storeClient([clientUrl], access, { timeoutsBeforeReconnect: 1 });
-    this.key = access.healthKey ?? 'health';
   }
 
   /** Queries the status once, and rejects if the member does not respond in time. */
@@ -44,21 +41,14 @@ export class MemberProbe {
       throw new Error(`status of ${this.client.endpoints[0]}: ${outcome.code}: ${outcome.error}`);
     }
     const { leader, raftTerm, raftIndex, version } = outcome.value;
-    const { memberId, clusterId, revision } = outcome;
-    return {
-      memberId,
-      clusterId,
-      leaderId: leader,
-      raftTerm,
-      raftIndex,
-      revision: BigInt(revision),
-      version,
-    };
+    const { memberId, clusterId } = outcome;
+    const revision = BigInt(outcome.revision);
+    return { memberId, clusterId, leaderId: leader, raftTerm, raftIndex, revision, version };
   }
 
   /** Returns the error if reads are denied for lack of authorization; otherwise undefined. */
   async authError(): Promise<string | undefined> {
-    const outcome = await this.client.range({ key: this.key });
+    const outcome = await this.client.range({ key: this.client.healthKey });
     if (outcome.type === 'ok') return undefined;
     const { code, error, reason } = outcome;
     const isAuthError = /^(?:unauthenticated|permissionDenied)$/.test(code);
@@ -67,22 +57,16 @@ export class MemberProbe {
 
   /** Fallback without the Status call: derives the status from the header of a read. */
   private async statusFromRead(timeoutMs: number): Promise<MemberStatus> {
-    const outcome = await this.client.range({ key: this.key }, { timeoutMs });
+    const outcome = await this.client.range({ key: this.client.healthKey }, { timeoutMs });
     if (outcome.type !== 'ok') {
       throw new Error(`read at ${this.client.endpoints[0]}: ${outcome.code}: ${outcome.error}`);
     }
     const { memberId, raftTerm, revision } = outcome;
-    return {
-      memberId,
-      leaderId: 0n,
-      raftTerm: BigInt(raftTerm),
-      raftIndex: 0n,
-      revision: BigInt(revision),
-      version: '',
-    };
+    const unknown = { leaderId: 0n, raftIndex: 0n, version: '' };
+    return { ...unknown, memberId, raftTerm: BigInt(raftTerm), revision: BigInt(revision) };
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.client.close();
   }
 }

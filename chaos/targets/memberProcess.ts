@@ -12,33 +12,28 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeFileSync } fr
 import { resolve as resolvePath, sep, dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
-import type { Action } from '../reproduce/transcript';
-import { MachineLimit, TargetError, type MemberState, type UnexpectedExit } from '../target';
-import { waitFor } from '../wait';
+import type { Action, Program } from '../reproduce/transcript';
+import { MachineLimit, TargetError } from '../target';
+import { waitUntil } from '../wait';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
 import { chainFrom, familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { forgetChild, MARKER_VARIABLE, rememberChild } from './processRegistry';
 import type { FileContents } from './memberSetup';
-import type { MemberUnit } from './memberUnit';
+import { MemberUnit, quickPoll, STOP_LIMIT_MS } from './memberUnit';
 import { canSeeProcesses, processEntry, type ProcessEntry } from './processTable';
 import { hasProc, tryListDirectory, statOf } from './systemFiles';
 import { programEnvironment } from './programEnvironment';
 
-export interface MemberProcessOptions {
+export interface MemberProcessOptions extends Program {
   readonly name: string;
-  readonly command: string;
-  readonly argv: readonly string[];
-  readonly environment: Readonly<Record<string, string>>;
   /** A string that identifies this member's processes on the machine: its data directory. */
   readonly marker: string;
   /** File that stdout and stderr are appended to. */
   readonly logFile: string;
   /** The signal for a graceful stop. Default SIGTERM. */
   readonly stopSignal?: NodeJS.Signals;
-  /** Working directory, created if missing. Default: that of this process. */
-  readonly workingDirectory?: string;
   /** Configuration files, which are written before the first start. Default none. */
   readonly files?: FileContents;
   /** The gate that the member's file system calls go through. Default none. */
@@ -47,8 +42,6 @@ export interface MemberProcessOptions {
   readonly onAction?: (action: Action) => void;
 }
 
-/** How long a graceful stop may take before the process is killed. */
-const STOP_LIMIT_MS = 10_000;
 /** How long a signal may take to have an effect. */
 const SIGNAL_LIMIT_MS = 5_000;
 /** Time limit for exiting after SIGKILL, which can be slow on an overloaded machine. */
@@ -57,26 +50,21 @@ const KILL_AGAIN_MS = 50;
 /** How often to poll a store whose wrapper script has exited. Without /proc, a poll runs `ps`. */
 const EXIT_POLL_MS = hasProc() ? 50 : 500;
 
-export class MemberProcess implements MemberUnit {
+export class MemberProcess extends MemberUnit {
+  /** The program of the next start, and its arguments. */
+  command: string;
+  argv: readonly string[];
   private child: Launched | undefined;
   private starting: Promise<void> | undefined;
-  private current: MemberState = 'down';
-  private exitIsExpected = false;
-  private readonly exits: UnexpectedExit[] = [];
 
-  private argv: readonly string[];
-  private command: string;
   /** Each file is written once, because a store may rewrite or delete it. */
   private unwrittenFiles: FileContents;
 
   constructor(private readonly options: MemberProcessOptions) {
+    super(options.name, options.logFile);
     this.argv = options.argv;
     this.command = options.command;
     this.unwrittenFiles = options.files ?? new Map();
-  }
-
-  get state(): MemberState {
-    return this.current;
   }
 
   /** The pid of the store itself, which may be the child of a wrapper script. */
@@ -85,24 +73,9 @@ export class MemberProcess implements MemberUnit {
     return first === undefined ? undefined : chainFrom(first).at(-1);
   }
 
-  /** The program and arguments of the next start. */
-  get program(): Pick<MemberProcessOptions, 'command' | 'argv'> {
-    return { command: this.command, argv: this.argv };
-  }
-
   /** Returns the pids of all of the member's processes, given those of the machine. */
   pids(all: readonly ProcessEntry[]): readonly number[] {
     return this.child?.pid === undefined ? [] : familyOf(this.child.pid, all);
-  }
-
-  /** Sets the arguments for future starts. */
-  setArgv(argv: readonly string[]): void {
-    this.argv = argv;
-  }
-
-  /** Sets the program for future starts. */
-  setCommand(command: string): void {
-    this.command = command;
   }
 
   /** Makes the next start write the configuration files of a wiped directory again. */
@@ -111,14 +84,6 @@ export class MemberProcess implements MemberUnit {
       path.startsWith(directory + sep),
     );
     this.unwrittenFiles = new Map([...this.unwrittenFiles, ...wiped]);
-  }
-
-  allowExit(isAllowed = true): void {
-    this.exitIsExpected = isAllowed;
-  }
-
-  get unexpectedExits(): readonly UnexpectedExit[] {
-    return this.exits;
   }
 
   /** Starts the process. Resolves once it is running, which may be before it serves requests. */
@@ -134,10 +99,9 @@ export class MemberProcess implements MemberUnit {
   }
 
   private async spawn(): Promise<void> {
-    const { name, environment, marker, logFile, gate } = this.options;
+    const { name, environment, marker, logFile, gate, workingDirectory } = this.options;
     const [command = '', ...argv] = [...(gate?.prefix() ?? []), this.command, ...this.argv];
-    const { workingDirectory } = this.options;
-    const program = { ...this.program, environment, workingDirectory };
+    const program = { command: this.command, argv: this.argv, environment, workingDirectory };
     this.options.onAction?.({ type: 'start', program });
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
     for (const [path, text] of this.unwrittenFiles) {
@@ -167,13 +131,12 @@ export class MemberProcess implements MemberUnit {
         throw new TargetError('notFound', `${name}: cannot run ${command}: ${cause.message}`);
       });
       this.child = child;
-      this.current = 'running';
+      this.state = 'running';
       this.exitIsExpected = false;
       rememberChild(child.pid!, marker);
-      const onExit = (): void => this.onExit(child, child.exitCode, child.signalCode);
-      child.once('exit', onExit);
+      child.once('exit', () => this.onExit(child));
       // If the process exited before the listener was added, 'exit' is never emitted.
-      if ((child.exitCode ?? child.signalCode) !== null) onExit();
+      if ((child.exitCode ?? child.signalCode) !== null) this.onExit(child);
     } finally {
       closeSync(log);
     }
@@ -191,15 +154,11 @@ export class MemberProcess implements MemberUnit {
     const { stopSignal = 'SIGTERM' } = this.options;
     const child = this.childToSignal('stop', stopSignal);
     this.exitIsExpected = true;
-    if (this.current === 'paused') signalFamily(child.pid!, 'SIGCONT');
+    if (this.state === 'paused') signalFamily(child.pid!, 'SIGCONT');
     // Signal the wrapper scripts and the store. The store stops its own child processes.
     const recipients = canSeeProcesses() ? chainFrom(this.first ?? child.pid!) : [-child.pid!];
     signalAll(recipients, stopSignal);
-    try {
-      await this.untilExited(STOP_LIMIT_MS);
-    } catch {
-      await this.killFamily(child.pid!);
-    }
+    await this.untilDown('stop', STOP_LIMIT_MS).catch(() => this.killFamily(child.pid!));
   }
 
   /** Sends SIGSTOP and resolves once the kernel reports the process as stopped. */
@@ -209,7 +168,7 @@ export class MemberProcess implements MemberUnit {
     if (reason !== undefined) throw new MachineLimit(reason);
     if (this.options.gate) signalAll(this.withoutGate(child.pid!), 'SIGSTOP');
     else signalFamily(child.pid!, 'SIGSTOP');
-    this.current = 'paused';
+    this.state = 'paused';
     await this.untilStopped(child.pid!, true);
   }
 
@@ -222,19 +181,16 @@ export class MemberProcess implements MemberUnit {
     if (first === undefined) return;
     const isIdle = (pid: number): boolean =>
       tryListDirectory(`/proc/${pid}/task`).every((thread) => isStopped(pid, thread) ?? true);
-    await waitFor(() => (this.withoutGate(first).every(isIdle) ? true : undefined), {
-      what: `all threads of ${this.options.name} to stop`,
-      limitMs: SIGNAL_LIMIT_MS,
-      intervalMs: 2,
-    });
+    const what = `all threads of ${this.name} to stop`;
+    await waitUntil(what, SIGNAL_LIMIT_MS, () => this.withoutGate(first).every(isIdle), quickPoll);
   }
 
   /** Sends SIGCONT and resolves once the process is running again. */
   async resume(): Promise<void> {
     const child = this.childToSignal('resume', 'SIGCONT');
-    if (this.current !== 'paused') throw this.wrongState('resume');
+    if (this.state !== 'paused') throw this.wrongState('resume');
     signalFamily(child.pid!, 'SIGCONT');
-    this.current = 'running';
+    this.state = 'running';
     await this.untilStopped(child.pid!, false);
   }
 
@@ -266,10 +222,9 @@ export class MemberProcess implements MemberUnit {
     if (gate) killStore();
     // The gate exits after its last descendant, which may have been forked only now.
     const repetition = gate && setInterval(killStore, KILL_AGAIN_MS);
-    await waitFor(
-      () => (this.child === undefined && !family.some(isProcessAlive) ? true : undefined),
-      { what: `${name} to exit after SIGKILL`, limitMs: KILL_LIMIT_MS, intervalMs: 2 },
-    ).finally(() => clearInterval(repetition));
+    const isGone = (): boolean => this.child === undefined && !family.some(isProcessAlive);
+    const exit = waitUntil(`${name} to exit after SIGKILL`, KILL_LIMIT_MS, isGone, quickPoll);
+    await exit.finally(() => clearInterval(repetition));
   }
 
   private childToSignal(action: string, signal: NodeJS.Signals): Launched {
@@ -278,32 +233,20 @@ export class MemberProcess implements MemberUnit {
     return this.child;
   }
 
-  private wrongState(action: string): TargetError {
-    return new TargetError('wrongState', `cannot ${action} ${this.options.name}: ${this.current}`);
-  }
-
-  private onExit(child: Launched, exitCode: number | null, signal: string | null): void {
+  private onExit(child: Launched): void {
     if (this.child !== child) return;
     // A wrapper script may exit before the store that it started.
     if (familyOf(child.pid!).length > 0) {
-      setTimeout(() => this.onExit(child, exitCode, signal), EXIT_POLL_MS).unref();
+      setTimeout(() => this.onExit(child), EXIT_POLL_MS).unref();
       return;
     }
     forgetChild(child.pid!);
     this.options.gate?.detach();
     this.child = undefined;
-    this.current = 'down';
-    if (!this.exitIsExpected) {
-      this.exits.push({ member: this.options.name, exitCode, signal, logTail: this.logTail() });
-    }
-  }
-
-  private async untilExited(limitMs: number): Promise<void> {
-    await waitFor(() => (this.child === undefined ? true : undefined), {
-      what: `${this.options.name} to exit`,
-      limitMs,
-      intervalMs: 2,
-    });
+    this.state = 'down';
+    if (this.exitIsExpected) return;
+    const { exitCode, signalCode: signal } = child;
+    this.unexpectedExits.push({ member: this.name, exitCode, signal, logTail: this.logTail() });
   }
 
   /**
@@ -318,11 +261,8 @@ export class MemberProcess implements MemberUnit {
       signalAll(stragglers, pausing ? 'SIGSTOP' : 'SIGCONT');
       return stragglers.length === 0;
     };
-    await waitFor(() => (isSettled() ? true : undefined), {
-      what: `${this.options.name} to ${pausing ? 'pause' : 'resume'}`,
-      limitMs: SIGNAL_LIMIT_MS,
-      intervalMs: 2,
-    });
+    const what = `${this.name} to ${pausing ? 'pause' : 'resume'}`;
+    await waitUntil(what, SIGNAL_LIMIT_MS, isSettled, quickPoll);
   }
 }
 

@@ -149,3 +149,9 @@ export function buildMemberFiles(files: MemberFiles | undefined, setup: MemberSe
   });
   return new Map(entries);
 }
+
+/** Turns `{ name: 'm1' }` into `--name m1`, and leaves out undefined values. */
+export function flagsOf(values: Record<string, string | number | undefined>): readonly string[] {
+  const given = Object.entries(values).filter(([, value]) => value !== undefined);
+  return given.flatMap(([name, value]) => [`--${name}`, String(value)]);
+}

@@ -2,21 +2,25 @@
 import type { Capability } from '../target';
 import { BypassWatch } from './bypassWatch';
 import { LinkProxies, type LinkRoute } from './linkProxies';
+import type { MemberProcess } from './memberProcess';
 import type { MemberLocation } from './memberSetup';
 import { MessageProxies } from './messages/messageProxies';
 import { MemberSockets } from './memberSockets';
-import type { PlacedProcess, ProcessClusterParts } from './runningProcessCluster';
 
-export type PeerProxies = Pick<ProcessClusterParts, 'proxies' | 'messageProxies' | 'bypassWatch'>;
+export interface PeerProxies {
+  readonly proxies?: LinkProxies;
+  readonly messageProxies?: MessageProxies | undefined;
+  readonly bypassWatch?: BypassWatch | undefined;
+}
 
 /** `isCustom`: whether the user chose the addresses on the command line, and may have erred. */
 export async function openPeerProxies(
-  processes: readonly PlacedProcess[],
+  units: readonly MemberProcess[],
   locations: readonly MemberLocation[],
   capabilities: ReadonlySet<Capability>,
   isCustom: boolean,
 ): Promise<PeerProxies> {
-  if (!capabilities.has('partition')) return { proxies: undefined };
+  if (!capabilities.has('partition')) return {};
   const messageProxies = capabilities.has('messages') ? new MessageProxies() : undefined;
   let proxies: LinkProxies | undefined;
   try {
@@ -28,14 +32,12 @@ export async function openPeerProxies(
       for (const [portName, port] of Object.entries(ports))
         routes.push({ ...route, port, proxyPort: advertised.ports[portName]! });
     }
-    const sockets = new MemberSockets(
-      locations.map((location, i) => ({ ...location, unit: processes[i]!.unit })),
-    );
+    const sockets = new MemberSockets(units.map((unit, i) => ({ ...locations[i]!, unit })));
     proxies = await LinkProxies.forRoutes(routes, sockets);
     if (isCustom) await proxies.listenForDatagrams();
     for (const { name, socksPort } of locations)
       if (socksPort !== undefined) await proxies.listenForSocks(name, socksPort);
-    const bypassWatch = isCustom ? new BypassWatch(sockets, proxies, processes) : undefined;
+    const bypassWatch = isCustom ? new BypassWatch(sockets, proxies, units) : undefined;
     return { proxies, messageProxies, bypassWatch };
   } catch (error) {
     proxies?.close();

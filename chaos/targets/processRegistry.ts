@@ -13,7 +13,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
 import { runProgramSync } from '../../src/runtime/runProgram';
-import { Reaper } from './reaper';
+import { startReaper } from './reaper';
 import { familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { canSeeProcesses, commandLine, hasVariable } from './processTable';
 import { tryListDirectory, tryReadFile } from './systemFiles';
@@ -33,7 +33,7 @@ interface Resources {
   readonly directories: readonly string[];
 }
 
-export interface SweepResult {
+interface SweepResult {
   readonly killed: readonly number[];
   /** Whether all mounts, cgroups and directories were removed. */
   readonly isAllRemoved: boolean;
@@ -45,7 +45,7 @@ const groups = new Set<string>();
 const directories = new Set<string>();
 /** Name of our registry file. It is unique, as test runners load this module more than once. */
 const OWN_FILE = `${process.pid}-${randomUUID()}.json`;
-let reaper: Reaper | undefined;
+let hasReaper = false;
 
 /** Returns the directory of the registry files, which is per user because of permissions. */
 export function registryDirectory(): string {
@@ -164,8 +164,9 @@ function onSignal(signal: NodeJS.Signals): void {
 }
 
 function installCleanup(): void {
-  if (reaper) return;
-  reaper = Reaper.start(join(__dirname, 'processReaperMain'), [String(process.pid)]);
+  if (hasReaper) return;
+  startReaper(join(__dirname, 'processReaperMain'), [String(process.pid)]);
+  hasReaper = true;
   process.on('exit', removeOwnResources);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, onSignal);
 }
@@ -220,15 +221,11 @@ function runnerLives(runnerPid: number): boolean {
   return commandLine(runnerPid)?.includes('node') ?? false;
 }
 
-/** Cleans up after a dead test process; returns undefined while the process is still alive. */
-export function sweepRunner(runnerPid: number): SweepResult | undefined {
-  if (runnerLives(runnerPid)) return undefined;
+/** Cleans up after a test process, if it is dead. Returns whether everything was removed. */
+export function sweepRunner(runnerPid: number): boolean {
+  if (runnerLives(runnerPid)) return false;
   const files = registryFiles().filter((entry) => entry.runnerPid === runnerPid);
-  const results = files.map(({ file }) => sweepFile(file));
-  return {
-    killed: results.flatMap(({ killed }) => killed),
-    isAllRemoved: results.every(({ isAllRemoved }) => isAllRemoved),
-  };
+  return files.map(({ file }) => sweepFile(file)).every(({ isAllRemoved }) => isAllRemoved);
 }
 
 function sweepFile(file: string): SweepResult {

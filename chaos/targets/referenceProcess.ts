@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { memoryEnvironment } from '../../src/runtime/memoryEnvironment';
 import { packageDirectory } from '../../src/runtime/packageDirectory';
 import { TargetError } from '../target';
-import { ProcessCluster, type ProcessClusterOptions } from './processCluster';
+import type { ProcessClusterOptions } from './clusterOptions';
+import { ProcessCluster } from './processCluster';
 
 export interface ReferenceProcessOptions extends Omit<
   ProcessClusterOptions,

@@ -1,12 +1,14 @@
-/** Base class of running process and container clusters. Disposal is idempotent. */
+/** Base class of all running clusters. Disposal is idempotent. */
 import { Latency } from '../../src/client';
 import type { MemberInfo, NamedPorts } from '../addresses';
 import { MemberProbe } from './memberProbe';
 import {
+  isTargetError,
   TargetError,
   type Capability,
   type ClusterDescription,
   type LinkShape,
+  type LogTail,
   type Member,
   type MemberDisk,
   type MemberLimits,
@@ -14,23 +16,22 @@ import {
   type RunningCluster,
   type StoreAccess,
   type UnexpectedExit,
-  type LogTail,
 } from '../target';
-import { pause, WaitTimeout, waitFor } from '../wait';
+import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../wait';
+import type { RunningCompanions } from './clusterFile/companions';
 import { exitReason, lastLine } from './exitReason';
 import { leaderAmong } from './leader';
 import { fileTail } from './memberProcess';
-import type { MemberUnit } from './memberUnit';
+import { UnitGroup, type MemberUnit, type UnitAction } from './memberUnit';
 import { LeaderClaims, memberAddressOf, statusProbeOf } from './customStore';
 import type { CustomApi, StatusProbe } from './customStore';
 import type { MemberSetup } from './memberSetup';
 
-/** A member with its addresses, log file, and process or container. */
-export interface PlacedMember<Unit extends MemberUnit> {
+/** A member with its addresses, and its process or container. */
+export interface PlacedMember<Unit extends MemberUnit = MemberUnit> {
   readonly name: string;
   readonly clientUrl: string;
-  readonly peerUrl: string;
-  readonly logFile: string;
+  readonly peerUrl?: string;
   readonly unit: Unit;
   /** The member's dedicated disk, if it has one. */
   readonly disk?: MemberDisk | undefined;
@@ -46,57 +47,57 @@ export interface PlacedMember<Unit extends MemberUnit> {
   readonly init?: ((member: MemberInfo) => unknown) | undefined;
 }
 
-/** A process whose crash counts as a crash of the store. */
-export type LoggedUnit = Pick<PlacedMember<MemberUnit>, 'name' | 'logFile' | 'unit'>;
+/** Bounds each wait during the start of a cluster. */
+export type StartWait = Pick<WaitOptions, 'limitMs' | 'signal'>;
 
 export interface ClusterParts<Placed> {
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
-  readonly members: readonly Placed[];
-  /** The processes that run beside the members and get no clients. Default none. */
-  readonly helpers?: readonly Placed[];
+  /** The members, followed by the helpers. */
+  readonly placed: readonly Placed[];
   /** The processes that the members depend on, such as a database. Default none. */
-  readonly companionUnits?: readonly LoggedUnit[];
+  readonly companions?: RunningCompanions | undefined;
   /** Client credentials. Default none. */
   readonly access?: StoreAccess;
   /** How to probe members that lack etcd's API. Default: members speak etcd's API. */
   readonly api?: CustomApi | undefined;
   /** Removes temporary resources after all members have stopped. */
-  readonly cleanUp: () => Promise<void>;
+  readonly cleanUp?: () => Promise<void>;
 }
 
 const LOG_TAIL_BYTES = 2_048;
 const EXIT_POLL_MS = 100;
 
-export abstract class RunningMembers<
-  Unit extends MemberUnit,
-  Placed extends PlacedMember<Unit>,
-> implements RunningCluster {
+export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
+  extends UnitGroup
+  implements RunningCluster
+{
   readonly description: ClusterDescription;
   readonly capabilities: ReadonlySet<Capability>;
   readonly access: StoreAccess;
   readonly coldStartsMs: number[] = [];
-  /** The members, followed by the helpers. */
-  protected readonly placed: readonly Placed[];
+  /** The members without the helpers. */
+  private readonly storeMembers: readonly Placed[];
   private readonly probes: ReadonlyMap<string, StatusProbe>;
   /** Exits in the order they were first seen, so that callers can pick out the new ones. */
   private readonly exits = new Map<UnexpectedExit, UnexpectedExit>();
   private disposal: Promise<void> | undefined;
 
   constructor(protected readonly parts: ClusterParts<Placed>) {
+    super();
     this.description = parts.description;
     this.capabilities = parts.capabilities;
-    const access = { ...parts.access, latency: new Latency() };
+    const access = { latency: new Latency(), ...parts.access };
     this.access = access;
-    const { api, members, helpers = [] } = parts;
-    this.placed = [...members, ...helpers];
+    const { api, placed } = parts;
+    this.storeMembers = placed.slice(0, this.description.memberCount);
     const claims = new LeaderClaims();
     const probe = (member: Placed): StatusProbe => {
       const { name, clientUrl, unit, ready = () => unit.state === 'running' } = member;
-      if (helpers.includes(member)) return statusProbeOf({ ready }, this.info(name));
+      if (!this.storeMembers.includes(member)) return statusProbeOf({ ready }, this.info(name));
       return api ? statusProbeOf(api, this.info(name), claims) : new MemberProbe(clientUrl, access);
     };
-    this.probes = new Map(this.placed.map((member) => [member.name, probe(member)]));
+    this.probes = new Map(placed.map((member) => [member.name, probe(member)]));
   }
 
   abstract cut(from: string, to: string): Promise<void>;
@@ -111,29 +112,29 @@ export abstract class RunningMembers<
   protected abstract stopAll(): Promise<void>;
 
   members(): readonly Member[] {
-    return this.parts.members.map(currentState);
+    return this.storeMembers.map(currentState);
   }
 
   helpers(): readonly Member[] {
-    return this.parts.helpers?.map(currentState) ?? [];
+    return this.parts.placed.slice(this.storeMembers.length).map(currentState);
   }
 
   info(name: string): MemberInfo {
     const member = this.memberNamed(name);
-    const { index = this.placed.indexOf(member), peers = [], helpers = [] } = member.setup ?? {};
-    const members = this.parts.members.map(memberAddressOf);
-    const { dataDirectory } = member;
+    const { dataDirectory, setup } = member;
+    const { index = this.parts.placed.indexOf(member), peers = [], helpers = [] } = setup ?? {};
+    const members = this.storeMembers.map(memberAddressOf);
     return { ...memberAddressOf(member), index, members, peers, helpers, dataDirectory };
   }
 
   unexpectedExits(): readonly UnexpectedExit[] {
-    const { companionUnits = [] } = this.parts;
-    const exitsOf = (all: readonly LoggedUnit[]) => all.flatMap(({ unit }) => unit.unexpectedExits);
+    const { companions, placed } = this.parts;
     // List crashes of companion processes first, since they often cause a member's exit.
-    for (const exit of exitsOf(companionUnits)) {
+    for (const exit of companions?.units.flatMap((unit) => unit.unexpectedExits) ?? []) {
       if (!this.exits.has(exit)) this.exits.set(exit, { ...exit, isCompanion: true });
     }
-    for (const exit of exitsOf(this.placed)) this.exits.set(exit, exit);
+    for (const exit of placed.flatMap(({ unit }) => unit.unexpectedExits))
+      this.exits.set(exit, exit);
     return [...this.exits.values()];
   }
 
@@ -146,43 +147,17 @@ export abstract class RunningMembers<
     return leaderAmong(this, timeoutMs);
   }
 
-  log(name: string): string {
-    const companion = this.parts.companionUnits?.find((unit) => unit.name === name);
-    return (companion ?? this.memberNamed(name)).logFile;
+  log(name: string): string | undefined {
+    const companion = this.parts.companions?.units.find((unit) => unit.name === name);
+    return (companion ?? this.memberNamed(name).unit).logFile;
   }
 
   peerUrl(name: string): string {
-    return this.memberNamed(name).peerUrl;
-  }
-
-  async kill(name: string): Promise<void> {
-    await this.memberNamed(name).unit.kill();
-  }
-
-  async stop(name: string): Promise<void> {
-    await this.memberNamed(name).unit.stop();
-  }
-
-  async start(name: string): Promise<void> {
-    // A test that timed out may still be running, and must not start a member that would leak.
-    if (this.disposal) throw new TargetError('wrongState', `cannot start ${name}: cluster closed`);
-    if (this.members().every(({ state }) => state === 'down'))
-      this.coldStartsMs.push(performance.now());
-    await this.memberNamed(name).unit.start();
-  }
-
-  async pause(name: string): Promise<void> {
-    await this.memberNamed(name).unit.pause();
-  }
-
-  async resume(name: string): Promise<void> {
-    await this.memberNamed(name).unit.resume();
+    return this.memberNamed(name).peerUrl ?? this.lack('known peer URLs');
   }
 
   disk(name: string): MemberDisk {
-    const { disk } = this.memberNamed(name);
-    if (!disk) throw this.notCapable('dedicated member disks');
-    return disk;
+    return this.memberNamed(name).disk ?? this.lack('dedicated member disks');
   }
 
   allowExit(name: string, isAllowed = true): void {
@@ -190,35 +165,26 @@ export abstract class RunningMembers<
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    this.disposal ??= this.dispose();
+    this.disposal ??= this.stopAll().then(this.parts.cleanUp);
     return this.disposal;
   }
 
-  /** Starts all members and helpers. Throws the first error once all starts have settled. */
-  async startAll(): Promise<void> {
-    const startPromises = this.placed.map(({ unit }) => unit.start());
-    for (const outcome of await Promise.allSettled(startPromises)) {
-      if (outcome.status === 'rejected') throw outcome.reason;
-    }
-  }
-
-  /** Starts each member after the previous one responds, and then the helpers. */
-  async startOneByOne(limitMs: number, signal: AbortSignal | undefined): Promise<void> {
-    for (const { name, unit } of this.parts.members) {
-      await unit.start();
-      await this.untilUp(name, limitMs, signal);
-    }
-    for (const { unit } of this.parts.helpers ?? []) await unit.start();
-  }
-
-  /** Runs `init`, if there is one, once all members respond. It is retried while it throws. */
-  async initialize(limitMs: number, signal: AbortSignal | undefined): Promise<void> {
-    const { members } = this.parts;
-    const { name, init } = members[0]!;
+  /**
+   * Starts all members and helpers; with `oneByOne`, each member after the previous one responds.
+   * Then it runs `init`, if there is one, once all members respond, and again while it throws.
+   */
+  async startAll(wait: StartWait, oneByOne = false): Promise<void> {
+    const { storeMembers, parts } = this;
+    if (oneByOne) {
+      for (const member of parts.placed) {
+        await member.unit.start();
+        if (storeMembers.includes(member)) await this.untilUp(member.name, wait);
+      }
+    } else await settleAll(parts.placed.map(({ unit }) => unit.start()));
+    const { name, init } = storeMembers[0]!;
     if (init === undefined) return;
-    for (const member of members) await this.untilUp(member.name, limitMs, signal);
-    const attempt = (): Promise<unknown> => Promise.resolve(init(this.info(name)));
-    await this.retryDuringStart('`init` to succeed', attempt, limitMs, signal);
+    for (const member of storeMembers) await this.untilUp(member.name, wait);
+    await this.retry('`init` to succeed', () => init(this.info(name)), wait);
   }
 
   /** Throws if any process has crashed during startup, as the cluster will never be ready. */
@@ -233,50 +199,57 @@ export abstract class RunningMembers<
 
   /** Returns the last lines of every log, for an error message. */
   logTails(): readonly LogTail[] {
-    return [...this.placed, ...(this.parts.companionUnits ?? [])].map(({ name, logFile, unit }) => {
-      return {
-        name,
-        logFile,
-        state: unit.state,
-        text: fileTail(logFile, LOG_TAIL_BYTES).trimEnd(),
-      };
+    const { placed, companions } = this.parts;
+    const units = [...placed.map(({ unit }) => unit), ...(companions?.units ?? [])];
+    return units.map(({ name, logFile = '', state }) => {
+      return { name, logFile, state, text: fileTail(logFile, LOG_TAIL_BYTES).trimEnd() };
     });
   }
 
+  protected async act(name: string, action: UnitAction): Promise<void> {
+    // A test that timed out may still be running, and must not start a member that would leak.
+    if (action === 'start' && this.disposal)
+      throw new TargetError('wrongState', `cannot start ${name}: cluster closed`);
+    if (action === 'start' && this.members().every(({ state }) => state === 'down'))
+      this.coldStartsMs.push(performance.now());
+    await this.memberNamed(name).unit[action]();
+  }
+
   protected memberNamed(name: string): Placed {
-    const member = this.placed.find((candidate) => candidate.name === name);
+    const member = this.parts.placed.find((candidate) => candidate.name === name);
     if (!member) throw noSuchMember(name);
     return member;
   }
 
-  protected notCapable(feature: string): TargetError {
-    const { target, how: status } = this.description;
-    return new TargetError('notCapable', `${target} (${status}) has no ${feature} here`);
+  protected lack(feature: string): never {
+    const { target, how } = this.description;
+    throw new TargetError('notCapable', `${target} (${how}) has no ${feature} here`);
+  }
+
+  /** Like `lack`, as a rejection. */
+  protected reject(feature: string): Promise<never> {
+    return Promise.resolve().then(() => this.lack(feature));
   }
 
   protected closeProbes(): void {
-    for (const probe of this.probes.values()) probe.close();
+    for (const probe of this.probes.values()) probe[Symbol.dispose]?.();
   }
 
   /** Waits until a member responds. It is not asked for the leader, as there may be none yet. */
-  private untilUp(name: string, limitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  private untilUp(name: string, wait: StartWait): Promise<void> {
     const { api } = this.parts;
     const probe = api
       ? statusProbeOf({ ready: api.ready }, this.info(name))
       : this.probes.get(name);
-    return this.retryDuringStart(`${name} to respond`, () => probe!.status(500), limitMs, signal);
+    return this.retry(`${name} to respond`, () => probe!.status(500), wait);
   }
 
-  private async retryDuringStart(
-    what: string,
-    work: () => Promise<unknown>,
-    limitMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<void> {
+  private async retry(what: string, work: () => unknown, wait: StartWait): Promise<void> {
+    const { limitMs, signal } = wait;
     const attempt = async (): Promise<true> => {
       this.assertNoneExited();
       // `init` may wait for a member that exits meanwhile.
-      const working = work().then(() => true);
+      const working = Promise.resolve(work()).then(() => true);
       const endMs = performance.now() + limitMs;
       while (!(await Promise.race([working, pause(EXIT_POLL_MS)]))) {
         this.assertNoneExited();
@@ -285,29 +258,22 @@ export abstract class RunningMembers<
       }
       return true;
     };
-    const isFinal = (error: unknown): boolean => error instanceof TargetError;
     try {
-      await waitFor(attempt, { what, limitMs, intervalMs: 100, signal, isFinal });
+      await waitFor(attempt, { what, limitMs, intervalMs: 100, signal, isFinal: isTargetError });
     } catch (error) {
       if (!(error instanceof WaitTimeout)) throw error;
       throw new WaitTimeout(`${what}: ${String(error.cause)}`, limitMs, { cause: error.cause });
     }
   }
-
-  private async dispose(): Promise<void> {
-    this.closeProbes();
-    await this.stopAll();
-    await this.parts.cleanUp();
-  }
 }
 
-function currentState({ name, clientUrl, ports, unit }: PlacedMember<MemberUnit>): Member {
+function currentState({ name, clientUrl, ports, unit }: PlacedMember): Member {
   return {
     name,
     clientUrl,
     ports,
     state: unit.state,
-    reportedMemoryBytes: unit.reportedMemoryBytes,
+    reportedMemoryBytes: unit.engineMemory?.bytes,
     // `pid` is lazy, because it reads /proc and `members()` may be called for every request.
     get pid() {
       return unit.pid;

@@ -14,34 +14,28 @@ import {
   type MemberDisk,
 } from '../target';
 import { waitFor } from '../wait';
-import type { BypassWatch } from './bypassWatch';
-import { hasLostPort } from './exitReason';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';
 import { ProcessLimits } from './limits';
 import type { LoopDisk } from './loopDisk';
 import type { MemberProcess } from './memberProcess';
-import type { MessageProxies } from './messages/messageProxies';
+import type { PeerProxies } from './peerProxies';
 import { RunningMembers, type PlacedMember, type ClusterParts } from './runningMembers';
 import type { RunningVersions } from './runningVersions';
 
 export interface PlacedProcess extends PlacedMember<MemberProcess> {
-  readonly disk: LoopDisk | undefined;
+  readonly peerUrl: string;
+  readonly disk?: LoopDisk | undefined;
   readonly dataDirectory: string;
   readonly gate?: FileGate | undefined;
   /** Builds the member's flags for joining a running cluster. */
   readonly joinArgv: (initialCluster: string) => readonly string[];
   /** The libfaketime file that controls the member's clock, if any. */
-  readonly clockFile: string | undefined;
+  readonly clockFile?: string | undefined;
 }
 
-export interface ProcessClusterParts extends ClusterParts<PlacedProcess> {
+export interface ProcessClusterParts extends ClusterParts<PlacedProcess>, PeerProxies {
   readonly transcript?: Transcript | undefined;
-  readonly proxies: LinkProxies | undefined;
-  readonly messageProxies?: MessageProxies | undefined;
-  readonly bypassWatch?: BypassWatch | undefined;
-  /** The processes that the members depend on, which are stopped after the members. */
-  readonly companions?: (Companions & AsyncDisposable) | undefined;
   /** Tracks which version each member runs; undefined unless members can be upgraded. */
   readonly versions?: RunningVersions | undefined;
 }
@@ -49,44 +43,30 @@ export interface ProcessClusterParts extends ClusterParts<PlacedProcess> {
 const STATUS_LIMIT_MS = 30_000;
 const NEEDS_NETEM = 'packet-level faults (its links are TCP proxies)';
 
-export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedProcess> {
+export class RunningProcessCluster extends RunningMembers<PlacedProcess> {
   private readonly limits = new Map<string, ProcessLimits>();
   readonly transcript?: Transcript | undefined;
-  readonly companions?: Companions;
-  readonly versions?: RunningVersions;
-  private readonly proxies: LinkProxies | undefined;
-  private readonly messageProxies: MessageProxies | undefined;
-  private readonly bypassWatch: BypassWatch | undefined;
-  private readonly ownedCompanions: AsyncDisposable | undefined;
+  readonly companions: Companions | undefined;
+  readonly versions: RunningVersions | undefined;
 
-  constructor(parts: ProcessClusterParts) {
+  constructor(protected override readonly parts: ProcessClusterParts) {
     super(parts);
     this.transcript = parts.transcript;
-    this.proxies = parts.proxies;
-    this.messageProxies = parts.messageProxies;
-    this.bypassWatch = parts.bypassWatch;
-    this.ownedCompanions = parts.companions;
-    if (parts.companions !== undefined) this.companions = parts.companions;
-    if (parts.versions !== undefined) this.versions = parts.versions;
+    this.companions = parts.companions;
+    this.versions = parts.versions;
   }
 
   cut(from: string, to: string): Promise<void> {
-    this.memberNamed(from);
-    this.memberNamed(to);
-    this.transcript?.endAt('a partition');
-    this.linkProxies().cut(from, to);
-    this.bypassWatch?.start();
+    this.proxiesFor('a partition', from, to).cut(from, to);
+    this.parts.bypassWatch?.start();
     return Promise.resolve();
   }
 
   shape(from: string, to: string, shape: LinkShape): Promise<void> {
-    this.memberNamed(from);
-    this.memberNamed(to);
     const { loss = 0, duplicate = 0, reorder = 0 } = shape;
-    if (loss + duplicate + reorder > 0) return Promise.reject(this.notCapable(NEEDS_NETEM));
-    this.transcript?.endAt('a network fault');
-    this.linkProxies().shape(from, to, shape);
-    this.bypassWatch?.start();
+    if (loss + duplicate + reorder > 0) return this.reject(NEEDS_NETEM);
+    this.proxiesFor('a network fault', from, to).shape(from, to, shape);
+    this.parts.bypassWatch?.start();
     return Promise.resolve();
   }
 
@@ -95,15 +75,13 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   breakConnections(name: string): Promise<void> {
-    this.memberNamed(name);
-    this.transcript?.endAt('a network fault');
-    this.linkProxies().breakConnections(name);
+    this.proxiesFor('a network fault', name).breakConnections(name);
     return Promise.resolve();
   }
 
   async mendAll(): Promise<void> {
     this.linkProxies().healAll();
-    await this.bypassWatch?.stop();
+    await this.parts.bypassWatch?.stop();
   }
 
   async limit(name: string, limits: MemberLimits): Promise<void> {
@@ -119,8 +97,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   async setClock(name: string, offsetMs: number): Promise<void> {
-    const { clockFile } = this.memberNamed(name);
-    if (clockFile === undefined) throw this.notCapable('adjustable clock');
+    const clockFile = this.memberNamed(name).clockFile ?? this.lack('adjustable clock');
     this.transcript?.endAt('a shifted clock');
     await writeFile(clockFile, clockOffset(offsetMs));
   }
@@ -139,20 +116,21 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
 
   async startAnew(name: string, initialCluster: string): Promise<void> {
     const { unit, joinArgv } = this.memberNamed(name);
-    unit.setArgv(joinArgv(initialCluster));
+    unit.argv = joinArgv(initialCluster);
     this.versions?.join(name);
     await unit.start();
   }
 
   async forceNewCluster(name: string): Promise<void> {
     const { unit } = this.memberNamed(name);
-    const { argv } = unit.program;
-    unit.setArgv([...argv, '--force-new-cluster']);
-    await this.start(name).finally(() => unit.setArgv(argv));
+    const { argv } = unit;
+    unit.argv = [...argv, '--force-new-cluster'];
+    await this.start(name).finally(() => (unit.argv = argv));
   }
 
-  program(name: string): MemberProcess['program'] {
-    return this.memberNamed(name).unit.program;
+  program(name: string): Pick<MemberProcess, 'command' | 'argv'> {
+    const { command, argv } = this.memberNamed(name).unit;
+    return { command, argv };
   }
 
   dataDirectory(name: string): string {
@@ -161,8 +139,7 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   interceptFileCalls(name: string, handler: FileCallHandler): () => void {
-    const { gate } = this.memberNamed(name);
-    if (gate === undefined) throw this.notCapable('gate on its file system calls');
+    const gate = this.gateOf(name) ?? this.lack('gate on its file system calls');
     this.transcript?.endAt('faults at file system calls');
     return gate.intercept(handler);
   }
@@ -172,9 +149,9 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
   }
 
   async interceptMessages(handler: MessageHandler): Promise<() => void> {
-    const { messageProxies } = this;
+    const { messageProxies } = this.parts;
     // The members have elected a leader, so they have exchanged messages by now.
-    if (!messageProxies?.hasSeenMessages) throw this.notCapable('peer protocol that can be read');
+    if (!messageProxies?.hasSeenMessages) this.lack('peer protocol that can be read');
     const names = new Map<bigint, string>();
     for (const { name } of this.members().filter(({ state }) => state === 'running')) {
       const wait = { what: `the id of ${name}`, limitMs: STATUS_LIMIT_MS };
@@ -184,31 +161,33 @@ export class RunningProcessCluster extends RunningMembers<MemberProcess, PlacedP
     return messageProxies.intercept(names, handler);
   }
 
-  /** Whether a member exited because another process had taken its port. */
-  lostRaceForPort(): boolean {
-    return this.unexpectedExits().some(hasLostPort);
-  }
-
   protected async stopAll(): Promise<void> {
+    this.closeProbes();
     this.transcript?.close();
-    await this.bypassWatch?.close();
+    await this.parts.bypassWatch?.close();
     await Promise.all(
-      this.placed.map(async ({ unit, disk, gate, name }) => {
+      this.parts.placed.map(async ({ unit, disk, gate, name }) => {
         await disk?.thaw();
         await unit.untilStarted();
-        if (unit.state !== 'down') await unit.kill();
+        await unit.killUnlessDown();
         this.limits.get(name)?.clear(undefined);
         gate?.log?.clear();
         await disk?.remove();
       }),
     );
-    this.proxies?.close();
-    this.messageProxies?.close();
-    await this.ownedCompanions?.[Symbol.asyncDispose]();
+    this.parts.proxies?.close();
+    this.parts.messageProxies?.close();
+    await this.parts.companions?.[Symbol.asyncDispose]();
+  }
+
+  private proxiesFor(fault: string, ...names: readonly string[]): LinkProxies {
+    for (const name of names) this.memberNamed(name);
+    this.transcript?.endAt(fault);
+    return this.linkProxies();
   }
 
   private linkProxies(): LinkProxies {
-    if (this.proxies) return this.proxies;
+    if (this.parts.proxies) return this.parts.proxies;
     throw new MachineLimit('the members have no proxies between them that could cut a link');
   }
 }

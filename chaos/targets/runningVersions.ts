@@ -1,5 +1,7 @@
 /** Tracks each member's version, and forbids downgrades once all are upgraded, as etcd does. */
 import type { MemberVersions } from '../target';
+import type { VersionPair } from './binaryVersions';
+import type { MemberProcess } from './memberProcess';
 
 export class RunningVersions implements MemberVersions {
   private readonly versionsByMember: ReadonlyMap<string, string[]>;
@@ -37,4 +39,13 @@ export class RunningVersions implements MemberVersions {
   private areNewer(names: readonly string[]): boolean {
     return names.every((name) => this.of(name).at(-1) === this.newer);
   }
+}
+
+/** Returns versions whose choice sets the binary of a member's next start. */
+export function versionsOfUnits(units: readonly MemberProcess[], binaries: VersionPair) {
+  const { older, newer } = binaries;
+  const names = units.map(({ name }) => name);
+  return new RunningVersions(names, older.version, newer.version, (name, version) => {
+    units[names.indexOf(name)]!.command = (version === newer.version ? newer : older).command;
+  });
 }

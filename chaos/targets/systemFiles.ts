@@ -1,8 +1,17 @@
 /** Reads files that may be missing or vanish at any time, such as /proc files and member logs. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { accessSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 
 export function hasProc(): boolean {
   return existsSync('/proc/self/stat');
+}
+
+export function canAccess(path: string, mode: number): boolean {
+  try {
+    accessSync(path, mode);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Returns a file's content; undefined if it cannot be read. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { TlsOptions } from '../../src/client';
 import { makeCertificates } from './certificates';
-import type { TlsPaths } from './memberSetup';
+import { flagsOf, type TlsPaths } from './memberSetup';
 
 export interface ClusterTlsFiles {
   /** The CA that clients trust, and their certificate if members require one. */
@@ -40,32 +40,20 @@ export async function writeCertificates(
     files.push({ source: path, target });
     return target;
   };
-  const [caFile, certFile, keyFile] = [
-    await write('ca.pem', ca),
-    await write('member.pem', cert),
-    await write('member-key.pem', key),
-  ];
+  const caFile = await write('ca.pem', ca);
+  const certFile = await write('member.pem', cert);
+  const keyFile = await write('member-key.pem', key);
   const flags = [
-    '--cert-file',
-    certFile,
-    '--key-file',
-    keyFile,
-    '--peer-cert-file',
-    certFile,
-    '--peer-key-file',
-    keyFile,
-    '--peer-trusted-ca-file',
-    caFile,
+    ...flagsOf({ 'cert-file': certFile, 'key-file': keyFile }),
+    ...flagsOf({ 'peer-cert-file': certFile, 'peer-key-file': keyFile }),
+    ...flagsOf({ 'peer-trusted-ca-file': caFile }),
     '--peer-client-cert-auth',
+    ...(client ? ['--client-cert-auth', '--trusted-ca-file', caFile] : []),
   ];
-  const paths = { caFile, certFile, keyFile };
-  const rootCerts = Buffer.from(ca);
-  if (client === undefined) return { client: { rootCerts }, flags, paths, files };
-  const identity = { privateKey: Buffer.from(client.key), certChain: Buffer.from(client.cert) };
-  return {
-    client: { rootCerts, ...identity },
-    flags: [...flags, '--client-cert-auth', '--trusted-ca-file', caFile],
-    paths,
-    files,
+  const own = client && {
+    privateKey: Buffer.from(client.key),
+    certChain: Buffer.from(client.cert),
   };
+  const paths = { caFile, certFile, keyFile };
+  return { client: { rootCerts: Buffer.from(ca), ...own }, flags, paths, files };
 }

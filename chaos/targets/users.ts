@@ -8,7 +8,8 @@ import type { RequestOutcome } from '../../src/client';
 import { Login } from '../../src/client/login';
 import { clientOf } from '../storeClient';
 import type { Cluster, RunningCluster, StoreAccess } from '../target';
-import { waitFor } from '../wait';
+import { waitUntil } from '../wait';
+import { afterStart } from './clusterStart';
 
 export type UserAccess = Required<Pick<StoreAccess, 'login' | 'rootLogin'>>;
 
@@ -29,58 +30,35 @@ const REQUEST_MS = 5_000;
 export async function withUsers(make: (access: UserAccess) => Promise<Cluster>): Promise<Cluster> {
   const login = new Login({ name: USER, password: PASSWORD });
   const rootLogin = new Login({ name: ROOT, password: PASSWORD });
-  const cluster = await make({ login, rootLogin });
-  const { description, capabilities, missing, machineLacks } = cluster;
-  return {
-    description,
-    capabilities,
-    ...(missing && { missing }),
-    machineLacks,
-    start: async (signal) => {
-      const running = await cluster.start(signal);
-      try {
-        await addUsers(running, signal);
-        return running;
-      } catch (error) {
-        await running[Symbol.asyncDispose]();
-        throw error;
-      }
-    },
-  };
+  return afterStart(await make({ login, rootLogin }), addUsers);
 }
 
-async function addUsers(cluster: RunningCluster, signal: AbortSignal | undefined): Promise<void> {
-  const client = clientOf(cluster, { timeoutMs: REQUEST_MS });
-  const retry = async (
-    what: string,
-    send: () => Promise<RequestOutcome<unknown>>,
-  ): Promise<void> => {
+async function addUsers(cluster: RunningCluster, signal?: AbortSignal): Promise<RunningCluster> {
+  using client = clientOf(cluster, { timeoutMs: REQUEST_MS });
+  const retry = (what: string, send: () => Promise<RequestOutcome<unknown>>): Promise<void> => {
     const isDone = async (): Promise<true> => {
       const outcome = await send();
       // "Already exists" means that the response to an earlier attempt was lost.
       if (outcome.type === 'ok' || outcome.reason === 'alreadyExists') return true;
       throw new Error(`${outcome.code}: ${outcome.error}`);
     };
-    await waitFor(isDone, { what, limitMs: LIMIT_MS, intervalMs: 100, ...(signal && { signal }) });
+    return waitUntil(what, LIMIT_MS, isDone, { intervalMs: 100, signal });
   };
-  try {
-    for (const name of [ROOT, USER]) {
-      const user = { name, password: PASSWORD, hashedPassword: '', options: undefined };
-      await retry(`user ${name}`, () => client.call(AuthService.userAdd, user));
-      // The root role may already exist, depending on the etcd version.
-      await retry(`role ${name}`, () => client.call(AuthService.roleAdd, { name }));
-      const grant = { user: name, role: name };
-      await retry(`the role of ${name}`, () => client.call(AuthService.userGrantRole, grant));
-    }
-    for (const [from, to] of ranges) {
-      const perm = { permType: READWRITE, key: Buffer.from(from), rangeEnd: Buffer.from(to) };
-      const request = { name: USER, perm };
-      await retry('a permission', () => client.call(AuthService.roleGrantPermission, request));
-    }
-    await retry('authentication', () => client.call(AuthService.authEnable, {}));
-    // Log in now, so that the run starts with a valid token.
-    await retry('the first login', () => client.range({ key: 'health' }));
-  } finally {
-    client.close();
+  for (const name of [ROOT, USER]) {
+    const user = { name, password: PASSWORD, hashedPassword: '', options: undefined };
+    await retry(`user ${name}`, () => client.call(AuthService.userAdd, user));
+    // The root role may already exist, depending on the etcd version.
+    await retry(`role ${name}`, () => client.call(AuthService.roleAdd, { name }));
+    const grant = { user: name, role: name };
+    await retry(`the role of ${name}`, () => client.call(AuthService.userGrantRole, grant));
   }
+  for (const [from, to] of ranges) {
+    const perm = { permType: READWRITE, key: Buffer.from(from), rangeEnd: Buffer.from(to) };
+    const request = { name: USER, perm };
+    await retry('a permission', () => client.call(AuthService.roleGrantPermission, request));
+  }
+  await retry('authentication', () => client.call(AuthService.authEnable, {}));
+  // Log in now, so that the run starts with a valid token.
+  await retry('the first login', () => client.range({ key: 'health' }));
+  return cluster;
 }

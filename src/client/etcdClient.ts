@@ -302,6 +302,10 @@ export class EtcdClient {
     for (const connection of this.connections) connection.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   private async sendObserved<Request, Response>(
     rpc: Rpc<Request, Response>,
     request: Request,

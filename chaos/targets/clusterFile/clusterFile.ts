@@ -12,17 +12,16 @@ import { parseDocument, Scalar, visit } from 'yaml';
 
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { readText } from '../../../src/runtime/textFile';
-import type { Capability, Cluster, StoreAccess } from '../../target';
-import type { CustomApi } from '../customStore';
-import { HAS_SET_UP, type DiskKind } from '../processAbilities';
-import { ProcessCluster, type ProcessClusterOptions } from '../processCluster';
+import type { Cluster } from '../../target';
+import { HAS_SET_UP, lacking, needProxies } from '../abilities';
+import type { ProcessClusterOptions, Reasons } from '../clusterOptions';
+import { ProcessCluster } from '../processCluster';
 import type { Environment } from '../programEnvironment';
 import { layoutOf } from '../setupSchema';
-import { expandCommand, RunningCompanions } from './companions';
+import { expandCommand } from './companions';
 import {
-  ClusterFileError,
   clusterDocument,
-  describesRunningStore,
+  ClusterFileError,
   runningDocument,
   type ClusterDocument,
   type CommandText,
@@ -33,7 +32,7 @@ import { TemplateError } from './template';
 
 export interface ClusterFileOptions extends Pick<
   ProcessClusterOptions,
-  'diskBytes' | 'init' | 'fileCalls' | 'messages'
+  'diskBytes' | 'init' | 'fileCalls' | 'messages' | 'disks' | 'fakeClock' | 'api' | 'access'
 > {
   readonly file: string;
   /** Directory for logs and data. */
@@ -42,12 +41,6 @@ export interface ClusterFileOptions extends Pick<
   readonly environment?: Environment;
   /** The value of `{flags}` in the command. Default none. */
   readonly flags?: readonly string[];
-  readonly disks?: DiskKind;
-  readonly fakeClock?: boolean;
-  /** How to probe members that lack etcd's API. Default: members speak etcd's API. */
-  readonly api?: CustomApi | undefined;
-  /** Client credentials. Default: the store has no authentication. */
-  readonly access?: StoreAccess;
 }
 
 const allowMissing = { throwIfNoEntry: false } as const;
@@ -73,7 +66,8 @@ export function clusterFileNamed(name: string): string {
 export function readClusterFile(file: string): ClusterDocument | RunningDocument {
   const content = contentOf(file);
   try {
-    if (describesRunningStore(content)) return runningDocument(file, content);
+    const isRunning = typeof content === 'object' && content !== null && 'urls' in content;
+    if (isRunning) return runningDocument(file, content);
     const document = clusterDocument(file, content);
     validateTemplates(document);
     return document;
@@ -111,23 +105,15 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     throw new ClusterFileError(`${options.file}: describes a running store, not how to start one`);
   const { companions, members, name, readySeconds } = document;
   const environment = { ...document.environment, ...options.environment };
-  const {
-    file,
-    disks,
-    fakeClock,
-    directory,
-    diskBytes,
-    fileCalls = false,
-    messages = false,
-  } = options;
-  const readyLimitMs = readySeconds * 1_000;
+  const { file, directory, disks, diskBytes, fakeClock, fileCalls, messages } = options;
+  const forFaults = { disks, diskBytes, fakeClock, fileCalls, messages };
   const command = withFlags(document.command, options.flags ?? []);
   const fileDirectory = dirname(resolve(file));
   return new ProcessCluster({
     target: name,
     command: binaryPathOf(document.command) ?? file,
     directory,
-    readyLimitMs,
+    readyLimitMs: readySeconds * 1_000,
     memberCount: members,
     environment,
     partitions: document.hasPeers,
@@ -136,43 +122,24 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     ),
     ...layoutOf(document),
     init: options.init,
-    ...(disks === undefined ? {} : { disks }),
-    ...(fakeClock === undefined ? {} : { fakeClock }),
-    ...(diskBytes === undefined ? {} : { diskBytes }),
-    fileCalls,
-    messages,
+    ...forFaults,
     api: options.api,
-    access: options.access ?? {},
+    access: options.access,
     oneByOne: document.oneByOne,
     known: declaredCapabilities(document),
     leaderHint: '`leader: false`, if this store has none',
     listedFlags: document.flags,
     programOf: (place) => programOf({ ...document, command, environment }, fileDirectory, place),
     clientUrlOf: (location) => clientUrlOf(document, location),
-    ...(companions.length === 0
-      ? {}
-      : {
-          startCompanions: (names, logs, signal) =>
-            RunningCompanions.start({
-              documents: companions,
-              members: names,
-              directory: logs,
-              readyLimitMs,
-              signal,
-              here: fileDirectory,
-            }),
-        }),
+    companions: companions.length > 0 ? { documents: companions, here: fileDirectory } : undefined,
   });
 }
 
 const SCRIPT_CLOCK_REASON = 'the members are started by a script, so libfaketime may not apply';
 
 /** Returns the capabilities that a file enables, or rules out with a reason. */
-function declaredCapabilities(
-  document: ClusterDocument,
-): Partial<Record<Capability, string | undefined>> {
+function declaredCapabilities(document: ClusterDocument): Reasons {
   const { hasPeers, companions, hasLeader, without } = document;
-  const noPeerLinks = 'members of this store have no peer links';
   return {
     ...(binaryPathOf(document.command) === undefined ? { clock: SCRIPT_CLOCK_REASON } : {}),
     ...(document.init && { firstStart: HAS_SET_UP }),
@@ -180,9 +147,7 @@ function declaredCapabilities(
     rejoin: 'a cluster file cannot describe how a new member joins',
     ...(companions.length === 0 ? {} : { companion: undefined }),
     ...(hasLeader ? {} : { leader: 'this store has no leader', moveLeader: 'it has no leader' }),
-    ...(hasPeers
-      ? {}
-      : { partition: noPeerLinks, reset: noPeerLinks, delay: noPeerLinks, bandwidth: noPeerLinks }),
+    ...(!hasPeers && lacking(needProxies, 'members of this store have no peer links')),
     ...Object.fromEntries(without.map((one) => [one, 'the cluster file lists it under "without"'])),
   };
 }

@@ -4,32 +4,32 @@
  *
  * Invariant: disposal removes all of their processes, proxies and data.
  */
+import { once } from 'node:events';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
 import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runProgram } from '../../../src/runtime/runProgram';
-import { TargetError, type Companions, type CompanionView } from '../../target';
-import { waitFor } from '../../wait';
+import { isTargetError, TargetError, type Companions, type CompanionView } from '../../target';
+import { waitUntil, type WaitOptions } from '../../wait';
 import { freePorts } from '../freePorts';
 import { LinkProxies, type LinkRoute } from '../linkProxies';
 import { fileTail, MemberProcess } from '../memberProcess';
+import { UnitGroup, type UnitAction } from '../memberUnit';
 import { forgetDirectory, rememberDirectory } from '../processRegistry';
-import type { LoggedUnit } from '../runningMembers';
 import type { CommandText, CompanionDocument } from './document';
 import { expandScript, expandTemplate, type Variables } from './template';
 import { programEnvironment, withNamedVariables } from '../programEnvironment';
 
-export interface CompanionOptions {
+export interface CompanionOptions extends Pick<WaitOptions, 'limitMs' | 'signal'> {
   readonly documents: readonly CompanionDocument[];
-  readonly members: readonly string[];
+  /** The names of the members. */
+  readonly names: readonly string[];
   /** Directory of the cluster file. */
   readonly here: string;
   /** Directory for the logs of the companion processes. */
   readonly directory: string;
-  readonly readyLimitMs: number;
-  readonly signal?: AbortSignal | undefined;
 }
 
 interface Companion {
@@ -38,11 +38,6 @@ interface Companion {
   readonly port: number;
   readonly variables: Variables;
   readonly logFile: string;
-}
-
-/** The proxied connection from one member to one companion process. */
-interface CompanionRoute extends LinkRoute {
-  readonly from: string;
 }
 
 const LOG_TAIL_BYTES = 2_048;
@@ -67,18 +62,20 @@ function memberLabel(member: string): string {
   return `member ${member}`;
 }
 
-export class RunningCompanions implements Companions {
+export class RunningCompanions extends UnitGroup implements Companions {
   private constructor(
     private readonly entries: readonly Companion[],
-    private readonly routes: readonly CompanionRoute[],
+    private readonly routes: readonly (LinkRoute & { readonly from: string })[],
     private readonly links: LinkProxies,
     private readonly dataRoot: string,
-    private readonly readyLimitMs: number,
-  ) {}
+    private readonly limitMs: number,
+  ) {
+    super();
+  }
 
   /** Starts the companion processes and resolves once all are ready. */
   static async start(options: CompanionOptions): Promise<RunningCompanions> {
-    const { documents, members, directory } = options;
+    const { documents, names: members, directory, limitMs, signal } = options;
     // Databases refuse to run as root, so another user must be able to access this directory.
     const dataRoot = await mkdtemp(join(tmpdir(), 'crucible-companions-'));
     rememberDirectory(dataRoot);
@@ -106,15 +103,10 @@ export class RunningCompanions implements Companions {
         return { from: memberLabel(member), to: document.name, port, proxyPort: ports.pop()! };
       }),
     );
-    const companions = new RunningCompanions(
-      entries,
-      routes,
-      await LinkProxies.forRoutes(routes),
-      dataRoot,
-      options.readyLimitMs,
-    );
+    const links = await LinkProxies.forRoutes(routes);
+    const companions = new RunningCompanions(entries, routes, links, dataRoot, limitMs);
     try {
-      for (const entry of entries) await companions.prepareAndStart(entry, options);
+      for (const entry of entries) await companions.prepareAndStart(entry, signal);
       return companions;
     } catch (error) {
       await companions[Symbol.asyncDispose]();
@@ -124,41 +116,16 @@ export class RunningCompanions implements Companions {
 
   /** Returns the placeholders for a member's command, such as `{postgres.port}`. */
   variablesFor(member: string): Variables {
-    const dataDirectory = this.routes.filter(({ from }) => from === memberLabel(member));
-    return Object.fromEntries(dataDirectory.map(({ to, proxyPort }) => [`${to}.port`, proxyPort]));
+    const routes = this.routes.filter(({ from }) => from === memberLabel(member));
+    return Object.fromEntries(routes.map(({ to, proxyPort }) => [`${to}.port`, proxyPort]));
   }
 
-  get units(): readonly LoggedUnit[] {
-    return this.entries.map(({ document, unit, logFile }) => ({
-      name: document.name,
-      unit,
-      logFile,
-    }));
+  get units(): readonly MemberProcess[] {
+    return this.entries.map(({ unit }) => unit);
   }
 
   list(): readonly CompanionView[] {
-    return this.entries.map(({ document, unit }) => ({ name: document.name, state: unit.state }));
-  }
-
-  kill(name: string): Promise<void> {
-    return this.unitOf(name).kill();
-  }
-
-  stop(name: string): Promise<void> {
-    return this.unitOf(name).stop();
-  }
-
-  /** Starts a companion process and waits until it is ready, so that startup is not an outage. */
-  async start(name: string): Promise<void> {
-    await this.startAndWait(this.find(name), { readyLimitMs: this.readyLimitMs });
-  }
-
-  pause(name: string): Promise<void> {
-    return this.unitOf(name).pause();
-  }
-
-  resume(name: string): Promise<void> {
-    return this.unitOf(name).resume();
+    return this.units.map(({ name, state }) => ({ name, state }));
   }
 
   cut(name: string): void {
@@ -179,63 +146,39 @@ export class RunningCompanions implements Companions {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.links.close();
-    const runningEntries = this.entries.filter(({ unit }) => unit.state !== 'down');
-    await Promise.all(runningEntries.map(({ unit }) => unit.kill()));
+    await Promise.all(this.units.map((unit) => unit.killUnlessDown()));
     await rm(this.dataRoot, { recursive: true, force: true, maxRetries: 3 });
     forgetDirectory(this.dataRoot);
   }
 
-  private unitOf(name: string): MemberProcess {
-    return this.find(name).unit;
+  /** A start waits until the companion is ready, so that its startup is not an outage. */
+  protected async act(name: string, action: UnitAction): Promise<void> {
+    const entry = this.entries.find(({ unit }) => unit.name === name);
+    if (!entry) throw new TargetError('noSuchMember', `there is no companion called ${name}`);
+    await (action === 'start' ? this.startAndWait(entry) : entry.unit[action]());
   }
 
-  private find(name: string): Companion {
-    const companion = this.entries.find(({ document }) => document.name === name);
-    if (companion) return companion;
-    throw new TargetError('noSuchMember', `there is no companion called ${name}`);
-  }
-
-  private async prepareAndStart(entry: Companion, options: CompanionOptions): Promise<void> {
+  private async prepareAndStart(entry: Companion, signal?: AbortSignal): Promise<void> {
     const { name, prepare } = entry.document;
-    const { logFile } = entry;
-    if (prepare !== undefined) {
-      const code = await run(prepare, entry);
-      if (code !== 0) {
-        const tail = fileTail(logFile, LOG_TAIL_BYTES);
-        throw new TargetError('notReady', `${name}: "prepare" exited with code ${code}\n${tail}`);
-      }
-    }
-    await this.startAndWait(entry, options);
+    const code = prepare === undefined ? 0 : await run(prepare, entry);
+    if (code !== 0) throw errorWithLog(`${name}: "prepare" exited with code ${code}`, entry);
+    await this.startAndWait(entry, signal);
   }
 
-  private async startAndWait(
-    entry: Companion,
-    { readyLimitMs, signal }: Pick<CompanionOptions, 'readyLimitMs' | 'signal'>,
-  ): Promise<void> {
-    const { document, unit, logFile, port } = entry;
+  private async startAndWait(entry: Companion, signal?: AbortSignal): Promise<void> {
+    const { document, unit, port } = entry;
     const { name, ready } = document;
     await unit.start();
-    const isReady = (): Promise<boolean> =>
-      ready === undefined ? acceptsConnections(port) : run(ready, entry).then((code) => code === 0);
-    await waitFor(
-      async () => {
-        if (unit.state === 'down') throw startupExitError(name, logFile);
-        return (await isReady()) ? true : undefined;
-      },
-      {
-        what: `${name} to be ready on port ${port}`,
-        limitMs: readyLimitMs,
-        intervalMs: 100,
-        signal,
-        isFinal: (error) => error instanceof TargetError,
-      },
-    );
+    const isReady = async (): Promise<boolean> => {
+      if (unit.state === 'down') throw errorWithLog(`${name} exited during startup`, entry);
+      if (ready !== undefined) return (await run(ready, entry)) === 0;
+      const socket = connect({ port, host: '127.0.0.1' });
+      await once(socket, 'connect').finally(() => socket.destroy());
+      return true;
+    };
+    const options = { intervalMs: 100, signal, isFinal: isTargetError };
+    await waitUntil(`${name} to be ready on port ${port}`, this.limitMs, isReady, options);
   }
-}
-
-function startupExitError(name: string, logFile: string): TargetError {
-  const tail = fileTail(logFile, LOG_TAIL_BYTES);
-  return new TargetError('notReady', `${name} exited during startup\n${tail}`);
 }
 
 /** Runs a command, appending its output to the log, and returns its exit code. */
@@ -256,14 +199,6 @@ async function run(
   }
 }
 
-function acceptsConnections(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ port, host: '127.0.0.1' });
-    const finish = (isOpen: boolean): void => {
-      socket.destroy();
-      resolve(isOpen);
-    };
-    socket.once('connect', () => finish(true));
-    socket.once('error', () => finish(false));
-  });
+function errorWithLog(message: string, { logFile }: Companion): TargetError {
+  return new TargetError('notReady', `${message}\n${fileTail(logFile, LOG_TAIL_BYTES)}`);
 }

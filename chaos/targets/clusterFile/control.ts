@@ -4,22 +4,17 @@
  * Exit code 0 proves nothing. A fault counts only once its effect is observed: a connection to the
  * member closes, or the member stops responding.
  */
+import { once } from 'node:events';
 import { connect as speakHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { bareHost } from '../../../src/basics/hosts';
 import { runProgram } from '../../../src/runtime/runProgram';
 import { TargetError, type MemberState } from '../../target';
-import { waitFor } from '../../wait';
-import type { MemberUnit } from '../memberUnit';
+import { waitFor, waitUntil } from '../../wait';
+import { MemberUnit, type UnitAction } from '../memberUnit';
 
 /** The shell command for each action on a member. Omitted actions are unsupported. */
-export interface ControlCommands {
-  readonly start: string;
-  readonly stop?: string;
-  readonly kill?: string;
-  readonly pause?: string;
-  readonly resume?: string;
-}
+export type ControlCommands = Readonly<Partial<Record<UnitAction, string>> & { start: string }>;
 
 /** How to stop and start the members of a running cluster. Each list has one item per member. */
 export interface Control {
@@ -35,12 +30,6 @@ export interface Sidecar {
   readonly pod: string;
   readonly container: string;
 }
-
-export type ControlAction = keyof ControlCommands;
-
-export const controlActions: readonly ControlAction[] = [
-  ...(['start', 'stop', 'kill', 'pause', 'resume'] as const),
-];
 
 /** For each supported supervisor, the commands that control a member with a given name. */
 export const controllers = {
@@ -84,25 +73,23 @@ const EFFECT_LIMIT_MS = 15_000;
 export interface ControlledMember {
   readonly name: string;
   readonly clientUrl: string;
-  readonly perform: (action: ControlAction) => Promise<void>;
+  readonly perform: (action: UnitAction) => Promise<void>;
   /** Whether the member responds within the timeout. */
   readonly responds: (timeoutMs: number) => Promise<boolean>;
 }
 
-export class ControlledUnit implements MemberUnit {
+/** A member under another supervisor, whose exits are not monitored. */
+export class ControlledUnit extends MemberUnit {
+  override state: MemberState = 'running';
   readonly pid = undefined;
-  readonly unexpectedExits = [];
-  private currentState: MemberState = 'running';
 
-  constructor(private readonly member: ControlledMember) {}
-
-  get state(): MemberState {
-    return this.currentState;
+  constructor(private readonly member: ControlledMember) {
+    super(member.name);
   }
 
   async start(): Promise<void> {
     await this.member.perform('start');
-    this.currentState = 'running';
+    this.state = 'running';
   }
 
   kill(): Promise<void> {
@@ -115,17 +102,13 @@ export class ControlledUnit implements MemberUnit {
 
   async pause(): Promise<void> {
     await this.member.perform('pause');
-    this.currentState = 'paused';
+    this.state = 'paused';
     await this.untilEffect('pause', async () => !(await this.member.responds(300)));
   }
 
   async resume(): Promise<void> {
     await this.member.perform('resume');
-    this.currentState = 'running';
-  }
-
-  allowExit(): void {
-    // No-op: exits of externally supervised members are not monitored.
+    this.state = 'running';
   }
 
   /** Kills or stops the member. A closed connection proves the exit, even after a restart. */
@@ -138,43 +121,36 @@ export class ControlledUnit implements MemberUnit {
     });
     try {
       await this.member.perform(action);
-      this.currentState = 'down';
+      this.state = 'down';
       await this.untilEffect(action, () => connection.destroyed);
     } finally {
       connection.destroy();
     }
   }
 
-  private async untilEffect(
-    action: ControlAction,
-    hasEffect: () => Promise<boolean> | boolean,
-  ): Promise<void> {
-    await waitFor(async () => ((await hasEffect()) ? true : undefined), {
-      what: `an effect of "${action}" on ${this.member.name}`,
-      limitMs: EFFECT_LIMIT_MS,
-      intervalMs: 50,
-    });
+  private untilEffect(action: UnitAction, isSeen: () => Promise<boolean> | boolean): Promise<void> {
+    const what = `an effect of "${action}" on ${this.name}`;
+    return waitUntil(what, EFFECT_LIMIT_MS, isSeen, { intervalMs: 50 });
   }
 }
 
-/** Returns a function that runs a member's control commands in the cluster file's `directory`. */
-export function commandRunner(
+/** Runs one of a member's control commands in the cluster file's `directory`. */
+export async function runCommand(
   name: string,
+  action: UnitAction,
   commands: ControlCommands,
   directory: string,
-): ControlledMember['perform'] {
-  return async (action) => {
-    const command = commands[action];
-    if (command === undefined) {
-      throw new TargetError('notCapable', `the cluster file has no "${action}" for ${name}`);
-    }
-    const options = { cwd: directory, limitMs: COMMAND_LIMIT_MS };
-    const { exit, stdout, stderr, error } = await runProgram('/bin/sh', ['-c', command], options);
-    if (exit === 0) return;
-    if (exit === null) throw error!;
-    const output = (stdout + stderr).slice(-OUTPUT_MAX).trim();
-    throw new TargetError('wrongState', `${name}: "${command}" exited with ${exit}: ${output}`);
-  };
+): Promise<void> {
+  const command = commands[action];
+  if (command === undefined) {
+    throw new TargetError('notCapable', `the cluster file has no "${action}" for ${name}`);
+  }
+  const options = { cwd: directory, limitMs: COMMAND_LIMIT_MS };
+  const { exit, stdout, stderr, error } = await runProgram('/bin/sh', ['-c', command], options);
+  if (exit === 0) return;
+  if (exit === null) throw error!;
+  const output = (stdout + stderr).slice(-OUTPUT_MAX).trim();
+  throw new TargetError('wrongState', `${name}: "${command}" exited with ${exit}: ${output}`);
 }
 
 /** Starts or resumes the members in parallel, since one may need the others. Returns any errors. */
@@ -196,16 +172,11 @@ export async function restoreMembers(
  * Opens a connection only to watch it close. Without TLS it must send the HTTP/2 preface, since
  * etcd cannot shut down gracefully while it waits for a connection's first bytes.
  */
-function openConnection(url: string): Promise<{ readonly destroyed: boolean; destroy(): void }> {
+async function openConnection(url: string): Promise<{ destroyed: boolean; destroy(): void }> {
   const { hostname, port, protocol } = new URL(url);
-  return new Promise((resolve, reject) => {
-    const socket = connect({ host: bareHost(hostname), port: Number(port) });
-    socket.once('connect', () => {
-      socket.on('error', () => undefined);
-      const options = { createConnection: () => socket };
-      if (protocol === 'http:') resolve(speakHttp2(url, options).on('error', () => undefined));
-      else resolve(socket.resume());
-    });
-    socket.once('error', reject);
-  });
+  const socket = connect({ host: bareHost(hostname), port: Number(port) });
+  socket.on('error', () => undefined);
+  await once(socket, 'connect');
+  if (protocol !== 'http:') return socket.resume();
+  return speakHttp2(url, { createConnection: () => socket }).on('error', () => undefined);
 }

@@ -4,8 +4,9 @@
  */
 import { integerUpTo, problemWith, type Schema } from '../../checkOptions';
 import { capabilities, type Capability } from '../../target';
+import { unitActions } from '../memberUnit';
 import { layoutOf, processCount, setupSchema, type PortLayout } from '../setupSchema';
-import { controlActions, controllers, type ControlCommands, type Sidecar } from './control';
+import { controllers, type ControlCommands, type Sidecar } from './control';
 import { expandTemplate, type Variables } from './template';
 
 /** A shell command line, or a program with its arguments. */
@@ -115,11 +116,6 @@ export interface RunningDocument {
   readonly sidecars: readonly Sidecar[] | undefined;
 }
 
-/** Whether a file describes a running store rather than how to start one. */
-export function describesRunningStore(raw: unknown): boolean {
-  return typeof raw === 'object' && raw !== null && 'urls' in raw;
-}
-
 export function runningDocument(file: string, raw: unknown): RunningDocument {
   const fields = new FieldReader(file, '', raw, runningFields);
   const urls = fields.list('urls').map((url) => fields.word('urls', url));
@@ -128,7 +124,7 @@ export function runningDocument(file: string, raw: unknown): RunningDocument {
   const commands = urls.map((_, i) => {
     const expandedCommands = Object.entries(commandsOf).map(([action, line]) => [
       action,
-      expandTemplate(line as string, variablesAt(i)),
+      expandTemplate(line, variablesAt(i)),
     ]);
     return Object.fromEntries(expandedCommands) as ControlCommands;
   });
@@ -158,17 +154,12 @@ function commandsIn(fields: FieldReader): ControlCommands {
     throw fields.error(used[1] ?? 'control', `must be one of ${valid}, and only one may be set`);
   }
   if (used.length === 1) return controllers[used[0]!](fields.text(used[0]!)!);
-  const invalid = Object.keys(customCommands).find(
-    (action) => !(controlActions as readonly string[]).includes(action),
-  );
-  if (invalid !== undefined) {
-    throw fields.error(
-      'control',
-      `has the unknown key "${invalid}"; valid ones: ${controlActions.join(', ')}`,
-    );
-  }
+  const valid: readonly string[] = unitActions;
+  const key = Object.keys(customCommands).find((action) => !valid.includes(action));
+  if (key !== undefined)
+    throw fields.error('control', `has the unknown key "${key}"; valid ones: ${valid.join(', ')}`);
   if (customCommands['start'] === undefined) throw fields.error('control', 'needs "start"');
-  return customCommands as unknown as ControlCommands;
+  return customCommands as ControlCommands;
 }
 
 /** Parses a cluster file. `file` is used in error messages. */
@@ -246,10 +237,7 @@ function companionsOf(file: string, fields: FieldReader): readonly CompanionDocu
       throw fields.error('companions', `has "${name}": use only letters, digits, - and _`);
     }
     const reader = new FieldReader(file, `companions.${name}.`, raw, companionFields);
-    const { prepare, ready } = {
-      prepare: reader.command('prepare'),
-      ready: reader.command('ready'),
-    };
+    const [prepare, ready] = [reader.command('prepare'), reader.command('ready')];
     return { ...programOf(reader), name, prepare, ready };
   });
 }

@@ -2,8 +2,8 @@
 
 import { programOutput } from '../../../src/runtime/runProgram';
 import type { Address, NamedPorts } from '../../addresses';
+import type { MemberProgram, Placement } from '../clusterOptions';
 import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
-import type { MemberProgram, Placement } from '../processCluster';
 import { programEnvironment } from '../programEnvironment';
 import { expandCommand } from './companions';
 import { FLAGS_PLACEHOLDER, type ClusterDocument, type CommandText } from './document';
@@ -61,15 +61,8 @@ export function programOf(
   here: string,
   place: Placement,
 ): MemberProgram {
+  const { own } = place;
   const variables = variablesOf(document, here, place);
-  return expandProgram(document, place.own, variables);
-}
-
-function expandProgram(
-  document: ClusterDocument,
-  own: MemberLocation,
-  variables: Variables,
-): MemberProgram {
   const helper = own.helper === undefined ? undefined : document.helpers[own.helper];
   const { command, stopSignal, files } = helper ?? document;
   const workingDirectory = String(variables['data']);
@@ -102,14 +95,10 @@ export function validatePrograms(document: ClusterDocument): void {
   });
   const paths = { dataDirectory: '/data', configDirectory: '/config', tls: undefined };
   const companionPorts = document.companions.map(({ name }) => [`${name}.port`, 1] as const);
-  for (const own of all) {
-    const place = { own, all, setup: setupOf(own, all, paths), companions: undefined };
-    const variables = variablesOf(document, '/', place);
-    expandProgram(document, own, {
-      ...variables,
-      socksPort: 1,
-      ...Object.fromEntries(companionPorts),
-    });
+  const companions = { variablesFor: () => Object.fromEntries(companionPorts) };
+  for (const location of all) {
+    const own = { ...location, socksPort: 1 };
+    programOf(document, '/', { own, all, setup: setupOf(own, all, paths), companions });
     clientUrlOf(document, own);
   }
 }

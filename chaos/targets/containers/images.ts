@@ -1,9 +1,8 @@
 /** Finds or pulls images, and derives the command that runs a member in a third-party image. */
 import { TargetError } from '../../target';
-import { WaitTimeout } from '../../wait';
+import { WaitTimeout, withTimeout } from '../../wait';
 import { howToBuild, imageMissing } from './pod';
 import { hasImage, type ContainerRuntime } from './runtime';
-import { withTimeout } from './withTimeout';
 
 /** Image of the reference store, built from this repository's Dockerfile. */
 export const REFERENCE_IMAGE = 'raft-crucible/reference';

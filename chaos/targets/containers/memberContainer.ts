@@ -9,15 +9,14 @@ import type { Readable } from 'node:stream';
 
 import { endOfLog } from '../memberProcess';
 import type { FileContents } from '../memberSetup';
-import type { MemberUnit } from '../memberUnit';
-import { TargetError, type MemberState, type UnexpectedExit } from '../../target';
-import { waitFor } from '../../wait';
+import { MemberUnit, STOP_LIMIT_MS } from '../memberUnit';
+import type { MemberState } from '../../target';
+import { waitFor, withTimeout } from '../../wait';
 import { tryReadFile } from '../systemFiles';
 import { EngineMemory } from './engineMemory';
 import { shadowedVariables } from './images';
-import { imageMissing, NoWait, type Pod } from './pod';
+import { imageMissing, type Pod } from './pod';
 import { statusOf, type ContainerRuntime, type EngineContainer } from './runtime';
-import { withTimeout } from './withTimeout';
 
 export interface MemberContainerOptions {
   readonly name: string;
@@ -39,49 +38,26 @@ export interface MemberContainerOptions {
   readonly logFile: string;
 }
 
-/** How long a graceful stop may take before the container is killed. */
-const STOP_LIMIT_MS = 10_000;
 /** Timeout of one engine call. Creating a container can take seconds on a busy machine. */
 const CALL_LIMIT_MS = 60_000;
 
-export class MemberContainer implements MemberUnit {
+export class MemberContainer extends MemberUnit {
+  /** The member's pid on this machine; undefined if the engine runs on another machine. */
+  pid: number | undefined;
+  declare engineMemory?: EngineMemory;
+  /** The command of the containers that are created from now on. */
+  command: readonly string[];
   private container: EngineContainer | undefined;
-  private current: MemberState = 'down';
-  private hostPid: number | undefined;
-  private engineMemory: EngineMemory | undefined;
-  private exitIsExpected = false;
   private isClosed = false;
   private readonly log: number;
-  private readonly exits: UnexpectedExit[] = [];
-  private command: readonly string[];
 
   constructor(
     private readonly runtime: ContainerRuntime,
     private readonly options: MemberContainerOptions,
   ) {
+    super(options.name, options.logFile);
     this.log = openSync(options.logFile, 'a');
     this.command = options.command;
-  }
-
-  get state(): MemberState {
-    return this.current;
-  }
-
-  /** The member's pid on this machine; undefined if the engine runs on another machine. */
-  get pid(): number | undefined {
-    return this.hostPid;
-  }
-
-  get reportedMemoryBytes(): number | undefined {
-    return this.engineMemory?.bytes;
-  }
-
-  allowExit(isAllowed = true): void {
-    this.exitIsExpected = isAllowed;
-  }
-
-  get unexpectedExits(): readonly UnexpectedExit[] {
-    return this.exits;
   }
 
   /** Creates or restarts the container, and resolves once it is running. */
@@ -89,13 +65,12 @@ export class MemberContainer implements MemberUnit {
     this.assertState('start', 'down');
     this.exitIsExpected = false;
     const { container } = this;
-    const startPromise = container ? this.startAgain(container) : this.create();
-    await withTimeout(CALL_LIMIT_MS, `${this.options.name} to start`, startPromise);
-    this.current = 'running';
+    await this.call('start', container ? this.startAgain(container) : this.create());
+    this.state = 'running';
     this.watch(this.container!);
     const { Id, State } = await this.container!.inspect();
     if (this.state !== 'running' || this.isClosed) return;
-    if (isProcessOf(State.Pid, Id)) this.hostPid = State.Pid;
+    if (isProcessOf(State.Pid, Id)) this.pid = State.Pid;
     else this.engineMemory = new EngineMemory(this.container!);
   }
 
@@ -103,8 +78,8 @@ export class MemberContainer implements MemberUnit {
   async kill(): Promise<void> {
     this.assertState('kill', 'running', 'paused');
     this.exitIsExpected = true;
-    const wasPaused = this.current === 'paused';
-    await this.call('kill', (container) => container.kill({ signal: 'SIGKILL' }));
+    const wasPaused = this.state === 'paused';
+    await this.call('kill', this.container!.kill({ signal: 'SIGKILL' }));
     // A frozen process receives the signal but does not die until it is thawed.
     if (wasPaused) await this.thaw();
     await this.untilDown('kill', CALL_LIMIT_MS);
@@ -114,30 +89,30 @@ export class MemberContainer implements MemberUnit {
   async stop(): Promise<void> {
     this.assertState('stop', 'running', 'paused');
     this.exitIsExpected = true;
-    if (this.current === 'paused') await this.thaw();
+    if (this.state === 'paused') await this.thaw();
     const t = Math.ceil(STOP_LIMIT_MS / 1_000);
-    await this.call('stop', (container) => container.stop({ t }));
+    await this.call('stop', this.container!.stop({ t }));
     await this.untilDown('stop', STOP_LIMIT_MS + CALL_LIMIT_MS);
   }
 
   async pause(): Promise<void> {
     this.assertState('pause', 'running');
-    await this.call('pause', freeze);
-    this.current = 'paused';
+    await this.call('pause', freeze(this.container!));
+    this.state = 'paused';
   }
 
   async resume(): Promise<void> {
     this.assertState('resume', 'paused');
-    await this.call('resume', (container) => container.unpause());
-    this.current = 'running';
+    await this.call('resume', this.container!.unpause());
+    this.state = 'running';
   }
 
   /** Limits the container's CPU share. `undefined` removes the limit. */
   async limitCpus(cpus: number | undefined): Promise<void> {
-    if (this.current === 'down') return;
+    if (this.state === 'down') return;
     const CpuPeriod = 100_000;
     const CpuQuota = cpus === undefined ? -1 : Math.max(1_000, Math.round(cpus * CpuPeriod));
-    await this.call('limit', (container) => container.update({ CpuPeriod, CpuQuota }));
+    await this.call('limit', this.container!.update({ CpuPeriod, CpuQuota }));
   }
 
   /** Removes the stopped container with all its data. `start` then creates a new one. */
@@ -145,19 +120,7 @@ export class MemberContainer implements MemberUnit {
     this.assertState('discard', 'down');
     const { container } = this;
     this.container = undefined;
-    if (!container) return;
-    const removal = container.remove({ force: true, v: true });
-    await withTimeout(CALL_LIMIT_MS, `${this.options.name} to be removed`, removal);
-  }
-
-  /** Sets the command for containers that are created from now on. */
-  setCommand(command: readonly string[]): void {
-    this.command = command;
-  }
-
-  /** Returns the end of the log; empty if nothing was printed. */
-  logTail(): string {
-    return endOfLog(this.options.logFile);
+    if (container) await this.call('remove', container.remove({ force: true, v: true }));
   }
 
   /** Closes the log. From now on, an exit of the container does not count as a crash. */
@@ -170,7 +133,7 @@ export class MemberContainer implements MemberUnit {
   }
 
   private async create(): Promise<void> {
-    const { GenericContainer } = this.runtime.library;
+    const { GenericContainer, Wait } = this.runtime.library;
     const { image, entrypoint, environment, labels, pod, files } = this.options;
     const { contents, directories } = this.options;
     const beforeStart = async (id: string): Promise<void> => {
@@ -200,7 +163,7 @@ export class MemberContainer implements MemberUnit {
         [...contents].map(([target, content]) => ({ target, content, mode: 0o666 })),
       )
       .withCommand([...this.command])
-      .withWaitStrategy(new NoWait());
+      .withWaitStrategy(Wait.forAll([]));
     if (entrypoint) member.withEntrypoint([...entrypoint]);
     try {
       await member.start();
@@ -237,47 +200,31 @@ export class MemberContainer implements MemberUnit {
   }
 
   private onExit(status: number | undefined): void {
-    this.current = 'down';
-    this.hostPid = undefined;
+    this.state = 'down';
+    this.pid = undefined;
     this.engineMemory?.stop();
     if (this.exitIsExpected) return;
     const signal = signalOf(status);
-    this.exits.push({
-      member: this.options.name,
-      exitCode: signal === null ? (status ?? null) : null,
-      signal,
-      logTail: this.logTail(),
-    });
+    const exitCode = signal === null ? (status ?? null) : null;
+    const logTail = endOfLog(this.options.logFile);
+    this.unexpectedExits.push({ member: this.name, exitCode, signal, logTail });
   }
 
   private assertState(action: string, ...states: readonly MemberState[]): void {
-    if (states.includes(this.current)) return;
-    throw new TargetError('wrongState', `cannot ${action} ${this.options.name}: ${this.current}`);
+    if (!states.includes(this.state)) throw this.wrongState(action);
   }
 
-  private async call(
-    action: string,
-    work: (container: EngineContainer) => Promise<unknown>,
-  ): Promise<void> {
-    const { name } = this.options;
-    await withTimeout(CALL_LIMIT_MS, `the engine to ${action} ${name}`, work(this.container!));
+  private async call(action: string, work: Promise<unknown>): Promise<void> {
+    await withTimeout(CALL_LIMIT_MS, `the engine to ${action} ${this.name}`, work);
   }
 
   /** Unpauses the container, unless the engine already has, as some versions do on a kill. */
   private async thaw(): Promise<void> {
     try {
-      await this.call('resume', (container) => container.unpause());
+      await this.call('resume', this.container!.unpause());
     } catch (error) {
       if (statusOf(error) === undefined) throw error;
     }
-  }
-
-  private async untilDown(action: string, limitMs: number): Promise<void> {
-    await waitFor(() => (this.state === 'down' ? true : undefined), {
-      what: `${this.options.name} to exit after ${action}`,
-      limitMs,
-      intervalMs: 2,
-    });
   }
 }
 

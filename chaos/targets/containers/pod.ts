@@ -6,11 +6,11 @@
  * provides the network tools, so the member can use any image.
  */
 import { TargetError } from '../../target';
+import { withTimeout } from '../../wait';
 import { linkCutters } from './linkCutter';
-import { noTools, PodLinks, probeTools, type PodTools } from './podLinks';
-import { openShell, type PodShell } from './podShell';
+import { PodLinks, probeTools } from './podLinks';
+import { openShell } from './podShell';
 import { statusOf, type ContainerRuntime, type EngineContainer } from './runtime';
-import { withTimeout } from './withTimeout';
 
 /** The client port that members listen on inside their pod. */
 export const CLIENT_PORT = 2_379;
@@ -31,33 +31,31 @@ export interface PodOptions {
 /** Thrown if another process took a port after it was found free and before it was bound. */
 export class PortTaken extends Error {}
 
-export class Pod extends PodLinks {
-  private constructor(
-    name: string,
-    readonly container: EngineContainer,
-    address: string,
-    shell: PodShell | undefined,
-    tools: PodTools,
-  ) {
-    super(name, address, shell, tools);
-  }
+export interface Pod {
+  readonly container: EngineContainer;
+  readonly links: PodLinks;
+  /** Maps a port in the pod to its port on the Docker host. */
+  readonly hostPortOf: (port: number) => number;
+}
 
-  static async start(runtime: ContainerRuntime, options: PodOptions): Promise<Pod> {
-    const { name, partitions } = options;
-    const container = await withTimeout(START_LIMIT_MS, `pod ${name}`, create(runtime, options));
-    const { NetworkSettings } = await container.inspect();
-    const address = NetworkSettings.Networks[options.network]?.IPAddress;
-    if (!address) {
-      throw new TargetError('notReady', `pod ${name} has no address on ${options.network}`);
-    }
-    if (!partitions) return new Pod(name, container, address, undefined, noTools);
-    const shell = await openShell(runtime.engine, container);
-    return new Pod(name, container, address, shell, await probeTools(shell, linkCutters));
-  }
+export async function startPod(runtime: ContainerRuntime, options: PodOptions): Promise<Pod> {
+  const { name, network, partitions } = options;
+  const container = await withTimeout(START_LIMIT_MS, `pod ${name}`, create(runtime, options));
+  const { Networks, Ports } = (await container.inspect()).NetworkSettings;
+  const address = Networks[network]?.IPAddress;
+  if (!address) throw new TargetError('notReady', `pod ${name} has no address on ${network}`);
+  const hostPortOf = (port: number): number => {
+    const hostPort = Ports[`${port}/tcp`]?.[0]?.HostPort;
+    if (hostPort !== undefined) return Number(hostPort);
+    throw new TargetError('notReady', `port ${port} of pod ${name} is not published`);
+  };
+  const shell = partitions ? await openShell(runtime.engine, container) : undefined;
+  const tools = shell && (await probeTools(shell, linkCutters));
+  return { container, links: new PodLinks(name, address, shell, tools), hostPortOf };
 }
 
 async function create(runtime: ContainerRuntime, options: PodOptions): Promise<EngineContainer> {
-  const { GenericContainer } = runtime.library;
+  const { GenericContainer, Wait } = runtime.library;
   const { name, image, network, published, labels, partitions } = options;
   class PodContainer extends GenericContainer {
     /** Binds to loopback only, so that other machines cannot reach a store without passwords. */
@@ -79,7 +77,8 @@ async function create(runtime: ContainerRuntime, options: PodOptions): Promise<E
     .withEntrypoint(['sleep'])
     .withCommand(['2147483647'])
     .withExposedPorts(...published)
-    .withWaitStrategy(new NoWait());
+    // Testcontainers must wait for nothing, since the cluster probes readiness itself.
+    .withWaitStrategy(Wait.forAll([]));
   if (partitions) pod.withAddedCapabilities('NET_ADMIN');
   try {
     const startedPod = await pod.start();
@@ -91,25 +90,6 @@ async function create(runtime: ContainerRuntime, options: PodOptions): Promise<E
       throw imageMissing(image, text);
     }
     throw error;
-  }
-}
-
-/** A Testcontainers wait strategy that does not wait, since the cluster probes readiness itself. */
-export class NoWait {
-  waitUntilReady(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  withStartupTimeout(): this {
-    return this;
-  }
-
-  isStartupTimeoutSet(): boolean {
-    return true;
-  }
-
-  getStartupTimeout(): number {
-    return 0;
   }
 }
 

@@ -4,9 +4,8 @@
  */
 import { PassThrough, type Duplex, type Readable, type Writable } from 'node:stream';
 
-import { waitFor } from '../../wait';
+import { waitFor, withTimeout } from '../../wait';
 import type { Engine, EngineContainer } from './runtime';
-import { withTimeout } from './withTimeout';
 
 const COMMAND_LIMIT_MS = 10_000;
 
@@ -26,14 +25,8 @@ export class PodShell {
     private readonly stream: Writable,
     output: Readable,
   ) {
-    output.setEncoding('utf8');
-    output.on('data', (text: string) => {
-      this.output += text;
-    });
-    const onEnd = (): void => {
-      this.hasEnded = true;
-    };
-    stream.on('end', onEnd).on('close', onEnd).on('error', onEnd);
+    output.setEncoding('utf8').on('data', (text: string) => (this.output += text));
+    for (const event of ['end', 'close', 'error']) stream.on(event, () => (this.hasEnded = true));
   }
 
   static async open(engine: Engine, container: EngineContainer): Promise<PodShell> {
@@ -56,6 +49,11 @@ export class PodShell {
     return result;
   }
 
+  /** Whether a command succeeds. It fails without the program, kernel module or permission. */
+  async succeeds(command: string): Promise<boolean> {
+    return (await this.run(command).catch(() => undefined)) !== undefined;
+  }
+
   close(): void {
     this.stream.destroy();
   }
@@ -66,21 +64,14 @@ export class PodShell {
     this.output = '';
     this.stream.write(`{ ${command}; } 2>&1; echo "${marker}$?"\n`);
     // Require the exit code after the marker, so that an echoed or partial marker does not match.
-    const status = await waitFor(
-      () => {
-        if (this.hasEnded) throw new Error(`the pod ended: ${this.output}`);
-        return new RegExp(`${marker}(\\d+)\\n`).exec(this.output)?.[1];
-      },
-      {
-        what: `"${command}" in a pod`,
-        limitMs,
-        intervalMs: 1,
-        isFinal: () => this.hasEnded,
-      },
-    );
-    if (status !== '0') {
-      throw new Error(`"${command}" in a pod: exit code ${status}: ${this.output.trim()}`);
-    }
+    const exitCode = (): string | undefined => {
+      if (this.hasEnded) throw new Error(`the pod ended: ${this.output}`);
+      return new RegExp(`${marker}(\\d+)\\n`).exec(this.output)?.[1];
+    };
+    const what = `"${command}" in a pod`;
+    const isFinal = (): boolean => this.hasEnded;
+    const status = await waitFor(exitCode, { what, limitMs, intervalMs: 1, isFinal });
+    if (status !== '0') throw new Error(`${what}: exit code ${status}: ${this.output.trim()}`);
     return this.output.slice(0, this.output.indexOf(marker));
   }
 }

@@ -7,7 +7,7 @@
  */
 import { rm } from 'node:fs/promises';
 
-import { runnerHasEnded } from '../reaper';
+import { reap } from '../reaper';
 import { pause } from '../../wait';
 import { connectContainerRuntime } from './runtime';
 import { removeCluster } from './sweep';
@@ -17,10 +17,7 @@ const BETWEEN_PASSES_MS = 1_000;
 const EMPTY_PASSES_WANTED = 3;
 const PASSES_MAX = 30;
 
-async function main(): Promise<void> {
-  const [cluster, directory] = process.argv.slice(2);
-  if (cluster === undefined) throw new Error('usage: reaperMain CLUSTER [DIRECTORY]');
-  if (!(await runnerHasEnded())) return;
+void reap(async (cluster, directory?: string) => {
   if (directory !== undefined) await rm(directory, { recursive: true, force: true });
   const { engine } = await connectContainerRuntime();
   let emptyPasses = 0;
@@ -28,8 +25,4 @@ async function main(): Promise<void> {
     emptyPasses = (await removeCluster(engine, cluster)) === 0 ? emptyPasses + 1 : 0;
     await pause(BETWEEN_PASSES_MS);
   }
-}
-
-void main().catch(() => {
-  process.exitCode = 1;
 });

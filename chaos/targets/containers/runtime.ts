@@ -12,9 +12,9 @@ import { networkInterfaces } from 'node:os';
 import type * as Testcontainers from 'testcontainers';
 
 import { TargetError } from '../../target';
+import { withTimeout } from '../../wait';
 import { tryReadFile } from '../systemFiles';
 import { dockerHostFromContext } from './dockerContext';
-import { withTimeout } from './withTimeout';
 
 type Client = Testcontainers.ContainerRuntimeClient;
 export type Engine = Client['container']['dockerode'];

@@ -1,7 +1,7 @@
 /** Removes a cluster's containers and networks by label, after normal and killed runs alike. */
 import { statusOf, type Engine } from './runtime';
 import { decodeRunner, encodeRunner, livenessOf, thisRunner } from './runner';
-import { waitFor } from '../../wait';
+import { waitUntil } from '../../wait';
 
 /** Label on everything that this program creates in an engine. */
 export const PROJECT_LABEL = 'raft-crucible';
@@ -24,36 +24,27 @@ export function labelsOf(cluster: string): Readonly<Record<string, string>> {
 }
 
 /** Ignores "not found" and "removal in progress", since both mean success here. */
-async function ignoreIfGone(work: Promise<unknown>): Promise<void> {
-  try {
-    await work;
-  } catch (error) {
-    if (![404, 409].includes(statusOf(error) ?? 0)) throw error;
-  }
+function ignoreIfGone(error: unknown): void {
+  if (![404, 409].includes(statusOf(error) ?? 0)) throw error;
 }
 
 /** Removes all containers and networks of a cluster, and returns how many there were. */
 export async function removeCluster(engine: Engine, cluster: string): Promise<number> {
   const filters = { label: [`${CLUSTER_LABEL}=${cluster}`] };
   const removedIds = new Set<string>();
-  await waitFor(
-    async () => {
-      const containers = await engine.listContainers({ all: true, filters });
-      await Promise.all(
-        containers.map(({ Id }) => {
-          removedIds.add(Id);
-          return ignoreIfGone(engine.getContainer(Id).remove({ force: true, v: true }));
-        }),
-      );
-      const networks = await engine.listNetworks({ filters });
-      for (const { Id } of networks) {
-        removedIds.add(Id);
-        await ignoreIfGone(engine.getNetwork(Id).remove());
-      }
-      return containers.length + networks.length === 0 ? true : undefined;
-    },
-    { what: `the containers of cluster ${cluster} to be removed`, limitMs: REMOVE_LIMIT_MS },
-  );
+  const what = `the containers of cluster ${cluster} to be removed`;
+  await waitUntil(what, REMOVE_LIMIT_MS, async () => {
+    const containers = await engine.listContainers({ all: true, filters });
+    for (const { Id } of containers) removedIds.add(Id);
+    const remove = (id: string) => engine.getContainer(id).remove({ force: true, v: true });
+    await Promise.all(containers.map(({ Id }) => remove(Id).catch(ignoreIfGone)));
+    const networks = await engine.listNetworks({ filters });
+    for (const { Id } of networks) {
+      removedIds.add(Id);
+      await engine.getNetwork(Id).remove().catch(ignoreIfGone);
+    }
+    return containers.length + networks.length === 0;
+  });
   return removedIds.size;
 }
 

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { situations } from '../../../chaos';
-import { containerAbilities } from '../../../chaos/targets/containerAbilities';
+import { containerAbilities } from '../../../chaos/targets/abilities';
 import { expectGeneratedPage } from '../generatedPage';
 import { checksPage } from './checksPage';
 import { ROOT } from './declarations';

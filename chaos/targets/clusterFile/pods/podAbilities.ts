@@ -3,22 +3,20 @@
  * kernel does not support, or that would destroy data, is skipped with the reason.
  */
 import { isIPv4 } from 'node:net';
-import { TargetError, type Capability } from '../../../target';
+import { TargetError } from '../../../target';
+import { lacking, onThisMachine } from '../../abilities';
+import type { MissingReason, Reasons } from '../../clusterOptions';
 import type { PodTools } from '../../containers/podLinks';
-import { onThisMachine, type MissingReason } from '../../processAbilities';
 import type { Control } from '../control';
 import { Kubectl } from './kubectl';
 import { unsafeDeletionReason, type PodInfo } from './podFacts';
 import { SidecarShell } from './sidecarShell';
 
-/** Why each capability is missing; undefined means that it is supported. */
-export type PodAbilities = Partial<Readonly<Record<Capability, MissingReason>>>;
-
 /** Cache of pod probes. A run probes only once, as probing fails while faults are injected. */
-const probeCache = new WeakMap<Control, Promise<PodAbilities>>();
+const probeCache = new WeakMap<Control, Promise<Reasons>>();
 
 /** Probes which faults the pods support. @throws TargetError if a permission or tool is missing. */
-export function podAbilities(control: Control, urls: readonly string[]): Promise<PodAbilities> {
+export function podAbilities(control: Control, urls: readonly string[]): Promise<Reasons> {
   if (!probeCache.has(control)) probeCache.set(control, probe(control, urls));
   return probeCache.get(control)!;
 }
@@ -26,7 +24,7 @@ export function podAbilities(control: Control, urls: readonly string[]): Promise
 async function probe(
   { sidecars = [], directory }: Control,
   urls: readonly string[],
-): Promise<PodAbilities> {
+): Promise<Reasons> {
   const kubectls = sidecars.map((pod) => new Kubectl(pod, directory));
   const pods = await forEachPod(kubectls, readUsablePod);
   if (new Set(pods.map(({ uid }) => uid)).size < pods.length) {
@@ -51,9 +49,7 @@ async function probe(
       (pod) => pod.canSlow,
       'a pod has its own qdisc, or its kernel has no traffic classes (htb, u32)',
     ),
-    delay: noNetem,
-    duplicate: noNetem,
-    reorder: noNetem,
+    ...lacking(['delay', 'duplicate', 'reorder'], noNetem),
     reset: 'there is no proxy between pods that could reset their connections',
   };
 }

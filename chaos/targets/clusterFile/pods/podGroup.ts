@@ -3,17 +3,12 @@
  * against the store: the fault is reported as unsupported, with the reason, and no link stays cut.
  */
 import { TargetError, unsupportedReason, type Capability, type LinkShape } from '../../../target';
-import { waitFor } from '../../../wait';
-import {
-  cutPodLink,
-  needsNetem,
-  shapeLink,
-  wasLinkHit,
-  type PodLinks,
-} from '../../containers/podLinks';
-import type { Abilities } from '../../processAbilities';
+import { waitUntil } from '../../../wait';
+import type { Abilities } from '../../abilities';
+import { needsNetem, type PodLinks } from '../../containers/podLinks';
+import type { UnitAction } from '../../memberUnit';
 import { noSuchMember } from '../../runningMembers';
-import type { ControlAction, Sidecar } from '../control';
+import type { Sidecar } from '../control';
 import { Kubectl } from './kubectl';
 import { MemberPod } from './memberPod';
 
@@ -27,7 +22,7 @@ export class PodGroup {
   constructor(
     sidecars: readonly Sidecar[],
     directory: string,
-    private readonly abilities: Abilities,
+    private readonly abilities: Omit<Abilities, 'machineLacks'>,
     private readonly hasLeader: (name: string) => Promise<boolean>,
   ) {
     this.pods = new Map(
@@ -35,7 +30,7 @@ export class PodGroup {
     );
   }
 
-  async perform(name: string, action: ControlAction): Promise<void> {
+  async perform(name: string, action: UnitAction): Promise<void> {
     const pod = this.podOf(name);
     if (action === 'resume') return pod.resume();
     if (action === 'start') return this.start(name, pod);
@@ -44,19 +39,21 @@ export class PodGroup {
   }
 
   cut(from: string, to: string): Promise<void> {
-    return this.inject('partition', async () => cutPodLink(...(await this.linkEnds(from, to))));
+    return this.inject('partition', async () =>
+      (await this.linksOf(from)).cut(await this.linksOf(to)),
+    );
   }
 
   shape(from: string, to: string, shape: LinkShape): Promise<void> {
     const capability = shape.bytesPerSecond === undefined ? 'loss' : 'bandwidth';
     return this.inject(needsNetem(shape) ? 'delay' : capability, async () =>
-      shapeLink(...(await this.linkEnds(from, to)), shape),
+      (await this.linksOf(from)).shape(await this.linksOf(to), shape),
     );
   }
 
   /** Whether a link fault affected traffic. False if unknown, as after losing the shell. */
   async wasHit(from: string, to: string): Promise<boolean> {
-    return (await wasLinkHit(...(await this.linkEnds(from, to)))) ?? false;
+    return (await (await this.linksOf(from)).wasHit(await this.linksOf(to))) ?? false;
   }
 
   async mendAll(): Promise<void> {
@@ -84,10 +81,9 @@ export class PodGroup {
     this.downPods.delete(pod);
     if (!isNew) return;
     // Wait for cluster DNS, so that its delay is not counted as the store's recovery time.
-    const options = { what: `${name} to see a leader`, limitMs: DNS_LIMIT_MS, intervalMs: 200 };
-    await waitFor(async () => (await this.hasLeader(name)) || undefined, options).catch(
-      () => false,
-    );
+    const what = `${name} to see a leader`;
+    const hasLeader = (): Promise<boolean> => this.hasLeader(name);
+    await waitUntil(what, DNS_LIMIT_MS, hasLeader, { intervalMs: 200 }).catch(() => undefined);
   }
 
   private async inject(needs: Capability, work: () => Promise<void>): Promise<void> {
@@ -104,12 +100,8 @@ export class PodGroup {
     }
   }
 
-  private async linkEnds(
-    from: string,
-    to: string,
-  ): Promise<[sender: PodLinks, receiver: PodLinks]> {
-    const [sender, receiver] = await Promise.all([from, to].map((pod) => this.podOf(pod).shell()));
-    return [sender!.links, receiver!.links];
+  private async linksOf(name: string): Promise<PodLinks> {
+    return (await this.podOf(name).shell()).links;
   }
 
   private podOf(name: string): MemberPod {

@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { linkCutters } from '../../containers/linkCutter';
 import { REMOVE_QDISC } from '../../containers/linkShaper';
-import { PodLinks, probeTools, succeeds } from '../../containers/podLinks';
+import { PodLinks, probeTools } from '../../containers/podLinks';
 import { PodShell } from '../../containers/podShell';
 import type { Kubectl } from './kubectl';
 import type { PodInfo } from './podFacts';
@@ -69,7 +69,7 @@ export class SidecarShell {
     private readonly shell: PodShell,
     readonly links: PodLinks,
   ) {
-    const beat = (): void => void succeeds(shell, 'beat');
+    const beat = (): void => void shell.succeeds('beat');
     this.heartbeat = setInterval(beat, BEAT_EVERY_MS).unref();
   }
 
@@ -139,9 +139,9 @@ async function endShell(child: ChildProcessWithoutNullStreams): Promise<void> {
 async function assertHasTools(shell: PodShell): Promise<void> {
   const missing: string[] = [];
   for (const tool of ['grep', 'sleep', 'iptables']) {
-    if (!(await succeeds(shell, `command -v ${tool}`))) missing.push(tool);
+    if (!(await shell.succeeds(`command -v ${tool}`))) missing.push(tool);
   }
-  if (!(await succeeds(shell, FIND_TC))) missing.push('tc (iproute2)');
+  if (!(await shell.succeeds(FIND_TC))) missing.push('tc (iproute2)');
   if (missing.length > 0) throw new Error(`the sidecar image has no ${missing.join(', ')}`);
   const status = await shell.run('grep CapEff /proc/self/status');
   const grantedBits = BigInt(`0x${/[0-9a-f]{16}/.exec(status)?.[0] ?? 0}`);
@@ -162,5 +162,5 @@ async function ensureExclusive(shell: PodShell, mark: string, uid: string): Prom
     throw new Error(`another run has a shell in the pod (${hint})`);
   }
   if (others.length > 0)
-    await succeeds(shell, `kill -KILL ${others.map((match) => match[1]).join(' ')}`);
+    await shell.succeeds(`kill -KILL ${others.map((match) => match[1]).join(' ')}`);
 }

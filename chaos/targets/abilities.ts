@@ -1,52 +1,23 @@
-/** Capabilities of process clusters on this machine, and the reasons for missing ones. */
-import type { Capability, StoreAccess } from '../target';
+/** The capabilities of the clusters that a run starts, and the reasons for missing ones. */
+import type { Capability, Cluster } from '../target';
+import type {
+  MissingReason,
+  ProcessClusterOptions,
+  Reasons,
+  StartedClusterOptions,
+} from './clusterOptions';
+import type { PodTools } from './containers/podLinks';
 import { fakeClockLibrary, fakeClockSkipReason } from './fakeClock';
 import { fileGateSkipReason } from './fileCalls/fileGate';
 import { limitSkipReason } from './limits';
-import { canIdentifySockets } from './socketTable';
 import { loopDiskSkipReason } from './loopDisk';
 import { pauseSkipReason } from './memberProcess';
-import { rolesOf } from './memberSetup';
-import { unsupportedByCustomStore, type CustomStoreOptions } from './customStore';
-
-/**
- * `shared`: the machine's disk. `own`: a loop disk per member that can be made to fail. `logged`:
- * the machine's disk with an undo log, which needs `fileCalls`. `lying` and `logged-lying` ignore
- * every sync, to test that data loss is detected.
- */
-export type DiskKind = 'shared' | 'own' | 'lying' | 'logged' | 'logged-lying';
+import { canIdentifySockets } from './socketTable';
 
 /** The options with which a first start takes more than starting all members. */
-const setUpSteps = ['init', 'oneByOne', 'fillData', 'startCompanions', 'versions'] as const;
+const setUpSteps = ['init', 'oneByOne', 'fillData', 'companions', 'versions'] as const;
 
-export interface AbilityOptions extends CustomStoreOptions {
-  readonly oneByOne?: unknown;
-  readonly fillData?: unknown;
-  readonly startCompanions?: unknown;
-  readonly access?: StoreAccess | undefined;
-  /** The program that members run. */
-  readonly command: string;
-  readonly partitions?: boolean;
-  readonly disks?: DiskKind;
-  readonly fakeClock?: boolean;
-  readonly fileCalls?: boolean;
-  readonly messages?: boolean;
-  readonly tls?: boolean;
-  readonly memberCount?: number;
-  /** Set if the members can be upgraded to a second version; the value itself is not used here. */
-  readonly versions?: unknown;
-  /** Store-specific overrides: the reason for a missing capability, or undefined to add one. */
-  readonly known?: Partial<Readonly<Record<Capability, string | undefined>>>;
-}
-
-export interface Abilities {
-  readonly capabilities: ReadonlySet<Capability>;
-  readonly missing: ReadonlyMap<Capability, string>;
-  readonly machineLacks?: ReadonlySet<Capability>;
-}
-
-/** Why a capability is missing; undefined if it is not. A plain string holds on every machine. */
-export type MissingReason = string | { readonly onThisMachine: string } | undefined;
+export type Abilities = Required<Pick<Cluster, 'capabilities' | 'missing' | 'machineLacks'>>;
 
 /** Marks a reason as a limit of this machine, for which a user's test is skipped. */
 export function onThisMachine(reason: string | undefined): MissingReason {
@@ -59,7 +30,7 @@ export const HAS_SET_UP =
 const NO_GATE = 'faults at file system calls need the option `fileCalls: true`';
 const NO_MESSAGE_PROXIES = 'faults at Raft messages need the option `messages: true`';
 
-export function processAbilities(options: AbilityOptions): Abilities {
+export function processAbilities(options: ProcessClusterOptions): Abilities {
   const { partitions = canIdentifySockets(), disks = 'shared' } = options;
   const noProxies = partitions ? undefined : noProxiesReason();
   const noGate = options.fileCalls ? onThisMachine(fileGateSkipReason()) : NO_GATE;
@@ -68,19 +39,14 @@ export function processAbilities(options: AbilityOptions): Abilities {
       ? 'members share the disk of this machine'
       : onThisMachine(loopDiskSkipReason());
   const noPlainText = options.tls ? 'Raft messages cannot be read through TLS' : undefined;
-  const reasons: Readonly<Record<Capability, MissingReason>> = {
+  return abilitiesOf({
     kill: undefined,
     stop: undefined,
     pause: onThisMachine(pauseSkipReason()),
     rejoin: undefined,
     ...testClusterAbilities,
-    partition: noProxies,
-    reset: noProxies,
-    delay: noProxies,
-    bandwidth: noProxies,
-    loss: NO_PACKET_FAULTS,
-    duplicate: NO_PACKET_FAULTS,
-    reorder: NO_PACKET_FAULTS,
+    ...lacking(needProxies, noProxies),
+    ...lacking(needPackets, NO_PACKET_FAULTS),
     disk: noDisk,
     // The log stands in for a loop disk that cannot be mounted.
     power: noDisk && disks !== 'shared' && options.fileCalls ? noGate : noDisk,
@@ -96,11 +62,9 @@ export function processAbilities(options: AbilityOptions): Abilities {
     fileCalls: noGate,
     messages: options.messages ? (noPlainText ?? noProxies) : NO_MESSAGE_PROXIES,
     ...(options.versions === undefined ? {} : { upgrade: undefined }),
-    ...unsupportedByCustomStore(options),
-    ...unsupportedAlone(rolesOf(options.memberCount ?? 3, options.helpers).length),
+    ...unsupportedByStore(options),
     ...options.known,
-  };
-  return abilitiesOf(reasons);
+  });
 }
 
 function noProxiesReason(): MissingReason {
@@ -130,23 +94,26 @@ export const testClusterAbilities = {
     "--force-new-cluster and snapshot restore are tested only on etcd's binary as a process",
 } as const;
 
-const needPeers: readonly Capability[] = [
-  'partition',
-  'reset',
-  'delay',
-  'bandwidth',
-  'loss',
-  'duplicate',
-  'reorder',
-  'messages',
-  'moveLeader',
-  'rejoin',
-];
+export const needProxies = ['partition', 'reset', 'delay', 'bandwidth'] as const;
+const needPackets = ['loss', 'duplicate', 'reorder'] as const;
+const needPeers = [...needProxies, ...needPackets, 'messages', 'moveLeader', 'rejoin'] as const;
+const needEtcdApi = ['rejoin', 'compaction', 'defragment', 'moveLeader', 'hash'] as const;
 
-/** Returns the capabilities that a cluster lacks if it has only one member, with the reason. */
-export function unsupportedAlone(memberCount = 3): Partial<Record<Capability, string>> {
-  const lacking = memberCount === 1 ? needPeers : [];
-  return Object.fromEntries(lacking.map((name) => [name, 'a single member has no peers']));
+/** Returns what a custom store or a single member lacks, wherever it runs. */
+function unsupportedByStore(options: Partial<StartedClusterOptions>): Reasons {
+  const { api, memberCommand, memberCount, helpers = {} } = options;
+  const isAlone = memberCount === 1 && Object.keys(helpers).length === 0;
+  return {
+    ...(memberCommand && { rejoin: 'a custom command cannot describe how a new member joins' }),
+    ...(api && lacking(needEtcdApi, "the store does not speak etcd's API")),
+    ...(api && !api.leader && { leader: 'the store has no `leader` function' }),
+    ...(isAlone && lacking(needPeers, 'a single member has no peers')),
+  };
+}
+
+/** Gives several capabilities the same reason. */
+export function lacking<Name extends Capability, Reason>(names: readonly Name[], reason: Reason) {
+  return Object.fromEntries(names.map((name) => [name, reason])) as Record<Name, Reason>;
 }
 
 /** Splits capabilities into supported (no reason) and missing (with a reason). */
@@ -160,4 +127,38 @@ export function abilitiesOf(reasons: Readonly<Record<Capability, MissingReason>>
     if (typeof reason === 'object') machineLacks.add(name);
   }
   return { capabilities, missing, machineLacks };
+}
+
+const NO_DISK = 'containers share one disk; for disk faults, run the members as processes as root';
+
+/** Returns what a container cluster supports. Without probed `tools`, all are assumed to work. */
+export function containerAbilities(
+  options: Partial<StartedClusterOptions>,
+  tools?: PodTools,
+): Abilities {
+  const reasonUnless = <Value>(value: Value | undefined, reason: string): MissingReason =>
+    tools !== undefined && !value ? onThisMachine(reason) : undefined;
+  const noNetem = reasonUnless(tools?.hasNetem, 'the kernel has no netem');
+  const canDrop = tools?.hasNetem === true || tools?.cutter?.lose !== undefined;
+  return abilitiesOf({
+    kill: undefined,
+    stop: undefined,
+    pause: undefined,
+    rejoin: undefined,
+    cpu: undefined,
+    ...testClusterAbilities,
+    partition: reasonUnless(tools?.cutter, 'the pods have no tool that can cut links'),
+    reset: 'there is no proxy between containers that could reset their connections',
+    bandwidth: reasonUnless(tools?.canSlow, 'the kernel has no traffic classes (htb, u32)'),
+    loss: reasonUnless(canDrop, 'the kernel has neither netem nor a filter that drops at random'),
+    ...lacking(['delay', 'duplicate', 'reorder'], noNetem),
+    ...lacking(['disk', 'power', 'slowDisk'], NO_DISK),
+    firstStart: 'the first start is repeated only for members that run as processes',
+    memory: "a container's memory limit cannot be below its usage; run members as processes",
+    clock: "containers share the host's clock",
+    files: 'the data files are inside the containers; run the members as processes',
+    fileCalls: 'the gate on file system calls would have to be in the image; use processes',
+    messages: 'there is no proxy between containers that could read their messages',
+    ...unsupportedByStore(options),
+  });
 }
