@@ -2,7 +2,7 @@
 
 export { readRun, writeReports } from './writeReports';
 export { renderRows } from './terminal';
-export { createRunDirectory, RunDirectoryError } from './runs';
+export { createRunDirectory } from './runs';
 export { formatSeconds, groupDigits, headline, overallVerdict, reportHeadline } from './runReport';
 export type {
   Counterexample,

@@ -8,6 +8,7 @@ import { counted, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
 import type { CliInvocation } from './invocation';
+import { sum } from '../src/basics/lists';
 
 /** The outcome of a check. `skipped` never counts as a pass, and always comes with a reason. */
 export type Verdict = 'ok' | 'fail' | 'unknown' | 'skipped';
@@ -256,6 +257,17 @@ export interface RunReport {
   readonly isInterrupted?: true;
 }
 
+/** How a result is shown and counted: a known failure is no failure. */
+export type CheckState = Verdict | 'known';
+
+export function stateOf({ verdict, known }: Pick<PropertyResult, 'verdict' | 'known'>): CheckState {
+  return known === undefined ? verdict : 'known';
+}
+
+export function faultCountOf({ faults }: Pick<RunReport, 'faults'>): number {
+  return sum(faults.map(({ count }) => count));
+}
+
 /**
  * Returns `fail` if any check failed, else `unknown` if any is inconclusive. Skipped checks and
  * known failures do not count, but if nothing was checked at all, the verdict is `unknown`.
@@ -263,11 +275,8 @@ export interface RunReport {
 export function overallVerdict(
   properties: readonly Pick<PropertyResult, 'verdict' | 'known'>[],
 ): Verdict {
-  const hasVerdict = (verdict: Verdict): boolean =>
-    properties.some((result) => result.verdict === verdict && result.known === undefined);
-  if (hasVerdict('fail')) return 'fail';
-  if (hasVerdict('unknown')) return 'unknown';
-  return hasVerdict('ok') ? 'ok' : 'unknown';
+  const states = properties.map(stateOf);
+  return (['fail', 'unknown', 'ok'] as const).find((one) => states.includes(one)) ?? 'unknown';
 }
 
 /** Whether a run has inconclusive checks and none that passed or failed. */

@@ -9,14 +9,7 @@ import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:
 import { basename, join, resolve } from 'node:path';
 
 import { makeDirectories } from '../src/runtime/makeDirectories';
-
-/** The report directory cannot be created or written to. */
-export class RunDirectoryError extends Error {
-  constructor(directory: string, cause: unknown) {
-    super(`cannot write reports to ${directory}: ${(cause as Error).message}`, { cause });
-    this.name = 'RunDirectoryError';
-  }
-}
+import { orUsageError } from '../src/runtime/command/usageError';
 
 /** Returns a name such as `2026-01-31T12-00-00.000Z`, which sorts by time and is portable. */
 export function runDirectoryName(startedAt: Date): string {
@@ -26,11 +19,11 @@ export function runDirectoryName(startedAt: Date): string {
 /**
  * Creates the directory of a new run and verifies that it is writable.
  * @returns its absolute path.
- * @throws RunDirectoryError with the reason.
+ * @throws UsageError with the reason.
  */
 export function createRunDirectory(root: string, startedAt: Date): string {
   const parent = resolve(root);
-  try {
+  return orUsageError(`cannot write reports to ${parent}`, () => {
     makeDirectories(parent);
     const name = runDirectoryName(startedAt);
     for (let attempt = 1; ; attempt += 1) {
@@ -47,9 +40,7 @@ export function createRunDirectory(root: string, startedAt: Date): string {
       rmSync(probe);
       return directory;
     }
-  } catch (error) {
-    throw new RunDirectoryError(parent, error);
-  }
+  });
 }
 
 /**

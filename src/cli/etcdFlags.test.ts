@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serveCommand } from './commands/serve';
-import { clientTls, peerTls } from './serveSecurity';
+import { tlsOf } from './serveSecurity';
 
 /** Reads flags without starting a member. */
 function parseFlags(...flags: readonly string[]): Record<string, unknown> {
@@ -89,17 +89,17 @@ describe('a trusted CA file', () => {
       trustedCaFile: file,
       peerTrustedCaFile: file,
     };
-    expect(clientTls(options as never, [])).toMatchObject({ clientCertAuth: true });
-    expect(peerTls(options as never, [])).toMatchObject({ clientCertAuth: true });
+    expect(tlsOf(options as never, '', [])).toMatchObject({ clientCertAuth: true });
+    expect(tlsOf(options as never, 'peer-', [])).toMatchObject({ clientCertAuth: true });
   });
 
   it('is required by --client-cert-auth', () => {
     const files = { certFile: file, keyFile: file, peerCertFile: file, peerKeyFile: file };
-    expect(clientTls(files, [])).toMatchObject({ clientCertAuth: false });
-    expect(() => clientTls({ ...files, clientCertAuth: true }, [])).toThrow(
+    expect(tlsOf(files, '', [])).toMatchObject({ clientCertAuth: false });
+    expect(() => tlsOf({ ...files, clientCertAuth: true }, '', [])).toThrow(
       '--client-cert-auth needs --trusted-ca-file',
     );
-    expect(() => peerTls({ ...files, peerClientCertAuth: true }, [])).toThrow(
+    expect(() => tlsOf({ ...files, peerClientCertAuth: true }, 'peer-', [])).toThrow(
       '--peer-client-cert-auth needs --peer-trusted-ca-file',
     );
   });

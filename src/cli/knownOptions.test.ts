@@ -2,10 +2,10 @@
 import { lstatSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Command } from 'commander';
 import { findingKinds, findingOf } from '../../models';
 import { failed, type MarkableReport } from '../../reports';
-import { addKnownOptions, markKnown, openKnownFile, type KnownFile } from './knownOptions';
+import { markKnown, openKnownFile, type KnownFile, knownFlags } from './knownOptions';
+import { newCommand } from './flags';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'known-options-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true }));
@@ -25,7 +25,7 @@ const run: MarkableReport = {
 };
 
 function parsed(...words: readonly string[]): KnownFile {
-  const command = addKnownOptions(new Command()).action(() => undefined);
+  const command = newCommand('verify', knownFlags).action(() => undefined);
   return command.parse(words, { from: 'user' }).opts<{ known: KnownFile }>().known;
 }
 

@@ -2,13 +2,13 @@
 import { accessSync, chmodSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Command } from 'commander';
 import { parseKnownFailures, updateKnown, withKnown } from '../../reports';
 import type { KnownFailure, MarkableReport } from '../../reports';
 import { writeAtomically } from '../../reports/writeAtomically';
 import { readText } from '../runtime/textFile';
-import { UsageError } from '../runtime/command/usageError';
-import { columnsOf, fitLines } from '../basics/wrap';
+import { UsageError, orUsageError } from '../runtime/command/usageError';
+import type { Flags } from './flags';
+import { printWarning } from './output';
 
 /** The parsed value of the `--known` option, as a command's action receives it. */
 export interface KnownFile {
@@ -18,28 +18,26 @@ export interface KnownFile {
   readonly isUpdated: boolean;
 }
 
-export function addKnownOption(command: Command): Command {
-  return command
-    .option('--known <file>', 'YAML file of known failures, which do not fail the run')
-    .hook('preAction', () => {
-      // Open the file once all options are parsed, because with `--update-known` it may be missing.
-      const { known, updateKnown: isUpdated = false } = command.opts<{
-        known?: string;
-        updateKnown?: boolean;
-      }>();
-      if (known !== undefined) command.setOptionValue('known', openKnownFile(known, isUpdated));
-      else if (isUpdated) throw new UsageError('--update-known needs --known FILE');
-    });
-}
+export const knownFlag = {
+  '--known <file>': {
+    help: 'YAML file of known failures, which do not fail the run',
+    // Open the file once all options are parsed, because with `--update-known` it may be missing.
+    resolve: ({ known, updateKnown = false }: { known?: string; updateKnown?: boolean }) => {
+      if (known !== undefined) return openKnownFile(known, updateKnown);
+      if (updateKnown) throw new UsageError('--update-known needs --known FILE');
+      return undefined;
+    },
+  },
+} satisfies Flags;
 
-export function addKnownOptions(command: Command): Command {
-  const help = "add this run's findings to the --known file for 90 days; creates it if needed";
-  return addKnownOption(command).option('--update-known', help);
-}
+export const knownFlags = {
+  ...knownFlag,
+  '--update-known': "add this run's findings to the --known file for 90 days; creates it if needed",
+};
 
 /** Reads the `--known` file before the run, so that a bad file does not waste a long run. */
 export function openKnownFile(path: string, isUpdated: boolean): KnownFile {
-  try {
+  return orUsageError(`--known ${path}`, () => {
     if (isUpdated) {
       mkdirSync(dirname(path), { recursive: true });
       accessSync(dirname(realPathOf(path)), constants.W_OK);
@@ -47,9 +45,7 @@ export function openKnownFile(path: string, isUpdated: boolean): KnownFile {
       throw new Error('there is no such file; a run with --update-known creates it');
     }
     return { path, entries: parseKnownFailures(textOf(path)), isUpdated };
-  } catch (error) {
-    throw new UsageError(`--known ${path}: ${(error as Error).message}`);
-  }
+  });
 }
 
 function textOf(path: string): string {
@@ -73,8 +69,7 @@ export function markKnown<T extends MarkableReport>(
   const { entries, messages } = isInterrupted
     ? { ...known, messages: ['not updated, because the run was interrupted'] }
     : updateFile(known, report, today);
-  for (const message of messages)
-    process.stderr.write(fitLines(`${known.path}: ${message}\n`, columnsOf(process.stderr)));
+  for (const message of messages) printWarning(`${known.path}: ${message}`);
   return withKnown(report, entries, today);
 }
 

@@ -1,5 +1,4 @@
 /** `--list` of `verify` and `chaos`: prints every situation and scenario with what it checks. */
-import { Option } from 'commander';
 import { needsMinutes, scenarios, situations } from '../../chaos';
 import { columnsOf, wrap } from '../basics/wrap';
 
@@ -9,9 +8,9 @@ interface ListedTest {
   readonly inDefaultRun?: boolean;
 }
 
-export function listOption(): Option {
-  return new Option('--list', 'list all situations and scenarios with what they check, and exit');
-}
+export const listFlag = {
+  '--list': 'list all situations and scenarios with what they check, and exit',
+};
 
 export function listTests({ json = false }: { readonly json?: boolean }): void {
   const tests = {

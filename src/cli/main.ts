@@ -5,9 +5,14 @@ import { describeInternalError, isInternalError } from '../basics/internalError'
 import { columnsOf } from '../basics/wrap';
 import { exitCodes } from '../runtime/command/exitCodes';
 import { watchOutput } from '../runtime/command/brokenPipe';
-import { UsageError } from '../runtime/command/usageError';
 import { buildProgram } from './program';
 import type * as ErrorText from './usage/errorText';
+
+/**
+ * The errors that mean bad usage or an unusable store, in every command. They are compared by name,
+ * because their modules load only on demand, and `mutants` has its own copy of each class.
+ */
+const usageErrors = ['UsageError', 'TargetError', 'ConfigError', 'SavedSnapshotError'];
 
 function reportUnexpected(error: unknown): void {
   if (isInternalError(error)) process.stderr.write(`error: ${describeInternalError(error)}\n`);
@@ -26,10 +31,12 @@ async function main(words: readonly string[]): Promise<void> {
   } catch (error) {
     if (error instanceof CommanderError && /^commander\.(?:help|version)/.test(error.code)) {
       process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
-    } else if (error instanceof CommanderError || error instanceof UsageError) {
+    } else if (error instanceof CommanderError || usageErrors.includes((error as Error)?.name)) {
       // oxlint-disable-next-line typescript/no-require-imports -- members start faster without it
       const { usageErrorText } = require('./usage/errorText') as typeof ErrorText;
-      process.stderr.write(usageErrorText(error, program, words, columnsOf(process.stderr)));
+      process.stderr.write(
+        usageErrorText(error as Error, program, words, columnsOf(process.stderr)),
+      );
       process.exitCode = exitCodes.usage;
     } else {
       reportUnexpected(error);

@@ -5,6 +5,7 @@
  * outage does not fail a nightly job.
  */
 
+import { InvalidArgumentError } from 'commander';
 import {
   chatMessageOf,
   diagnose,
@@ -12,24 +13,58 @@ import {
   redactCause,
   reportHeadline,
   overallVerdict,
-  type RunReport,
-  type Verdict,
 } from '../../reports';
+import type { RunReport } from '../../reports';
 import { writeAtomically } from '../../reports/writeAtomically';
 import { runProgram } from '../runtime/runProgram';
 import { postToWebhook } from './webhook';
+import type { Flags, OptionsOf } from './flags';
+import { printWarning } from './output';
+import { type CheckState, stateOf, faultCountOf } from '../../reports/runReport';
 
-export interface NotifyOptions {
-  /** The cluster's name in all notifications. */
-  readonly name?: string | undefined;
-  /** A shell command, which receives the result in environment variables. */
-  readonly onFinish?: string | undefined;
-  /** A URL that accepts `{ "text": ... }`, as Slack and Mattermost webhooks do. */
-  readonly webhook?: string | undefined;
-  /** The public URL of the report. Default: the page of the CI job, if there is one. */
-  readonly reportUrl?: string | undefined;
-  /** A file for the textfile collector of Prometheus' node exporter. */
-  readonly metricsFile?: string | undefined;
+export const chatFlags = {
+  '--webhook <url>': { help: 'post the result to a Slack-compatible webhook', parse: parseHttpUrl },
+  '--report-url <url>': {
+    help: 'URL of the report, to include in notifications (default: the CI job)',
+    parse: parseHttpUrl,
+  },
+} satisfies Flags;
+
+export const nameFlag = {
+  '--name <name>': {
+    help: 'name of the cluster in reports, messages and metrics',
+    parse: parseName,
+  },
+} satisfies Flags;
+
+export const notifyFlags = {
+  ...chatFlags,
+  ...nameFlag,
+  '--metrics-file <file>': {
+    help: 'write Prometheus metrics to this *.prom file',
+    parse: parseMetricsFile,
+  },
+} satisfies Flags;
+
+export type NotifyOptions = OptionsOf<typeof notifyFlags> & { readonly onFinish?: string };
+
+function parseName(text: string): string {
+  if (/^[\w.-]{1,63}$/.test(text)) return text;
+  throw new InvalidArgumentError(
+    'It must be 1 to 63 letters, digits, dots, dashes or underscores.',
+  );
+}
+
+function parseHttpUrl(text: string): string {
+  if (/^https?:/i.test(text) && URL.canParse(text)) return text;
+  throw new InvalidArgumentError('It must be a URL such as https://hooks.example.com/x.');
+}
+
+/** A name without `.prom` only warns: another program may read it. */
+function parseMetricsFile(file: string): string {
+  const warning = "Prometheus' textfile collector only reads *.prom files";
+  if (!file.endsWith('.prom')) printWarning(`--metrics-file ${file}: ${warning}`);
+  return file;
 }
 
 /** A result as a chat message and as Prometheus metrics. */
@@ -49,7 +84,7 @@ export interface Gauge {
 
 const COMMAND_LIMIT_MS = 60_000;
 
-const verdicts: readonly Verdict[] = ['ok', 'fail', 'unknown', 'skipped'];
+const states: readonly CheckState[] = ['ok', 'fail', 'unknown', 'skipped', 'known'];
 
 function targetOf({ target }: RunReport): string {
   return [target.name, target.version].filter(Boolean).join(' ');
@@ -57,7 +92,7 @@ function targetOf({ target }: RunReport): string {
 
 /** Returns the public URL of the report; undefined if it exists only on this machine. */
 export function reportUrlOf(
-  { reportUrl }: NotifyOptions,
+  { reportUrl }: { readonly reportUrl?: string | undefined },
   environment: NodeJS.ProcessEnv = process.env,
 ): string | undefined {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = environment;
@@ -74,7 +109,7 @@ function quoteLabel(text: string): string {
 }
 
 export function metricsOf(report: RunReport, gauges: readonly Gauge[] = []): string {
-  const { properties, title, startedAt, seconds, faults, histories } = report;
+  const { properties, title, startedAt, seconds, histories } = report;
   const { clusterName, clusterId } = report.target;
   const labels = Object.entries({
     title,
@@ -89,24 +124,19 @@ export function metricsOf(report: RunReport, gauges: readonly Gauge[] = []): str
     `# TYPE crucible_run_${name} gauge`,
     ...samples.map(([more, value]) => `crucible_run_${name}{${labels}${more}} ${value}`),
   ];
-  const count = (verdict: Verdict): number =>
-    properties.filter((result) => result.verdict === verdict && result.known === undefined).length;
-  const knownFailures = properties.filter((result) => result.known !== undefined).length;
+  const count = (state: CheckState): number =>
+    properties.filter((result) => stateOf(result) === state).length;
+  const counts = states.map((state) => [`,verdict="${state}"`, count(state)] as const);
   const overall = overallVerdict(properties);
   const operations = histories.reduce((sum, { history }) => sum + history.operations.length, 0);
   const endedAt = Date.parse(startedAt) / 1_000 + seconds;
   return [
     ...metric('ok', '1 if all checks passed.', [['', overall === 'ok' ? 1 : 0]]),
-    ...metric('properties', 'Number of checks by verdict.', [
-      ...verdicts.map((verdict) => [`,verdict="${verdict}"`, count(verdict)] as const),
-      [',verdict="known"', knownFailures],
-    ]),
+    ...metric('properties', 'Number of checks by verdict.', counts),
     ...metric('end_timestamp_seconds', 'When the run ended.', [['', Math.round(endedAt)]]),
     ...metric('duration_seconds', 'How long the run took.', [['', Math.round(seconds)]]),
     ...metric('operations', 'Operations of all clients.', [['', operations]]),
-    ...metric('faults', 'Faults that were injected.', [
-      ['', faults.reduce((sum, { count: injected }) => sum + injected, 0)],
-    ]),
+    ...metric('faults', 'Faults that were injected.', [['', faultCountOf(report)]]),
     ...gauges.flatMap(({ name, help, samples }) => metric(name, help, samples)),
     '',
   ].join('\n');

@@ -2,12 +2,22 @@
 import { Command, Option } from 'commander';
 import { packageVersion } from '../runtime/packageDirectory';
 import { commands } from './commands/registry';
-import { addHelpSections, examples, helpLayout, paragraph } from './help/layout';
+import { examples, helpLayout, paragraph } from './help/layout';
 import { unknownName } from './usage/names';
+import { newCommand } from './flags';
 
 const DESCRIPTION =
   'Tests Raft key-value stores that speak the etcd v3 API.\n' +
   'Start with "crucible verify --quick", which takes about a minute.';
+
+const helpSections = [
+  examples(
+    ['Test the built-in reference store; needs only Node.js', 'crucible verify --quick'],
+    ['Start three members of the etcd on PATH, and test them', 'crucible verify etcd'],
+    ['Check the health of a live cluster', 'crucible advise --endpoints 10.0.0.1:2379'],
+  ),
+  paragraph('Run "crucible <command> --help" for its options, examples and exit codes.'),
+];
 
 /** Applies the shared help layout and error handling to a command and its subcommands. */
 function configure(command: Command): Command {
@@ -34,7 +44,7 @@ function configure(command: Command): Command {
 
 /** Builds the program for the given arguments, which decide the command that is loaded. */
 export function buildProgram(words: readonly string[]): Command {
-  const program = new Command('crucible')
+  const program = newCommand('crucible', {}, helpSections)
     .usage('<command> [options]')
     .description(DESCRIPTION)
     .version(packageVersion(), '-V, --version', 'show the version');
@@ -44,14 +54,5 @@ export function buildProgram(words: readonly string[]): Command {
     const command = name === requested ? load() : new Command(name);
     program.addCommand(command.description(summary).helpGroup(`${audience}:`));
   }
-  addHelpSections(
-    program,
-    examples(
-      ['Test the built-in reference store; needs only Node.js', 'crucible verify --quick'],
-      ['Start three members of the etcd on PATH, and test them', 'crucible verify etcd'],
-      ['Check the health of a live cluster', 'crucible advise --endpoints 10.0.0.1:2379'],
-    ),
-    paragraph('Run "crucible <command> --help" for its options, examples and exit codes.'),
-  );
   return configure(program);
 }

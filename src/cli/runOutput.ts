@@ -1,134 +1,68 @@
 /** Shared by the commands that test a cluster: seeds, output and exit codes. */
 import { join, relative, resolve } from 'node:path';
-import { InvalidArgumentError, Option, type Command } from 'commander';
 import {
   causeRecord,
-  createRunDirectory,
   diagnose,
   overallVerdict,
   renderDiagnosis,
   renderRows,
-  RunDirectoryError,
   upgradeAdviceFor,
-  type RunReport,
-  type Verdict,
 } from '../../reports';
-import { pastable } from '../../reports/invocation';
-import type { NotifyOptions } from './notify';
-import { exitCodes } from '../runtime/command/exitCodes';
-import { addKnownOptions, type KnownFile } from './knownOptions';
-import { UsageError } from '../runtime/command/usageError';
+import type { RunReport } from '../../reports';
+import { pastable, type CliInvocation } from '../../reports/invocation';
+import { notifyFlags } from './notify';
+import { exitCodeOf } from '../runtime/command/exitCodes';
+import { knownFlags } from './knownOptions';
 import { shellWord } from '../basics/shell';
-import { columnsOf, fitLines } from '../basics/wrap';
+import { columnsOf } from '../basics/wrap';
+import { jsonFlag, type Flags, type OptionsOf } from './flags';
+import type { Task } from '../runtime/command/interrupt';
+import type { FinishedRun } from './runWithReport';
 
-/** Options of the commands whose result is a stored run. */
-export interface RunFlags extends NotifyOptions {
-  readonly seed?: string;
-  readonly out: string;
-  readonly json?: boolean;
-  readonly rows?: boolean;
-  readonly known?: KnownFile;
-}
-
-export function addRunOptions(command: Command): Command {
-  command
-    .option('--seed <text>', 'seed of all random choices, to repeat a run (default: random)')
-    .option('--out <dir>', 'directory of stored runs', 'reports/runs');
-  addKnownOptions(command).option(
-    '--on-finish <command>',
+/** The flags of the commands whose result is a stored run. */
+export const runFlags = {
+  '--seed <text>': 'seed of all random choices, to repeat a run (default: random)',
+  '--out <dir>': { help: 'directory of stored runs', default: 'reports/runs' },
+  '--on-finish <command>':
     'shell command to run at the end, for up to 60 s, with the result in CRUCIBLE_* variables',
-  );
-  return addNotifyOptions(command)
-    .addOption(rowsOption())
-    .option('--json', 'print the result as one JSON object');
-}
+  '--rows': 'print every check, the reasons for skips, and every finding in full',
+  ...knownFlags,
+  ...notifyFlags,
+  ...jsonFlag,
+} satisfies Flags;
 
-export function addChatOptions(command: Command): Command {
-  return command
-    .option('--webhook <url>', 'post the result to a Slack-compatible webhook', parseHttpUrl)
-    .option(
-      '--report-url <url>',
-      'URL of the report, to include in notifications (default: the CI job)',
-      parseHttpUrl,
-    );
-}
+type RunOptions = OptionsOf<typeof runFlags> & { readonly minutes?: number };
 
-export function addNotifyOptions(command: Command): Command {
-  return addChatOptions(command)
-    .option('--metrics-file <file>', 'write Prometheus metrics to this *.prom file', metricsFile)
-    .addOption(nameOption());
-}
-
-export function nameOption(): Option {
-  const help = 'name of the cluster in reports, messages and metrics';
-  return new Option('--name <name>', help).argParser((text) => {
-    if (/^[\w.-]{1,63}$/.test(text)) return text;
-    throw new InvalidArgumentError(
-      'It must be 1 to 63 letters, digits, dots, dashes or underscores.',
-    );
-  });
-}
-
-export function rowsOption(): Option {
-  return new Option(
-    '--rows',
-    'print every check, the reasons for skips, and every finding in full',
-  );
-}
-
-/** `--all` as an alias of `--rows`. Not for `chaos`, where `--all` selects the scenarios. */
-export function allRowsOption(): Option {
-  return new Option('--all', 'the same as --rows').implies({ rows: true });
-}
-
-function parseHttpUrl(text: string): string {
-  if (/^https?:/i.test(text) && URL.canParse(text)) return text;
-  throw new InvalidArgumentError('It must be a URL such as https://hooks.example.com/x.');
-}
-
-/** Parses `--metrics-file`. A name without `.prom` only warns: another program may read it. */
-function metricsFile(file: string): string {
-  if (!file.endsWith('.prom')) {
-    const warning = "Prometheus' textfile collector only reads *.prom files";
-    process.stderr.write(
-      fitLines(`--metrics-file ${file}: ${warning}\n`, columnsOf(process.stderr)),
-    );
-  }
-  return file;
-}
+/** `--rows` with its alias. Not for `chaos`, where `--all` selects the scenarios. */
+export const rowsFlags = {
+  '--rows': runFlags['--rows'],
+  '--all': { help: 'the same as --rows', implies: { rows: true } },
+} satisfies Flags;
 
 /** Returns a random seed of up to 48 bits, which is short enough to type. */
 export function drawSeed(): string {
   return Array.from({ length: 4 }, () => Math.floor(Math.random() * 4096).toString(16)).join('');
 }
 
-/** Creates the directory of a new run. Throws a `UsageError` if that is not possible. */
-export function makeRunDirectory(root: string, startedAt: Date): string {
-  try {
-    return createRunDirectory(root, startedAt);
-  } catch (error) {
-    if (error instanceof RunDirectoryError) throw new UsageError(error.message);
-    throw error;
-  }
+/** Returns the part of a run's plan that is the same for all commands. */
+export function planOf(options: RunOptions, invocation: CliInvocation, { progress, signal }: Task) {
+  const { seed = drawSeed(), out: runsDirectory, known, minutes } = options;
+  const limits = { signal, deadlineSeconds: minutes && minutes * 60 };
+  return { invocation, seed, runsDirectory, known, announcements: options, progress, ...limits };
 }
 
 /** Prints the result and sets the exit code. */
 export function finishRun(
-  report: RunReport,
-  directory: string,
-  { json = false, rows = false }: RunFlags,
-  interrupted: boolean,
+  { report, directory }: FinishedRun,
+  options: RunOptions,
+  task: Task,
 ): void {
+  const { json = false, rows = false } = options;
+  task.progress.clear();
   // A blank line separates the result from the progress lines above it.
   if (!json) process.stderr.write('\n');
   process.stdout.write(json ? asJson(report, directory) : renderText(report, directory, rows));
-  setExitCode(overallVerdict(report.properties), interrupted);
-}
-
-export function setExitCode(verdict: Verdict, interrupted: boolean): void {
-  if (verdict === 'fail') process.exitCode = exitCodes.violated;
-  else if (interrupted) process.exitCode = exitCodes.interrupted;
-  else if (verdict !== 'ok') process.exitCode = exitCodes.undecided;
+  process.exitCode = exitCodeOf(overallVerdict(report.properties), task.signal.aborted);
 }
 
 /** Renders the findings; with `--rows`, in full and preceded by the table of all checks. */

@@ -3,13 +3,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Command } from 'commander';
 
 import { writeNights, writeReports, type RunReport } from '../../reports';
 import { sampleReport } from '../../reports/testing';
 import { notifyRunFinished, metricsOf, reportUrlOf } from './notify';
 import { runWithReport, type ReportedRunPlan } from './runWithReport';
-import { addRunOptions } from './runOutput';
+import { runFlags } from './runOutput';
+import { newCommand } from './flags';
 
 let root: string;
 let plan: ReportedRunPlan;
@@ -174,7 +174,7 @@ describe('the notifications at the end of a run', () => {
   it('warn about a metrics file name that the collector would ignore', () => {
     const stderrSpy = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
     try {
-      const command = addRunOptions(new Command('verify'));
+      const command = newCommand('verify', runFlags);
       command.parseOptions(['--metrics-file', 'run.prom']);
       expect(stderrSpy).not.toHaveBeenCalled();
       command.parseOptions(['--metrics-file', 'run.txt']);

@@ -10,11 +10,10 @@ import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
 import { withScriptRuns } from '../../chaos/reproduce/runScripts';
-import { commandLineOf, withOptions, writeReports } from '../../reports';
+import { commandLineOf, withOptions, writeReports, createRunDirectory } from '../../reports';
 import type { CliInvocation, RunReport, TargetReport } from '../../reports';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
-import { makeRunDirectory } from './runOutput';
 import type { Shard } from '../basics/shard';
 
 export interface ReportedRunPlan {
@@ -120,7 +119,7 @@ export async function runWithReport(
     ...(shard && { shard }),
     ...(plan.signal?.aborted === true && { isInterrupted: true }),
   });
-  const directory = makeRunDirectory(plan.runsDirectory, startedAt);
+  const directory = createRunDirectory(plan.runsDirectory, startedAt);
   const pending = incompleteReport(plan, command, 'the run is still in progress, or was killed');
   write(withRunInfo(pending), directory, { amongRuns: true });
   writeFileSync(join(directory, RESERVE_NAME), Buffer.alloc(RESERVE_BYTES, 1));

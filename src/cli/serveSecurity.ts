@@ -5,20 +5,10 @@
  * users who set it rely on all other clients being rejected.
  */
 import { readFileSync } from 'node:fs';
-import type { Command } from 'commander';
 import { ConfigError, type HostPort } from '../reference/server/config/clusterConfig';
 import { boolean } from './etcdFlags';
-
-export interface SecurityOptions {
-  readonly certFile?: string;
-  readonly keyFile?: string;
-  readonly trustedCaFile?: string;
-  readonly clientCertAuth?: boolean;
-  readonly peerCertFile?: string;
-  readonly peerKeyFile?: string;
-  readonly peerTrustedCaFile?: string;
-  readonly peerClientCertAuth?: boolean;
-}
+import type { Flags, OptionsOf } from './flags';
+import { orUsageError } from '../runtime/command/usageError';
 
 export interface ServeTls {
   readonly cert: Buffer;
@@ -27,60 +17,35 @@ export interface ServeTls {
   readonly clientCertAuth: boolean;
 }
 
-export function addSecurityOptions(command: Command): Command {
-  return command
-    .option('--cert-file <path>', 'certificate (PEM) for clients that connect with https')
-    .option('--key-file <path>', 'private key for --cert-file')
-    .option('--trusted-ca-file <path>', 'require client certificates signed by this CA')
-    .option(
-      '--client-cert-auth [bool]',
-      'require client certificates (implied by --trusted-ca-file)',
-      boolean,
-    )
-    .option(
-      '--peer-cert-file <path>',
-      'certificate (PEM) for incoming and outgoing peer connections',
-    )
-    .option('--peer-key-file <path>', 'private key for --peer-cert-file')
-    .option('--peer-trusted-ca-file <path>', 'require peer certificates signed by this CA')
-    .option(
-      '--peer-client-cert-auth [bool]',
-      'require peer certificates (implied by --peer-trusted-ca-file)',
-      boolean,
-    );
-}
+export const securityFlags = {
+  '--cert-file <path>': 'certificate (PEM) for clients that connect with https',
+  '--key-file <path>': 'private key for --cert-file',
+  '--trusted-ca-file <path>': 'require client certificates signed by this CA',
+  '--client-cert-auth [bool]': {
+    help: 'require client certificates (implied by --trusted-ca-file)',
+    parse: boolean,
+  },
+  '--peer-cert-file <path>': 'certificate (PEM) for incoming and outgoing peer connections',
+  '--peer-key-file <path>': 'private key for --peer-cert-file',
+  '--peer-trusted-ca-file <path>': 'require peer certificates signed by this CA',
+  '--peer-client-cert-auth [bool]': {
+    help: 'require peer certificates (implied by --peer-trusted-ca-file)',
+    parse: boolean,
+  },
+} satisfies Flags;
 
-export function clientTls(
-  options: SecurityOptions,
+/** Reads the files for clients, or with the prefix `peer-`, those for other members. */
+export function tlsOf(
+  options: OptionsOf<typeof securityFlags>,
+  prefix: '' | 'peer-',
   listen: readonly HostPort[],
 ): ServeTls | undefined {
-  const { certFile, keyFile, trustedCaFile, clientCertAuth = false } = options;
-  return tlsFiles('', listen, certFile, keyFile, trustedCaFile, clientCertAuth);
-}
-
-export function peerTls(
-  options: SecurityOptions,
-  listen: readonly HostPort[],
-): ServeTls | undefined {
-  const { peerCertFile, peerKeyFile, peerTrustedCaFile, peerClientCertAuth = false } = options;
-  return tlsFiles(
-    'peer-',
-    listen,
-    peerCertFile,
-    peerKeyFile,
-    peerTrustedCaFile,
-    peerClientCertAuth,
-  );
-}
-
-function tlsFiles(
-  prefix: string,
-  listen: readonly HostPort[],
-  certFile: string | undefined,
-  keyFile: string | undefined,
-  caFile: string | undefined,
-  clientCertAuth: boolean,
-): ServeTls | undefined {
+  const [certFile, keyFile, caFile] =
+    prefix === ''
+      ? [options.certFile, options.keyFile, options.trustedCaFile]
+      : [options.peerCertFile, options.peerKeyFile, options.peerTrustedCaFile];
+  const clientCertAuth = prefix === '' ? options.clientCertAuth : options.peerClientCertAuth;
+  const read = (flag: string, path: string): Buffer => orUsageError(flag, () => readFileSync(path));
   const [cert, key] = [`--${prefix}cert-file`, `--${prefix}key-file`];
   if (certFile === undefined && keyFile === undefined) {
     if (listen.some(({ tls }) => tls)) throw new ConfigError(`https:// needs ${cert} and ${key}`);
@@ -99,12 +64,4 @@ function tlsFiles(
     ca: caFile === undefined ? undefined : read(`--${prefix}trusted-ca-file`, caFile),
     clientCertAuth: caFile !== undefined,
   };
-}
-
-function read(flag: string, path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw new ConfigError(`${flag}: ${(error as Error).message}`);
-  }
 }

@@ -1,5 +1,5 @@
 /** Parses durations and sizes. A bare number has the unit that the name of its flag gives. */
-import { InvalidArgumentError, Option } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import { GIB, KIB, MIB } from '../basics/sizes';
 import { parseDuration } from '../reference/server/config/duration';
 import { POSITIVE_MAX } from './numbers';
@@ -55,13 +55,7 @@ export function sizeText(bytes: number): string {
   return unit === undefined ? String(bytes) : `${bytes / unit[1]}${unit[0]}iB`;
 }
 
-/** Returns an option for a size, whose default the help shows with a unit. */
-export function sizeOption(
-  flag: string,
-  help: string,
-  parse: (text: string) => number,
-  defaultBytes: number,
-): Option {
-  const option = new Option(`${flag} <size>`, help).argParser(parse);
-  return option.default(defaultBytes, sizeText(defaultBytes));
+/** Returns the default of a flag for a size, which the help shows with a unit. */
+export function defaultSize(bytes: number): { default: number; defaultText: string } {
+  return { default: bytes, defaultText: sizeText(bytes) };
 }

@@ -1,75 +1,63 @@
 /** The options that select jobs, shared by `crucible worker` and `crucible fleet start`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import type { Scenario } from '../../chaos';
 import { packageDirectory } from '../../reports';
 import { SEEDS_PER_JOB, type JobList, type Work } from '../fleet/job';
 import type { JobKind } from '../fleet/record';
-import { positiveInteger } from './numbers';
+import { positiveInteger, atMost } from './numbers';
 import { UsageError } from '../runtime/command/usageError';
 import { duration } from './units';
 import { canonicalTarget } from './verify/targetSpelling';
-
-export interface WorkFlags {
-  readonly run: readonly string[];
-  readonly target?: string;
-  readonly runtime: 'process' | 'container';
-  readonly minutes: number;
-  readonly seeds?: number;
-  readonly from?: number;
-  readonly jobs?: number;
-}
+import { runtimeFlag, type Flags, type OptionsOf } from './flags';
 
 const jobKinds: readonly JobKind[] = ['seeds', 'verify', 'chaos', 'mutants'];
 const MINUTES_MAX = 10;
 
-export function addWorkOptions(command: Command): Command {
-  return command
-    .option(
-      '--run <kinds>',
+export const workFlags = {
+  '--run <kinds>': {
+    help:
       `jobs to run in rotation: ${jobKinds.join(', ')}; chaos:kill is one scenario, ` +
-        'mutants:E7 one mutant',
-      parseKinds,
-      ['seeds'],
-    )
-    .option(
-      '--target <target>',
-      'store for verify and chaos jobs, as for verify (default: reference)',
-      canonicalTarget,
-    )
-    .addOption(
-      new Option('--runtime <kind>', 'how to run reference and etcd members')
-        .choices(['process', 'container'])
-        .default('process'),
-    )
-    .option(
-      '--minutes <time>',
-      `length of a job, at most ${MINUTES_MAX}m`,
-      duration('minutes', { max: MINUTES_MAX }),
-      5,
-    )
-    .option('--seeds <n>', 'seeds per job (default: as many as fit the time)', seeds)
-    .option('--from <n>', 'first seed (default: random)', positiveInteger)
-    .option('--jobs <n>', 'stop after this many jobs (default: no limit)', positiveInteger);
-}
+      'mutants:E7 one mutant',
+    parse: parseKinds,
+    default: ['seeds'],
+  },
+  '--target <target>': {
+    help: 'store for verify and chaos jobs, as for verify (default: reference)',
+    parse: canonicalTarget,
+  },
+  ...runtimeFlag,
+  '--minutes <time>': {
+    help: `length of a job, at most ${MINUTES_MAX}m`,
+    parse: duration('minutes', { max: MINUTES_MAX }),
+    default: 5,
+  },
+  '--seeds <n>': {
+    help: 'seeds per job (default: as many as fit the time)',
+    parse: atMost(SEEDS_PER_JOB),
+  },
+  '--from <n>': { help: 'first seed (default: random)', parse: positiveInteger },
+  '--jobs <n>': { help: 'stop after this many jobs (default: no limit)', parse: positiveInteger },
+} satisfies Flags;
 
-/** The `--redis` option. It can be an environment variable, to keep a password out of `ps`. */
-export function redisOption(): Option {
-  return new Option(
-    '--redis <url>',
-    "the fleet's queue: redis://HOST:PORT, or rediss:// for TLS; fleet start and stop need it",
-  ).env('CRUCIBLE_REDIS');
-}
-
-export function resultsOption(): Option {
-  const help =
-    'folder or s3://BUCKET/PREFIX for job results and the status page, shared by all workers';
-  return new Option('--results <place>', help).default('reports/fleet');
-}
+/** Where a fleet keeps its jobs and its results. */
+export const fleetFlags = {
+  '--redis <url>': {
+    help: "the fleet's queue: redis://HOST:PORT, or rediss:// for TLS; fleet start and stop need it",
+    // The variable keeps a password out of `ps`.
+    env: 'CRUCIBLE_REDIS',
+  },
+  '--results <place>': {
+    help:
+      'folder or s3://BUCKET/PREFIX for job results and the status page, ' +
+      'shared by all workers',
+    default: 'reports/fleet',
+  },
+} satisfies Flags;
 
 /** Builds the job list from the options. */
-export function jobListOf(flags: WorkFlags, build: string): JobList {
+export function jobListOf(flags: OptionsOf<typeof workFlags>, build: string): JobList {
   const { run, target, runtime, seeds: count, minutes: length, from = drawFirstSeed() } = flags;
   const fields = {
     ...(target !== undefined && { target }),
@@ -134,10 +122,4 @@ function parseKinds(text: string): readonly string[] {
     }
   }
   return kinds;
-}
-
-function seeds(text: string): number {
-  const value = positiveInteger(text);
-  if (value <= SEEDS_PER_JOB) return value;
-  throw new InvalidArgumentError(`It must be at most ${SEEDS_PER_JOB}.`);
 }

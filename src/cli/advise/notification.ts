@@ -1,7 +1,7 @@
 /** Converts the result of `advise` into a chat message and Prometheus metrics. */
 import { emptyReport } from '../../../chaos';
 import { adviceMessage, quotaFullSeconds, targetText } from '../../../reports';
-import type { AdviceVerdict, RunReport, TargetReport } from '../../../reports';
+import type { AdviceVerdict, RunReport } from '../../../reports';
 import { sharedAdvice, type StoreAdvice } from '../../advice';
 import { escapeChat } from '../../basics/escapes';
 import { metricsOf, type Gauge, type Notification } from '../notify';
@@ -41,10 +41,16 @@ export function adviceNotification(
 
 /** Reports an unreachable cluster, so that older metrics do not keep showing it as healthy. */
 export function unreachableNotification(
-  target: TargetReport,
+  clusterName: string | undefined,
   reason: string,
   startedAt: Date,
 ): Notification {
+  const target = {
+    name: 'endpoints',
+    how: '',
+    memberCount: 0,
+    ...(clusterName && { clusterName }),
+  };
   return {
     message: escapeChat(`${targetText(target)}: unreachable: ${reason}`),
     metrics: metricsOf(runOf({ target, properties: [], notes: [] }, startedAt)),

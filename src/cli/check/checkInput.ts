@@ -9,7 +9,7 @@ import { describeInternalError } from '../../basics/internalError';
 import { counted, listed } from '../../basics/words';
 import { columnsOf, fitLines } from '../../basics/wrap';
 import { HistoryError, type History } from '../../history';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
 import { ProgressLine, type ProgressStream } from '../../runtime/command/progress';
 import { CheckMonitor } from './checkMonitor';
 import { extentOf, type Extent } from './clientFiles';
@@ -22,12 +22,14 @@ import { causesNote, checkHistoryFile, strictestModel, withKnownNames } from './
 import type { CheckLimits, CheckerIo } from './judgeHistory';
 import { notesOn, readAs } from './notes';
 import { requireOneReading } from './otherReadings';
-import { readHistoryFile, readJoinedFiles, UnusableFile } from './readFiles';
+import { readHistoryFile, readJoinedFiles } from './readFiles';
 import type { CheckFlags, ResolvedOptions } from './resolveOptions';
+import { UsageError } from '../../runtime/command/usageError';
 
 /** Aligns details with the file name that follows a verdict. */
 const INDENT = '         ';
 const NAMES_SHOWN_MAX = 3;
+const inputErrors = [UsageError, HistoryError, ModelError, JudgeOptionsError];
 
 /** The command's output streams and clock; tests inject their own. */
 export interface CheckIo extends CheckerIo {
@@ -62,10 +64,6 @@ export function processIo({ json }: CheckCommandOptions, stderr: ProgressStream)
   };
 }
 
-export function exitCodeOf(verdict: CheckOutput['verdict']): number {
-  return { ok: exitCodes.ok, fail: exitCodes.violated, unknown: exitCodes.undecided }[verdict];
-}
-
 export function inputName(paths: readonly string[]): string {
   return listed(paths, NAMES_SHOWN_MAX);
 }
@@ -87,9 +85,9 @@ export async function checkInput(
     return { code: exitCodeOf(verdict), extent: extentOf(file, history) };
   } catch (error) {
     if (error instanceof HeapLimitError) return printOutOfMemory(file, error.message, options, io);
-    if (isUnusable(error)) {
+    if (inputErrors.some((type) => error instanceof type)) {
       const place = error instanceof JudgeOptionsError ? `${file}: ` : '';
-      io.err(`error: ${escapeTerminal(place + error.message)}\n`);
+      io.err(`error: ${escapeTerminal(place + (error as Error).message)}\n`);
       return { code: exitCodes.usage };
     }
     const stack = (error as Partial<Error> | null)?.stack ?? '';
@@ -108,15 +106,6 @@ export function printOutOfMemory(
   const empty = emptyOutput(file, { meta: {}, operations: [], faults: [] }, 'none');
   print({ ...empty, reason }, [], options, io);
   return { code: exitCodes.undecided };
-}
-
-function isUnusable(error: unknown): error is Error {
-  return (
-    error instanceof UnusableFile ||
-    error instanceof HistoryError ||
-    error instanceof ModelError ||
-    error instanceof JudgeOptionsError
-  );
 }
 
 /** Checks one file. If it has several histories, the worst verdict is the file's verdict. */

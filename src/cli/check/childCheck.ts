@@ -10,9 +10,9 @@ import { readdirSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { sum } from '../../basics/lists';
 import { MIB } from '../../basics/sizes';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
 import { heapUse } from '../../runtime/heapUse';
-import { exitCodeOf, inputName, printOutOfMemory } from './checkInput';
+import { inputName, printOutOfMemory } from './checkInput';
 import type { CheckCommandOptions, CheckIo, InputResult } from './checkInput';
 import type { CheckOutput } from './jsonLine';
 

@@ -8,8 +8,6 @@ import { encodingOf, isGzip, invalidUtf8Error, rejectBinary } from '../../runtim
 import { UndecodableText } from '../../runtime/textFile';
 import type { Encoding } from '../../runtime/textFile';
 
-export { UndecodableText };
-
 const HEAD_BYTES = 512;
 
 /** Size of the chunks that gunzip emits; small chunks would add too much overhead. */

@@ -7,12 +7,12 @@ import { processDefaults } from '../../processDefaults';
 import type { History } from '../../history';
 import { checkInThreads } from '../../threads/checkInThreads';
 import type { CheckMonitor } from './checkMonitor';
-import { UnusableFile } from './readFiles';
 import {
   mapAliasesForModel,
   mapAliasesToAnyModel,
   suggestModelByAliases,
 } from '../../../models/judge/aliases';
+import { UsageError } from '../../runtime/command/usageError';
 
 export interface CheckLimits {
   readonly budgetMs?: number;
@@ -71,7 +71,7 @@ export function withKnownNames(history: History, model: RegisteredModel | undefi
 
 /**
  * Checks the history, and returns only the rules that examined at least one operation.
- * @throws UnusableFile if no model or rule supports the history's operations.
+ * @throws UsageError if no model or rule supports the history's operations.
  */
 export async function checkHistoryFile(request: CheckRequest, io: CheckerIo): Promise<Judgement> {
   const { history, model, needsModel, explains = true } = request;
@@ -86,10 +86,10 @@ export async function checkHistoryFile(request: CheckRequest, io: CheckerIo): Pr
   return { ...judgement, rules };
 }
 
-function noModel({ file, history }: CheckRequest): UnusableFile {
+function noModel({ file, history }: CheckRequest): UsageError {
   const skipped = modelsOf(history).find(({ settled }) => settled !== undefined)?.settled;
   if (skipped !== undefined) {
-    return new UnusableFile(`${file}: its model is ${skipped.reason}; choose one with --model`);
+    return new UsageError(`${file}: its model is ${skipped.reason}; choose one with --model`);
   }
   const names = [...new Set(history.operations.map(({ f }) => f))].sort();
   const partialModels = registeredModels.filter(({ operations, guarantee }) => {
@@ -97,7 +97,7 @@ function noModel({ file, history }: CheckRequest): UnusableFile {
   });
   const closest = partialModels.map(({ name, operations }) => `${name} (${operations.join(', ')})`);
   const aliasModel = suggestModelByAliases(history);
-  return new UnusableFile(
+  return new UsageError(
     `${file}: no model supports all of its operations (${names.join(', ')}); ` +
       (aliasModel === undefined ? '' : `for FIFO order, use --model ${aliasModel}; `) +
       `${closest.length === 0 ? '' : `the closest models are ${closest.join(', ')}; `}` +
@@ -124,18 +124,13 @@ async function check(
       ...(bytesMax === undefined ? {} : { bytesMax }),
       ...(nodesMax === undefined ? {} : { nodesMax }),
       ...(threads === undefined ? {} : { threads }),
-      ...(monitor === undefined
-        ? {}
-        : {
-            signal: monitor.signal,
-            onProgress: (progress) => monitor.report(file, progress),
-          }),
+      ...(monitor && { signal: monitor.signal, onProgress: (at) => monitor.report(file, at) }),
     });
   } catch (error) {
-    if (error instanceof ModelError) throw new UnusableFile(`${file}: ${error.message}`);
+    if (error instanceof ModelError) throw new UsageError(`${file}: ${error.message}`);
     // A `TypeError` here means that the states of the user's model cannot be compared.
     if (error instanceof TypeError && model.module !== undefined) {
-      throw new UnusableFile(`${file}: the model ${model.name}: ${error.message}`);
+      throw new UsageError(`${file}: the model ${model.name}: ${error.message}`);
     }
     throw error;
   } finally {

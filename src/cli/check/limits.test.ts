@@ -1,35 +1,34 @@
 /** Tests the resource limits of `crucible check`, and its progress line. */
 import { ProgressLine } from '../../runtime/command/progress';
-import { UsageError } from '../../runtime/command/usageError';
-import { limitsOf } from './limits';
+import { parsed, rejection } from '../testing/parseWords';
 import { CheckMonitor, progressText } from './checkMonitor';
 import { MIB } from '../../basics/sizes';
 
 describe('the resource limits of crucible check', () => {
-  test('are parsed from the command-line options', () => {
-    const flags = { budgetMs: '100', memoryMib: '64', nodesMax: '1000', threads: '0' };
-    expect(limitsOf(flags)).toEqual({
-      budgetMs: 100,
-      bytesMax: 64 * MIB,
-      nodesMax: 1000,
-      threads: 0,
-    });
-    expect(limitsOf({ budgetMs: '5' })).toEqual({ budgetMs: 5 });
-    expect(limitsOf({ budgetMs: '2m', memoryMib: '2GiB' })).toEqual({
-      budgetMs: 120_000,
-      bytesMax: 2_048 * MIB,
-    });
+  test.each([
+    [
+      '--budget-ms 100 --memory-mib 64 --nodes-max 1000 --threads 0',
+      { budgetMs: 100, memoryMib: 64, nodesMax: 1000, threads: 0 },
+    ],
+    ['--budget-ms 5', { budgetMs: 5 }],
+    ['--budget-ms 2m --memory-mib 2GiB', { budgetMs: 120_000, memoryMib: 2_048 }],
+  ])('are parsed from %s', async (flags, limits) => {
+    expect((await parsed(`check h.jsonl ${flags}`)).opts()).toEqual(limits);
   });
 
   test.each([
-    [{ budgetMs: '0' }, '--budget-ms must be a positive number: 0'],
-    [{ budgetMs: '1', memoryMib: '-5' }, '--memory-mib must be a positive number: -5'],
-    [{ budgetMs: '1', nodesMax: 'many' }, '--nodes-max must be a positive number: many'],
-    [{ budgetMs: '1', threads: '65' }, '--threads must be an integer from 0 to 64: 65'],
-    [{ budgetMs: '1', threads: '' }, '--threads must be an integer from 0 to 64: '],
-  ])('are rejected if invalid, naming the option and its value: %j', (flags, message) => {
-    expect(() => limitsOf(flags)).toThrow(new UsageError(message));
-  });
+    ['--budget-ms', '0', 'greater than 0'],
+    ['--memory-mib', '-5', 'greater than 0'],
+    ['--nodes-max', 'many', 'greater than 0'],
+    ['--threads', '65', 'at most 64'],
+    ['--threads', '', '0 or a whole number'],
+  ])(
+    'are rejected if invalid, naming the option and its value: %s %s',
+    async (flag, text, rule) => {
+      const message = (await rejection(`check h.jsonl ${flag}=${text}`)).replaceAll(/\s+/g, ' ');
+      for (const part of [flag, `'${text}'`, rule]) expect(message).toContain(part);
+    },
+  );
 });
 
 const progress = {

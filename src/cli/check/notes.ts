@@ -1,10 +1,18 @@
 /** The lines below a verdict that say how the history was read, and what was not checked. */
-import { plainDescription } from '../../../models';
+import { plainDescription, ModelError } from '../../../models';
 import type { Judgement, ModelResult, RegisteredModel } from '../../../models';
 import { timeScaleOf } from '../../../reports/clock';
 import { shortened } from '../../basics/words';
+import {
+  inferInitialState,
+  formatValue,
+  valueText,
+  NO_EFFECT,
+  withInitial,
+  HistoryError,
+} from '../../history';
 import type { History, Operation } from '../../history';
-import { failedHint, initialHint, secondRunHint } from './readings';
+import { shellWord } from '../../basics/shell';
 
 interface NoteOptions {
   /** The model that the user chose, if any; it can point out likely mistakes. */
@@ -107,4 +115,96 @@ function timesOf(operations: readonly Operation[]): (operation: Operation) => st
     const unit = isClock ? ` ${name}` : '';
     return end === Infinity ? `from ${shown(from)}${unit}` : `${shown(from)}-${shown(to)}${unit}`;
   };
+}
+
+/** Time budget for checking the history again to test a hint. */
+const HINT_BUDGET_MS = 2000;
+/** The longest initial state to suggest; a longer one is slow and does not fit a command line. */
+const HINT_CHARACTERS_MAX = 100_000;
+/** Larger histories are not checked again for a hint. */
+const HINT_OPERATIONS_MAX = 20_000;
+
+/** Suggests `--initial` if the history passes when values read but never written are preloaded. */
+export function initialHint(
+  history: History,
+  model: RegisteredModel,
+  now: () => number,
+): string | undefined {
+  // Only built-in models are known to support an initial value, and `etcd` infers its own.
+  if (model.module !== undefined || model.name === 'etcd') return undefined;
+  const initial = inferInitialState(history);
+  if (initial === undefined) return undefined;
+  const valueString = formatValue(initial);
+  if (valueString.length > HINT_CHARACTERS_MAX || !passesWith(initial, history, model, now))
+    return undefined;
+  const argument = shellWord(valueString);
+  return `the history passes if the store started with this data: --initial ${argument}`;
+}
+
+/** How many failed writes `failedHint` tries, starting with those whose value was read. */
+const FAILED_WRITES_MAX = 3;
+
+/** Finds a write that was recorded as failed, but would make the history pass if it took effect. */
+export function failedHint(
+  history: History,
+  model: RegisteredModel,
+  read: Operation | undefined,
+  now: () => number,
+): string | undefined {
+  if (read === undefined || history.operations.length > HINT_OPERATIONS_MAX) return undefined;
+  const valueString = valueText(read.output);
+  const wasRead = ({ input, f }: Operation): boolean =>
+    (input ?? null) !== null &&
+    valueString.includes(valueText(f === 'cas' && Array.isArray(input) ? input[1] : input));
+  const writes = history.operations.filter(
+    ({ outcome, f, key, call }) =>
+      outcome === 'fail' &&
+      !/^(?:read|get|range)$/.test(f) &&
+      key === read.key &&
+      call < read.return,
+  );
+  // Try the most recent write first, as the most likely cause.
+  writes.reverse();
+  const tried = [...writes.filter(wasRead), ...writes.filter((operation) => !wasRead(operation))];
+  const culprit = tried.slice(0, FAILED_WRITES_MAX).find((operation) => {
+    const unknown = { ...operation, outcome: 'info', output: undefined, return: Infinity } as const;
+    const operations = history.operations.map((other) => (other === operation ? unknown : other));
+    return passes({ ...history, operations }, model, now);
+  });
+  if (culprit === undefined) return undefined;
+  const line = culprit.line === undefined ? '' : ` (line ${culprit.line})`;
+  const name = `${model.describeOperation(culprit)} by process ${culprit.process}${line}`;
+  const { error = NO_EFFECT } = culprit;
+  const errorText = error === NO_EFFECT || name.includes(error) ? '' : `, rejected with "${error}"`;
+  return `the history passes if a write recorded as failed took effect: ${name}${errorText}`;
+}
+
+/** Detects operation ids that restart, as when a second run is appended to the file. */
+export function secondRunHint({ operations }: History): string | undefined {
+  const restarts = operations.filter(({ id }, i) => i > 0 && id <= operations[i - 1]!.id);
+  const [first] = restarts;
+  const idsAreClients = operations.every(({ id, process }) => id === process);
+  if (restarts.length !== 1 || idsAreClients || first!.id !== operations[0]!.id) return undefined;
+  const location = first!.line === undefined ? '' : ` in line ${first!.line}`;
+  const advice = 'if this is a second run on an emptied store, put it in a separate file';
+  return `the ids restart${location}: ${advice}`;
+}
+
+function passesWith(
+  initial: unknown,
+  history: History,
+  model: RegisteredModel,
+  now: () => number,
+): boolean {
+  try {
+    return passes(withInitial(history, initial), model, now);
+  } catch (error) {
+    // The inferred value is not a valid initial state for this model, e.g. a counter's sum.
+    if (error instanceof HistoryError || error instanceof ModelError) return false;
+    throw error;
+  }
+}
+
+function passes(history: History, model: RegisteredModel, now: () => number): boolean {
+  return model.check(history, { now, budgetMs: HINT_BUDGET_MS }).verdict === 'ok';
 }

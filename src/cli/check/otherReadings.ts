@@ -12,8 +12,8 @@ import {
   type CheckerIo,
   type CheckRequest,
 } from './judgeHistory';
-import type { ReadFlags } from './readings';
-import { UnusableFile } from './unusableFile';
+import { UsageError } from '../../runtime/command/usageError';
+import type { CheckFlags } from './resolveOptions';
 
 /** Another way to read a history, with the options that select it and that rule it out. */
 interface Reading {
@@ -38,12 +38,12 @@ const STORE_MODEL = /^(?:(?:cas-|etcd-)?register|kv|map|queue)$/;
 /** One wrong value is an ordinary failure, even if it is the only value that was read. */
 const UNWRITTEN_MIN = 2;
 
-/** Throws UnusableFile if another plausible reading of the file changes the verdict. */
+/** Throws UsageError if another plausible reading of the file changes the verdict. */
 export async function requireOneReading(
   request: CheckRequest,
   original: History,
   judgement: Judgement,
-  flags: ReadFlags,
+  flags: CheckFlags,
   io: CheckerIo,
 ): Promise<void> {
   const judge = (history: History, model = request.model): Promise<Judgement> => {
@@ -65,14 +65,14 @@ export async function requireOneReading(
   if (readings === undefined) return requireExplained(request.file, original, judgement);
   const all = (part: 'meaning' | 'option' | 'asRead', separator: string): string =>
     readings.map((reading) => reading[part]).join(separator);
-  throw new UnusableFile(
+  throw new UsageError(
     `${request.file}: no verdict: the history fails as it was read, but passes if ` +
       `${all('meaning', ', and ')}. If that is wrong, add ${all('asRead', ' ')} to the command; ` +
       `if it is right, add ${all('option', ' ')}`,
   );
 }
 
-/** Throws UnusableFile if a failure may only show that the results were not understood. */
+/** Throws UsageError if a failure may only show that the results were not understood. */
 function requireExplained(file: string, original: History, { decisive, history }: Judgement): void {
   const { guessedFields } = original;
   const { name = '', guarantee, module } = decisive?.model ?? {};
@@ -80,7 +80,7 @@ function requireExplained(file: string, original: History, { decisive, history }
   if (guessedFields === undefined || module !== undefined || !returnsWrites) return;
   const doubt = hiddenStructureIn(history.operations) ?? unwrittenResultsIn(history);
   if (doubt === undefined) return;
-  throw new UnusableFile(
+  throw new UsageError(
     `${file}: no verdict: ${doubt}. Name the fields with --fields; see ` +
       'docs/reference/formats.md. If the store really returned this, add ' +
       `--fields ${shellWord(guessedFields)} to see the failure`,
@@ -114,7 +114,7 @@ async function findPassing(
     if (reading.history.operations.length === 0) continue;
     const other = await judge(reading.history, reading.model).catch((error: unknown) => {
       // No model accepts the operations in this reading, so it is not plausible.
-      if (error instanceof UnusableFile || error instanceof HistoryError) return undefined;
+      if (error instanceof UsageError || error instanceof HistoryError) return undefined;
       throw error;
     });
     if (other?.verdict === 'ok') return [reading];
@@ -135,7 +135,7 @@ async function requireKey(
   const { field, operations, told = '' } = original.otherKeys;
   const { verdict: other } = await judge({ ...original, operations });
   if (other === verdict) return;
-  throw new UnusableFile(
+  throw new UsageError(
     `${file}: the verdict is ${verdict} with no key field, but ${other} with ` +
       `"${field}" as the key. If "${field}" is not the key, use --fields ${told}key= ; ` +
       'otherwise add this to the command, or as the first line of the file: ' +
@@ -156,7 +156,7 @@ function* fieldReadings(history: History): Iterable<Reading> {
 }
 
 /** Reads a result that nothing wrote as "not found", or a zero as the initial value. */
-function valueReadings(history: History, { missing, initial }: ReadFlags): readonly Reading[] {
+function valueReadings(history: History, { missing, initial }: CheckFlags): readonly Reading[] {
   if (missing !== undefined || initial !== undefined) return [];
   const isNeverWritten = neverWrittenIn(history.operations);
   const words = new Map<string, unknown>();

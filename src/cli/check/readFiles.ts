@@ -9,13 +9,12 @@ import { dirname, join, resolve } from 'node:path';
 
 import { createDetectingReader, createReader, JoiningReader, EtcdReport } from '../../history';
 import type { History, HistoryFormat, ReadOptions, RobustnessMeta } from '../../history';
-import { decodeText, UndecodableText } from './decodeText';
+import { decodeText } from './decodeText';
 import { HeapGuard } from './heapGuard';
 import { changesInLogs } from './memberLogs';
+import { UndecodableText } from '../../runtime/textFile';
+import { UsageError } from '../../runtime/command/usageError';
 import type * as ReportArchive from './reportArchive';
-import { UnusableFile } from './unusableFile';
-
-export { UnusableFile };
 
 const CHUNK_BYTES = 1 << 20;
 
@@ -31,16 +30,16 @@ export async function readHistoryFile(
   format: HistoryFormat | undefined,
   options: ReadOptions = {},
 ): Promise<History> {
-  if (file === '-') return readOne('standard input', process.stdin, format, options);
+  if (file === '-') return readFile('standard input', format, options, process.stdin);
   if (/\.(?:tar\.gz|tgz)$/.test(file)) {
-    if (!existsSync(file)) throw new UnusableFile(`${file}: no such file`);
+    if (!existsSync(file)) throw new UsageError(`${file}: no such file`);
     // Load the archive reader lazily, because most inputs do not need its modules.
     // oxlint-disable-next-line typescript/no-require-imports
     const { withUnpacked } = require('./reportArchive') as typeof ReportArchive;
     return withUnpacked(file, (directory) => readHistoryFile(directory, format, options));
   }
   if (!isDirectory(file)) {
-    if (/(?:^|[/\\])test\.jepsen$/.test(file)) throw new UnusableFile(`${file}: ${JEPSEN_ONLY}`);
+    if (/(?:^|[/\\])test\.jepsen$/.test(file)) throw new UsageError(`${file}: ${JEPSEN_ONLY}`);
     rejectSingleClient(file);
     return readFile(file, format, options);
   }
@@ -49,12 +48,12 @@ export async function readHistoryFile(
   const historyPath = paths.find((path) => statSync(path).size > 0) ?? paths[0];
   if (historyPath !== undefined) return readFile(historyPath, format, options);
   const isReport = format === undefined || format === 'etcd-report';
-  const report = isReport ? await readReportDirectory(file, readInto) : undefined;
+  const report = isReport ? await readReportDirectory(file) : undefined;
   if (report !== undefined) return report;
   const hint = existsSync(join(file, 'test.jepsen'))
     ? `, and test.jepsen ${JEPSEN_ONLY}`
     : runsHint(file);
-  throw new UnusableFile(
+  throw new UsageError(
     `${file}: found no history.jsonl, client-N/operations.json, history.edn, ` +
       `history.txt or jepsen.log${hint}`,
   );
@@ -69,7 +68,7 @@ export async function readJoinedFiles(
 ): Promise<History> {
   const joining = new JoiningReader(name, options);
   for (const path of paths) {
-    if (isDirectory(path)) throw new UnusableFile(`${path}: --join takes files, not directories`);
+    if (isDirectory(path)) throw new UsageError(`${path}: --join takes files, not directories`);
     const reader = joining.nextFile(path, format);
     await readInto(path, reader);
     reader.end();
@@ -77,17 +76,13 @@ export async function readJoinedFiles(
   return joining.end();
 }
 
-const names: ReadonlySet<string> = new Set(historyFiles);
-
-function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-}
-
 /** Suggests a subdirectory with a history, if the directory holds several runs or keys. */
 function runsHint(directory: string): string {
   const hasHistory = (name: string): boolean =>
-    isFolder(join(directory, name)) &&
-    readdirSync(join(directory, name)).some((file) => /^client-\d+$/.test(file) || names.has(file));
+    statSync(join(directory, name), { throwIfNoEntry: false })?.isDirectory() === true &&
+    readdirSync(join(directory, name)).some(
+      (file) => /^client-\d+$/.test(file) || historyFiles.includes(file),
+    );
   const entries = readdirSync(directory);
   const run =
     entries.find((name) => name === 'latest' && hasHistory(name)) ?? entries.find(hasHistory);
@@ -101,7 +96,7 @@ function rejectSingleClient(file: string): void {
   if (!/[/\\]client-\d+[/\\]operations\.json$/.test(path)) return;
   const clients = readdirSync(run).filter((name) => /^client-\d+$/.test(name)).length;
   if (clients === 1) return;
-  throw new UnusableFile(
+  throw new UsageError(
     `${file}: covers only one of ${clients} clients; check all of them: crucible check ${run}`,
   );
 }
@@ -114,24 +109,16 @@ function isDirectory(file: string): boolean {
   }
 }
 
-function unusableFileError(path: string, error: unknown): UnusableFile {
+function unusableFileError(path: string, error: unknown): UsageError {
   const { code, message } = error as NodeJS.ErrnoException;
-  return new UnusableFile(`${path}: ${code === 'ENOENT' ? 'no such file' : message}`);
+  return new UsageError(`${path}: ${code === 'ENOENT' ? 'no such file' : message}`);
 }
 
-function readFile(
-  path: string,
-  format: HistoryFormat | undefined,
-  options: ReadOptions,
-): Promise<History> {
-  return readOne(path, createReadStream(path, { highWaterMark: CHUNK_BYTES }), format, options);
-}
-
-async function readOne(
+async function readFile(
   name: string,
-  bytes: AsyncIterable<Buffer>,
   format: HistoryFormat | undefined,
   options: ReadOptions,
+  bytes?: AsyncIterable<Buffer>,
 ): Promise<History> {
   const guard = new HeapGuard(sizeOf(name));
   const guardedOptions = { ...options, look: () => guard.checkHeap(0, 0) };
@@ -139,12 +126,8 @@ async function readOne(
     format === undefined
       ? createDetectingReader(name, guardedOptions)
       : createReader(format, name, guardedOptions);
-  await pushAll(name, bytes, reader, guard);
+  await readInto(name, reader, guard, bytes);
   return reader.end();
-}
-
-function readInto(path: string, reader: TextSink): Promise<void> {
-  return pushAll(path, createReadStream(path, { highWaterMark: CHUNK_BYTES }), reader);
 }
 
 /** Returns the file size; undefined for stdin and compressed files, whose text is longer. */
@@ -153,11 +136,12 @@ function sizeOf(name: string): number | undefined {
   return isPlain ? statSync(name, { throwIfNoEntry: false })?.size : undefined;
 }
 
-async function pushAll(
+/** Streams a file to a reader in chunks, each with its number of line endings. */
+async function readInto(
   name: string,
-  bytes: AsyncIterable<Buffer>,
-  reader: TextSink,
+  reader: { push(chunk: string, lineEnds: number): void },
   guard = new HeapGuard(sizeOf(name)),
+  bytes: AsyncIterable<Buffer> = createReadStream(name, { highWaterMark: CHUNK_BYTES }),
 ): Promise<void> {
   try {
     for await (const { text, lineEnds } of decodeText(bytes)) {
@@ -171,19 +155,8 @@ async function pushAll(
   }
 }
 
-/** Receives text in chunks, each with its number of line endings. */
-interface TextSink {
-  push(chunk: string, lineEnds: number): void;
-}
-
-/** Streams a file to a reader in chunks. */
-type ReadInto = (path: string, reader: TextSink) => Promise<void>;
-
 /** Reads a report of etcd's robustness suite; undefined if the directory contains none. */
-async function readReportDirectory(
-  directory: string,
-  readInto: ReadInto,
-): Promise<History | undefined> {
+async function readReportDirectory(directory: string): Promise<History | undefined> {
   const clients = readdirSync(directory)
     .filter((name) => /^client-\d+$/.test(name))
     .sort((a, b) => Number(a.slice(7)) - Number(b.slice(7)));

@@ -5,13 +5,12 @@
  * megabytes of zeros that etcd preallocates at the end of a WAL.
  */
 
-import { appendFileSync, createReadStream, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, createReadStream, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createGunzip } from 'node:zlib';
-import { forgetDirectory, rememberDirectory } from '../../../chaos/targets/processRegistry';
 import { GUNZIP_CHUNK_BYTES } from './decodeText';
-import { UnusableFile } from './unusableFile';
+import { UsageError } from '../../runtime/command/usageError';
+import { scratchDirectory } from '../scratchDirectory';
 
 const BLOCK_BYTES = 512;
 const filePatterns = [
@@ -22,27 +21,18 @@ const filePatterns = [
 const NEEDED_PATH = new RegExp(`(?:^|/)(${filePatterns.join('|')})$`);
 
 /** Calls `use` with the directory of the unpacked files, and removes it afterwards. */
-export async function withUnpacked<T>(
-  file: string,
-  use: (directory: string) => Promise<T>,
-): Promise<T> {
-  const directory = mkdtempSync(join(tmpdir(), 'crucible-report-'));
-  rememberDirectory(directory);
+export async function withUnpacked<T>(file: string, use: (path: string) => Promise<T>): Promise<T> {
+  using directory = scratchDirectory('report');
+  const unpacker = new Unpacker(directory.path);
   try {
-    const unpacker = new Unpacker(directory);
-    try {
-      const source = createReadStream(file);
-      const unzipped = createGunzip({ chunkSize: GUNZIP_CHUNK_BYTES });
-      source.on('error', (error) => unzipped.destroy(error));
-      for await (const chunk of source.pipe(unzipped)) unpacker.push(chunk as Buffer);
-    } catch (error) {
-      throw new UnusableFile(`${file}: ${(error as Error).message}`);
-    }
-    return await use(directory);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-    forgetDirectory(directory);
+    const source = createReadStream(file);
+    const unzipped = createGunzip({ chunkSize: GUNZIP_CHUNK_BYTES });
+    source.on('error', (error) => unzipped.destroy(error));
+    for await (const chunk of source.pipe(unzipped)) unpacker.push(chunk as Buffer);
+  } catch (error) {
+    throw new UsageError(`${file}: ${(error as Error).message}`);
   }
+  return await use(directory.path);
 }
 
 class Unpacker {

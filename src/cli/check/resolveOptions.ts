@@ -1,16 +1,22 @@
 /** Resolves the options of `crucible check` to a model, a format and read options. */
 
+import { existsSync } from 'node:fs';
 import { modelNamed, registeredModels, type RegisteredModel } from '../../../models';
-import { historyFormats, writableFormats } from '../../history';
+import { historyFormats, writableFormats, parseJson } from '../../history';
 import type { HistoryFormat, ReadOptions } from '../../history';
-import { isModelFile, loadModel, ModelFileError } from '../../threads/modelModule';
+import { isModelFile, loadModel } from '../../threads/modelModule';
 import { writableFormatNamed } from './convert';
-import { ReadOptionError, readOptionsOf, type ReadFlags } from './readings';
+import { UsageError, orUsageError } from '../../runtime/command/usageError';
+import { readText } from '../../runtime/textFile';
 
-/** An option is invalid; the message says which. */
-export class CheckOptionError extends Error {}
-
-export interface CheckFlags extends ReadFlags {
+export interface CheckFlags {
+  /** The store's initial state: a JSON value, or the path of a file that contains one. */
+  readonly initial?: string;
+  readonly independent?: boolean;
+  /** Maps roles such as key and value to the field names in the file. */
+  readonly fields?: string;
+  /** The result of a read that means "not found". */
+  readonly missing?: string;
   readonly model?: string;
   readonly format?: string;
   /** Whether the files are parts of one history. */
@@ -28,7 +34,7 @@ export interface ResolvedOptions {
   readonly readOptions: ReadOptions;
 }
 
-/** Loads the model and validates the options. Throws a `CheckOptionError` if one is invalid. */
+/** Loads the model and validates the options. Throws a `UsageError` if one is invalid. */
 export async function resolveOptions(
   files: readonly string[],
   options: CheckFlags,
@@ -37,55 +43,66 @@ export async function resolveOptions(
   const format = historyFormats.find((name) => name === options.format);
   if (options.format !== undefined && format === undefined) {
     const names = historyFormats.join(', ');
-    throw new CheckOptionError(`unknown format "${options.format}"; use one of ${names}`);
+    throw new UsageError(`unknown format "${options.format}"; use one of ${names}`);
   }
-  const problem = outputProblem(files, options);
-  if (problem !== undefined) throw new CheckOptionError(problem);
+  const { html, convert, out } = options;
+  if (convert !== undefined && writableFormatNamed(convert) === undefined) {
+    throw new UsageError(
+      `cannot convert to "${convert}"; use one of ${writableFormats.join(', ')}`,
+    );
+  }
+  if ((convert === undefined) !== (out === undefined))
+    throw new UsageError('use --convert with --out');
+  if ((html ?? convert) !== undefined && files.length > 1 && options.join !== true) {
+    throw new UsageError(`--html and --convert take one history, not ${files.length}`);
+  }
   return { model, format, readOptions: readOptionsFor(model, options) };
 }
 
-function readOptionsFor(model: RegisteredModel | undefined, options: ReadFlags): ReadOptions {
+function readOptionsFor(model: RegisteredModel | undefined, options: CheckFlags): ReadOptions {
   const hasOwnModel = model?.module !== undefined;
   const keepsTransactions = hasOwnModel || model?.name === 'multi-register';
   // Infer missing writes from reads only if the model has a `write` operation.
   const addsWhatWasRead = model === undefined || model.operations.includes('write');
-  try {
-    return {
-      ...readOptionsOf(options),
-      addsWhatWasRead,
-      hasOwnModel,
-      ...(keepsTransactions ? { keepsTransactions } : {}),
-    };
-  } catch (error) {
-    throw error instanceof ReadOptionError ? new CheckOptionError(error.message) : error;
-  }
+  const { initial, independent, fields, missing } = options;
+  return {
+    ...(initial === undefined ? {} : { initial: initialState(initial) }),
+    ...(independent === undefined ? {} : { independent }),
+    ...(fields === undefined ? {} : { fields }),
+    ...(missing === undefined ? {} : { missing }),
+    addsWhatWasRead,
+    hasOwnModel,
+    ...(keepsTransactions ? { keepsTransactions } : {}),
+  };
 }
 
 async function modelNamedBy(name: string | undefined): Promise<RegisteredModel | undefined> {
   if (name === undefined) return undefined;
-  if (isModelFile(name)) {
-    try {
-      return await loadModel(name);
-    } catch (error) {
-      throw error instanceof ModelFileError ? new CheckOptionError(error.message) : error;
-    }
-  }
+  if (isModelFile(name)) return loadModel(name);
   const model = modelNamed(name);
   if (model !== undefined) return model;
   const names = registeredModels.map((model) => model.name).join(', ');
-  throw new CheckOptionError(`unknown model "${name}"; use one of ${names}`);
+  throw new UsageError(`unknown model "${name}"; use one of ${names}`);
 }
 
-/** Validates the output options, which apply to a single history. */
-function outputProblem(files: readonly string[], options: CheckFlags): string | undefined {
-  const { html, convert: format, out } = options;
-  if (format !== undefined && writableFormatNamed(format) === undefined) {
-    return `cannot convert to "${format}"; use one of ${writableFormats.join(', ')}`;
+function initialState(argument: string): unknown {
+  const value = jsonIn(argument);
+  if (value !== undefined) return value;
+  if (!existsSync(argument)) {
+    throw new UsageError(
+      `--initial takes a JSON value or a JSON file, and ${argument} is neither; ` +
+        `a string needs quotes: --initial '"${argument}"'`,
+    );
   }
-  if ((format === undefined) !== (out === undefined)) return 'use --convert with --out';
-  const writesOutput = html !== undefined || format !== undefined;
-  if (writesOutput && files.length > 1 && options.join !== true) {
-    return `--html and --convert take one history, not ${files.length}`;
+  const parsed = jsonIn(orUsageError(`--initial ${argument}`, () => readText(argument)));
+  if (parsed === undefined) throw new UsageError(`--initial ${argument}: the file is not JSON`);
+  return parsed;
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return parseJson(text);
+  } catch {
+    return undefined;
   }
-  return undefined;
 }

@@ -1,7 +1,7 @@
 /** `crucible advise`: a read-only health and memory check of a live etcd cluster. */
 import { writeFileSync, existsSync, readFileSync } from 'node:fs';
 
-import { Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 
 import { TargetError } from '../../../chaos';
 import { advicePage, adviceText, adviceVerdict, overallVerdict } from '../../../reports';
@@ -12,39 +12,24 @@ import type { EtcdctlAccess, StoreAdvice, SampleHistory } from '../../advice';
 import { shellWord } from '../../basics/shell';
 import { GIB, MIB } from '../../basics/sizes';
 import { counted } from '../../basics/words';
-import { columnsOf, fitLines } from '../../basics/wrap';
-import { exitCodes } from '../../runtime/command/exitCodes';
-import { onInterrupt } from '../../runtime/command/interrupt';
-import { ProgressLine } from '../../runtime/command/progress';
-import { UsageError } from '../../runtime/command/usageError';
+import { columnsOf } from '../../basics/wrap';
+import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
+import { startTask } from '../../runtime/command/interrupt';
+import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { StoreUnreachable } from '../advise/members';
 import { adviceNotification, unreachableNotification } from '../advise/notification';
 import { observe, type ObserveOptions } from '../advise/observe';
-import { addHelpSections, examples, paragraph } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
-import { addKnownOption, markKnown, type KnownFile } from '../knownOptions';
-import { warnOnError, notify, type NotifyOptions } from '../notify';
+import { examples, paragraph } from '../help/layout';
+import { markKnown, knownFlag } from '../knownOptions';
+import { warnOnError, notify, notifyFlags } from '../notify';
 import { positiveInteger } from '../numbers';
-import { addNotifyOptions, setExitCode } from '../runOutput';
-import { bytesIn, duration, sizeOption } from '../units';
+import { bytesIn, duration, defaultSize } from '../units';
 import { adding, Mistake, replacing } from '../usage/mistake';
-import { addAccessOptions, parseTarget, withAccess, type AccessOptions } from '../verify/target';
-import { chosenTarget, endpointsOption } from '../verify/targetChoice';
+import { parseTarget, withAccess, accessFlags } from '../verify/target';
+import { chosenTarget, endpointsFlag } from '../verify/targetChoice';
 import { endpointsIn } from '../verify/targetSpelling';
-
-interface AdviseOptions extends AccessOptions, NotifyOptions {
-  readonly history?: string;
-  readonly known?: KnownFile;
-  readonly strict?: boolean;
-  readonly seconds: number;
-  readonly memoryLimit: number;
-  readonly snapshotCount?: number;
-  readonly snapshotCatchupEntries?: number;
-  readonly metrics?: string;
-  readonly watch?: boolean;
-  readonly json?: boolean;
-  readonly html?: string;
-}
+import { htmlFlag, jsonFlag, type Flags, type OptionsOf, newCommand } from '../flags';
+import { printWarning, printJson } from '../output';
 
 /** The memory that etcd's documentation recommends for a member of a typical cluster. */
 const MEMORY_LIMIT_DEFAULT = 8 * GIB;
@@ -87,32 +72,44 @@ const optionGroups = {
   'Repeated checks': '--watch --history --strict',
 };
 
+const flags = {
+  ...endpointsFlag,
+  ...accessFlags,
+  ...knownFlag,
+  ...notifyFlags,
+  ...htmlFlag,
+  ...jsonFlag,
+  '--memory-limit <size>': {
+    help: 'memory available to each member',
+    parse: parseMemoryLimit,
+    ...defaultSize(MEMORY_LIMIT_DEFAULT),
+  },
+  '--seconds <time>': {
+    help: 'how long to observe writes and read keys',
+    parse: duration('seconds'),
+    default: 15,
+  },
+  '--snapshot-count <n>': {
+    help: "the members' --snapshot-count (default: inferred)",
+    parse: positiveInteger,
+  },
+  '--snapshot-catchup-entries <n>': {
+    help: "the members' flag of that name (default: 5000)",
+    parse: positiveInteger,
+  },
+  '--metrics <urls>': "the members' --listen-metrics-urls, one per endpoint",
+  '--history <file>': 'keep 14 days of samples in this file, to forecast growth',
+  '--strict': 'exit with code 1 for warnings too, and 2 for an inconclusive check',
+  '--watch': 'repeat until Ctrl-C; the webhook gets only changes',
+} satisfies Flags;
+
+type AdviseOptions = OptionsOf<typeof flags>;
+
 export function adviseCommand(): Command {
-  const limitHelp = 'memory available to each member';
-  const command = addNotifyOptions(addAccessOptions(addKnownOption(new Command('advise'))))
+  return newCommand('advise', flags, helpSections, optionGroups)
     .argument('[endpoints]', 'the same as --endpoints')
     .allowExcessArguments()
-    .addOption(endpointsOption())
-    .option('--seconds <time>', 'how long to observe writes and read keys', duration('seconds'), 15)
-    .addOption(sizeOption('--memory-limit', limitHelp, parseMemoryLimit, MEMORY_LIMIT_DEFAULT))
-    .option(
-      '--snapshot-count <n>',
-      "the members' --snapshot-count (default: inferred)",
-      positiveInteger,
-    )
-    .option(
-      '--snapshot-catchup-entries <n>',
-      "the members' flag of that name (default: 5000)",
-      positiveInteger,
-    )
-    .option('--metrics <urls>', "the members' --listen-metrics-urls, one per endpoint")
-    .option('--history <file>', 'keep 14 days of samples in this file, to forecast growth')
-    .option('--strict', 'exit with code 1 for warnings too, and 2 for an inconclusive check')
-    .option('--watch', 'repeat until Ctrl-C; the webhook gets only changes')
-    .option('--html <file>', 'also write the result as an HTML page')
-    .option('--json', 'print the result as one JSON object')
-    .action((_: unknown, options: AdviseOptions, self: Command) => run(options, self));
-  return groupOptions(addHelpSections(command, ...helpSections), optionGroups);
+    .action(run);
 }
 
 function targetOf(command: Command): string {
@@ -168,39 +165,32 @@ function observeOptionsOf(
   };
 }
 
-async function run(options: AdviseOptions, command: Command): Promise<void> {
+async function run(_: unknown, options: AdviseOptions, command: Command): Promise<void> {
   const base = observeOptionsOf(options, command);
-  const progress = new ProgressLine(process.stderr);
-  using interrupt = onInterrupt(() => progress.line('stopping'));
-  const { signal } = interrupt;
+  using task = startTask('stopping');
+  const { signal, progress } = task;
+  const { history } = options;
   const memberCount = counted(base.urls.length, 'member');
   const onLongSearch = (): void =>
     progress.update(
       `reading keys for up to ${SEARCH_SECONDS_MAX} s to explain a large log or database`,
     );
   let startedAt = new Date();
-  let samples = options.history === undefined ? undefined : readSampleHistory(options.history);
-  const onSamples: ObserveOptions['onSamples'] = (updated) => (samples = updated);
+  let earlier = history === undefined ? undefined : readSampleHistory(history);
+  const onSamples: ObserveOptions['onSamples'] = (samples) => (earlier = samples);
   let lastState: string | undefined;
   try {
     do {
       progress.update(`observing ${memberCount} for ${durationText(base.seconds)}`);
       startedAt = new Date();
-      const observed = await observe({
-        ...base,
-        signal,
-        earlier: samples,
-        onSamples,
-        onLongSearch,
-      });
+      const observed = await observe({ ...base, signal, earlier, onSamples, onLongSearch });
       progress.clear();
       const { store, verdict } = applyKnown(observed, options);
       print(store, verdict, options);
       // An interrupted observation is too short to show health, so do not store or announce it.
       if (signal.aborted) break;
-      const { history } = options;
-      if (history)
-        await warnOnError(`--history ${history}`, () => writeSampleHistory(history, samples!));
+      const text = `${JSON.stringify({ format: FORMAT, ...earlier })}\n`;
+      if (history) await warnOnError(`--history ${history}`, () => writeAtomically(history, text));
       const { message, metrics } = adviceNotification(store, verdict, startedAt);
       // With --watch, notify the chat only when the result changes.
       const state = JSON.stringify([
@@ -216,14 +206,7 @@ async function run(options: AdviseOptions, command: Command): Promise<void> {
   } catch (error) {
     progress.clear();
     if (!(error instanceof TargetError || error instanceof StoreUnreachable)) throw error;
-    const { name: clusterName } = options;
-    const unreachable = {
-      name: 'endpoints',
-      how: '',
-      memberCount: 0,
-      ...(clusterName && { clusterName }),
-    };
-    await notify(unreachableNotification(unreachable, error.message, startedAt), options);
+    await notify(unreachableNotification(options.name, error.message, startedAt), options);
     // Scripts rely on exit code 64 here, although the command line may well be right.
     const prefix = error instanceof StoreUnreachable ? 'the cluster is unreachable: ' : '';
     throw new UsageError(prefix + error.message);
@@ -240,15 +223,13 @@ function applyKnown(observed: StoreAdvice, { name, known: entries }: AdviseOptio
 
 function print(store: StoreAdvice, verdict: AdviceVerdict, options: AdviseOptions): void {
   const { json, html, strict } = options;
-  for (const note of verdict.notes)
-    process.stderr.write(fitLines(`--known: ${note}\n`, columnsOf(process.stderr)));
-  process.stdout.write(
-    json === true ? `${JSON.stringify(store)}\n` : adviceText(store, columnsOf(process.stdout)),
-  );
+  for (const note of verdict.notes) printWarning(`--known: ${note}`);
+  if (json) printJson(store);
+  else process.stdout.write(adviceText(store, columnsOf(process.stdout)));
   if (html !== undefined) writeFileSync(html, advicePage(store));
   const isOverLimit = sharedAdvice(store).some(({ level, known }) => level === 'limit' && !known);
-  process.exitCode = isOverLimit ? exitCodes.violated : exitCodes.ok;
-  if (strict === true) setExitCode(overallVerdict(verdict.properties), false);
+  const warnings = strict ? overallVerdict(verdict.properties) : 'ok';
+  process.exitCode = exitCodeOf(isOverLimit ? 'fail' : warnings);
 }
 
 function metricsUrlsOf({ metrics }: AdviseOptions, urls: readonly string[]): string[] | undefined {
@@ -269,15 +250,9 @@ const FORMAT = 'crucible advise 1';
 /** Reads the samples, if the file exists. Rejects an unrelated file, to avoid overwriting it. */
 function readSampleHistory(file: string): SampleHistory | undefined {
   if (!existsSync(file)) return undefined;
-  try {
+  return orUsageError(`--history ${file} is not from advise`, () => {
     const stored = JSON.parse(readFileSync(file, 'utf8')) as SampleHistory & { format?: string };
     if (stored.format === FORMAT && Array.isArray(stored.looks)) return stored;
     throw new Error(`its format is not "${FORMAT}"`);
-  } catch (error) {
-    throw new UsageError(`--history ${file} is not from advise: ${(error as Error).message}`);
-  }
-}
-
-function writeSampleHistory(file: string, history: SampleHistory): void {
-  writeAtomically(file, `${JSON.stringify({ format: FORMAT, ...history })}\n`);
+  });
 }

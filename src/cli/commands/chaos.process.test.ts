@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
-import { parseShard } from '../shard';
 import { shardOf } from './chaos';
+import { parseShard } from '../numbers';
 
 describe('a --shard of the chaos scenarios', () => {
   const names = ['a', 'b', 'c', 'd', 'e'];

@@ -1,44 +1,40 @@
 /** `crucible chaos`: runs fault scenarios on real clusters, and writes one report for all. */
-import { Argument, Command, Option } from 'commander';
-import { EXPLORE, hasTag, PlanFileError, readPlan, scenarios, situations } from '../../../chaos';
-import type { ProfileName, Scenario } from '../../../chaos';
-import { runScenarios, type ScenariosRequest } from '../chaos/runScenarios';
-import { onInterrupt } from '../../runtime/command/interrupt';
+import type { Command } from 'commander';
+import {
+  EXPLORE,
+  hasTag,
+  PlanFileError,
+  readPlan,
+  scenarios,
+  situations,
+  announcer,
+  runScenarioList,
+  makeTarget,
+  reportOf,
+  emptyReport,
+  TargetError,
+} from '../../../chaos';
+import type { Scenario, TargetChoice } from '../../../chaos';
+import { startTask } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
-import { listOption, listTests } from '../listTests';
-import { ProgressLine } from '../../runtime/command/progress';
-import { addRunOptions, drawSeed, finishRun, type RunFlags } from '../runOutput';
-import { parseShard } from '../shard';
+import { listTests, listFlag } from '../listTests';
+import { finishRun, runFlags, planOf } from '../runOutput';
 import type { Shard } from '../../basics/shard';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
-import { checkMemberCount, membersOption } from '../verify/memberOptions';
-import {
-  profileOption,
-  addTargetOptions,
-  settleTarget,
-  targetFromOptions,
-} from '../verify/targetOptions';
-import type { TargetOptions } from '../verify/targetOptions';
-import { addHelpSections, examples, nameList, paragraph, RUN_EXIT_CODES } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
+import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
+import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
+import { examples, nameList, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { closest, unknownName } from '../usage/names';
 import { adding, Mistake, replacing, withoutOperand } from '../usage/mistake';
-
-interface ChaosCommandOptions extends TargetOptions, RunFlags {
-  readonly all?: boolean;
-  readonly list?: boolean;
-  readonly minutes?: number;
-  readonly short?: boolean;
-  readonly strict?: boolean;
-  readonly profile: ProfileName;
-  readonly shard?: Shard;
-  readonly members?: number;
-  readonly point?: string;
-  readonly disk?: ScenariosRequest['disk'];
-  readonly plan?: string;
-}
+import { parseShard } from '../numbers';
+import { type Flags, type OptionsOf, newCommand } from '../flags';
+import { allowHelp } from '../verify/storeInUse';
+import { runWithReport } from '../runWithReport';
+import { sum } from '../../basics/lists';
+import type { PropertyResult } from '../../../reports/runReport';
+import { verdictLabels, overallVerdict } from '../../../reports';
 
 /** The time that the timed scenarios share if there is no deadline. */
 const TIMED_MINUTES = 5;
@@ -58,7 +54,7 @@ const helpSections = [
     ['In containers', 'crucible chaos kill --runtime container'],
     ['A nightly job: the second of four shards', 'crucible chaos --all --minutes 30 --shard 2/4'],
   ),
-  paragraph(RUN_EXIT_CODES),
+  runExitCodes,
 ];
 
 const optionGroups = {
@@ -69,36 +65,43 @@ const optionGroups = {
   'In CI': '--shard --strict --update-known',
 };
 
-export function chaosCommand(): Command {
-  const command = new Command('chaos')
-    .addArgument(new Argument('[scenarios...]', 'scenario names, and optionally the target'))
-    .option('--all', 'run all scenarios')
-    .addOption(listOption())
-    .option(
-      '--minutes <time>',
+const flags = {
+  ...targetFlags,
+  ...profileFlag,
+  ...listFlag,
+  ...runFlags,
+  '--members <n>': {
+    help: 'number of members for the timed scenarios (default: set by each scenario)',
+    parse: parseMemberCount,
+  },
+  '--all': 'run all scenarios',
+  '--minutes <time>': {
+    help:
       'deadline of the run; the timed scenarios get the time that the others leave ' +
-        `(default: no deadline, and ${TIMED_MINUTES} for the timed scenarios)`,
-      duration('minutes'),
-    )
-    .addOption(profileOption())
-    .addOption(membersOption('the timed scenarios (default: set by each scenario)'))
-    .option('--plan <file>', `run one stored plan of ${EXPLORE}, up to 10 times or until it fails`)
-    .option('--point <name>', 'repeat the attempt that a finding names, until it fails again')
-    .addOption(
-      new Option(
-        '--disk <states>',
-        'what a power failure of crashes and power may leave: the states of ext4 and XFS, all ' +
-          'that POSIX allows, or that of a real loop disk ' +
-          '(default: journal; for power as root, loop)',
-      ).choices(['journal', 'posix', 'loop']),
-    )
-    .option('--short', 'write less data and shorten the waits, but run the same checks')
-    .option('--strict', 'exit with code 64 if Docker is missing, instead of using processes')
-    .option('--shard <i/n>', 'run every n-th scenario, starting with the i-th', parseShard)
+      `(default: no deadline, and ${TIMED_MINUTES} for the timed scenarios)`,
+    parse: duration('minutes'),
+  },
+  '--plan <file>': `run one stored plan of ${EXPLORE}, up to 10 times or until it fails`,
+  '--point <name>': 'repeat the attempt that a finding names, until it fails again',
+  '--disk <states>': {
+    help:
+      'what a power failure of crashes and power may leave: the states of ext4 and XFS, all ' +
+      'that POSIX allows, or that of a real loop disk ' +
+      '(default: journal; for power as root, loop)',
+    choices: ['journal', 'posix', 'loop'],
+  },
+  '--short': 'write less data and shorten the waits, but run the same checks',
+  '--strict': 'exit with code 64 if Docker is missing, instead of using processes',
+  '--shard <i/n>': { help: 'run every n-th scenario, starting with the i-th', parse: parseShard },
+} as const satisfies Flags;
+
+type ChaosOptions = OptionsOf<typeof flags>;
+
+export function chaosCommand(): Command {
+  return recordOptions(newCommand('chaos', flags, [allowHelp, ...helpSections], optionGroups))
+    .argument('[scenarios...]', 'scenario names, and optionally the target')
     .hook('preAction', (self) => settleTarget(self, self.args.filter(isTarget)))
     .action(chaos);
-  addHelpSections(addRunOptions(addTargetOptions(command)), ...helpSections);
-  return recordOptions(groupOptions(command, optionGroups));
 }
 
 /** Whether an operand is meant as the target. The names of scenarios are plain words. */
@@ -108,53 +111,62 @@ function isTarget(operand: string): boolean {
   );
 }
 
-async function chaos(
-  operands: readonly string[],
-  options: ChaosCommandOptions,
-  command: Command,
-): Promise<void> {
+async function chaos(operands: string[], options: ChaosOptions, command: Command): Promise<void> {
   if (options.list === true) return listTests(options);
-  const { minutes, short, profile, seed = drawSeed(), shard, out, members, point } = options;
-  const names = operands.filter((word) => !isTarget(word)).flatMap((word) => word.split(','));
-  if (options.plan !== undefined && names.length === 0) names.push(EXPLORE);
-  const selected = shardOf(selectScenarios(names, options.all === true), shard);
+  const { shard, members } = options;
+  const typed = operands.filter((word) => !isTarget(word)).flatMap((word) => word.split(','));
+  if (options.plan !== undefined && typed.length === 0) typed.push(EXPLORE);
+  const selected = shardOf(selectScenarios(typed, options.all === true), shard);
+  const names = selected.map(({ name }) => name);
   checkPlan(options.plan, selected);
-  checkPoint(point, selected);
-  const progress = new ProgressLine(process.stderr);
-  const target = targetFromOptions(options, (line) => progress.line(line));
-  checkMemberCount(target, members);
+  checkPoint(options.point, selected);
+  using task = startTask();
+  const { print, progress, signal } = task;
+  const wanted = targetFromOptions(options, print);
+  checkMemberCount(wanted, members);
   const fixed = selected.filter(({ tests }) => !hasTag(tests[0]!, 'anySize'));
   if (members !== undefined && fixed.length > 0)
-    progress.line(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);
-  if (options.disk && !selected.some(({ name }) => name === 'crashes' || name === 'power'))
-    progress.line('--disk applies only to crashes and power.');
-  using interrupt = onInterrupt((text) => progress.line(text));
-  const { report, directory } = await runScenarios({
-    scenarios: selected,
-    target,
-    memberCount: members,
-    point,
-    disk: options.disk,
-    planFile: options.plan,
-    seconds: minutes === undefined ? TIMED_MINUTES * 60 : 0,
-    deadlineSeconds: minutes === undefined ? undefined : minutes * 60,
-    isShort: short === true,
-    profile,
-    seed,
-    progress,
-    signal: interrupt.signal,
-    runsDirectory: out,
-    invocation: invocationOf(
-      command,
-      selected.map(({ name }) => name),
-    ),
-    known: options.known,
-    shard,
-    announcements: options,
-    isStrict: options.strict === true,
+    print(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);
+  if (options.disk && !names.includes('crashes') && !names.includes('power'))
+    print('--disk applies only to crashes and power.');
+  const title = names.length === 1 ? `chaos ${names[0]}` : 'chaos';
+  const plan = { ...planOf(options, invocationOf(command, names), task), title, shard };
+  const run = await runWithReport({ ...plan, target: wanted.kind }, async (directory, context) => {
+    const { choice, caveat, notes } = await resolveTarget(wanted, options, directory, signal);
+    notes.forEach(print);
+    const announce = announcer(print);
+    const results = await runScenarioList({
+      scenarios: selected,
+      seed: plan.seed,
+      seconds: options.minutes === undefined ? TIMED_MINUTES * 60 : 0,
+      deadlineSeconds: plan.deadlineSeconds,
+      isShort: options.short === true,
+      profile: options.profile,
+      memberCount: members,
+      point: options.point,
+      disk: options.disk,
+      planFile: options.plan,
+      signal,
+      directory,
+      makeCluster: async (place, settings) => makeTarget(choice, place, settings, signal),
+      onTarget: context.onTarget,
+      onProgress: (text) => progress.update(text),
+      onNotice: print,
+      onScenario: ({ name }, outcomes) => {
+        const checks = outcomes.flatMap(({ properties }) => properties);
+        print(`${name}: ${summaryOf(checks, sum(outcomes.map(({ seconds }) => seconds)))}`);
+        announce(name, checks);
+      },
+    });
+    progress.update('writing the report');
+    const report =
+      results.length > 0
+        ? reportOf(results, { title, command: context.command, isNested: true })
+        : emptyReport(context, choice.kind, 'nothing to do');
+    const { target } = results.find((result) => result.target.name !== 'none') ?? report;
+    return { ...report, target, notes: [...notes, ...report.notes], ...(caveat && { caveat }) };
   });
-  progress.clear();
-  finishRun(report, directory, options, interrupt.signal.aborted);
+  finishRun(run, options, task);
 }
 
 function checkPlan(file: string | undefined, selected: readonly Scenario[]): void {
@@ -202,4 +214,31 @@ function unknownScenario(typed: string): Mistake {
 export function shardOf<T>(items: readonly T[], shard: Shard | undefined): readonly T[] {
   if (shard === undefined) return items;
   return items.filter((_, i) => i % shard.count === shard.index - 1);
+}
+
+/** Returns the target to use. Without containers, it falls back to processes if that is allowed. */
+async function resolveTarget(
+  choice: TargetChoice,
+  { strict }: ChaosOptions,
+  directory: string,
+  signal: AbortSignal,
+): Promise<{ choice: TargetChoice; caveat?: string; notes: readonly string[] }> {
+  try {
+    await makeTarget(choice, directory, {}, signal);
+    return { choice, notes: [] };
+  } catch (error) {
+    const isContainer = 'runtime' in choice && choice.runtime === 'container';
+    if (!(error instanceof TargetError) || !isContainer || strict) throw error;
+    return {
+      choice: { ...choice, runtime: 'process' },
+      caveat: 'on processes instead of containers',
+      notes: [`using processes instead of containers: ${error.message}`],
+    };
+  }
+}
+
+function summaryOf(checks: readonly PropertyResult[], seconds: number): string {
+  const isSkipped = checks.length > 0 && checks.every(({ verdict }) => verdict === 'skipped');
+  if (isSkipped) return checks[0]!.reason ?? 'skipped';
+  return `${verdictLabels[overallVerdict(checks)]}, ${seconds.toFixed(0)} s`;
 }

@@ -5,7 +5,7 @@
  * operations is `unknown`, because neither shows that the store is correct.
  */
 
-import { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { registeredModels } from '../../../models';
 import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { historyFormats, writableFormats } from '../../history';
@@ -16,11 +16,14 @@ import type { CheckCommandOptions, CheckIo, InputResult } from '../check/checkIn
 import { checkInChild, mayExhaustHeap } from '../check/childCheck';
 import { joinNote } from '../check/clientFiles';
 import { BUDGET_MS_DEFAULT } from '../check/judgeHistory';
-import { limitsOf, type LimitFlags } from '../check/limits';
-import { CheckOptionError, resolveOptions } from '../check/resolveOptions';
-import type { CheckFlags, ResolvedOptions } from '../check/resolveOptions';
-import { addHelpSections, examples, nameList, paragraph, RUN_EXIT_CODES } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
+import { resolveOptions, type ResolvedOptions } from '../check/resolveOptions';
+import { examples, nameList, runExitCodes } from '../help/layout';
+import { UsageError } from '../../runtime/command/usageError';
+import { ModelFileError } from '../../threads/modelModule';
+import { bytesIn, duration } from '../units';
+import { MIB } from '../../basics/sizes';
+import { positive, positiveInteger, atMost, countFromZero } from '../numbers';
+import { type Flags, newCommand, type OptionsOf } from '../flags';
 
 export type { CheckCommandOptions, CheckIo };
 
@@ -46,7 +49,7 @@ export async function runCheck(
   try {
     resolved = await resolveOptions(files, options);
   } catch (error) {
-    if (!(error instanceof CheckOptionError)) throw error;
+    if (!(error instanceof UsageError || error instanceof ModelFileError)) throw error;
     io.err(`error: ${escapeTerminalLines(error.message)}\n`);
     return exitCodes.usage;
   }
@@ -66,10 +69,6 @@ export async function runCheck(
   return exitPrecedence.find((code) => results.some((one) => one.code === code)) ?? exitCodes.ok;
 }
 
-interface ParsedOptions extends LimitFlags, CheckFlags {
-  readonly json?: boolean;
-}
-
 const helpSections = [
   nameList(
     'Models:',
@@ -80,7 +79,7 @@ const helpSections = [
     ['A Jepsen history, with a timeline', 'crucible check history.edn --html timeline.html'],
     ['Your own field names', 'crucible check mine.jsonl --fields value=data,answer=seen'],
   ),
-  paragraph(RUN_EXIT_CODES),
+  runExitCodes,
 ];
 
 const optionGroups = {
@@ -90,37 +89,48 @@ const optionGroups = {
   Limits: '--budget-ms --memory-mib --nodes-max --threads',
 };
 
+const THREADS_MAX = 64;
+
+const flags = {
+  '-m, --model <name>':
+    'name of a built-in model, or a file that exports a model (default: detect)',
+  '--format <name>': `one of ${historyFormats.join(', ')} (default: detect)`,
+  '--fields <names>': 'field names in the file, such as value=data,key=name,answer=seen',
+  '--missing <text>': 'the result of a read that means "not found" (default: detect)',
+  '--join': 'check all files as one history, such as one file per client',
+  '--initial <value>':
+    'initial state, as inline JSON or a file; an object gives the value of each key',
+  '--independent': 'read values as Jepsen [key value] pairs (default: detect)',
+  '--no-independent': 'do not read values as [key value] pairs',
+  '--html <file>': 'write an HTML timeline with any counterexamples',
+  '--convert <format>': `convert the history to one of ${writableFormats.join(', ')}`,
+  '--out <path>': 'output path for --convert',
+  '--json': 'print one line of JSON per history',
+  '--budget-ms <time>': {
+    help: 'time limit per history',
+    parse: duration('milliseconds', { max: Number.MAX_SAFE_INTEGER }),
+    default: BUDGET_MS_DEFAULT,
+    defaultText: `${BUDGET_MS_DEFAULT / 1_000}s`,
+  },
+  '--memory-mib <size>': {
+    help: 'memory limit of the search (default: 512MiB)',
+    parse: (text: string) => bytesIn(text) / MIB || positive(text),
+  },
+  '--nodes-max <n>': {
+    help: 'maximum number of search states to visit (default: 20 million)',
+    parse: positiveInteger,
+  },
+  '--threads <n>': {
+    help: 'worker threads; 0 for none (default: one per CPU, at most 8)',
+    parse: atMost(THREADS_MAX, countFromZero),
+  },
+} satisfies Flags;
+
 export function checkCommand(): Command {
-  const budget = new Option('--budget-ms <time>', 'time limit per history');
-  const command = new Command('check')
+  return newCommand('check', flags, helpSections, optionGroups)
     .argument('<history...>', 'history files, run directories, or - for standard input')
-    .option(
-      '-m, --model <name>',
-      'name of a built-in model, or a file that exports a model (default: detect)',
-    )
-    .option('--format <name>', `one of ${historyFormats.join(', ')} (default: detect)`)
-    .option('--fields <names>', 'field names in the file, such as value=data,key=name,answer=seen')
-    .option('--missing <text>', 'the result of a read that means "not found" (default: detect)')
-    .option('--join', 'check all files as one history, such as one file per client')
-    .option(
-      '--initial <value>',
-      'initial state, as inline JSON or a file; an object gives the value of each key',
-    )
-    .option('--independent', 'read values as Jepsen [key value] pairs (default: detect)')
-    .option('--no-independent', 'do not read values as [key value] pairs')
-    .option('--html <file>', 'write an HTML timeline with any counterexamples')
-    .option('--convert <format>', `convert the history to one of ${writableFormats.join(', ')}`)
-    .option('--out <path>', 'output path for --convert')
-    .option('--json', 'print one line of JSON per history')
-    .addOption(budget.default(`${BUDGET_MS_DEFAULT / 1_000}s`))
-    .option('--memory-mib <size>', 'memory limit of the search (default: 512MiB)')
-    .option('--nodes-max <n>', 'maximum number of search states to visit (default: 20 million)')
-    .option('--threads <n>', 'worker threads; 0 for none (default: one per CPU, at most 8)')
-    .action(async (files: readonly string[], options: ParsedOptions) => {
-      const { budgetMs, memoryMib, nodesMax, threads, ...rest } = options;
-      const limits = limitsOf({ budgetMs, memoryMib, nodesMax, threads });
-      const all = { ...rest, ...limits };
-      process.exitCode = await runCheck(files, all, processIo(all, process.stderr), true);
+    .action(async (files: readonly string[], { memoryMib, ...rest }: OptionsOf<typeof flags>) => {
+      const options = { ...rest, ...(memoryMib && { bytesMax: Math.round(memoryMib * MIB) }) };
+      process.exitCode = await runCheck(files, options, processIo(options, process.stderr), true);
     });
-  return groupOptions(addHelpSections(command, ...helpSections), optionGroups);
 }

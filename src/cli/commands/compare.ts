@@ -1,37 +1,18 @@
 /** `crucible compare`: measures two stores under the same load, on temporary local clusters. */
-import { Command, Option } from 'commander';
-import {
-  compareStores,
-  loads,
-  makeTarget,
-  PAIRS_MIN,
-  emptyReport,
-  TargetError,
-} from '../../../chaos';
-import { onInterrupt } from '../../runtime/command/interrupt';
+import type { Command } from 'commander';
+import { compareStores, loads, makeTarget, PAIRS_MIN, emptyReport } from '../../../chaos';
+import type { MemberRuntime, TargetChoice } from '../../../chaos';
+import { startTask } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { runWithReport } from '../runWithReport';
 import { positive, positiveInteger } from '../numbers';
-import { ProgressLine } from '../../runtime/command/progress';
-import { addRunOptions, drawSeed, finishRun, type RunFlags } from '../runOutput';
+import { finishRun, runFlags, planOf } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
-import { addMemberOptions, withMemberOptions, type MemberOptions } from '../verify/memberOptions';
-import { parseTarget, type MemberRuntime, type TargetOption } from '../verify/target';
-import { runtimeOption } from '../verify/targetOptions';
-import { addHelpSections, examples, nameList, paragraph, RUN_EXIT_CODES } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
+import { withMemberOptions, memberFlags } from '../verify/memberOptions';
+import { parseTarget } from '../verify/target';
+import { examples, nameList, paragraph, runExitCodes } from '../help/layout';
 import type { RunReport } from '../../../reports';
-
-interface CompareOptions extends RunFlags, MemberOptions {
-  readonly load: string;
-  readonly rounds: number;
-  readonly members: number;
-  readonly tolerance: number;
-  readonly share: number;
-  readonly runtime: MemberRuntime;
-}
-
-const ROUNDS_DEFAULT = 8;
+import { type Flags, newCommand, type OptionsOf } from '../flags';
 
 const helpSections = [
   nameList(
@@ -51,32 +32,41 @@ const helpSections = [
       'crucible compare image:registry/etcd:v3.5 image:registry/etcd:v3.6 --load kubernetes',
     ],
   ),
-  paragraph(RUN_EXIT_CODES),
+  runExitCodes,
 ];
 
+const flags = {
+  ...memberFlags,
+  ...runFlags,
+  '--load <name>': {
+    help: 'load to run',
+    choices: loads.map(({ name }) => name),
+    default: 'memory',
+  },
+  '--rounds <n>': { help: `runs per store, at least ${PAIRS_MIN}`, parse: parseRounds, default: 8 },
+  '--members <n>': {
+    help: 'number of members in each cluster',
+    parse: positiveInteger,
+    default: 3,
+  },
+  '--tolerance <percent>': {
+    help: 'extra resource use allowed in the second store',
+    parse: parsePercent,
+    default: 10,
+  },
+  '--share <n>': {
+    help: 'scale the load by this factor, such as 0.25',
+    parse: positive,
+    default: 1,
+  },
+} satisfies Flags;
+
 export function compareCommand(): Command {
-  const command = new Command('compare')
+  const groups = { 'Common options': '--load --rounds --members --tolerance --share' };
+  return recordOptions(newCommand('compare', flags, helpSections, groups))
     .argument('<before>', 'reference, etcd (from PATH), etcd:PATH, image:REF or cluster:FILE')
     .argument('<after>', 'the store to compare with it, in the same form')
-    .addOption(
-      new Option('--load <name>', 'load to run')
-        .choices(loads.map(({ name }) => name))
-        .default('memory'),
-    )
-    .option('--rounds <n>', `runs per store, at least ${PAIRS_MIN}`, parseRounds, ROUNDS_DEFAULT)
-    .option('--members <n>', 'number of members in each cluster', positiveInteger, 3)
-    .option(
-      '--tolerance <percent>',
-      'extra resource use allowed in the second store',
-      parsePercent,
-      10,
-    )
-    .option('--share <n>', 'scale the load by this factor, such as 0.25', positive, 1)
-    .addOption(runtimeOption())
     .action(compare);
-  addHelpSections(addRunOptions(addMemberOptions(command)), ...helpSections);
-  const groups = { 'Common options': '--load --rounds --members --tolerance --share' };
-  return recordOptions(groupOptions(command, groups));
 }
 
 function parsePercent(text: string): number {
@@ -92,62 +82,39 @@ function parseRounds(text: string): number {
 async function compare(
   before: string,
   after: string,
-  options: CompareOptions,
+  options: OptionsOf<typeof flags>,
   command: Command,
 ): Promise<void> {
-  const { seed = drawSeed(), rounds: count, members, tolerance, share, out } = options;
+  const { rounds, members: memberCount, tolerance, share } = options;
   const stores = [before, after].map((text) => storeOf(text, options.runtime));
   const load = loads.find(({ name }) => name === options.load)!;
-  const progress = new ProgressLine(process.stderr);
-  const choices = withMemberOptions(stores, options, (line) => progress.line(line));
-  using interrupt = onInterrupt((text) => progress.line(text));
-  const { signal } = interrupt;
-  const [first, second] = choices.map((choice) => (place: string, settings: object) => {
-    return makeTarget(choice, place, settings, signal);
-  });
-  const how = `${before}, ${after}`;
-  const plan = {
-    title: `compare ${load.name}`,
-    invocation: invocationOf(command),
-    seed,
-    target: how,
-    runsDirectory: out,
-    known: options.known,
-    signal,
-    announcements: options,
-  };
-  try {
-    const { report, directory } = await runWithReport(plan, async (place, context) => {
-      const comparison = await compareStores({
-        stores: [first!, second!],
-        load,
-        rounds: count,
-        memberCount: members,
-        tolerance,
-        share,
-        seed,
-        directory: place,
-        signal,
-        onProgress: (text) => progress.update(text),
-      });
-      const { names, properties, differences, series } = comparison;
-      return {
-        ...emptyReport(context, how, how),
-        properties,
-        series,
-        target: { name: names.join(' and '), how, memberCount: members },
-        notes: signal.aborted ? [...differences, 'interrupted'] : differences,
-      };
+  using task = startTask();
+  const { signal, progress } = task;
+  const [first, second] = withMemberOptions(stores, options, task.print).map(
+    (choice) => (place: string, settings: object) => makeTarget(choice, place, settings, signal),
+  );
+  const [title, how] = [`compare ${load.name}`, `${before}, ${after}`];
+  const plan = { ...planOf(options, invocationOf(command), task), title, target: how };
+  const run = await runWithReport(plan, async (directory, context) => {
+    const { names, properties, differences, series } = await compareStores({
+      stores: [first!, second!],
+      load,
+      rounds,
+      memberCount,
+      tolerance,
+      share,
+      seed: plan.seed,
+      directory,
+      signal,
+      onProgress: (text) => progress.update(text),
     });
-    progress.clear();
-    // Always print the table, because the measurements matter even if all checks passed.
-    const shown = options.json === true ? report : withoutRepeatedNotes(report);
-    finishRun(shown, directory, { ...options, rows: true }, signal.aborted);
-  } catch (error) {
-    progress.clear();
-    if (error instanceof TargetError) throw new UsageError(error.message);
-    throw error;
-  }
+    const target = { name: names.join(' and '), how, memberCount };
+    const notes = signal.aborted ? [...differences, 'interrupted'] : differences;
+    return { ...emptyReport(context, how, how), properties, series, target, notes };
+  });
+  // Always print the table, because the measurements matter even if all checks passed.
+  const report = options.json === true ? run.report : withoutRepeatedNotes(run.report);
+  finishRun({ ...run, report }, { ...options, rows: true }, task);
 }
 
 /** Drops the measurements from the notes that the table already gives as a reason. */
@@ -159,7 +126,7 @@ function withoutRepeatedNotes(report: RunReport): RunReport {
   return { ...report, notes };
 }
 
-function storeOf(text: string, runtime: MemberRuntime): TargetOption {
+function storeOf(text: string, runtime: MemberRuntime): TargetChoice {
   const target = parseTarget(text, runtime);
   if (target.kind === 'endpoints') {
     throw new UsageError(`${text} is a live cluster; compare must start both stores itself`);

@@ -1,5 +1,5 @@
 /** `crucible fleet start|status|stop`: controls the workers that share a Redis queue. */
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import type { FailureGroup } from '../../fleet/failures';
 import { abilities } from '../../fleet/job';
 import type { JobOrder } from '../../fleet/order';
@@ -9,24 +9,23 @@ import { ownBuild } from '../../fleet/worker/builds';
 import { readSummary } from '../../fleet/worker/openResults';
 import { FleetQueues } from '../../fleet/worker/queue';
 import { requireTrusted } from '../../fleet/worker/redisTls';
-import { addWorkOptions, jobListOf, redisOption, resultsOption } from '../workOptions';
-import type { WorkFlags } from '../workOptions';
+import { jobListOf, fleetFlags, workFlags } from '../workOptions';
 import { exitCodes } from '../../runtime/command/exitCodes';
-import { addHelpSections, examples } from '../help/layout';
+import { examples } from '../help/layout';
 import { duration } from '../units';
 import { UsageError } from '../../runtime/command/usageError';
+import { type Flags, jsonFlag, newCommand, type OptionsOf } from '../flags';
 
-interface StartFlags extends WorkFlags {
-  readonly redis: string;
-  readonly build?: string;
-  readonly hours?: number;
-}
-
-interface StatusFlags {
-  readonly redis?: string;
-  readonly results: string;
-  readonly json?: boolean;
-}
+const stopFlags = {
+  '--redis <url>': { ...fleetFlags['--redis <url>'], isRequired: true },
+} satisfies Flags;
+const statusFlags = { ...fleetFlags, ...jsonFlag };
+const startFlags = {
+  ...workFlags,
+  ...stopFlags,
+  '--build <name>': 'the build to test (default: this one)',
+  '--hours <time>': { help: 'stop after this time (default: no limit)', parse: duration('hours') },
+} satisfies Flags;
 
 const examplesHelp = examples(
   ['On each machine', 'crucible worker --redis redis://10.0.0.1:6379 --results /mnt/fleet'],
@@ -38,26 +37,16 @@ const examplesHelp = examples(
 );
 
 export function fleetCommand(): Command {
-  const start = addWorkOptions(new Command('start').description('queue jobs for the workers'))
-    .addOption(redisOption().makeOptionMandatory())
-    .option('--build <name>', 'the build to test (default: this one)')
-    .option('--hours <time>', 'stop after this time (default: no limit)', duration('hours'))
-    .action((flags: StartFlags) => withQueues(flags.redis, (queues) => startFleet(queues, flags)));
-  const stop = new Command('stop')
-    .description('cancel the queued jobs; running jobs finish')
-    .addOption(redisOption().makeOptionMandatory())
-    .action((flags: { readonly redis: string }) =>
-      withQueues(flags.redis, (queues) => queues.stop()),
-    );
-  const status = new Command('status')
+  const start = newCommand('start', startFlags)
+    .description('queue jobs for the workers')
+    .action(startFleet);
+  const status = newCommand('status', statusFlags)
     .description('show failures and worker activity; exit with code 1 if attention is needed')
-    .addOption(redisOption())
-    .addOption(resultsOption())
-    .option('--json', 'print the result as one JSON object')
-    .action(async (flags: StatusFlags) => {
-      process.exitCode = await showStatus(flags);
-    });
-  return addHelpSections(new Command('fleet'), examplesHelp)
+    .action(showStatus);
+  const stop = newCommand('stop', stopFlags)
+    .description('cancel the queued jobs; running jobs finish')
+    .action(({ redis }: OptionsOf<typeof stopFlags>) => withQueues(redis, (all) => all.stop()));
+  return newCommand('fleet', {}, [examplesHelp])
     .addCommand(start)
     .addCommand(status)
     .addCommand(stop);
@@ -77,21 +66,21 @@ async function withQueues<T>(url: string, action: (queues: FleetQueues) => Promi
   }
 }
 
-async function startFleet(queues: FleetQueues, flags: StartFlags): Promise<void> {
+async function startFleet(flags: OptionsOf<typeof startFlags>): Promise<void> {
   const { build = ownBuild(), hours, jobs } = flags;
   const list = jobListOf(flags, build);
   const until = hours && new Date(Date.now() + hours * 3_600_000).toISOString();
   const order: JobOrder = { list, ...(jobs && { jobs }), ...(until && { until }) };
-  const state = await queues.start(order);
+  const state = await withQueues(flags.redis, (queues) => queues.start(order));
   process.stdout.write(`${state} on build ${build}, starting at seed ${list.from}\n`);
 }
 
-async function showStatus({ redis, results, json }: StatusFlags): Promise<number> {
+async function showStatus({ redis, results, json }: OptionsOf<typeof statusFlags>): Promise<void> {
   const summary = await readSummary(results);
   const queues = redis === undefined ? {} : await withQueues(redis, (all) => all.counts());
   if (json === true) process.stdout.write(`${JSON.stringify({ ...summary, queues })}\n`);
   else process.stdout.write(`${[...statusLines(summary), ...queueLines(queues)].join('\n')}\n`);
-  return isRed(summary) ? exitCodes.violated : exitCodes.ok;
+  process.exitCode = isRed(summary) ? exitCodes.violated : exitCodes.ok;
 }
 
 function statusLines(summary: Summary): readonly string[] {

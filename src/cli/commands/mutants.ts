@@ -5,16 +5,15 @@
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { packageDirectory } from '../../runtime/packageDirectory';
-import { countFromZero, positiveInteger } from '../numbers';
+import { countFromZero, positiveInteger, threadCount } from '../numbers';
 import { UsageError } from '../../runtime/command/usageError';
-import { noteSteer, STEER_HELP } from '../steerFlag';
 import type { MutantsFlags } from '../../runtime/command/mutantsFlags';
-import { addHelpSections, examples, paragraph } from '../help/layout';
+import { examples, paragraph } from '../help/layout';
 import { duration } from '../units';
+import { steerFlag, type Flags, newCommand, type OptionsOf } from '../flags';
 
 const SEEDS_DEFAULT = 1000;
 const MUTANTS_DIRECTORY = join(packageDirectory(), 'properties', 'mutants');
@@ -39,46 +38,40 @@ const helpSections = [
   ),
 ];
 
+const flags = {
+  '--dir <dir>': {
+    help: 'directory of *.json mutants',
+    default: join(MUTANTS_DIRECTORY, 'zoo'),
+    defaultText: 'properties/mutants/zoo',
+  },
+  '--only <ids>': { help: 'comma-separated mutant ids', parse: (ids) => ids.split(',') },
+  '--seeds <n>': {
+    help: 'seeds per mutant; mutants that are expected to survive get a tenth as many',
+    parse: positiveInteger,
+    default: SEEDS_DEFAULT,
+  },
+  '--workers <n>': { help: 'number of threads', ...threadCount },
+  '--shrink-runs <n>': {
+    help: 'maximum runs to shrink each counterexample',
+    parse: countFromZero,
+    default: 0,
+  },
+  '--store <file>': 'save results as NDJSON, and skip mutants already in the file',
+  '--minutes <time>': {
+    help: 'stop starting mutants after this long; resume with --store',
+    parse: duration('minutes'),
+  },
+  ...steerFlag,
+  '--list': 'list the mutants without running them',
+  '--verbose': 'show the counterexamples',
+  '--json': 'print one JSON record per mutant, then a summary',
+} satisfies Flags;
+
 export function mutantsCommand(): Command {
-  return addHelpSections(new Command('mutants'), ...helpSections)
-    .addOption(
-      new Option('--dir <dir>', 'directory of *.json mutants').default(
-        join(MUTANTS_DIRECTORY, 'zoo'),
-        'properties/mutants/zoo',
-      ),
-    )
-    .option('--only <ids>', 'comma-separated mutant ids', (ids) => ids.split(','))
-    .option(
-      '--seeds <n>',
-      'seeds per mutant; mutants that are expected to survive get a tenth as many',
-      positiveInteger,
-      SEEDS_DEFAULT,
-    )
-    .addOption(
-      new Option('--workers <n>', 'number of threads')
-        .argParser(positiveInteger)
-        .default(availableParallelism(), 'one per CPU'),
-    )
-    .option('--shrink-runs <n>', 'maximum runs to shrink each counterexample', countFromZero, 0)
-    .option('--store <file>', 'save results as NDJSON, and skip mutants already in the file')
-    .option(
-      '--minutes <time>',
-      'stop starting mutants after this long; resume with --store',
-      duration('minutes'),
-    )
-    .option('--steer', STEER_HELP)
-    .option('--list', 'list the mutants without running them')
-    .option('--verbose', 'show the counterexamples')
-    .option('--json', 'print one JSON record per mutant, then a summary')
-    .action(async (flags: MutantsFlags) => {
-      noteSteer(flags);
-      process.exitCode = await loadRunner()(flags);
-    });
+  return newCommand('mutants', flags, helpSections).action(run);
 }
 
-type MutantRunner = (flags: MutantsFlags) => Promise<number>;
-
-function loadRunner(): MutantRunner {
+async function run(options: OptionsOf<typeof flags>): Promise<void> {
   const path = join(MUTANTS_DIRECTORY, 'command.ts');
   if (!existsSync(path)) {
     throw new UsageError(
@@ -88,14 +81,6 @@ function loadRunner(): MutantRunner {
   }
   const load = createRequire(path);
   load('esbuild-register');
-  const { runMutants } = load(path) as { readonly runMutants: MutantRunner };
-  return async (flags) => {
-    try {
-      return await runMutants(flags);
-    } catch (error) {
-      // The code loaded from source has its own UsageError class, so compare by name.
-      const isUsage = error instanceof Error && error.name === 'UsageError';
-      throw isUsage ? new UsageError(error.message) : error;
-    }
-  };
+  const runner = load(path) as { runMutants(flags: MutantsFlags): Promise<number> };
+  process.exitCode = await runner.runMutants(options);
 }

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 
 import { scenarios } from '../../../chaos';
 import { parseTarget } from '../verify/target';
-import { parseShard } from '../shard';
 import { chaosCommand, shardOf } from './chaos';
 import { reportCommand } from './report';
+import { parseShard } from '../numbers';
 
 const ROOT = join(__dirname, '../../..');
 const WORKFLOW = readFileSync(join(ROOT, '.github/workflows/nightly.yml'), 'utf8');

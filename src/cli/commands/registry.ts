@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { preloadCached } from '../../runtime/command/compileCache';
 import { requireMemberProcesses } from '../platform';
+import { optimizeLater } from '../../runtime/optimizeLater';
 
 export interface CommandEntry {
   readonly name: string;
@@ -11,115 +12,60 @@ export interface CommandEntry {
   readonly load: () => Command;
 }
 
-function notOnWindows(command: Command): Command {
-  return command.hook('preAction', requireMemberProcesses);
+const summariesByAudience: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'Test a store': {
+    verify: 'test a store with requests, workloads and faults',
+    chaos: 'run long fault scenarios: kill, partition, lag, memory and more',
+    validate: 'show which calls and options of the etcd API a store supports',
+    check: 'check recorded histories, including those of other tools',
+    report: 'show a stored run, merge runs, or summarize nightly runs',
+  },
+  'Operate etcd': {
+    advise: 'check the health and memory of a live etcd, and suggest fixes',
+    rehearse: 'test an etcd upgrade on a copy of your data',
+    compare: 'compare the resource use of two stores under the same load',
+  },
+  'Run tests for days': {
+    worker: 'run jobs for hours or days, alone or as part of a fleet',
+    fleet: 'distribute jobs to many workers, and show their status',
+  },
+  'Run the reference store': {
+    serve: 'run a member of the reference store',
+    restore: 'create a data directory for a new cluster from a saved snapshot',
+  },
+  'Develop raft-crucible': {
+    simulate: 'simulate the reference store, or your Go node, under faults',
+    replay: 'replay a simulator failure, step by step',
+    mutants: 'inject known bugs into the reference store, to test the checks',
+  },
+};
+
+const notOnWindows = ['rehearse', 'serve', 'restore'];
+
+/** Loads the bundles of a member from their compile cache, and returns the command's module. */
+function preloadMember(): string {
+  for (const name of ['@grpc/grpc-js', './serveBundle']) preloadCached(require.resolve(name));
+  try {
+    preloadCached(require.resolve('lmdb'));
+  } catch {
+    // A member that needs LMDB loads it again, and then explains why it has no binary.
+  }
+  return './serveBundle';
 }
 
-/* oxlint-disable typescript/no-require-imports -- loaded lazily, on purpose */
-type Loader<Name extends string> = Record<Name, () => Command>;
+/** Builds a command with the function `NAMECommand` of the file `NAME.ts` in this folder. */
+function load(name: string): Command {
+  // Set V8's optimizer flags before the command's modules load, so that they apply to all.
+  if (name === 'check') optimizeLater();
+  const path = name === 'serve' ? preloadMember() : `./${name}`;
+  // oxlint-disable-next-line typescript/no-require-imports -- loaded lazily, on purpose
+  const command = (require(path) as Record<string, () => Command>)[`${name}Command`]!();
+  return notOnWindows.includes(name) ? command.hook('preAction', requireMemberProcesses) : command;
+}
 
-export const commands: readonly CommandEntry[] = [
-  {
-    name: 'verify',
-    audience: 'Test a store',
-    summary: 'test a store with requests, workloads and faults',
-    load: () => (require('./verify') as Loader<'verifyCommand'>).verifyCommand(),
-  },
-  {
-    name: 'chaos',
-    audience: 'Test a store',
-    summary: 'run long fault scenarios: kill, partition, lag, memory and more',
-    load: () => (require('./chaos') as Loader<'chaosCommand'>).chaosCommand(),
-  },
-  {
-    name: 'validate',
-    audience: 'Test a store',
-    summary: 'show which calls and options of the etcd API a store supports',
-    load: () => (require('./validate') as Loader<'validateCommand'>).validateCommand(),
-  },
-  {
-    name: 'check',
-    audience: 'Test a store',
-    summary: 'check recorded histories, including those of other tools',
-    load: () => {
-      // Set V8's optimizer flags before the command's modules load, so that they apply to all.
-      (require('../../runtime/optimizeLater') as { optimizeLater(): void }).optimizeLater();
-      return (require('./check') as Loader<'checkCommand'>).checkCommand();
-    },
-  },
-  {
-    name: 'report',
-    audience: 'Test a store',
-    summary: 'show a stored run, merge runs, or summarize nightly runs',
-    load: () => (require('./report') as Loader<'reportCommand'>).reportCommand(),
-  },
-  {
-    name: 'advise',
-    audience: 'Operate etcd',
-    summary: 'check the health and memory of a live etcd, and suggest fixes',
-    load: () => (require('./advise') as Loader<'adviseCommand'>).adviseCommand(),
-  },
-  {
-    name: 'rehearse',
-    audience: 'Operate etcd',
-    summary: 'test an etcd upgrade on a copy of your data',
-    load: () =>
-      notOnWindows((require('./rehearse') as Loader<'rehearseCommand'>).rehearseCommand()),
-  },
-  {
-    name: 'compare',
-    audience: 'Operate etcd',
-    summary: 'compare the resource use of two stores under the same load',
-    load: () => (require('./compare') as Loader<'compareCommand'>).compareCommand(),
-  },
-  {
-    name: 'worker',
-    audience: 'Run tests for days',
-    summary: 'run jobs for hours or days, alone or as part of a fleet',
-    load: () => (require('./worker') as Loader<'workerCommand'>).workerCommand(),
-  },
-  {
-    name: 'fleet',
-    audience: 'Run tests for days',
-    summary: 'distribute jobs to many workers, and show their status',
-    load: () => (require('./fleet') as Loader<'fleetCommand'>).fleetCommand(),
-  },
-  {
-    name: 'serve',
-    audience: 'Run the reference store',
-    summary: 'run a member of the reference store',
-    load: () => {
-      for (const name of ['@grpc/grpc-js', './serveBundle']) preloadCached(require.resolve(name));
-      try {
-        preloadCached(require.resolve('lmdb'));
-      } catch {
-        // A member that needs LMDB loads it again, and then explains why it has no binary.
-      }
-      return notOnWindows((require('./serveBundle') as Loader<'serveCommand'>).serveCommand());
-    },
-  },
-  {
-    name: 'restore',
-    audience: 'Run the reference store',
-    summary: 'create a data directory for a new cluster from a saved snapshot',
-    load: () => notOnWindows((require('./restore') as Loader<'restoreCommand'>).restoreCommand()),
-  },
-  {
-    name: 'simulate',
-    audience: 'Develop raft-crucible',
-    summary: 'simulate the reference store, or your Go node, under faults',
-    load: () => (require('./simulate') as Loader<'simulateCommand'>).simulateCommand(),
-  },
-  {
-    name: 'replay',
-    audience: 'Develop raft-crucible',
-    summary: 'replay a simulator failure, step by step',
-    load: () => (require('./replay') as Loader<'replayCommand'>).replayCommand(),
-  },
-  {
-    name: 'mutants',
-    audience: 'Develop raft-crucible',
-    summary: 'inject known bugs into the reference store, to test the checks',
-    load: () => (require('./mutants') as Loader<'mutantsCommand'>).mutantsCommand(),
-  },
-];
+export const commands: readonly CommandEntry[] = Object.entries(summariesByAudience).flatMap(
+  ([audience, summaries]) =>
+    Object.entries(summaries).map(([name, summary]) => {
+      return { name, audience, summary, load: () => load(name) };
+    }),
+);

@@ -1,41 +1,22 @@
 /** `crucible rehearse`: tests an etcd upgrade on temporary local members with the user's data. */
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { Command } from 'commander';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Command } from 'commander';
 import { rehearse, rehearseData, TargetError } from '../../../chaos';
 import type { RehearsalPlan, RehearsalStep } from '../../../chaos';
-import { forgetDirectory, rememberDirectory } from '../../../chaos/targets/processRegistry';
 import { commandLineOf } from '../../../reports';
-import { warnOnError } from '../notify';
-import { exitCodes } from '../../runtime/command/exitCodes';
-import { onInterrupt } from '../../runtime/command/interrupt';
+import { warnOnError, nameFlag } from '../notify';
+import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
+import { startTask } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
-import { ProgressLine } from '../../runtime/command/progress';
 import { rehearsalPage } from '../rehearse/rehearsalPage';
-import {
-  exitCodeByVerdict,
-  planFields,
-  planText,
-  stepText,
-  verdictOf,
-  verdictText,
-} from '../rehearse/rehearsalText';
-import { nameOption } from '../runOutput';
+import { planFields, planText, stepText, verdictOf, verdictText } from '../rehearse/rehearsalText';
 import { UsageError } from '../../runtime/command/usageError';
 import { binariesOf } from '../rehearse/binaries';
-import { requireMemberProcesses } from '../platform';
 import { columnsOf, fitLines } from '../../basics/wrap';
-import { addHelpSections, examples, paragraph } from '../help/layout';
-
-interface RehearseOptions {
-  readonly from: string;
-  readonly to: string;
-  readonly etcdutl?: string;
-  readonly json?: boolean;
-  readonly html?: string;
-  readonly name?: string;
-}
+import { examples, paragraph } from '../help/layout';
+import { htmlFlag, type Flags, type OptionsOf, newCommand } from '../flags';
+import { scratchDirectory } from '../scratchDirectory';
 
 const helpSections = [
   paragraph(
@@ -70,38 +51,35 @@ const helpSections = [
   ),
 ];
 
+const flags = {
+  '--from <etcd>': { help: 'current version: etcd (from PATH) or etcd:PATH', default: 'etcd' },
+  '--to <etcd>': {
+    help: 'next minor version: etcd:PATH, or etcd:PATH,PATH for several',
+    isRequired: true,
+  },
+  '--etcdutl <path>':
+    'tool to restore snapshots, not older than the current etcd ' +
+    '(default: etcdutl next to etcd or on PATH; before 3.6 also etcdctl)',
+  ...htmlFlag,
+  ...nameFlag,
+  '--json': 'print each step as a line of JSON',
+} satisfies Flags;
+
+type RehearseOptions = OptionsOf<typeof flags>;
+
 export function rehearseCommand(): Command {
-  const command = new Command('rehearse')
+  return recordOptions(newCommand('rehearse', flags, helpSections))
     .argument('<data...>', "a snapshot file, or the members' data directories")
-    .option('--from <etcd>', 'current version: etcd (from PATH) or etcd:PATH', 'etcd')
-    .requiredOption('--to <etcd>', 'next minor version: etcd:PATH, or etcd:PATH,PATH for several')
-    .option(
-      '--etcdutl <path>',
-      'tool to restore snapshots, not older than the current etcd ' +
-        '(default: etcdutl next to etcd or on PATH; before 3.6 also etcdctl)',
-    )
-    .option('--html <file>', 'also write the result as an HTML page')
-    .addOption(nameOption())
-    .option('--json', 'print each step as a line of JSON')
     .action(run);
-  return recordOptions(addHelpSections(command, ...helpSections));
 }
 
-async function run(
-  sources: readonly string[],
-  options: RehearseOptions,
-  command: Command,
-): Promise<void> {
-  requireMemberProcesses();
+async function run(sources: string[], options: RehearseOptions, command: Command): Promise<void> {
   const binaries = [...binariesOf('--from', options.from), ...binariesOf('--to', options.to)];
   const { etcdutl, html, name, json = false } = options;
   const snapshot = findSnapshot(sources, options);
   const startedAt = new Date();
-  const progress = new ProgressLine(process.stderr);
-  using interrupt = onInterrupt(() => progress.line('stopping the members'));
-  const { signal } = interrupt;
-  const directory = mkdtempSync(join(tmpdir(), 'crucible-rehearse-'));
-  rememberDirectory(directory);
+  using task = startTask('stopping the members');
+  const { signal, progress } = task;
   const steps: RehearsalStep[] = [];
   let plan: RehearsalPlan | undefined;
   const print = (text: string): void => {
@@ -119,25 +97,20 @@ async function run(
   };
   let stopped: string | undefined;
   try {
+    using directory = scratchDirectory('rehearse');
     const onProgress = (text: string): void => progress.update(text);
-    const common = { binaries, directory, signal, onPlan, onStep, onProgress };
+    const common = { binaries, directory: directory.path, signal, onPlan, onStep, onProgress };
     if (snapshot === undefined) await rehearseData({ ...common, dataDirectories: sources });
     else await rehearse({ ...common, snapshot, ...(etcdutl === undefined ? {} : { etcdutl }) });
   } catch (error) {
-    if (!signal.aborted && !(error instanceof TargetError)) throw error;
-    if (!signal.aborted && steps.length === 0) throw new UsageError((error as Error).message);
+    if (!signal.aborted && (!(error instanceof TargetError) || steps.length === 0)) throw error;
     stopped = (error as Error).message;
-  } finally {
-    progress.clear();
-    rmSync(directory, { recursive: true, force: true });
-    forgetDirectory(directory);
   }
+  progress.clear();
   const outcome = { warnings: plan?.warnings ?? [], steps, stopped };
   const verdict = verdictOf(outcome);
-  // Observed data loss takes precedence over an interruption.
-  const isInterrupted = signal.aborted && verdict !== 'broken';
-  process.exitCode = isInterrupted ? exitCodes.interrupted : exitCodeByVerdict[verdict];
-  if (isInterrupted) return;
+  process.exitCode = exitCodeOf(verdict, signal.aborted);
+  if (process.exitCode === exitCodes.interrupted) return;
   if (!json) print(verdictText(verdict, outcome));
   if (html === undefined) return;
   const context = { name, sources, startedAt, command: commandLineOf(invocationOf(command)) };

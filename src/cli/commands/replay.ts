@@ -1,6 +1,6 @@
 /** `crucible replay`: reruns a stored simulator failure, and checks that the run is identical. */
 import { createInterface } from 'node:readline';
-import { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { simulate, type SimOutcome, type SimPlan } from '../../simulator';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { positiveInteger } from '../numbers';
@@ -9,32 +9,28 @@ import { renderRunLog, describeFailure, loadFailure } from '../../simulator/swee
 import { bugProbability, describeProbability } from '../../simulator/sweep/bugProbability';
 import { judgeHistory } from '../../simulator/sweep/judge';
 import { STEP_HELP, StepThrough } from '../../simulator/sweep/stepThrough';
+import { type Flags, type OptionsOf, newCommand } from '../flags';
 
-interface ReplayFlags {
-  readonly log?: boolean;
-  readonly step?: boolean;
-  readonly probability?: boolean;
-  readonly json?: boolean;
-  readonly lines: number;
-}
+const replayFlags = {
+  '--log': 'print the event log',
+  '--step': 'step through the events, showing the state of each member',
+  '--probability': 'estimate when the failure became inevitable, by rerunning with other seeds',
+  '--lines <n>': {
+    help: 'number of final log lines to show',
+    parse: positiveInteger,
+    default: 200,
+  },
+  '--json': {
+    help: 'print the verdict and the violation as one JSON object',
+    conflicts: ['log', 'step', 'probability'],
+  },
+} satisfies Flags;
+
+type ReplayFlags = OptionsOf<typeof replayFlags>;
 
 export function replayCommand(): Command {
-  return new Command('replay')
+  return newCommand('replay', replayFlags)
     .argument('<failure>', 'a replay.json that simulate or verify wrote')
-    .option('--log', 'print the event log')
-    .option('--step', 'step through the events, showing the state of each member')
-    .option(
-      '--probability',
-      'estimate when the failure became inevitable, by rerunning with other seeds',
-    )
-    .option('--lines <n>', 'number of final log lines to show', positiveInteger, 200)
-    .addOption(
-      new Option('--json', 'print the verdict and the violation as one JSON object').conflicts([
-        'log',
-        'step',
-        'probability',
-      ]),
-    )
     .action(async (path: string, flags: ReplayFlags) => {
       process.exitCode = await replay(path, flags);
     });

@@ -1,27 +1,31 @@
 /** `crucible report`: regenerates a run's report, merges runs, or writes the nightly report. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { mergeRuns, overallVerdict, readRun, writeNights, writeReports } from '../../../reports';
 import type { RunReport } from '../../../reports';
-import { notify, type NotifyOptions } from '../notify';
-import { addKnownOptions, markKnown, type KnownFile } from '../knownOptions';
-import { addChatOptions, allRowsOption, renderText, rowsOption, setExitCode } from '../runOutput';
+import { notify, chatFlags } from '../notify';
+import { markKnown, knownFlags } from '../knownOptions';
+import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
 import { chatMessageOf } from '../../../reports';
 import { columnsOf, fitLines } from '../../basics/wrap';
-import { addHelpSections, examples } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
+import { examples } from '../help/layout';
+import { type Flags, type OptionsOf, newCommand } from '../flags';
+import { exitCodeOf } from '../../runtime/command/exitCodes';
 
-interface ReportOptions extends NotifyOptions {
-  readonly json?: boolean;
-  readonly show?: boolean;
-  readonly rows?: boolean;
-  readonly out?: string;
-  readonly exitCode?: boolean;
-  readonly onlyNew?: boolean;
-  readonly known?: KnownFile;
-}
+const flags = {
+  ...chatFlags,
+  ...knownFlags,
+  ...rowsFlags,
+  '--out <dir>': 'output directory; required to merge runs',
+  '--exit-code': 'exit with the worst verdict: 1 failed, 2 inconclusive',
+  '--only-new': 'with --exit-code and a folder of runs: count only new findings',
+  '--show': 'print the findings, instead of the paths of the regenerated files',
+  '--json': 'print the report paths as JSON',
+} satisfies Flags;
+
+type ReportOptions = OptionsOf<typeof flags>;
 
 const examplesHelp = examples(
   ['The findings of the latest run', 'crucible report reports/runs/latest --show'],
@@ -31,15 +35,9 @@ const examplesHelp = examples(
 );
 
 export function reportCommand(): Command {
-  const command = addKnownOptions(addChatOptions(new Command('report')))
+  const groups = { 'Common options': '--show --rows --all --out --exit-code --only-new' };
+  return newCommand('report', flags, [examplesHelp], groups)
     .argument('<runs...>', 'run directories, such as reports/runs/latest, or a folder of runs')
-    .option('--out <dir>', 'output directory; required to merge runs')
-    .option('--exit-code', 'exit with the worst verdict: 1 failed, 2 inconclusive')
-    .option('--only-new', 'with --exit-code and a folder of runs: count only new findings')
-    .option('--show', 'print the findings, instead of the paths of the regenerated files')
-    .addOption(rowsOption())
-    .addOption(allRowsOption())
-    .option('--json', 'print the report paths as JSON')
     .action(async (runs: readonly string[], options: ReportOptions) => {
       if (runs.length > 1 && options.out === undefined) {
         throw new UsageError(`merging ${runs.length} runs needs an output directory: use --out`);
@@ -52,15 +50,14 @@ export function reportCommand(): Command {
       const paths = writeReports(report, directory);
       print(paths, options, () => renderText(report, directory, options.rows === true));
       await notify({ message: chatMessageOf(report) }, options);
-      if (options.exitCode === true) setExitCode(overallVerdict(report.properties), false);
+      if (options.exitCode === true)
+        process.exitCode = exitCodeOf(overallVerdict(report.properties));
     });
-  const groups = { 'Common options': '--show --rows --all --out --exit-code --only-new' };
-  return groupOptions(addHelpSections(command, examplesHelp), groups);
 }
 
 function print(
   paths: Readonly<Record<string, string>>,
-  { json = false, show = false, rows = false }: ReportOptions,
+  { json, show, rows }: ReportOptions,
   diagnosis: () => string,
 ): void {
   if (json) process.stdout.write(`${JSON.stringify(paths)}\n`);
@@ -87,7 +84,7 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
     throw new UsageError(`--update-known needs runs, not a folder: try ${join(folder, 'latest')}`);
   }
   const documents = writeNights(folder, {
-    ...(options.out === undefined ? {} : { out: options.out }),
+    out: options.out ?? folder,
     mark: (run) => markKnown(run, options.known),
   });
   if (documents === undefined) return false;
@@ -96,7 +93,7 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
   );
   await notify({ message: documents.message }, options);
   const verdict = options.onlyNew === true ? documents.newVerdict : documents.verdict;
-  if (options.exitCode === true) setExitCode(verdict, false);
+  if (options.exitCode === true) process.exitCode = exitCodeOf(verdict);
   return true;
 }
 

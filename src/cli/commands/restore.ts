@@ -1,22 +1,29 @@
 /** `crucible restore`: creates a member's data directory, like `etcdctl snapshot restore`. */
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { counted } from '../../basics/words';
 import { CorruptData } from '../../reference/kv';
-import { ConfigError, parseCluster } from '../../reference/server/config/clusterConfig';
+import { parseCluster } from '../../reference/server/config/clusterConfig';
 import { Logger } from '../../reference/server/config/logger';
 import { restoreMember } from '../../reference/server/assembly/restoring';
-import { SavedSnapshotError } from '../../reference/server/maintenance/savedSnapshot';
 import { UsageError } from '../../runtime/command/usageError';
-import { addHelpSections, examples } from '../help/layout';
+import { examples } from '../help/layout';
+import { type Flags, newCommand, type OptionsOf } from '../flags';
 
-interface RestoreOptions {
-  readonly name: string;
-  readonly dataDir?: string;
-  readonly initialCluster?: string;
-  readonly initialClusterToken: string;
-  readonly initialAdvertisePeerUrls: string;
-  readonly json?: boolean;
-}
+const flags = {
+  '--name <name>': { help: 'name of this member', default: 'default' },
+  '--data-dir <dir>': 'new or empty directory (default: NAME.crucible)',
+  '--initial-cluster <list>':
+    'NAME=PEER_URL pairs, separated by commas (default: this member alone)',
+  '--initial-cluster-token <token>': {
+    help: 'unique token of the cluster',
+    default: 'crucible-cluster',
+  },
+  '--initial-advertise-peer-urls <url>': {
+    help: 'URLs at which other members reach this one',
+    default: 'http://127.0.0.1:2380',
+  },
+  '--json': 'print the result as one JSON object',
+} satisfies Flags;
 
 const examplesHelp = examples([
   'Restore each member of the new cluster from the same file, then start it',
@@ -28,32 +35,15 @@ const examplesHelp = examples([
 ]);
 
 export function restoreCommand(): Command {
-  return addHelpSections(new Command('restore'), examplesHelp)
+  return newCommand('restore', flags, [examplesHelp])
     .argument('<snapshot>', 'a snapshot of a reference member, from `etcdctl snapshot save`')
-    .option('--name <name>', 'name of this member', 'default')
-    .option('--data-dir <dir>', 'new or empty directory (default: NAME.crucible)')
-    .option(
-      '--initial-cluster <list>',
-      'NAME=PEER_URL pairs, separated by commas (default: this member alone)',
-    )
-    .option('--initial-cluster-token <token>', 'unique token of the cluster', 'crucible-cluster')
-    .option(
-      '--initial-advertise-peer-urls <url>',
-      'URLs at which other members reach this one',
-      'http://127.0.0.1:2380',
-    )
-    .option('--json', 'print the result as one JSON object')
     .action(restore);
 }
 
-async function restore(snapshot: string, options: RestoreOptions): Promise<void> {
+async function restore(snapshot: string, options: OptionsOf<typeof flags>): Promise<void> {
   const { name, initialAdvertisePeerUrls, initialClusterToken, json = false } = options;
   const dataDir = options.dataDir ?? `${name}.crucible`;
-  const logger = new Logger(
-    'warn',
-    (line) => process.stderr.write(line),
-    () => Date.now(),
-  );
+  const logger = new Logger('warn', (line) => process.stderr.write(line), Date.now);
   try {
     const list = options.initialCluster ?? `${name}=${initialAdvertisePeerUrls}`;
     const cluster = parseCluster(name, list, initialClusterToken);
@@ -63,9 +53,6 @@ async function restore(snapshot: string, options: RestoreOptions): Promise<void>
     const text = `${dataDir}: ${content}, from cluster ${head.clusterId}`;
     process.stdout.write(`${json ? JSON.stringify(result) : text}\n`);
   } catch (error) {
-    if (error instanceof ConfigError || error instanceof SavedSnapshotError) {
-      throw new UsageError(error.message);
-    }
     if (error instanceof CorruptData) throw new UsageError(`${snapshot}: ${error.message}`);
     throw error;
   }

@@ -4,22 +4,18 @@
  * Flags have etcd's names wherever etcd has one, so that tools that start etcd can start this.
  */
 import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { paceCollector } from '../../runtime/collectorPace';
 import { inlineLess } from '../../runtime/inlining';
 import { optimizeLater } from '../../runtime/optimizeLater';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
-import {
-  parseAutoCompaction,
-  type AutoCompaction,
-} from '../../reference/server/maintenance/autoCompactor';
+import { parseAutoCompaction } from '../../reference/server/maintenance/autoCompactor';
 import { ConfigError, parseCluster, parseUrls } from '../../reference/server/config/clusterConfig';
 import { CorruptStateError } from '../../reference/server/maintenance/initialCorruptCheck';
-import { Logger, type LogLevel } from '../../reference/server/config/logger';
+import { Logger } from '../../reference/server/config/logger';
 import { RemovedMemberError } from '../../reference/server/config/dataDirectory';
 import { Member } from '../../reference/server/assembly/member';
 import type { MemberConfig } from '../../reference/server/assembly/memberConfig';
-import type { StateBackend } from '../../reference/server/assembly/memberState';
 import type { MemberExitReason } from '../../reference/server/assembly/memberParts';
 import { hashCosts } from '../../reference/server/services/passwords';
 import { boolean, duration, goPositiveInteger, milliseconds } from '../etcdFlags';
@@ -27,41 +23,12 @@ import { positiveIntegerOr, positiveSize, size } from '../etcdFlags';
 import { saveCompileCache } from '../../runtime/command/compileCache';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { outputClosed } from '../../runtime/command/brokenPipe';
-import { addSecurityOptions, clientTls, peerTls, type SecurityOptions } from '../serveSecurity';
-import { UsageError } from '../../runtime/command/usageError';
+import { securityFlags, tlsOf } from '../serveSecurity';
+import { orUsageError } from '../../runtime/command/usageError';
 import { MIB } from '../../basics/sizes';
-import { addHelpSections, examples, paragraph } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
-import { sizeOption } from '../units';
-
-interface ServeOptions extends SecurityOptions {
-  readonly name: string;
-  readonly dataDir?: string;
-  readonly listenClientUrls: string;
-  readonly advertiseClientUrls?: string;
-  readonly listenPeerUrls: string;
-  readonly initialAdvertisePeerUrls?: string;
-  readonly listenMetricsUrls?: string;
-  readonly initialCluster?: string;
-  readonly initialClusterState: 'new' | 'existing';
-  readonly initialClusterToken: string;
-  readonly heartbeatInterval: number;
-  readonly electionTimeout: number;
-  readonly snapshotCount: number;
-  readonly snapshotCatchupEntries: number;
-  readonly snapshotCatchupBytes: number;
-  readonly backend: StateBackend;
-  readonly maxRequestBytes: number;
-  readonly maxTxnOps: number;
-  readonly bcryptCost: number;
-  readonly quotaBackendBytes: number;
-  readonly strictReconfigCheck: boolean;
-  readonly experimentalInitialCorruptCheck: boolean;
-  readonly experimentalCorruptCheckTime: number;
-  readonly autoCompactionMode: 'periodic' | 'revision';
-  readonly autoCompactionRetention: string;
-  readonly logLevel: LogLevel;
-}
+import { examples, paragraph } from '../help/layout';
+import { defaultSize } from '../units';
+import { type Flags, type OptionsOf, newCommand } from '../flags';
 
 /** The flags' defaults are those of the member's driver, which the simulator uses too. */
 const defaults = resolveDriverOptions({ id: 0 });
@@ -115,131 +82,121 @@ const optionGroups = {
     '--peer-key-file --peer-trusted-ca-file --peer-client-cert-auth',
 };
 
+const flags = {
+  ...securityFlags,
+  '--name <name>': { help: 'name of this member', default: 'default' },
+  '--data-dir <dir>': 'directory for log, snapshots and state (default: NAME.crucible)',
+  '--listen-client-urls <urls>': { help: 'URLs for clients', default: 'http://127.0.0.1:2379' },
+  '--advertise-client-urls <url>': 'client URLs to advertise (default: the listen URLs)',
+  '--listen-peer-urls <urls>': { help: 'URLs for other members', default: 'http://127.0.0.1:2380' },
+  '--initial-advertise-peer-urls <url>':
+    'URLs at which other members reach this one (default: the listen URLs)',
+  '--listen-metrics-urls <urls>': 'additional URLs for /metrics and /health',
+  '--initial-cluster <list>':
+    'NAME=PEER_URL pairs, separated by commas (default: this member alone)',
+  '--initial-cluster-state <state>': {
+    help: 'whether to start or join a cluster',
+    choices: ['new', 'existing'],
+    default: 'new',
+  },
+  '--initial-cluster-token <token>': {
+    help: 'unique token of the cluster',
+    default: 'crucible-cluster',
+  },
+  '--heartbeat-interval <ms>': {
+    help: 'interval between heartbeats of a leader',
+    parse: milliseconds,
+    default: defaults.tickMs,
+  },
+  '--election-timeout <ms>': {
+    help: 'time without a leader before an election',
+    parse: milliseconds,
+    default: defaults.tickMs * defaults.electionTicks,
+  },
+  '--snapshot-count <n>': {
+    help: 'applied entries between snapshots; 0 means the default',
+    parse: positiveIntegerOr(defaults.snapshotEntries),
+    default: defaults.snapshotEntries,
+  },
+  '--snapshot-catchup-entries <n>': {
+    help: 'entries kept for slow followers',
+    parse: goPositiveInteger,
+    default: defaults.catchUpEntries,
+  },
+  '--backend <kind>': {
+    help: 'where the state is kept',
+    choices: ['lmdb', 'memory'],
+    default: 'lmdb',
+  },
+  '--bcrypt-cost <n>': {
+    help: 'cost of password hashes, from 4 to 12',
+    parse: hashCost,
+    default: hashCosts.usual,
+  },
+  '--max-txn-ops <n>': {
+    help: 'maximum operations per transaction',
+    parse: goPositiveInteger,
+    default: 128,
+  },
+  '--strict-reconfig-check [bool]': {
+    help: 'reject membership changes that endanger the quorum',
+    parse: boolean,
+    default: true,
+  },
+  '--experimental-initial-corrupt-check [bool]': {
+    help: 'compare the state with the other members before serving',
+    parse: boolean,
+    default: false,
+  },
+  '--experimental-corrupt-check-time <duration>': {
+    help: 'interval between corruption checks, such as 1h; 0 means never',
+    parse: duration,
+    default: 0,
+  },
+  '--auto-compaction-mode <mode>': {
+    help: 'whether the retention is a time or a count',
+    choices: ['periodic', 'revision'],
+    default: 'periodic',
+  },
+  '--auto-compaction-retention <n>': {
+    help:
+      'history to keep: revisions, hours or a duration such as 30m; ' +
+      '0 turns auto-compaction off',
+    default: '0',
+  },
+  '--log-level <level>': {
+    help: 'minimum level to log',
+    choices: ['debug', 'info', 'warn', 'error'],
+    default: 'info',
+  },
+  '--snapshot-catchup-bytes <size>': {
+    help: 'maximum size of the log kept for slow followers',
+    parse: positiveSize,
+    ...defaultSize(defaults.catchUpBytes),
+  },
+  '--max-request-bytes <size>': {
+    help: 'maximum request size',
+    parse: positiveSize,
+    ...defaultSize(1.5 * MIB),
+  },
+  '--quota-backend-bytes <size>': {
+    help: 'maximum state size; -1 means no limit',
+    parse: size,
+    default: 0,
+    defaultText: '2GiB',
+  },
+} as const satisfies Flags;
+
+type ServeOptions = OptionsOf<typeof flags>;
+
 export function serveCommand(): Command {
-  const command = addHelpSections(new Command('serve'), ...helpSections).action(serve);
-  addSecurityOptions(addStoreOptions(addClusterOptions(command)));
-  return groupOptions(command, optionGroups);
-}
-
-function addClusterOptions(command: Command): Command {
-  return command
-    .option('--name <name>', 'name of this member', 'default')
-    .option('--data-dir <dir>', 'directory for log, snapshots and state (default: NAME.crucible)')
-    .option('--listen-client-urls <urls>', 'URLs for clients', 'http://127.0.0.1:2379')
-    .option('--advertise-client-urls <url>', 'client URLs to advertise (default: the listen URLs)')
-    .option('--listen-peer-urls <urls>', 'URLs for other members', 'http://127.0.0.1:2380')
-    .option(
-      '--initial-advertise-peer-urls <url>',
-      'URLs at which other members reach this one (default: the listen URLs)',
-    )
-    .option('--listen-metrics-urls <urls>', 'additional URLs for /metrics and /health')
-    .option(
-      '--initial-cluster <list>',
-      'NAME=PEER_URL pairs, separated by commas (default: this member alone)',
-    )
-    .addOption(
-      new Option('--initial-cluster-state <state>', 'whether to start or join a cluster')
-        .choices(['new', 'existing'])
-        .default('new'),
-    )
-    .option('--initial-cluster-token <token>', 'unique token of the cluster', 'crucible-cluster')
-    .option(
-      '--heartbeat-interval <ms>',
-      'interval between heartbeats of a leader',
-      milliseconds,
-      defaults.tickMs,
-    )
-    .option(
-      '--election-timeout <ms>',
-      'time without a leader before an election',
-      milliseconds,
-      defaults.tickMs * defaults.electionTicks,
-    );
-}
-
-function addStoreOptions(command: Command): Command {
-  return command
-    .option(
-      '--snapshot-count <n>',
-      'applied entries between snapshots; 0 means the default',
-      positiveIntegerOr(defaults.snapshotEntries),
-      defaults.snapshotEntries,
-    )
-    .option(
-      '--snapshot-catchup-entries <n>',
-      'entries kept for slow followers',
-      goPositiveInteger,
-      defaults.catchUpEntries,
-    )
-    .addOption(
-      sizeOption(
-        '--snapshot-catchup-bytes',
-        'maximum size of the log kept for slow followers',
-        positiveSize,
-        defaults.catchUpBytes,
-      ),
-    )
-    .addOption(
-      new Option('--backend <kind>', 'where the state is kept')
-        .choices(['lmdb', 'memory'])
-        .default('lmdb'),
-    )
-    .addOption(sizeOption('--max-request-bytes', 'maximum request size', positiveSize, 1.5 * MIB))
-    .option('--bcrypt-cost <n>', 'cost of password hashes, from 4 to 12', hashCost, hashCosts.usual)
-    .option('--max-txn-ops <n>', 'maximum operations per transaction', goPositiveInteger, 128)
-    .addOption(
-      sizeOption('--quota-backend-bytes', 'maximum state size; -1 means no limit', size, 0).default(
-        0,
-        '2GiB',
-      ),
-    )
-    .option(
-      '--strict-reconfig-check [bool]',
-      'reject membership changes that endanger the quorum',
-      boolean,
-      true,
-    )
-    .option(
-      '--experimental-initial-corrupt-check [bool]',
-      'compare the state with the other members before serving',
-      boolean,
-      false,
-    )
-    .option(
-      '--experimental-corrupt-check-time <duration>',
-      'interval between corruption checks, such as 1h; 0 means never',
-      duration,
-      0,
-    )
-    .addOption(
-      new Option('--auto-compaction-mode <mode>', 'whether the retention is a time or a count')
-        .choices(['periodic', 'revision'])
-        .default('periodic'),
-    )
-    .option(
-      '--auto-compaction-retention <n>',
-      'history to keep: revisions, hours or a duration such as 30m; 0 turns auto-compaction off',
-      '0',
-    )
-    .addOption(
-      new Option('--log-level <level>', 'minimum level to log')
-        .choices(['debug', 'info', 'warn', 'error'])
-        .default('info'),
-    );
+  return newCommand('serve', flags, helpSections, optionGroups).action(serve);
 }
 
 function hashCost(text: string): number {
   const [cost, { min, max }] = [goPositiveInteger(text), hashCosts];
   if (cost < min || cost > max) throw new InvalidArgumentError(`Expected ${min} to ${max}.`);
   return cost;
-}
-
-function autoCompaction(options: ServeOptions): AutoCompaction | undefined {
-  try {
-    return parseAutoCompaction(options.autoCompactionMode, options.autoCompactionRetention);
-  } catch (error) {
-    throw new ConfigError(`--auto-compaction-retention: ${(error as Error).message}`);
-  }
 }
 
 function toConfig(options: ServeOptions): MemberConfig {
@@ -263,10 +220,10 @@ function toConfig(options: ServeOptions): MemberConfig {
     cluster: parseCluster(options.name, initialCluster, options.initialClusterToken),
     dataDir: options.dataDir ?? `${options.name}.crucible`,
     clientListen,
-    clientTls: clientTls(options, [...clientListen, ...metricsListen]),
+    clientTls: tlsOf(options, '', [...clientListen, ...metricsListen]),
     clientUrls: (options.advertiseClientUrls ?? options.listenClientUrls).split(','),
     peerListen,
-    peerTls: peerTls(options, peerListen),
+    peerTls: tlsOf(options, 'peer-', peerListen),
     metricsListen,
     newCluster: options.initialClusterState === 'new',
     maxRequestBytes: options.maxRequestBytes,
@@ -276,7 +233,9 @@ function toConfig(options: ServeOptions): MemberConfig {
     strictReconfigCheck: options.strictReconfigCheck,
     initialCorruptCheck: options.experimentalInitialCorruptCheck,
     corruptCheckMs: options.experimentalCorruptCheckTime,
-    autoCompaction: autoCompaction(options),
+    autoCompaction: orUsageError('--auto-compaction-retention', () =>
+      parseAutoCompaction(options.autoCompactionMode, options.autoCompactionRetention),
+    ),
     backend: options.backend,
     driver: {
       tickMs: heartbeatInterval,
@@ -290,29 +249,18 @@ function toConfig(options: ServeOptions): MemberConfig {
 }
 
 async function serve(options: ServeOptions): Promise<void> {
-  const logger = new Logger(
-    options.logLevel,
-    (line) => process.stderr.write(line),
-    () => Date.now(),
-  );
+  const logger = new Logger(options.logLevel, (line) => process.stderr.write(line), Date.now);
   // Silence grpc-js: its messages also arrive as errors, which are logged or shown.
   setLogVerbosity(logVerbosity.NONE);
   let member: Member;
   try {
     member = await Member.start(toConfig(options), logger);
   } catch (error) {
-    if (error instanceof RemovedMemberError) {
-      logger.error(error.message);
-      process.exitCode = exitCodes.removed;
-      return;
-    }
-    if (error instanceof CorruptStateError) {
-      logger.error(error.message);
-      process.exitCode = exitCodes.violated;
-      return;
-    }
-    // Bad flags, a port in use or an unwritable directory are usage errors.
-    throw error instanceof ConfigError ? new UsageError(error.message) : error;
+    const isRemoved = error instanceof RemovedMemberError;
+    if (!isRemoved && !(error instanceof CorruptStateError)) throw error;
+    logger.error(error.message);
+    process.exitCode = isRemoved ? exitCodes.removed : exitCodes.violated;
+    return;
   }
   saveCompileCache();
   // Set V8 flags only now: once one is set, Node stops using its cached compiled modules.

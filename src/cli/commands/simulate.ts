@@ -6,44 +6,28 @@
  */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { Command, InvalidArgumentError } from 'commander';
-import { allMarks, missedMarks, type SimPlan, type SwarmOptions } from '../../simulator';
+import type { Command } from 'commander';
+import { allMarks, missedMarks, type SimPlan } from '../../simulator';
 import { searchScope } from '../../simulator/smallScope/searchScope';
 import { exitCodes } from '../../runtime/command/exitCodes';
-import { onInterrupt } from '../../runtime/command/interrupt';
-import { positive, positiveInteger } from '../numbers';
-import { ProgressLine } from '../../runtime/command/progress';
-import { parseShard } from '../shard';
-import type { Shard } from '../../basics/shard';
+import { startTask, type Task } from '../../runtime/command/interrupt';
+import { positive, positiveInteger, parseShard } from '../numbers';
 import { describeFailure, minimize, saveFailure } from '../../simulator/sweep/failure';
 import { runSeeds } from '../../simulator/sweep/runSeeds';
 import type { RunSeedsOptions, SeedRecord, SweepSummary } from '../../simulator/sweep/runSeeds';
-import { noteSteer, STEER_HELP } from '../steerFlag';
-import { columnsOf, copyable, fitLines } from '../../basics/wrap';
+import { columnsOf, copyable } from '../../basics/wrap';
 import { shellWord } from '../../basics/shell';
 import { counted } from '../../basics/words';
-import { addHelpSections, examples, paragraph, RUN_EXIT_CODES } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
-import { duration } from '../units';
+import { examples, runExitCodes } from '../help/layout';
 import { UsageError } from '../../runtime/command/usageError';
-import { simulateNode, type NodeFlags } from './simulateNode';
-
-interface SimulateFlags extends NodeFlags {
-  readonly rate?: number;
-  readonly shard?: Shard;
-  readonly workers?: number;
-  readonly requireMarks?: boolean;
-  readonly steer?: boolean;
-  readonly exhaustive?: number;
-}
+import { simulateNode, nodeFlags, SEEDS_DEFAULT } from './simulateNode';
+import { steerFlag, type Flags, type OptionsOf, newCommand } from '../flags';
+import { printJson, printText } from '../output';
 
 /** A run with this many seeds must reach every coverage mark. The rarest has needed 3,400. */
 const SEEDS_FOR_ALL_MARKS = 10_000;
 /** At most this many failures are shrunk; further ones are usually duplicates. */
 const SHRUNK_FAILURES_MAX = 3;
-const SEEDS_DEFAULT = 100;
-/** The largest cluster to simulate: more than real clusters have. Cost grows quadratically. */
-const MEMBERS_MAX = 31;
 
 const helpSections = [
   examples(
@@ -51,11 +35,11 @@ const helpSections = [
     ['One seed again', 'crucible simulate --seed 42'],
     ['Your own Raft code in Go, under 1,000 plans', 'crucible simulate --node ./cmd/node'],
   ),
-  paragraph(RUN_EXIT_CODES),
+  runExitCodes,
 ];
 
-const nodeFlags = ['env', 'faults', 'plan'];
-const referenceFlags = ['rate', 'shard', 'workers', 'requireMarks', 'exhaustive'];
+const nodeOnly = ['env', 'faults', 'plan'];
+const referenceOnly = ['rate', 'shard', 'workers', 'requireMarks', 'exhaustive'];
 
 const optionGroups = {
   'Common options': '--seeds --minutes --seed --from --shard --workers',
@@ -63,46 +47,32 @@ const optionGroups = {
   'Go nodes': '--node --env --faults --plan',
 };
 
+const simulateFlags = {
+  ...nodeFlags,
+  ...steerFlag,
+  '--rate <n>': { help: 'operations per second (default: chosen by the seed)', parse: positive },
+  '--shard <i/n>': { help: 'run every n-th seed, starting with the i-th', parse: parseShard },
+  '--workers <n>': { help: 'number of threads (default: one per CPU)', parse: positiveInteger },
+  '--require-marks': 'fail unless every coverage mark (rare state) was reached',
+  '--exhaustive <states>': {
+    help: 'instead of seeds, explore all message orders and losses, up to this many states',
+    parse: positiveInteger,
+  },
+} satisfies Flags;
+
+type SimulateFlags = OptionsOf<typeof simulateFlags>;
+
 export function simulateCommand(): Command {
-  const command = new Command('simulate')
-    .option('--seeds <n>', `number of seeds (default: ${SEEDS_DEFAULT}) or plans`, positiveInteger)
-    .option('--seed <seed>', 'run exactly this seed')
-    .option('--from <n>', 'number of the first seed', positiveInteger, 1)
-    .option(
-      '--minutes <time>',
-      'run for this long instead of a fixed number of seeds',
-      duration('minutes'),
-    )
-    .option('--members <n>', 'cluster size (default: chosen by the seed)', parseMemberCount)
-    .option('--rate <n>', 'operations per second (default: chosen by the seed)', positive)
-    .option('--shrink-seconds <time>', 'time for shrinking a failure', duration('seconds'), 60)
-    .option('--out <dir>', 'directory of stored runs', 'reports/runs')
-    .option('--shard <i/n>', 'run every n-th seed, starting with the i-th', parseShard)
-    .option('--workers <n>', 'number of threads (default: one per CPU)', positiveInteger)
-    .option('--steer', STEER_HELP)
-    .option('--require-marks', 'fail unless every coverage mark (rare state) was reached')
-    .option(
-      '--exhaustive <states>',
-      'instead of seeds, explore all message orders and losses, up to this many states',
-      positiveInteger,
-    )
-    .option('--node <path>', 'test this Maelstrom node: a Go main package, or its .wasm file')
-    .option('--env <name=value...>', 'environment variables of the node')
-    .option('--faults <list>', 'faults to turn on or off, as in tornWrites,no-doubled')
-    .option('--plan <file>', 'replay the plan.json of a failure')
-    .option('--json', 'print one JSON record per seed, then a summary')
-    .action(async (flags: SimulateFlags) => {
-      const { node } = flags;
-      const misplaced = (node === undefined ? nodeFlags : referenceFlags).find((f) => f in flags);
-      const flag = command.options.find((option) => option.attributeName() === misplaced)?.long;
-      if (flag) throw new UsageError(`${flag} ${node ? 'does not apply to' : 'needs'} --node`);
-      noteSteer(flags);
-      const { exhaustive: worldsMax } = flags;
-      if (node !== undefined) process.exitCode = await simulateNode(node, flags);
-      else
-        process.exitCode = worldsMax === undefined ? await sweep(flags) : search(worldsMax, flags);
-    });
-  return groupOptions(addHelpSections(command, ...helpSections), optionGroups);
+  const command = newCommand('simulate', simulateFlags, helpSections, optionGroups);
+  return command.action(async (flags: SimulateFlags) => {
+    const { node } = flags;
+    const misplaced = (node === undefined ? nodeOnly : referenceOnly).find((f) => f in flags);
+    const flag = command.options.find((option) => option.attributeName() === misplaced)?.long;
+    if (flag) throw new UsageError(`${flag} ${node ? 'does not apply to' : 'needs'} --node`);
+    const { exhaustive: worldsMax } = flags;
+    if (node !== undefined) process.exitCode = await simulateNode(node, flags);
+    else process.exitCode = worldsMax === undefined ? await sweep(flags) : search(worldsMax, flags);
+  });
 }
 
 /** Limits for the exhaustive search: two elections, two writes, one lost message, one crash. */
@@ -113,7 +83,7 @@ function search(worldsMax: number, { members = 3, json }: SimulateFlags): number
   const result = searchScope({ members, budget: eventBudget, worldsMax });
   const ms = Math.round(performance.now() - startMs);
   const { worlds, known, depth, complete, failure } = result;
-  if (json === true) print({ summary: true, members, budget: eventBudget, ...result, ms });
+  if (json === true) printJson({ summary: true, members, budget: eventBudget, ...result, ms });
   else {
     const budget = Object.entries(eventBudget).map(([name, count]) => `${count} ${name}`);
     printText(
@@ -129,8 +99,9 @@ function search(worldsMax: number, { members = 3, json }: SimulateFlags): number
 }
 
 async function sweep(flags: SimulateFlags): Promise<number> {
-  const progress = new ProgressLine(process.stderr);
-  using interrupt = onInterrupt((text) => progress.line(text));
+  using task = startTask();
+  const { progress, signal } = task;
+  const { members, rate } = flags;
   const failures: { readonly record: SeedRecord; readonly plan: SimPlan }[] = [];
   const goal = seedOptionsOf(flags);
   const startMs = performance.now();
@@ -140,13 +111,15 @@ async function sweep(flags: SimulateFlags): Promise<number> {
   const summary = await runSeeds({
     ...goal,
     ...(flags.shard !== undefined && { shard: flags.shard }),
-    threads: flags.workers ?? Math.min(availableParallelism(), seedsOf(goal)),
-    swarm: clusterOptionsOf(flags),
-    signal: interrupt.signal,
+    threads:
+      flags.workers ??
+      Math.min(availableParallelism(), goal.names?.length ?? goal.seeds ?? Infinity),
+    swarm: { ...(members && { members }), ...(rate && { operationsPerSecond: rate }) },
+    signal,
     onSeed: (record, plan, marks) => {
       seedsDone++;
       events += record.events;
-      if (flags.json === true) print(record);
+      if (flags.json === true) printJson(record);
       if (record.verdict === 'violation' && failed++ < SHRUNK_FAILURES_MAX) {
         failures.push({ record, plan: plan() });
       }
@@ -160,9 +133,7 @@ async function sweep(flags: SimulateFlags): Promise<number> {
     },
   });
   progress.clear();
-  const replays = failures.map(({ record, plan }) =>
-    shrinkAndSave(record, plan, flags, progress, interrupt.signal),
-  );
+  const replays = failures.map(({ record, plan }) => shrinkAndSave(record, plan, flags, task));
   report(summary, replays, flags);
   return exitCodeOf(summary, flags);
 }
@@ -172,8 +143,7 @@ function shrinkAndSave(
   record: SeedRecord,
   plan: SimPlan,
   flags: SimulateFlags,
-  progress: ProgressLine,
-  signal: AbortSignal,
+  { progress, signal }: Task,
 ): string {
   progress.update(`shrinking seed ${record.seed} (at most ${flags.shrinkSeconds} s) ...`);
   const failure = minimize(plan, record.violation!, {
@@ -196,10 +166,12 @@ function report(summary: SweepSummary, replays: readonly string[], flags: Simula
   if (flags.json === true) {
     const { failed, undecided, ...rest } = summary;
     const ids = (records: readonly SeedRecord[]) => records.map(({ seed }) => seed);
-    print({
+    printJson({
       summary: true,
       ...rest,
-      ...ratesOf(summary),
+      eventsPerSecond: Math.round((summary.events / summary.ms) * 1000),
+      simSecondsPerSecond: Math.round(summary.simulatedMs / summary.ms),
+      seedsPerMinute: Math.round((summary.seeds / summary.ms) * 60_000),
       failed: ids(failed),
       undecided: ids(undecided),
       replays,
@@ -237,14 +209,6 @@ function report(summary: SweepSummary, replays: readonly string[], flags: Simula
   printText(`${lines.join('\n')}\n`);
 }
 
-function ratesOf({ seeds, events, simulatedMs, ms }: SweepSummary) {
-  return {
-    eventsPerSecond: Math.round((events / ms) * 1000),
-    simSecondsPerSecond: Math.round(simulatedMs / ms),
-    seedsPerMinute: Math.round((seeds / ms) * 60_000),
-  };
-}
-
 function exitCodeOf(summary: SweepSummary, flags: SimulateFlags): number {
   if (summary.failed.length > 0) return exitCodes.violated;
   if (summary.interrupted) return exitCodes.interrupted;
@@ -262,29 +226,4 @@ function seedOptionsOf(flags: SimulateFlags): RunSeedsOptions {
   if (flags.minutes === undefined) return { from, seeds: flags.seeds ?? SEEDS_DEFAULT };
   const budgetMs = flags.minutes * 60_000;
   return flags.seeds === undefined ? { from, budgetMs } : { from, budgetMs, seeds: flags.seeds };
-}
-
-function seedsOf({ names, seeds }: RunSeedsOptions): number {
-  return names?.length ?? seeds ?? Infinity;
-}
-
-function clusterOptionsOf({ members, rate }: SimulateFlags): SwarmOptions {
-  return {
-    ...(members !== undefined && { members }),
-    ...(rate !== undefined && { operationsPerSecond: rate }),
-  };
-}
-
-function parseMemberCount(text: string): number {
-  const value = positiveInteger(text);
-  if (value <= MEMBERS_MAX) return value;
-  throw new InvalidArgumentError(`It must be at most ${MEMBERS_MAX}.`);
-}
-
-function printText(text: string): void {
-  process.stdout.write(fitLines(text, columnsOf(process.stdout)));
-}
-
-function print(value: unknown): void {
-  process.stdout.write(`${JSON.stringify(value)}\n`);
 }

@@ -7,24 +7,50 @@ import { counted } from '../../basics/words';
 import { NoEvidence, PropertyFailure, type GoNodeOptions, type Reached } from '../../property';
 import { checkMeasuredNode, PLANS_DEFAULT, prepareNode } from '../../property/go/checkGoNode';
 import { TestMistake } from '../../property/testMistake';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodeOf } from '../../runtime/command/exitCodes';
 import { ProgressLine } from '../../runtime/command/progress';
 import { UsageError } from '../../runtime/command/usageError';
+import { positiveInteger, atMost } from '../numbers';
+import { duration } from '../units';
+import type { Flags, OptionsOf } from '../flags';
 
-export interface NodeFlags {
-  readonly node?: string;
-  readonly env?: readonly string[];
-  readonly faults?: string;
-  readonly plan?: string;
-  readonly seeds?: number;
-  readonly seed?: string;
-  readonly from: number;
-  readonly minutes?: number;
-  readonly members?: number;
-  readonly shrinkSeconds: number;
-  readonly out: string;
-  readonly json?: boolean;
-}
+export const SEEDS_DEFAULT = 100;
+/** The largest cluster to simulate: more than real clusters have. Cost grows quadratically. */
+const MEMBERS_MAX = 31;
+
+/** The flags of `simulate` that apply to a Go node. */
+export const nodeFlags = {
+  '--seeds <n>': {
+    help: `number of seeds (default: ${SEEDS_DEFAULT}) or plans`,
+    parse: positiveInteger,
+  },
+  '--seed <seed>': 'run exactly this seed',
+  '--from <n>': { help: 'number of the first seed', parse: positiveInteger, default: 1 },
+  '--minutes <time>': {
+    help: 'run for this long instead of a fixed number of seeds',
+    parse: duration('minutes'),
+  },
+  '--members <n>': {
+    help: 'cluster size (default: chosen by the seed)',
+    parse: atMost(MEMBERS_MAX),
+  },
+  '--shrink-seconds <time>': {
+    help: 'time for shrinking a failure',
+    parse: duration('seconds'),
+    default: 60,
+  },
+  '--out <dir>': { help: 'directory of stored runs', default: 'reports/runs' },
+  '--node <path>': 'test this Maelstrom node: a Go main package, or its .wasm file',
+  '--faults <list>': 'faults to turn on or off, as in tornWrites,no-doubled',
+  '--plan <file>': 'replay the plan.json of a failure',
+  '--json': 'print one JSON record per seed, then a summary',
+  '--env <name=value...>': {
+    help: 'environment variables of the node',
+    parse: (word: string, earlier: readonly string[] = []) => [...earlier, word],
+  },
+} satisfies Flags;
+
+type NodeFlags = OptionsOf<typeof nodeFlags>;
 
 function readPlan(file: string): string {
   const text = statSync(file, { throwIfNoEntry: false })?.isFile() && readFileSync(file, 'utf8');
@@ -69,7 +95,7 @@ export async function simulateNode(path: string, flags: NodeFlags): Promise<numb
     const json = JSON.stringify({ summary: true, verdict, ...reached, text });
     const lines = escapeTerminalLines(`${counted(reached!.runs, 'plan')}: ${text}`);
     process.stdout.write(`${flags.json === true ? json : lines}\n`);
-    return { ok: exitCodes.ok, fail: exitCodes.violated, unknown: exitCodes.undecided }[verdict];
+    return exitCodeOf(verdict);
   };
   try {
     progress.line(`Building and measuring ${path} ...`);

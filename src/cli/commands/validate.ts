@@ -1,25 +1,19 @@
 /** `crucible validate`: sends each etcd API call and option once, and compares with etcd. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { Command } from 'commander';
-import { makeTarget, TargetError, validate } from '../../../chaos';
-import { forgetDirectory, rememberDirectory } from '../../../chaos/targets/processRegistry';
+import { writeFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { makeTarget, validate } from '../../../chaos';
 import { apiPage, apiText } from '../../../reports';
 import { exitCodes } from '../../runtime/command/exitCodes';
-import { onInterrupt } from '../../runtime/command/interrupt';
-import { ProgressLine } from '../../runtime/command/progress';
-import { UsageError } from '../../runtime/command/usageError';
-import { addTargetArgument, addTargetOptions, settleTarget } from '../verify/targetOptions';
-import { targetFromOptions, type TargetOptions } from '../verify/targetOptions';
+import { startTask } from '../../runtime/command/interrupt';
+import { settleTarget, targetFromOptions, targetFlags } from '../verify/targetOptions';
 import { columnsOf } from '../../basics/wrap';
-import { addHelpSections, examples, paragraph } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
+import { examples, paragraph } from '../help/layout';
+import { htmlFlag, jsonFlag, newCommand, type OptionsOf } from '../flags';
+import { allowHelp } from '../verify/storeInUse';
+import { scratchDirectory } from '../scratchDirectory';
+import { printJson } from '../output';
 
-interface ValidateCommandOptions extends TargetOptions {
-  readonly html?: string;
-  readonly json?: boolean;
-}
+const flags = { ...targetFlags, ...htmlFlag, ...jsonFlag };
 
 const helpSections = [
   examples(
@@ -40,44 +34,28 @@ const helpSections = [
 ];
 
 export function validateCommand(): Command {
-  const command = addTargetOptions(addTargetArgument(new Command('validate')))
-    .option('--html <file>', 'also write the result as an HTML page')
-    .option('--json', 'print the result as one JSON object')
-    .hook('preAction', (self) => settleTarget(self, self.args))
-    .action((_: unknown, options: ValidateCommandOptions) => run(options));
   const groups = { 'Common options': '--target --endpoints --html --json' };
-  return groupOptions(addHelpSections(command, ...helpSections), groups);
+  return newCommand('validate', flags, [allowHelp, ...helpSections], groups)
+    .argument('[target]', 'the same as --target')
+    .allowExcessArguments()
+    .hook('preAction', (self) => settleTarget(self, self.args))
+    .action(run);
 }
 
-async function run(options: ValidateCommandOptions): Promise<void> {
-  const progress = new ProgressLine(process.stderr);
-  using interrupt = onInterrupt((text) => progress.line(text));
-  const { signal } = interrupt;
-  const directory = mkdtempSync(join(tmpdir(), 'crucible-validate-'));
-  rememberDirectory(directory);
-  try {
-    const target = targetFromOptions(options, (line) => progress.line(line));
-    const cluster = await makeTarget(target, directory, {}, signal);
-    const api = await validate({
-      cluster,
-      signal,
-      onProgress: (done, total, call) => progress.update(`${done} of ${total}: ${call}`),
-    });
-    progress.clear();
-    const { stdout } = process;
-    stdout.write(
-      options.json === true ? `${JSON.stringify(api)}\n` : apiText(api, columnsOf(stdout)),
-    );
-    if (options.html !== undefined) writeFileSync(options.html, apiPage(api));
-    if (signal.aborted) process.exitCode = exitCodes.interrupted;
-    else if (api.findings.some(({ answer }) => answer === 'other'))
-      process.exitCode = exitCodes.violated;
-  } catch (error) {
-    progress.clear();
-    if (error instanceof TargetError) throw new UsageError(error.message);
-    throw error;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-    forgetDirectory(directory);
-  }
+async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> {
+  using task = startTask();
+  using directory = scratchDirectory('validate');
+  const { signal, progress } = task;
+  const api = await validate({
+    cluster: await makeTarget(targetFromOptions(options, task.print), directory.path, {}, signal),
+    signal,
+    onProgress: (done, total, call) => progress.update(`${done} of ${total}: ${call}`),
+  });
+  progress.clear();
+  if (options.json) printJson(api);
+  else process.stdout.write(apiText(api, columnsOf(process.stdout)));
+  if (options.html !== undefined) writeFileSync(options.html, apiPage(api));
+  if (signal.aborted) process.exitCode = exitCodes.interrupted;
+  else if (api.findings.some(({ answer }) => answer === 'other'))
+    process.exitCode = exitCodes.violated;
 }

@@ -1,5 +1,5 @@
 /** `crucible verify`: runs generated tests, scripted situations, workloads and the simulator. */
-import { Command, Option } from 'commander';
+import type { Command } from 'commander';
 import {
   API_SERVER_TEST_NAME,
   defaultAmounts,
@@ -9,51 +9,25 @@ import {
   scenarios,
   situations,
   workloadNames,
-  type Amount,
-  type Amounts,
 } from '../../../chaos';
+import type { Amounts } from '../../../chaos';
 import { quickSteps } from '../../../chaos/verify/quick';
-import { onInterrupt } from '../../runtime/command/interrupt';
+import { startTask } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
-import { listOption, listTests } from '../listTests';
-import { ProgressLine } from '../../runtime/command/progress';
+import { listTests, listFlag } from '../listTests';
 import { positiveInteger } from '../numbers';
-import { addRunOptions, allRowsOption, drawSeed, finishRun, type RunFlags } from '../runOutput';
+import { finishRun, runFlags, rowsFlags, planOf } from '../runOutput';
 import { nameListParser } from '../usage/names';
-import { checkApiServerOption, type ApiServerFlags } from '../verify/apiServerOption';
-import { checkMemberCount, membersOption } from '../verify/memberOptions';
-import {
-  profileOption,
-  addAuthOption,
-  addTargetArgument,
-  addTargetOptions,
-  settleTarget,
-  targetFromOptions,
-} from '../verify/targetOptions';
-import { runVerify, type VerifyRequest } from '../verify/verify';
-import { addHelpSections, examples, paragraph, RUN_EXIT_CODES } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
+import { checkApiServerOption } from '../verify/apiServerOption';
+import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
+import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
+import { runVerify } from '../verify/verify';
+import { examples, paragraph, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { Mistake, withoutOperand } from '../usage/mistake';
+import { type Flags, type OptionsOf, newCommand } from '../flags';
+import { allowHelp } from '../verify/storeInUse';
 
-interface VerifyOptions extends ApiServerFlags, RunFlags {
-  readonly seconds?: number;
-  readonly minutes?: number;
-  readonly quick?: boolean;
-  readonly step?: readonly string[];
-  readonly simulationSeconds?: number;
-  readonly requestSeconds?: number;
-  readonly list?: boolean;
-  readonly situationSeconds?: number;
-  readonly situation?: readonly string[];
-  readonly only?: readonly string[];
-  readonly seeds?: number;
-  readonly cases?: number;
-  readonly clients: number;
-  readonly members?: number;
-}
-
-const CLIENTS_DEFAULT = 10;
 const partNames = ['simulation', EXPLORE, 'requests', 'situations', 'workloads'];
 const situationNames = situations.map(({ name }) => name);
 
@@ -75,7 +49,7 @@ const helpSections = [
     ['In CI: fail only on new findings', 'crucible verify etcd --known known.yaml'],
   ),
   paragraph('A time is a number in the unit of its flag, or a duration: 90s, 5m, 1h30m.'),
-  paragraph(RUN_EXIT_CODES),
+  runExitCodes,
 ];
 
 const optionGroups = {
@@ -86,100 +60,99 @@ const optionGroups = {
     '--cases --simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
 };
 
-export function verifyCommand(): Command {
-  const command = new Command('verify')
-    .addOption(quickOption())
-    .addOption(stepOption())
-    .option(
-      '--minutes <time>',
+const selections = ['only', 'workload', 'situation', 'apiserver', 'cases'];
+const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
+const secondsOrZero = duration('seconds', { allowsZero: true });
+const { cases, simulation, requests, workloads } = defaultAmounts;
+
+const flags = {
+  ...targetFlags,
+  ...profileFlag,
+  ...listFlag,
+  ...runFlags,
+  ...rowsFlags,
+  '--auth': 'enable authentication; workloads run as an etcd user other than root',
+  '--quick': {
+    help: 'run only four steps: fast-check against the model, kills, a lagging follower and memory',
+    conflicts: [...selections, ...amounts],
+  },
+  '--step <names>': {
+    help: `steps of --quick to run: ${quickSteps.join(', ')}`,
+    parse: nameListParser('step', quickSteps),
+    implies: { quick: true },
+  },
+  '--members <n>': {
+    help: 'number of members for the workloads and the crash sweep (default: 3; sweep: 3 and 1)',
+    parse: parseMemberCount,
+  },
+  '--clients <n>': { help: 'concurrent clients', parse: positiveInteger, default: 10 },
+  '--minutes <time>': {
+    help:
       'deadline of the run; leaves out situations that do not fit, and fills spare time ' +
-        '(default: none, and a fixed amount of work, which takes several minutes)',
-      duration('minutes'),
-    )
-    .addOption(profileOption())
-    .addOption(listOption())
-    .option(
-      '--apiserver <path>',
-      `kube-apiserver binary for the ${API_SERVER_TEST_NAME} workload; ` +
-        'needs the kubernetes profile',
-    )
-    .option(
-      '--workload <names>',
-      `workloads to run: ${workloadNames.join(', ')} (default: set by the profile)`,
-      nameListParser('workload', [...workloadNames, API_SERVER_TEST_NAME]),
-    )
-    .addOption(membersOption('the workloads and the crash sweep (default: 3; sweep: 3 and 1)'))
-    .option('--clients <n>', 'concurrent clients', positiveInteger, CLIENTS_DEFAULT)
-    .option(
-      '--situation <names>',
-      'situations (scripted tests, each on a new cluster) to run (default: all short ones)',
-      nameListParser('situation', situationNames),
-    )
-    .option(
-      '--only <parts>',
-      `parts to run: ${partNames.join(', ')} (default: all)`,
-      nameListParser('part', partNames),
-    )
-    .hook('preAction', () => {
-      command.args.forEach(rejectTestName);
-      settleTarget(command, command.args);
-    })
-    .action((_: unknown, options: VerifyOptions) => verify(options, command));
-  addTimeOptions(addTargetArgument(command));
-  addRunOptions(addAuthOption(addTargetOptions(command))).addOption(allRowsOption());
-  return recordOptions(groupOptions(addHelpSections(command, ...helpSections), optionGroups));
-}
-
-function quickOption(): Option {
-  const help =
-    'run only four steps: fast-check against the model, kills, a lagging follower and memory';
-  const selections = ['only', 'workload', 'situation', 'apiserver', 'cases'];
-  const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
-  return new Option('--quick', help).conflicts([...selections, ...amounts]);
-}
-
-function stepOption(): Option {
-  return new Option('--step <names>', `steps of --quick to run: ${quickSteps.join(', ')}`)
-    .argParser(nameListParser('step', quickSteps))
-    .implies({ quick: true });
-}
-
-function addTimeOptions(command: Command): Command {
-  const secondsOrZero = duration('seconds', { allowsZero: true });
-  const { cases, simulation, requests, workloads } = defaultAmounts;
-  return command
-    .option(
-      '--cases <n>',
-      `number of generated cases of ${EXPLORE} (default: ${cases}, or none with --request-seconds)`,
-      positiveInteger,
-    )
-    .option(
-      '--simulation-seconds <time>',
-      'time for the simulator, instead of --seeds; 0 skips it',
-      secondsOrZero,
-    )
-    .option(
-      '--seeds <n>',
-      `number of simulations, for the reference store only (default: ${simulation.count})`,
-      positiveInteger,
-    )
-    .option(
-      '--request-seconds <time>',
+      '(default: none, and a fixed amount of work, which takes several minutes)',
+    parse: duration('minutes'),
+  },
+  '--apiserver <path>':
+    `kube-apiserver binary for the ${API_SERVER_TEST_NAME} workload; ` +
+    'needs the kubernetes profile',
+  '--workload <names>': {
+    help: `workloads to run: ${workloadNames.join(', ')} (default: set by the profile)`,
+    parse: nameListParser('workload', [...workloadNames, API_SERVER_TEST_NAME]),
+  },
+  '--situation <names>': {
+    help: 'situations (scripted tests, each on a new cluster) to run (default: all short ones)',
+    parse: nameListParser('situation', situationNames),
+  },
+  '--only <parts>': {
+    help: `parts to run: ${partNames.join(', ')} (default: all)`,
+    parse: nameListParser('part', partNames),
+  },
+  '--cases <n>': {
+    help:
+      `number of generated cases of ${EXPLORE} ` +
+      `(default: ${cases}, or none with --request-seconds)`,
+    parse: positiveInteger,
+  },
+  '--simulation-seconds <time>': {
+    help: 'time for the simulator, instead of --seeds; 0 skips it',
+    parse: secondsOrZero,
+  },
+  '--seeds <n>': {
+    help: `number of simulations, for the reference store only (default: ${simulation.count})`,
+    parse: positiveInteger,
+  },
+  '--request-seconds <time>': {
+    help:
       'time for random requests without faults; 0 skips them ' +
-        `(default: until ${requests.count} sequences are compared with the model)`,
-      secondsOrZero,
-    )
-    .option(
-      '--situation-seconds <time>',
-      'time for situations; 0 skips them (default: as long as they take)',
-      secondsOrZero,
-    )
-    .option(
-      '--seconds <time>',
+      `(default: until ${requests.count} sequences are compared with the model)`,
+    parse: secondsOrZero,
+  },
+  '--situation-seconds <time>': {
+    help: 'time for situations; 0 skips them (default: as long as they take)',
+    parse: secondsOrZero,
+  },
+  '--seconds <time>': {
+    help:
       'total time for the workloads under faults ' +
-        `(default: until each has ${workloads.count} operations and every kind of fault)`,
-      duration('seconds'),
-    );
+      `(default: until each has ${workloads.count} operations and every kind of fault)`,
+    parse: duration('seconds'),
+  },
+} satisfies Flags;
+
+type VerifyOptions = OptionsOf<typeof flags>;
+
+export function verifyCommand(): Command {
+  return (
+    recordOptions(newCommand('verify', flags, [allowHelp, ...helpSections], optionGroups))
+      .argument('[target]', 'the same as --target')
+      // Extra operands get their own error.
+      .allowExcessArguments()
+      .hook('preAction', (command) => {
+        command.args.forEach(rejectTestName);
+        settleTarget(command, command.args);
+      })
+      .action(verify)
+  );
 }
 
 /** Rejects the name of a test in place of the target, and shows how to run that test. */
@@ -203,44 +176,28 @@ function rejectTestName(operand: string): void {
   }
 }
 
-async function verify(options: VerifyOptions, command: Command): Promise<void> {
+async function verify(_: unknown, options: VerifyOptions, command: Command): Promise<void> {
   if (options.list === true) return listTests(options);
   await checkApiServerOption(options);
-  const progress = new ProgressLine(process.stderr);
-  using interrupt = onInterrupt((text) => progress.line(text));
-  const request: VerifyRequest = {
-    target: targetFromOptions(options, (line) => progress.line(line)),
+  const { profile, apiserver, members } = options;
+  using task = startTask();
+  const target = targetFromOptions(options, task.print);
+  checkMemberCount(target, members);
+  const usual = [...profiles[profile].workloads, ...(apiserver ? [API_SERVER_TEST_NAME] : [])];
+  const run = await runVerify({
+    ...planOf(options, invocationOf(command, []), task),
+    target,
     isQuick: options.quick === true,
     steps: options.step,
     amounts: amountsOf(options),
-    deadlineSeconds: options.minutes === undefined ? undefined : options.minutes * 60,
     situations: options.situation,
-    profile: options.profile,
-    workloads: isSelected(options, 'workloads')
-      ? (options.workload ?? defaultWorkloads(options))
-      : [],
-    apiServer: options.apiserver,
+    profile,
+    workloads: isSelected(options, 'workloads') ? (options.workload ?? usual) : [],
+    apiServer: apiserver,
     clients: options.clients,
-    memberCount: options.members,
-    seed: options.seed ?? drawSeed(),
-    runsDirectory: options.out,
-    invocation: invocationOf(command, []),
-    known: options.known,
-    announcements: options,
-    progress,
-    signal: interrupt.signal,
-  };
-  checkMemberCount(request.target, options.members);
-  const { report, directory } = await runVerify(request);
-  progress.clear();
-  finishRun(report, directory, options, interrupt.signal.aborted);
-}
-
-function defaultWorkloads({ profile, apiserver }: VerifyOptions): readonly string[] {
-  return [
-    ...profiles[profile].workloads,
-    ...(apiserver === undefined ? [] : [API_SERVER_TEST_NAME]),
-  ];
+    memberCount: members,
+  });
+  finishRun(run, options, task);
 }
 
 function isSelected({ only }: VerifyOptions, part: string): boolean {
@@ -255,15 +212,11 @@ function amountsOf(options: VerifyOptions): Amounts {
     return time === undefined ? defaultAmounts[part] : { seconds: time };
   };
   const isCounted = seeds !== undefined && isSelected(options, 'simulation');
-  const simulation: Amount = isCounted
-    ? { count: seeds }
-    : amountOf('simulation', simulationSeconds);
   // Commands from before `explore` limit all generated requests with this time, and stay as short.
   const isLimited = requestSeconds !== undefined && options.only?.includes(EXPLORE) !== true;
-  const cases = options.cases ?? (isLimited ? 0 : defaultAmounts.cases);
   return {
-    cases: isSelected(options, EXPLORE) ? cases : 0,
-    simulation,
+    cases: isSelected(options, EXPLORE) ? (options.cases ?? (isLimited ? 0 : cases)) : 0,
+    simulation: isCounted ? { count: seeds } : amountOf('simulation', simulationSeconds),
     requests: amountOf('requests', requestSeconds),
     situations: amountOf('situations', situationSeconds),
     workloads: amountOf('workloads', seconds),

@@ -1,32 +1,21 @@
 /** `crucible worker`: runs short jobs until stopped, and stores results in a folder or bucket. */
-import { availableParallelism } from 'node:os';
-import { Command, Option } from 'commander';
-import { abilities, abilityOf, needsMachine, type Ability } from '../../fleet/job';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import type { Command } from 'commander';
+import { abilities, abilityOf, needsMachine } from '../../fleet/job';
+import { exitCodeOf } from '../../runtime/command/exitCodes';
 import { onInterrupt } from '../../runtime/command/interrupt';
-import { positiveInteger } from '../numbers';
+import { threadCount } from '../numbers';
 import { InstalledBuilds } from '../../fleet/worker/builds';
 import { LocalJobs } from '../../fleet/worker/jobSource';
 import { openResults } from '../../fleet/worker/openResults';
 import { QueuedJobs } from '../../fleet/worker/queue';
 import { Worker } from '../../fleet/worker/worker';
 import { requireTrusted } from '../../fleet/worker/redisTls';
-import { addWorkOptions, jobListOf, redisOption, resultsOption } from '../workOptions';
-import type { WorkFlags } from '../workOptions';
+import { jobListOf, fleetFlags, workFlags } from '../workOptions';
 import { WorkerDirectory } from '../../fleet/worker/workplace';
 import { nameListParser } from '../usage/names';
 import { UsageError } from '../../runtime/command/usageError';
-import { addHelpSections, examples, paragraph, RUN_EXIT_CODES } from '../help/layout';
-import { groupOptions } from '../help/optionGroups';
-
-interface WorkerFlags extends WorkFlags {
-  readonly loop?: boolean;
-  readonly redis?: string;
-  readonly can: readonly Ability[];
-  readonly results: string;
-  readonly builds?: string;
-  readonly threads: number;
-}
+import { examples, runExitCodes } from '../help/layout';
+import { type Flags, newCommand, type OptionsOf } from '../flags';
 
 const helpSections = [
   examples(
@@ -34,7 +23,7 @@ const helpSections = [
     ['One scenario after the other', 'crucible worker --loop --run chaos --target etcd'],
     ['The jobs of "crucible fleet start"', 'crucible worker --redis redis://10.0.0.1:6379'],
   ),
-  paragraph(RUN_EXIT_CODES),
+  runExitCodes,
 ];
 
 const optionGroups = {
@@ -42,32 +31,24 @@ const optionGroups = {
   'Jobs of --loop': '--run --target --runtime --minutes --seeds --from --jobs',
 };
 
+const workerFlags = {
+  ...fleetFlags,
+  ...workFlags,
+  '--loop': 'generate jobs locally, instead of taking them from --redis',
+  '--can <abilities>': {
+    help: `kinds of fleet jobs to accept: ${abilities.join(', ')}`,
+    parse: nameListParser('ability', abilities),
+    default: ['seeds'],
+  },
+  '--builds <dir>': 'directory of older builds, to bisect failures',
+  '--threads <n>': { help: 'number of simulator threads', ...threadCount },
+} satisfies Flags;
+
 export function workerCommand(): Command {
-  const command = new Command('worker')
-    .option('--loop', 'generate jobs locally, instead of taking them from --redis')
-    .addOption(redisOption())
-    .option(
-      '--can <abilities>',
-      `kinds of fleet jobs to accept: ${abilities.join(', ')}`,
-      nameListParser('ability', abilities),
-      ['seeds'],
-    )
-    .addOption(resultsOption())
-    .option('--builds <dir>', 'directory of older builds, to bisect failures')
-    .addOption(
-      new Option('--threads <n>', 'number of simulator threads')
-        .argParser(positiveInteger)
-        .default(availableParallelism(), 'one per CPU'),
-    );
-  return addHelpSections(
-    groupOptions(addWorkOptions(command), optionGroups),
-    ...helpSections,
-  ).action(async (flags: WorkerFlags) => {
-    process.exitCode = await work(flags);
-  });
+  return newCommand('worker', workerFlags, helpSections, optionGroups).action(work);
 }
 
-async function work(flags: WorkerFlags): Promise<number> {
+async function work(flags: OptionsOf<typeof workerFlags>): Promise<void> {
   const { loop: isLoop = false, redis, threads } = flags;
   if (!isLoop && redis === undefined) {
     throw new UsageError('choose a source of jobs: --loop or --redis URL');
@@ -107,7 +88,6 @@ async function work(flags: WorkerFlags): Promise<number> {
   }
   log(`page: ${resultStore.page}`);
   const { failed, unknown } = worker.counts;
-  if (failed > 0) return exitCodes.violated;
-  if (signal.aborted) return exitCodes.interrupted;
-  return unknown > 0 ? exitCodes.undecided : exitCodes.ok;
+  const verdict = failed > 0 ? 'fail' : unknown > 0 ? 'unknown' : 'ok';
+  process.exitCode = exitCodeOf(verdict, signal.aborted);
 }

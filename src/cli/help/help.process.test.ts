@@ -93,7 +93,7 @@ describe('docs/reference/cli.md', () => {
       .filter((file) => file.endsWith('.ts') && !/test|property/.test(file))
       .map((file) => readFileSync(join(directory, file), 'utf8'))
       .join('');
-    const names = source.match(/(?<=env\['|\.env\(\s*')\w+|\b(?:CRUCIBLE|GITHUB|CI)_[A-Z_]+/g)!;
+    const names = source.match(/(?<=env\['|env: ')\w+|\b(?:CRUCIBLE|GITHUB|CI)_[A-Z_]+/g)!;
     expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
   });
 });

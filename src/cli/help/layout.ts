@@ -67,9 +67,6 @@ function continued(command: string): string {
   return lines.join(' \\\n    ');
 }
 
-export function addHelpSections(command: Command, ...sections: readonly string[]): Command {
-  return command.addHelpText('after', sections.join('\n'));
-}
-
-export const RUN_EXIT_CODES =
-  'Exit codes: 0 passed, 1 failed, 2 inconclusive, 64 bad usage, 130 interrupted.';
+export const runExitCodes = paragraph(
+  'Exit codes: 0 passed, 1 failed, 2 inconclusive, 64 bad usage, 130 interrupted.',
+);

@@ -1,8 +1,7 @@
 /** Parses `--from` and `--to`. Unlike `--target`, they name only etcd binaries. */
-import { TargetError } from '../../../chaos';
 import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { findOnPath } from '../../../chaos/targets/etcdProcess';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { Mistake } from '../usage/mistake';
 import { canonicalTarget } from '../verify/targetSpelling';
 
@@ -22,11 +21,7 @@ function assertIsEtcd(option: string, binary: string): void {
     const problem = binary.includes('/') ? `executable file ${binary}` : `${binary} on PATH`;
     throw new UsageError(`${option}: there is no ${problem}; name a binary as etcd:PATH`);
   }
-  try {
-    versionOf(command);
-  } catch (error) {
-    throw error instanceof TargetError ? new UsageError(`${option}: ${error.message}`) : error;
-  }
+  orUsageError(option, () => versionOf(command));
 }
 
 /** Returns the binaries of one option. @throws UsageError that names this option. */

@@ -11,6 +11,7 @@ import {
   verdictText,
   type RehearsalOutcome,
 } from './rehearsalText';
+import { verdictLabels } from '../../../reports/runReport';
 
 export interface RehearsalContext {
   readonly name: string | undefined;
@@ -19,9 +20,6 @@ export interface RehearsalContext {
   /** The command line that repeats the upgrade rehearsal. */
   readonly command: string;
 }
-
-const pillClasses = { held: 'ok', broken: 'fail', undecided: 'unknown' } as const;
-const labels = { held: 'passed', broken: 'failed', undecided: 'inconclusive' } as const;
 
 export function rehearsalPage(
   plan: RehearsalPlan,
@@ -60,7 +58,7 @@ export function rehearsalPage(
     title,
     html`<header><h1>${title}</h1></header>
       <section>
-        <p><span class="pill ${pillClasses[verdict]}">${labels[verdict]}</span> ${sentences[0]}</p>
+        <p><span class="pill ${verdict}">${verdictLabels[verdict]}</span> ${sentences[0]}</p>
         ${sentences.slice(1).map((text) => html`<p>${text}</p>`)} ${warnings}
       </section>
       <section>

@@ -1,17 +1,8 @@
 /** The output of `crucible rehearse`, and its overall verdict. */
 import { upgradePath } from '../../../chaos';
 import type { RehearsalPlan, RehearsalStep, RehearsalWarning } from '../../../chaos';
+import type { Verdict } from '../../../reports';
 import { bytesText } from '../../advice';
-import { exitCodes } from '../../runtime/command/exitCodes';
-
-/** `undecided`: the data survived, but the real upgrade has risks that were not tested. */
-export type RehearsalVerdict = 'held' | 'broken' | 'undecided';
-
-export const exitCodeByVerdict: Readonly<Record<RehearsalVerdict, number>> = {
-  held: exitCodes.ok,
-  broken: exitCodes.violated,
-  undecided: exitCodes.undecided,
-};
 
 const LOG_WIDTH_MAX = 200;
 
@@ -22,17 +13,22 @@ export interface RehearsalOutcome {
   readonly stopped?: string | undefined;
 }
 
-export function verdictOf({ warnings, steps, stopped }: RehearsalOutcome): RehearsalVerdict {
+/** `unknown`: the data survived, but the real upgrade has risks that were not tested. */
+export function verdictOf({
+  warnings,
+  steps,
+  stopped,
+}: RehearsalOutcome): Exclude<Verdict, 'skipped'> {
   const hasFailed = steps.some(
     ({ differences = [], failure }) => differences.length > 0 || failure?.isLate === false,
   );
-  if (hasFailed) return 'broken';
+  if (hasFailed) return 'fail';
   const isIncomplete = stopped !== undefined || steps.some(({ failure }) => failure !== undefined);
   // Warnings do not block if all members ran on their real data, since that tests the risks.
   const usedRealData = steps[0]?.standIns?.length === 0;
   return isIncomplete || (!usedRealData && warnings.some(({ isDoubt }) => isDoubt))
-    ? 'undecided'
-    : 'held';
+    ? 'unknown'
+    : 'ok';
 }
 
 const toolsOf = ({ upgrades }: RehearsalPlan): readonly string[] => [
@@ -117,11 +113,11 @@ function timesText(steps: readonly RehearsalStep[]): string {
 }
 
 export function verdictText(
-  verdict: RehearsalVerdict,
+  verdict: Verdict,
   { warnings, steps, stopped }: RehearsalOutcome,
 ): string {
   const last = steps.at(-1);
-  if (verdict === 'held') {
+  if (verdict === 'ok') {
     const warningNote = warnings.some(({ isDoubt }) => isDoubt) ? ', despite the warning' : '';
     const details = `${timesText(steps)}${untestedText(steps)}\n`;
     return `PASSED: the upgrade preserved all data${warningNote}.\n${details}`;
@@ -130,7 +126,7 @@ export function verdictText(
     return `${last.failure.isLate ? 'INCONCLUSIVE' : 'FAILED'}: ${last.what}.\n`;
   }
   const stopText = stopped === undefined ? '' : `The rehearsal stopped early: ${stopped}\n`;
-  if (verdict === 'broken') return `${stopText}The upgrade LOST OR CHANGED data; see above.\n`;
+  if (verdict === 'fail') return `${stopText}The upgrade LOST OR CHANGED data; see above.\n`;
   if (stopped !== undefined) return `INCONCLUSIVE. ${stopText}`;
   const what = steps[0]?.standIns ? 'data' : 'snapshot';
   const remedies = remedyText(warnings.filter(({ isDoubt }) => isDoubt));

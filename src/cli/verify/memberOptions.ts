@@ -1,39 +1,29 @@
-/** `--members`, `--env` and `--entrypoint`: the settings of the members that a run starts. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
-import { isStoreVariable, readClusterFile } from '../../../chaos';
+/** The settings of the members that a run starts: their number, environment and command line. */
+import { InvalidArgumentError } from 'commander';
+import { isStoreVariable, readClusterFile, type TargetChoice } from '../../../chaos';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
-import type { TargetOption } from './target';
+import { runtimeFlag, type Flags, type OptionsOf } from '../flags';
 
-export interface MemberOptions {
-  /** Variables for the members: `NAME=VALUE`, or `NAME` to pass on this process's value. */
-  readonly env?: readonly string[];
-  readonly entrypoint?: readonly string[];
-}
+export const memberFlags = {
+  ...runtimeFlag,
+  '--env <name[=value]>': {
+    help: 'set a variable for the members, which do not inherit ETCD_*; repeatable',
+    parse: addVariable,
+  },
+  '--entrypoint <program>': {
+    help: 'program that replaces the entry point and command of an image',
+    parse: parseEntrypoint,
+  },
+} satisfies Flags;
 
-export function addMemberOptions(command: Command): Command {
-  return command
-    .option(
-      '--env <name[=value]>',
-      'set a variable for the members, which do not inherit ETCD_*; repeatable',
-      addVariable,
-    )
-    .option(
-      '--entrypoint <program>',
-      'program that replaces the entry point and command of an image',
-      parseEntrypoint,
-    );
-}
-
-export function membersOption(appliesTo: string): Option {
-  return new Option('--members <n>', `number of members for ${appliesTo}`).argParser((text) => {
-    if (/^[1-9]$/.test(text)) return Number(text);
-    throw new InvalidArgumentError('Expected a number from 1 to 9.');
-  });
+export function parseMemberCount(text: string): number {
+  if (/^[1-9]$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('Expected a number from 1 to 9.');
 }
 
 /** @throws UsageError if the target has a fixed size that differs from `--members`. */
-export function checkMemberCount(target: TargetOption, members: number | undefined): void {
+export function checkMemberCount(target: TargetChoice, members: number | undefined): void {
   if (members === undefined) return;
   if (target.kind === 'endpoints')
     throw new UsageError('--members applies only to members that crucible starts');
@@ -70,10 +60,10 @@ function entryOf(text: string): readonly [name: string, value: string] {
  * @throws UsageError for an option that fits none of the targets.
  */
 export function withMemberOptions(
-  targets: readonly TargetOption[],
-  { env = [], entrypoint }: MemberOptions,
+  targets: readonly TargetChoice[],
+  { env = [], entrypoint }: OptionsOf<typeof memberFlags>,
   print: (line: string) => void,
-): readonly TargetOption[] {
+): readonly TargetChoice[] {
   if (entrypoint && !targets.some(({ kind }) => kind === 'image')) {
     throw new UsageError('--entrypoint applies only to an image:REF target');
   }
@@ -97,6 +87,29 @@ export function withMemberOptions(
 }
 
 /** Whether inherited variables could matter: never for containers or the reference store. */
-function startsForeignProcesses(target: TargetOption): boolean {
+function startsForeignProcesses(target: TargetChoice): boolean {
   return target.kind === 'cluster' || (target.kind === 'etcd' && target.runtime === 'process');
+}
+
+/** Flags to reject: copied from a real member, they would give a test member its data or peers. */
+const reservedFlags = [
+  /^--?(?:name|force-new-cluster|log-outputs?|initial-cluster.*|discovery.*)(?:=|$)/,
+  /^--?[\w-]+-(?:dir|urls|file|tls|cert-auth)(?:=|$)/,
+];
+
+export function parseEtcdFlags(text: string): readonly string[] {
+  const words = text.split(/\s+/).filter(Boolean);
+  const bad = words.find((word) => !/^--?\w[^']*$/.test(word));
+  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is not --flag or --flag=value.`);
+  const reserved = words.find((word) => reservedFlags.some((pattern) => pattern.test(word)));
+  if (reserved === undefined) return words;
+  throw new InvalidArgumentError(
+    `Remove ${reserved}: the run sets names, files, addresses and TLS (--tls) itself.`,
+  );
+}
+
+export function withEtcdFlags(target: TargetChoice, flags: readonly string[] = []): TargetChoice {
+  if (flags.length === 0) return target;
+  if (target.kind === 'etcd' && target.runtime === 'process') return { ...target, flags };
+  throw new UsageError('--etcd-flags applies only to etcd members that run as processes');
 }

@@ -1,40 +1,25 @@
 /** `--rate`, `--allow`, and the notice of what a command is about to do to a live cluster. */
-import { type Command } from 'commander';
-import {
-  Allowance,
-  COMMON_PREFIX,
-  intrusionNames,
-  intrusions,
-  type Intrusion,
-} from '../../../chaos';
+import { Allowance, COMMON_PREFIX, intrusionNames, intrusions } from '../../../chaos';
+import type { TargetChoice } from '../../../chaos';
 import { positive } from '../numbers';
 import { nameList } from '../help/layout';
 import { nameListParser } from '../usage/names';
 import { UsageError } from '../../runtime/command/usageError';
-import type { TargetOption } from './target';
+import type { Flags, OptionsOf } from '../flags';
 
 /** Default requests per second on a live cluster: a small fraction of what etcd can serve. */
 const RATE_DEFAULT = 300;
 
-export interface AllowanceFlags {
-  readonly rate?: number;
-  readonly allow?: readonly Intrusion[];
-  readonly own?: boolean;
-}
+export const allowanceFlags = {
+  '--rate <n>': { help: `maximum requests per second (default: ${RATE_DEFAULT})`, parse: positive },
+  '--allow <names>': {
+    help: `permit operations that affect other clients: ${intrusionNames.join(', ')}`,
+    parse: nameListParser('operation', intrusionNames),
+  },
+  '--own': 'the cluster is dedicated to this run: permit everything, at any rate',
+} satisfies Flags;
 
-export function addAllowanceOptions(command: Command): Command {
-  return command
-    .option('--rate <n>', `maximum requests per second (default: ${RATE_DEFAULT})`, positive)
-    .option(
-      '--allow <names>',
-      `permit operations that affect other clients: ${intrusionNames.join(', ')}`,
-      nameListParser('operation', intrusionNames),
-    )
-    .option('--own', 'the cluster is dedicated to this run: permit everything, at any rate')
-    .addHelpText('after', allowHelp);
-}
-
-const allowHelp = nameList(
+export const allowHelp = nameList(
   `On a live cluster, a run touches only keys under ${COMMON_PREFIX} and its own leases and ` +
     'watches, and removes them at the end. --allow permits more:',
   intrusionNames.map((name) => [name, intrusions[name]]),
@@ -42,10 +27,10 @@ const allowHelp = nameList(
 
 /** Adds the permitted operations to the target, and prints them before the run starts. */
 export function withAllowance(
-  target: TargetOption,
-  { rate, allow, own }: AllowanceFlags,
+  target: TargetChoice,
+  { rate, allow, own }: OptionsOf<typeof allowanceFlags>,
   print: (line: string) => void,
-): TargetOption {
+): TargetChoice {
   if (target.kind !== 'endpoints') {
     if (rate === undefined && allow === undefined && own === undefined) return target;
     throw new UsageError('--rate, --allow and --own apply only to a live cluster (--endpoints)');

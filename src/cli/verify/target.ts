@@ -1,46 +1,27 @@
 /** Parses `--target` and `--runtime`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { Option, type Command } from 'commander';
-import {
-  ClusterFileError,
-  clusterFileNamed,
-  readClusterFile,
-  TargetError,
-  versionsOf,
-} from '../../../chaos';
+import { ClusterFileError, clusterFileNamed, readClusterFile, versionsOf } from '../../../chaos';
 import type { MemberRuntime, TargetChoice } from '../../../chaos';
 import { requireMemberProcesses } from '../platform';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { canonicalTarget, endpointsIn } from './targetSpelling';
-
-export type { MemberRuntime };
-export type TargetOption = TargetChoice;
+import type { Flags, OptionsOf } from '../flags';
 
 /** Options for a store with access control; the names are etcdctl's. */
-export interface AccessOptions {
-  readonly cacert?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  readonly serverName?: string;
-  readonly user?: string;
-  readonly password?: string;
-}
+export const accessFlags = {
+  '--cacert <file>': 'CA certificate (PEM) of the cluster',
+  '--cert <file>': 'client certificate (PEM)',
+  '--key <file>': 'private key (PEM) for --cert',
+  '--server-name <name>': "host name in the members' certificates",
+  '--user <name[:password]>': 'user to log in as',
+  '--password <text>': { help: 'password, if --user includes none', env: 'ETCDCTL_PASSWORD' },
+} satisfies Flags;
 
-export function addAccessOptions(command: Command): Command {
-  return command
-    .option('--cacert <file>', 'CA certificate (PEM) of the cluster')
-    .option('--cert <file>', 'client certificate (PEM)')
-    .option('--key <file>', 'private key (PEM) for --cert')
-    .option('--server-name <name>', "host name in the members' certificates")
-    .option('--user <name[:password]>', 'user to log in as')
-    .addOption(
-      new Option('--password <text>', 'password, if --user includes none').env('ETCDCTL_PASSWORD'),
-    );
-}
+type AccessOptions = OptionsOf<typeof accessFlags>;
 
 /** Adds TLS files and credentials to the target. @throws UsageError if they do not apply. */
-export function withAccess(target: TargetOption, options: AccessOptions): TargetOption {
+export function withAccess(target: TargetChoice, options: AccessOptions): TargetChoice {
   const { cacert, cert, key, serverName, user, password } = options;
   // A password alone is ignored, because it may come from ETCDCTL_PASSWORD.
   if ([cacert, cert, key, serverName, user].every((value) => value === undefined)) return target;
@@ -51,6 +32,8 @@ export function withAccess(target: TargetOption, options: AccessOptions): Target
   if ((cert === undefined) !== (key === undefined)) {
     throw new UsageError('--cert and --key must be used together');
   }
+  const fileOf = (flag: string, path: string): Buffer =>
+    orUsageError(flag, () => readFileSync(path));
   const tls = {
     ...(cacert === undefined ? {} : { rootCerts: fileOf('--cacert', cacert) }),
     ...(cert === undefined ? {} : { certChain: fileOf('--cert', cert) }),
@@ -65,14 +48,6 @@ export function withAccess(target: TargetOption, options: AccessOptions): Target
   };
 }
 
-function fileOf(option: string, path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw new UsageError(`${option}: ${(error as Error).message}`);
-  }
-}
-
 function userOf(
   text: string,
   password: string | undefined,
@@ -84,7 +59,7 @@ function userOf(
 }
 
 /** Reads and validates a cluster file, which describes a store to start or a live cluster. */
-function clusterTarget(name: string): TargetOption {
+function clusterTarget(name: string): TargetChoice {
   try {
     const file = clusterFileNamed(name);
     const document = readClusterFile(file);
@@ -106,16 +81,11 @@ function binariesIn(text: string): { readonly binary: string; readonly newer?: s
   if (!binary || !newer || extra.length > 0) {
     throw new UsageError(`--target "etcd:${text}" must name one binary or two: etcd:OLD,NEW`);
   }
-  try {
-    versionsOf(binary, newer);
-  } catch (error) {
-    if (error instanceof TargetError) throw new UsageError(error.message);
-    throw error;
-  }
+  versionsOf(binary, newer);
   return { binary, newer };
 }
 
-export function parseTarget(text: string, runtime: MemberRuntime = 'process'): TargetOption {
+export function parseTarget(text: string, runtime: MemberRuntime = 'process'): TargetChoice {
   const target = targetNamed(canonicalTarget(text), runtime);
   if (target.kind === 'cluster' || ('runtime' in target && runtime === 'process')) {
     requireMemberProcesses();
@@ -123,7 +93,7 @@ export function parseTarget(text: string, runtime: MemberRuntime = 'process'): T
   return target;
 }
 
-function targetNamed(text: string, runtime: MemberRuntime): TargetOption {
+function targetNamed(text: string, runtime: MemberRuntime): TargetChoice {
   if (text === 'reference' || text === 'etcd') return { kind: text, runtime };
   const colon = text.indexOf(':');
   const [kind, argument] = [text.slice(0, colon), text.slice(colon + 1)];

@@ -1,15 +1,16 @@
 /** Decides which store a command tests, from its operands, `--target` and `--endpoints`. */
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 import { Mistake, withoutFlag, withoutOperand, type Correction } from '../usage/mistake';
 import { canonicalTarget, endpointsIn } from './targetSpelling';
+import type { Flags } from '../flags';
 
-/** Returns `--endpoints`. As in etcdctl, repeating it adds to the list. */
-export function endpointsOption(): Option {
-  const help = 'client addresses of a live cluster, as for etcdctl: HOST:PORT,HOST:PORT';
-  return new Option('--endpoints <urls>', help).argParser(
-    (text, earlier: readonly string[] = []) => [...earlier, ...endpointsIn(text)],
-  );
-}
+/** As in etcdctl, repeating `--endpoints` adds to the list. */
+export const endpointsFlag = {
+  '--endpoints <urls>': {
+    help: 'client addresses of a live cluster, as for etcdctl: HOST:PORT,HOST:PORT',
+    parse: (text: string, earlier: readonly string[] = []) => [...earlier, ...endpointsIn(text)],
+  },
+} satisfies Flags;
 
 interface NamedStore {
   /** The words that name the store, for an error message. */

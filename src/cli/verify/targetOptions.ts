@@ -1,47 +1,36 @@
 /** Common options of the commands that act on a store: target, credentials, permissions. */
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
-import { profileNames } from '../../../chaos';
+import { profileNames, type TargetChoice } from '../../../chaos';
 import { UsageError } from '../../runtime/command/usageError';
-import { etcdFlagsOption, withEtcdFlags } from './etcdFlagsOption';
-import { addMemberOptions, withMemberOptions, type MemberOptions } from './memberOptions';
-import { addAllowanceOptions, withAllowance, type AllowanceFlags } from './storeInUse';
-import {
-  addAccessOptions,
-  parseTarget,
-  withAccess,
-  type AccessOptions,
-  type MemberRuntime,
-  type TargetOption,
-} from './target';
-import { chosenTarget, endpointsOption } from './targetChoice';
+import { withEtcdFlags, withMemberOptions, parseEtcdFlags, memberFlags } from './memberOptions';
+import { withAllowance, allowanceFlags } from './storeInUse';
+import { parseTarget, withAccess, accessFlags } from './target';
+import { chosenTarget, endpointsFlag } from './targetChoice';
+import type { Flags, OptionsOf } from '../flags';
 
-export interface TargetOptions extends AccessOptions, AllowanceFlags, MemberOptions {
-  readonly target: string;
-  readonly runtime: MemberRuntime;
-  readonly tls?: true;
-  readonly auth?: true;
-  readonly etcdFlags?: readonly string[];
-}
+export const targetFlags = {
+  '--target <target>': {
+    help:
+      'store to test: reference (built in), etcd (from PATH), etcd:PATH, etcd:OLD,NEW (upgraded ' +
+      'during the run), image:REF, cluster:FILE or endpoints:URL,URL (a live cluster)',
+    default: 'reference',
+  },
+  '--etcd-flags <flags>': {
+    help:
+      'extra flags for each etcd process, such as "--snapshot-count=10000"; ' +
+      'not names, files, URLs or TLS',
+    parse: parseEtcdFlags,
+  },
+  '--tls': 'enable TLS, with generated certificates',
+  ...endpointsFlag,
+  ...memberFlags,
+  ...accessFlags,
+  ...allowanceFlags,
+} satisfies Flags;
 
-const TARGET_HELP =
-  'store to test: reference (built in), etcd (from PATH), etcd:PATH, etcd:OLD,NEW (upgraded ' +
-  'during the run), image:REF, cluster:FILE or endpoints:URL,URL (a live cluster)';
-
-export function addTargetOptions(command: Command): Command {
-  command
-    .option('--target <target>', TARGET_HELP, 'reference')
-    .addOption(endpointsOption())
-    .addOption(runtimeOption())
-    .addOption(etcdFlagsOption())
-    .option('--tls', 'enable TLS, with generated certificates');
-  return addAllowanceOptions(addAccessOptions(addMemberOptions(command)));
-}
-
-/** Adds the optional operand of `crucible verify etcd`. Extra operands get their own error. */
-export function addTargetArgument(command: Command): Command {
-  return command.argument('[target]', 'the same as --target').allowExcessArguments();
-}
+/** Only a command whose clients do not need to be root has `--auth`. */
+export type TargetOptions = OptionsOf<typeof targetFlags> & { readonly auth?: true };
 
 /** Stores the chosen target as the value of `--target`, which reports and later steps read. */
 export function settleTarget(command: Command, operands: readonly string[]): void {
@@ -55,32 +44,18 @@ export function settleTarget(command: Command, operands: readonly string[]): voi
   }
 }
 
-export function runtimeOption(): Option {
-  return new Option('--runtime <kind>', 'how to run reference and etcd members')
-    .choices(['process', 'container'])
-    .default('process');
-}
-
-/** Adds `--auth`, for commands whose clients do not need to be root. */
-export function addAuthOption(command: Command): Command {
-  return command.option(
-    '--auth',
-    'enable authentication; workloads run as an etcd user other than root',
-  );
-}
-
 /** Builds the target from the options. For a live cluster, prints what the run will do to it. */
 export function targetFromOptions(
   options: TargetOptions,
   print: (line: string) => void,
-): TargetOption {
+): TargetChoice {
   const [named] = withMemberOptions([parseTarget(options.target, options.runtime)], options, print);
   const target = withSecurity(named!, options);
   const withLogin = withAccess(withEtcdFlags(target, options.etcdFlags), options);
   return withAllowance(withLogin, options, print);
 }
 
-function withSecurity(target: TargetOption, { tls, auth }: TargetOptions): TargetOption {
+function withSecurity(target: TargetChoice, { tls, auth }: TargetOptions): TargetChoice {
   if (tls === undefined && auth === undefined) return target;
   const isProcess = 'runtime' in target && target.runtime === 'process';
   if (isProcess) return { ...target, ...(tls && { tls }), ...(auth && { auth }) };
@@ -89,8 +64,10 @@ function withSecurity(target: TargetOption, { tls, auth }: TargetOptions): Targe
 }
 
 /** `--profile`: selects the kind of client that the store is tested for. */
-export function profileOption(): Option {
-  return new Option('--profile <name>', 'test the whole API, or only what Kubernetes needs')
-    .choices(profileNames)
-    .default('etcd');
-}
+export const profileFlag = {
+  '--profile <name>': {
+    help: 'test the whole API, or only what Kubernetes needs',
+    choices: profileNames,
+    default: 'etcd',
+  },
+} satisfies Flags;

@@ -1,6 +1,5 @@
 /** Runs `crucible verify` in a run directory, which is tested for write access first. */
-import { TargetError, verify, type VerifyOptions } from '../../../chaos';
-import { UsageError } from '../../runtime/command/usageError';
+import { verify, type VerifyOptions } from '../../../chaos';
 import { kubernetesCheck } from '../../simulator/sweep/kubernetesCheck';
 import { simulationCheck } from '../../simulator/sweep/simulationCheck';
 import { runWithReport, type FinishedRun, type ReportedRunPlan } from '../runWithReport';
@@ -17,10 +16,6 @@ export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
       const line = (text: string): void => progress.line(text);
       return check({ amount, seed, directory, signal, progress: { update: report, line } });
     };
-    try {
-      return await verify({ ...request, directory, onTarget, simulate }, command);
-    } catch (error) {
-      throw error instanceof TargetError ? new UsageError(error.message) : error;
-    }
+    return verify({ ...request, directory, onTarget, simulate }, command);
   });
 }

@@ -17,3 +17,13 @@ export const exitCodes = {
   /** The output pipe was closed, as in `| head` (128 + SIGPIPE). */
   brokenPipe: 141,
 } as const;
+
+/** Returns the exit code for a verdict. A failure takes precedence over an interruption. */
+export function exitCodeOf(
+  verdict: 'ok' | 'fail' | 'unknown' | 'skipped',
+  isInterrupted = false,
+): number {
+  if (verdict === 'fail') return exitCodes.violated;
+  if (isInterrupted) return exitCodes.interrupted;
+  return verdict === 'ok' ? exitCodes.ok : exitCodes.undecided;
+}

@@ -5,6 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { exitCodes } from './exitCodes';
 import { outputClosed } from './brokenPipe';
+import { ProgressLine } from './progress';
 
 export interface Interrupt extends Disposable {
   readonly signal: AbortSignal;
@@ -29,4 +30,23 @@ export function onInterrupt(print: (text: string) => void): Interrupt {
       process.off('SIGTERM', handle);
     },
   };
+}
+
+/** Long work of a command, which shows its progress and which Ctrl-C stops. */
+export interface Task extends Interrupt {
+  readonly progress: ProgressLine;
+  /** Prints a line that stays above the progress. */
+  readonly print: (line: string) => void;
+}
+
+/** `stopText` replaces the usual response to Ctrl-C. */
+export function startTask(stopText?: string): Task {
+  const progress = new ProgressLine(process.stderr);
+  const print = (line: string): void => progress.line(line);
+  const interrupt = onInterrupt((text) => print(stopText ?? text));
+  const end = (): void => {
+    progress.clear();
+    interrupt[Symbol.dispose]();
+  };
+  return { progress, print, signal: interrupt.signal, [Symbol.dispose]: end };
 }

@@ -10,5 +10,4 @@ export interface MutantsFlags {
   readonly verbose?: boolean;
   readonly store?: string;
   readonly minutes?: number;
-  readonly steer?: boolean;
 }

@@ -1,6 +1,4 @@
-import { etcdFlagsOption, withEtcdFlags } from './etcdFlagsOption';
-
-const parse = (text: string): unknown => etcdFlagsOption().parseArg!(text, undefined);
+import { parseEtcdFlags as parse, withEtcdFlags } from './memberOptions';
 
 it('--etcd-flags accepts flags that tune a member', () => {
   const flags = ['--snapshot-count=10', '--pre-vote', '--initial-election-tick-advance=false'];
