@@ -14,27 +14,8 @@ const shared = {
       { transpilation: true, diagnostics: false },
     ],
   },
-  // In Jest's VM context every access to a global is a call into the engine, which makes CPU-heavy
-  // code ten times slower. Passed as module parameters, these globals cost nothing. The list must
-  // not include what fake timers replace (`Date`, `setTimeout`), or what a package declares itself,
-  // as readable-stream does with `Buffer`.
-  sandboxInjectedGlobals: [
-    'Array',
-    'ArrayBuffer',
-    'BigInt',
-    'DataView',
-    'Float64Array',
-    'Int32Array',
-    'JSON',
-    'Map',
-    'Math',
-    'Object',
-    'Set',
-    'Uint32Array',
-    'WeakMap',
-  ],
   setupFiles: ['<rootDir>/properties/setup/seeds.ts'],
-  setupFilesAfterEnv: ['<rootDir>/properties/setup/arrayLengths.ts'],
+  setupFilesAfterEnv: ['<rootDir>/properties/setup/equality.ts'],
   testPathIgnorePatterns: ignored,
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/reports/runs/'],
 } satisfies Config;
@@ -85,8 +66,8 @@ const config: Config = {
   // Far longer than the slowest test needs, even on a busy machine, so only a hang reaches it.
   testTimeout: 180_000,
   // Jest's default leaves one core idle, which is half of a small machine.
-  // System tests wait for elections and timeouts, so they need one more worker to fill the cores.
-  maxWorkers: availableParallelism() + (process.argv.includes('system') ? 1 : 0),
+  // System tests wait for elections and timeouts, so they need two more workers to fill the cores.
+  maxWorkers: availableParallelism() + (process.argv.includes('system') ? 2 : 0),
 };
 
 export default config;
