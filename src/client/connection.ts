@@ -16,9 +16,9 @@ import {
   Metadata,
   status as Status,
   type CallOptions,
-  type ChannelOptions,
   type ClientDuplexStream,
 } from '@grpc/grpc-js';
+import type { ResponseHeader } from '../api';
 import { failure, RESPONSE_BYTES_MAX, type Ok, type RequestOutcome } from './outcome';
 import { tlsCredentials, type TlsOptions } from './tlsCredentials';
 import { fromInt64 } from './wire';
@@ -29,10 +29,8 @@ export interface ConnectionOptions {
   readonly endpoint: string;
   /** TLS settings, used whatever the URL scheme. If unset, `https` uses Node's root CAs. */
   readonly tls?: TlsOptions;
-  /** Number of consecutive timeouts that trigger a reconnect; 0 means never. Default 3. */
+  /** Number of consecutive timeouts that trigger a reconnect. Default 3. */
   readonly timeoutsBeforeReconnect?: number;
-  /** Maximum response size. Default 64 MiB. */
-  readonly responseBytesMax?: number;
   /** Sees the messages of every call. Default none. */
   readonly tap?: WireTap;
 }
@@ -60,28 +58,21 @@ export interface OpenStream<Request, Response> {
   readonly sent: () => boolean;
 }
 
-interface Header {
-  readonly clusterId: bigint;
-  readonly memberId: bigint;
-  readonly revision: bigint;
-  readonly raftTerm: bigint;
-}
+export type AnyResponse = { readonly header?: ResponseHeader | undefined };
 
 export class Connection {
   readonly endpoint: string;
-  private readonly responseBytesMax: number;
   private client: Client;
   private timeoutStreak = 0;
   private isClosed = false;
 
   constructor(private readonly options: ConnectionOptions) {
     this.endpoint = options.endpoint;
-    this.responseBytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX;
     this.client = this.connect();
   }
 
   /** Sends a request once. Throws only if it cannot be encoded or the connection is closed. */
-  call<Request, Response extends { readonly header?: Header | undefined }>(
+  call<Request, Response extends AnyResponse>(
     method: Method<Request, Response>,
     request: Request,
     settings: CallSettings,
@@ -112,7 +103,7 @@ export class Connection {
             const code = error?.code ?? Status.UNKNOWN;
             this.countTimeouts(code, client);
             const text = error?.details ?? 'the call ended without a response or an error';
-            const outcome = failure(code, text, tracker.sent(), this.responseBytesMax);
+            const outcome = failure(code, text, tracker.sent());
             tapped?.onEnd(outcome, tracker.sent());
             resolve(outcome);
           },
@@ -159,18 +150,12 @@ export class Connection {
   }
 
   private connect(): Client {
-    const url = splitEndpoint(this.endpoint);
-    const tls = this.options.tls;
-    const usesTls = tls !== undefined || url.usesTls;
-    return new Client(
-      url.address,
-      usesTls ? tlsCredentials(url.address, tls) : credentials.createInsecure(),
-      this.channelOptions(tls?.serverName),
-    );
-  }
-
-  private channelOptions(serverName: string | undefined): ChannelOptions {
-    return {
+    const { endpoint, tls } = this.options;
+    const [, scheme, address] = /^(?:(https?):\/\/)?([^/]+)\/?$/.exec(endpoint) ?? [];
+    if (!address) throw new Error(`endpoint "${endpoint}" is not host:port or http(s)://host:port`);
+    const usesTls = tls !== undefined || scheme === 'https';
+    const security = usesTls ? tlsCredentials(address, tls) : credentials.createInsecure();
+    return new Client(address, security, {
       'grpc.enable_retries': 0,
       'grpc.enable_channelz': 0,
       'grpc.service_config_disable_resolution': 1,
@@ -183,21 +168,16 @@ export class Connection {
       // Idle time during a call before a keepalive ping. etcd rejects values below 5,000 ms.
       'grpc.keepalive_time_ms': 6000,
       'grpc.keepalive_timeout_ms': 2000,
-      'grpc.max_receive_message_length': this.responseBytesMax,
+      'grpc.max_receive_message_length': RESPONSE_BYTES_MAX,
       'grpc.max_send_message_length': -1,
-      ...(serverName === undefined ? {} : { 'grpc.ssl_target_name_override': serverName }),
-    };
+      ...(tls?.serverName !== undefined && { 'grpc.ssl_target_name_override': tls.serverName }),
+    });
   }
 
   private countTimeouts(code: Status, client: Client): void {
     if (client !== this.client) return;
-    if (code !== Status.DEADLINE_EXCEEDED) {
-      this.timeoutStreak = 0;
-      return;
-    }
-    this.timeoutStreak++;
-    const limit = this.options.timeoutsBeforeReconnect ?? 3;
-    if (limit > 0 && this.timeoutStreak >= limit) this.reconnect();
+    this.timeoutStreak = code === Status.DEADLINE_EXCEEDED ? this.timeoutStreak + 1 : 0;
+    if (this.timeoutStreak >= (this.options.timeoutsBeforeReconnect ?? 3)) this.reconnect();
   }
 
   private assertOpen(): void {
@@ -233,9 +213,7 @@ function sendTracker(metadata: Metadata) {
 }
 
 /** Wraps a response as a successful outcome, with the fields of its header. */
-export function ok<Response extends { readonly header?: Header | undefined }>(
-  value: Response,
-): Ok<Response> {
+export function ok<Response extends AnyResponse>(value: Response): Ok<Response> {
   const header = value.header;
   return {
     type: 'ok',
@@ -245,12 +223,4 @@ export function ok<Response extends { readonly header?: Header | undefined }>(
     clusterId: header?.clusterId ?? 0n,
     raftTerm: Number(header?.raftTerm ?? 0n),
   };
-}
-
-function splitEndpoint(endpoint: string): { readonly address: string; readonly usesTls: boolean } {
-  const match = /^(?:(https?):\/\/)?([^/]+)\/?$/.exec(endpoint);
-  if (match?.[2] === undefined) {
-    throw new Error(`endpoint "${endpoint}" is not host:port or http(s)://host:port`);
-  }
-  return { address: match[2], usesTls: match[1] === 'https' };
 }

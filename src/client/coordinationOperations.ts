@@ -1,5 +1,5 @@
 /**
- * Workload operations for lease-based locks with fencing. Plain etcd requests pass through.
+ * Workload operations for lease-based locks with fencing. The data is in `LOCK.data`.
  *
  * | f               | value           | requests                                 | ok value       |
  * |-----------------|-----------------|------------------------------------------|----------------|
@@ -10,11 +10,9 @@
  * A holder's fencing token is the revision that created its lock key. It increases with each
  * holder, and the store itself rejects writes from an earlier holder.
  */
-import { op, type LeaseGrantInput, type RecordedCompletion } from '../history';
-import { performEtcd } from './etcdOperations';
-import type { OperationRequest } from './observers';
-import { keyOf, type OperationContext } from './operation';
-import { failedRead, failedWrite } from './outcome';
+import { op, type LeaseGrantInput, type RequestOf, type TxnOperation } from '../history';
+import { isConflict, keyOf, type Perform } from './operation';
+import { failedRead } from './outcome';
 
 export interface AcquireOutput {
   readonly fence: number;
@@ -33,81 +31,37 @@ export interface ReleaseInput {
   readonly by: 'revoke' | 'delete';
 }
 
-export function performCoordination(
-  performer: OperationContext,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
-  switch (operation.f) {
-    case 'acquire':
-      return acquire(performer, operation);
-    case 'guarded':
-      return guardedWrite(performer, operation);
-    case 'release':
-      return release(performer, operation);
-    default:
-      return performEtcd(performer, operation);
-  }
-}
-
-async function acquire(
-  { client, options, done }: OperationContext,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
+const acquire: Perform = async (by, operation) => {
   const { ttlSeconds } = operation.value as LeaseGrantInput;
-  const granted = await client.leaseGrant({ ttlSeconds }, options);
+  const granted = await by.client.leaseGrant({ ttlSeconds }, by.options);
   // Even if the grant took effect, no lock key was written, so the acquire certainly failed.
   if (granted.type !== 'ok') return failedRead(granted);
   const { lease } = granted.value;
   const key = keyOf(operation);
-  const outcome = await client.txn(
-    {
-      compare: [op.compare(key, 'create', 0)],
-      success: [op.put(key, lease, { lease })],
-    },
-    options,
+  const completion = await by.complete(ifCreatedAt(key, 0, op.put(key, lease, { lease })), (txn) =>
+    txn.value.succeeded ? { value: { fence: txn.revision, ...granted.value } } : { type: 'fail' },
   );
-  if (outcome.type !== 'ok') return failedWrite(outcome);
-  if (!outcome.value.succeeded) {
-    await client.leaseRevoke(lease, options);
-    return done(outcome, { type: 'fail' });
-  }
-  const fence = outcome.revision;
-  return done(outcome, { value: { fence, ...granted.value } });
-}
+  if (isConflict(completion)) await by.client.leaseRevoke(lease, by.options);
+  return completion;
+};
 
-/** Returns the key of the data that a lock guards. */
-function guardedKey(lockKey: string): string {
-  return `${lockKey}.data`;
-}
-
-async function guardedWrite(
-  { client, options, done }: OperationContext,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
+const guarded: Perform = (by, operation) => {
   const { fence, value } = operation.value as GuardedInput;
-  const lock = keyOf(operation);
-  const outcome = await client.txn(
-    {
-      compare: [op.compare(lock, 'create', fence)],
-      success: [op.put(guardedKey(lock), value)],
-    },
-    options,
-  );
-  if (outcome.type !== 'ok') return failedWrite(outcome);
-  return done(outcome, outcome.value.succeeded ? { value: {} } : { type: 'fail' });
-}
-
-async function release(
-  performer: OperationContext,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
-  const { client, options, done } = performer;
-  const { fence, lease, by } = operation.value as ReleaseInput;
-  if (by === 'revoke') return performEtcd(performer, { f: 'leaseRevoke', value: { lease } });
   const key = keyOf(operation);
-  const outcome = await client.txn(
-    { compare: [op.compare(key, 'create', fence)], success: [op.delete(key)] },
-    options,
-  );
-  return outcome.type === 'ok' ? done(outcome, { value: {} }) : failedWrite(outcome);
+  const write = ifCreatedAt(key, fence, op.put(`${key}.data`, value));
+  return by.complete(write, (txn) => (txn.value.succeeded ? { value: {} } : { type: 'fail' }));
+};
+
+const release: Perform = (performer, operation) => {
+  const { fence, lease, by } = operation.value as ReleaseInput;
+  const done = () => ({ value: {} });
+  if (by === 'revoke') return performer.complete({ f: 'leaseRevoke', value: { lease } }, done);
+  const key = keyOf(operation);
+  return performer.complete(ifCreatedAt(key, fence, op.delete(key)), done);
+};
+
+export const lockOperations = new Map(Object.entries({ acquire, guarded, release }));
+
+function ifCreatedAt(key: string, revision: number, write: TxnOperation): RequestOf<'txn'> {
+  return op.txn({ compare: [op.compare(key, 'create', revision)], success: [write] });
 }

@@ -32,8 +32,14 @@ import {
   type RangeInput,
   type TxnInput,
 } from '../history';
-import { Connection, type CallSettings, type ConnectionOptions, type Method } from './connection';
-import { exchange, unary, type AnyResponse, type Rpc } from './exchange';
+import {
+  Connection,
+  type AnyResponse,
+  type CallSettings,
+  type ConnectionOptions,
+  type Method,
+} from './connection';
+import { exchange, unary, type Rpc } from './exchange';
 import { openKeepAliveStream, streamSnapshot } from './streams';
 import type { KeepAliveHandlers, KeepAliveStream, SnapshotSize } from './streams';
 import type { Namespace } from './keys';
@@ -41,8 +47,8 @@ import type { Latency } from './latency';
 import type { Login, LoginTarget, User } from './login';
 import { LoginWatchCall } from './loginWatchCall';
 import { Observers, type OperationRequest, type RequestObserver } from './observers';
-import { mapOutcome, type Failure, type RequestOutcome } from './outcome';
-import { BLOCKED_PREFIX, type RequestGate } from './requestGate';
+import { mapOutcome, type RequestOutcome } from './outcome';
+import { blocked, type RequestGate } from './requestGate';
 import { WatchStream, type WatchHandlers } from './watchStream';
 
 export interface EtcdClientOptions extends Omit<ConnectionOptions, 'endpoint'> {
@@ -79,7 +85,8 @@ export interface RequestOptions {
 /** A request's parameters plus its key. Forbids protobuf's `rangeEnd`: it would be ignored. */
 export type Keyed<Input> = { readonly key: string; readonly rangeEnd?: never } & Input;
 
-type Reply<F extends EtcdRequest['f']> = Promise<RequestOutcome<OutputOf<F>>>;
+type Result<Value> = Promise<RequestOutcome<Value>>;
+type Reply<F extends EtcdRequest['f']> = Result<OutputOf<F>>;
 
 const TIMEOUT_MS_DEFAULT = 1000;
 
@@ -89,25 +96,15 @@ const ROOT_ONLY_RPCS = /\.(?:Maintenance|Cluster|Auth)\/|\.KV\/Compact$/;
 export class EtcdClient {
   readonly endpoints: readonly string[];
   private readonly connections: readonly Connection[];
-  private readonly timeoutMs: number;
-  private readonly latency: Latency | undefined;
-  private readonly token: string | undefined;
-  private readonly login: Login | undefined;
-  private readonly rootLogin: Login | undefined;
   private readonly gate: RequestGate | undefined;
   readonly healthKey: string;
   /** Number of rate limit slots that were acquired but not used yet. */
   private reservedSlots = 0;
   private readonly observers = new Observers();
 
-  constructor(options: EtcdClientOptions) {
+  constructor(private readonly options: EtcdClientOptions) {
     if (options.endpoints.length === 0) throw new Error('a client needs at least one endpoint');
     this.endpoints = options.endpoints;
-    this.timeoutMs = options.timeoutMs ?? TIMEOUT_MS_DEFAULT;
-    this.latency = options.latency;
-    this.token = options.token;
-    this.login = options.login;
-    this.rootLogin = options.rootLogin ?? options.login;
     this.gate = options.gate;
     this.healthKey = options.healthKey ?? 'health';
     this.connections = options.endpoints.map(
@@ -184,14 +181,14 @@ export class EtcdClient {
 
   /** Opens a stream for many renewals. Observers do not see them, and `login` is not used. */
   keepAliveStream(handlers: KeepAliveHandlers, options?: RequestOptions): KeepAliveStream {
-    const settings = this.settings(options, options?.token ?? this.token);
+    const settings = this.settings(options, options?.token ?? this.options.token);
     return openKeepAliveStream(this.connection(options), settings, handlers, this.gate);
   }
 
   memberList(
     params: { readonly linearizable?: boolean } = {},
     options?: RequestOptions,
-  ): Promise<RequestOutcome<MemberListResponse>> {
+  ): Result<MemberListResponse> {
     const request = { linearizable: params.linearizable ?? false };
     return this.call(ClusterService.memberList, request, options);
   }
@@ -200,52 +197,43 @@ export class EtcdClient {
   memberAdd(
     params: { readonly peerUrls: readonly string[]; readonly isLearner?: boolean },
     options?: RequestOptions,
-  ): Promise<RequestOutcome<MemberAddResponse>> {
+  ): Result<MemberAddResponse> {
     const request = { peerURLs: [...params.peerUrls], isLearner: params.isLearner ?? false };
     return this.call(ClusterService.memberAdd, request, options);
   }
 
-  memberRemove(
-    id: bigint,
-    options?: RequestOptions,
-  ): Promise<RequestOutcome<MemberRemoveResponse>> {
+  memberRemove(id: bigint, options?: RequestOptions): Result<MemberRemoveResponse> {
     return this.call(ClusterService.memberRemove, { ID: id }, options);
   }
 
-  status(options?: RequestOptions): Promise<RequestOutcome<StatusResponse>> {
+  status(options?: RequestOptions): Result<StatusResponse> {
     return this.call(MaintenanceService.status, {}, options);
   }
 
   /** Returns one member's hash of all revisions up to `revision` (0 means the latest). */
-  hashKv(revision: number, options?: RequestOptions): Promise<RequestOutcome<HashKVResponse>> {
+  hashKv(revision: number, options?: RequestOptions): Result<HashKVResponse> {
     return this.call(MaintenanceService.hashKv, { revision: BigInt(revision) }, options);
   }
 
   /** Streams a full snapshot from one member. The data is discarded unless `onChunk` is given. */
-  snapshot(
-    options?: RequestOptions,
-    onChunk?: (chunk: Buffer) => void,
-  ): Promise<RequestOutcome<SnapshotSize>> {
+  snapshot(options?: RequestOptions, onChunk?: (chunk: Buffer) => void): Result<SnapshotSize> {
     const { path } = MaintenanceService.snapshot;
     const send = (to: Connection, _: object, settings: CallSettings) =>
       streamSnapshot(to, settings, onChunk);
     return this.sendObserved({ path, send }, {}, options);
   }
 
-  defragment(options?: RequestOptions): Promise<RequestOutcome<DefragmentResponse>> {
+  defragment(options?: RequestOptions): Result<DefragmentResponse> {
     return this.call(MaintenanceService.defragment, {}, options);
   }
 
   /** Transfers leadership. The request must be sent to the current leader's endpoint. */
-  moveLeader(
-    targetId: bigint,
-    options?: RequestOptions,
-  ): Promise<RequestOutcome<MoveLeaderResponse>> {
+  moveLeader(targetId: bigint, options?: RequestOptions): Result<MoveLeaderResponse> {
     return this.call(MaintenanceService.moveLeader, { targetID: targetId }, options);
   }
 
   /** Logs in and returns the user's token. Sent without a token unless `options` has one. */
-  async authenticate(user: User, options?: RequestOptions): Promise<RequestOutcome<string>> {
+  async authenticate(user: User, options?: RequestOptions): Result<string> {
     return tokenOf(await this.call(AuthService.authenticate, user, options));
   }
 
@@ -266,13 +254,16 @@ export class EtcdClient {
       return connection.stream(WatchService.watch, { metadata }).stream;
     };
     const invoke = (request: OperationRequest) => this.observers.invoke(request, options);
-    const { login } = this;
+    const { login } = this.options;
     if (login === undefined || options?.token !== undefined) {
-      return new WatchStream(open(options?.token ?? this.token), handlers, this.gate, invoke);
+      return new WatchStream(
+        open(options?.token ?? this.options.token),
+        handlers,
+        this.gate,
+        invoke,
+      );
     }
-    const check = async () => {
-      await this.range({ key: this.healthKey, serializable: true }, options);
-    };
+    const check = () => this.range({ key: this.healthKey, serializable: true }, options);
     const call = new LoginWatchCall({ login, target: loginTargetOf(connection), open, check });
     return new WatchStream(call, handlers, this.gate, invoke);
   }
@@ -289,7 +280,7 @@ export class EtcdClient {
     method: Method<Request, Response>,
     request: Request,
     options?: RequestOptions,
-  ): Promise<RequestOutcome<Response>> {
+  ): Result<Response> {
     return this.sendObserved(unary(method), request, options);
   }
 
@@ -310,7 +301,7 @@ export class EtcdClient {
     rpc: Rpc<Request, Response>,
     request: Request,
     options: RequestOptions | undefined,
-  ): Promise<RequestOutcome<Response>> {
+  ): Result<Response> {
     const onCompleted = this.observers.invokeRpc(rpc.path, request, options);
     const outcome = await this.sendThroughGate(rpc, request, options);
     onCompleted?.(outcome);
@@ -322,14 +313,14 @@ export class EtcdClient {
     rpc: Rpc<Request, Response>,
     request: Request,
     options: RequestOptions | undefined,
-  ): Promise<RequestOutcome<Response>> {
+  ): Result<Response> {
     const { path } = rpc;
     const to = this.connection(options);
     const send = (message: Request) =>
       this.sendWithToken(to, options, (settings) => rpc.send(to, message, settings), path);
     if (this.gate === undefined) return send(request);
     const admission = this.gate.admit(path, request);
-    if (admission.refusal !== undefined) return blockedByGate(admission.refusal);
+    if (admission.refusal !== undefined) return { type: 'fail', ...blocked(admission.refusal) };
     if (this.reservedSlots > 0) this.reservedSlots -= 1;
     else await this.gate.turn();
     const outcome = await send(admission.request);
@@ -350,13 +341,13 @@ export class EtcdClient {
   private sendWithToken<T>(
     connection: Connection,
     options: RequestOptions | undefined,
-    send: (settings: CallSettings) => Promise<RequestOutcome<T>>,
+    send: (settings: CallSettings) => Result<T>,
     path: string,
-  ): Promise<RequestOutcome<T>> {
-    const login = ROOT_ONLY_RPCS.test(path) ? this.rootLogin : this.login;
+  ): Result<T> {
+    const login = (ROOT_ONLY_RPCS.test(path) && this.options.rootLogin) || this.options.login;
     if (path === AuthService.authenticate.path) return send(this.settings(options, options?.token));
     if (login === undefined || options?.token !== undefined) {
-      return send(this.settings(options, options?.token ?? this.token));
+      return send(this.settings(options, options?.token ?? this.options.token));
     }
     const { timeoutMs } = this.settings(options, undefined);
     return login.send(loginTargetOf(connection), timeoutMs, ({ token }, leftMs) =>
@@ -368,8 +359,8 @@ export class EtcdClient {
     const metadata = new Metadata();
     if (token !== undefined) metadata.set('token', token);
     if (options?.requireLeader === true) metadata.set('hasleader', 'true');
-    const timeoutMs = options?.timeoutMs ?? this.timeoutMs;
-    return { timeoutMs: this.latency?.extend(timeoutMs) ?? timeoutMs, metadata };
+    const timeoutMs = options?.timeoutMs ?? this.options.timeoutMs ?? TIMEOUT_MS_DEFAULT;
+    return { timeoutMs: this.options.latency?.extend(timeoutMs) ?? timeoutMs, metadata };
   }
 }
 
@@ -385,14 +376,5 @@ function loginTargetOf(connection: Connection): LoginTarget {
       connection
         .call(AuthService.authenticate, user, { timeoutMs, metadata: new Metadata() })
         .then(tokenOf),
-  };
-}
-
-function blockedByGate(reason: string): Failure {
-  return {
-    type: 'fail',
-    code: 'permissionDenied',
-    error: `${BLOCKED_PREFIX}: ${reason}`,
-    reason: 'blocked',
   };
 }

@@ -9,24 +9,27 @@
  * anything. `etcdErrors.process.test.ts` compares the messages with etcd's sources.
  */
 
-/** Names of the gRPC codes, as in src/reference/kv and in reports. */
-export type FailureCode =
-  | 'cancelled'
-  | 'unknown'
-  | 'invalidArgument'
-  | 'deadlineExceeded'
-  | 'notFound'
-  | 'alreadyExists'
-  | 'permissionDenied'
-  | 'resourceExhausted'
-  | 'failedPrecondition'
-  | 'aborted'
-  | 'outOfRange'
-  | 'unimplemented'
-  | 'internal'
-  | 'unavailable'
-  | 'dataLoss'
-  | 'unauthenticated';
+/** Names of the gRPC codes 1 to 16, as in src/reference/kv and in reports. */
+export const failureCodes = [
+  'cancelled',
+  'unknown',
+  'invalidArgument',
+  'deadlineExceeded',
+  'notFound',
+  'alreadyExists',
+  'permissionDenied',
+  'resourceExhausted',
+  'failedPrecondition',
+  'aborted',
+  'outOfRange',
+  'unimplemented',
+  'internal',
+  'unavailable',
+  'dataLoss',
+  'unauthenticated',
+] as const;
+
+export type FailureCode = (typeof failureCodes)[number];
 
 export interface EtcdError {
   /** The gRPC code in etcd 3.7, or in the newest version that has the error. */

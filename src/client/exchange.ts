@@ -1,22 +1,16 @@
 /** Maps each `{ f, key, value }` request to its RPC and message, and converts the response. */
-import { KVService, LeaseService, type RangeResponse } from '../api';
+import { KVService, LeaseService } from '../api';
 import type { EtcdRequest, OutputOf } from '../history';
-import type { CallSettings, Connection, Method } from './connection';
+import type { AnyResponse, CallSettings, Connection, Method } from './connection';
 import { keepAliveOnce, streamedRange } from './streams';
 import { toText } from './keys';
 import type { RequestOutcome } from './outcome';
 import { fromInt64, fromWire, toWire } from './wire';
 
-export type AnyResponse = { readonly header?: RangeResponse['header'] };
-
 /** An RPC with one request and one response, sent as a unary call or on a stream. */
 export interface Rpc<Message, Response> {
   readonly path: string;
-  send(
-    connection: Connection,
-    message: Message,
-    settings: CallSettings,
-  ): Promise<RequestOutcome<Response>>;
+  send(to: Connection, message: Message, settings: CallSettings): Promise<RequestOutcome<Response>>;
 }
 
 export function unary<Message, Response extends AnyResponse>(

@@ -6,6 +6,7 @@ export type { KeepAliveStream } from './streams';
 export { Login } from './login';
 export { fetchMetrics, MetricsTimeout, metricsUrl } from './metrics';
 export { OperationClient } from './operationClient';
+export { decodeRegister } from './registerOperations';
 export type { AcquireOutput } from './coordinationOperations';
 export type { OperationClientOptions, Vocabulary } from './operation';
 export type { Failure, Ok, RequestOutcome } from './outcome';

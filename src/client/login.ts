@@ -28,7 +28,7 @@ export interface LoginSession {
 }
 
 /** Timeout of a login. On a busy machine, the password check can outlast a request timeout. */
-const LOGIN_TIMEOUT_MS = 5_000;
+export const LOGIN_TIMEOUT_MS = 5_000;
 
 /** Time that a member may need to learn of a token issued by another member. */
 const TOKEN_PROPAGATION_MS = 50;
@@ -60,16 +60,12 @@ function needsLogin(outcome: RequestOutcome<unknown>, session: LoginSession): bo
 }
 
 export class Login {
-  private session: LoginSession | undefined;
+  /** The newest session; undefined before the first login. */
+  current: LoginSession | undefined;
   private permanentFailure: Failure | undefined;
   private readonly pendingLogins = new Map<string, Promise<Failure | undefined>>();
 
   constructor(private readonly user: User) {}
-
-  /** The newest session; undefined before the first login. */
-  get current(): LoginSession | undefined {
-    return this.session;
-  }
 
   /** Sends a request with a valid token. `timeoutMs` covers the login and all attempts. */
   async send<T>(
@@ -79,7 +75,7 @@ export class Login {
   ): Promise<RequestOutcome<T>> {
     const deadline = performance.now() + timeoutMs;
     const leftMs = (): number => deadline - performance.now();
-    const session = this.session ?? (await this.renew(undefined, target, leftMs()));
+    const session = this.current ?? (await this.renew(undefined, target, leftMs()));
     if ('error' in session) return session;
     const outcome = await attempt(session, leftMs());
     if (!needsLogin(outcome, session)) return outcome;
@@ -101,37 +97,25 @@ export class Login {
   ): Promise<LoginSession | Failure> {
     const deadline = performance.now() + timeoutMs;
     // A shared login also fails if the client that started it is closed, so try twice.
-    for (let tries = 0; tries < 2 && this.session === stale; tries++) {
+    for (let tries = 0; tries < 2 && this.current === stale; tries++) {
       if (this.permanentFailure !== undefined) return this.permanentFailure;
       const shared = this.pendingLogins.get(target.endpoint);
-      const failure = await this.withTimeout(
-        deadline - performance.now(),
-        target,
-        shared ?? this.startLogin(target),
-      );
+      const leftMs = deadline - performance.now();
+      const failure = await new Promise<Failure | undefined>((resolve) => {
+        const late = this.failure('deadlineExceeded', target, 'timed out');
+        const timer = setTimeout(() => resolve(late), leftMs);
+        void (shared ?? this.startLogin(target)).finally(() => clearTimeout(timer)).then(resolve);
+      });
       // A login at another member may have succeeded in the meantime.
-      if (failure !== undefined && this.session === stale && (!shared || tries > 0)) return failure;
+      if (failure !== undefined && this.current === stale && (!shared || tries > 0)) return failure;
     }
-    return this.session!;
+    return this.current!;
   }
 
   private startLogin(target: LoginTarget): Promise<Failure | undefined> {
     const login = this.logIn(target).finally(() => this.pendingLogins.delete(target.endpoint));
     this.pendingLogins.set(target.endpoint, login);
     return login;
-  }
-
-  private withTimeout(
-    limitMs: number,
-    target: LoginTarget,
-    login: Promise<Failure | undefined>,
-  ): Promise<Failure | undefined> {
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<Failure>((resolve) => {
-      const failure = this.failure('deadlineExceeded', target, 'timed out');
-      timer = setTimeout(() => resolve(failure), limitMs);
-    });
-    return Promise.race([login, timeout]).finally(() => clearTimeout(timer));
   }
 
   private async logIn(target: LoginTarget): Promise<Failure | undefined> {
@@ -142,15 +126,11 @@ export class Login {
       // The client that sent the login was closed.
       return this.failure('cancelled', target, (error as Error).message);
     }
-    if (outcome.type === 'ok') {
-      this.session = { token: outcome.value };
+    if (outcome.type === 'ok' || outcome.error === 'etcdserver: authentication is not enabled') {
+      this.current = { token: outcome.type === 'ok' ? outcome.value : undefined };
       return undefined;
     }
     const { code, error } = outcome;
-    if (error === 'etcdserver: authentication is not enabled') {
-      this.session = { token: undefined };
-      return undefined;
-    }
     const failure = this.failure(code, target, error);
     if (error.includes('authentication failed') || code === 'unimplemented')
       this.permanentFailure = failure;

@@ -5,9 +5,16 @@
  * buffered until the first watch exists; if the token is stale, they are replayed on a new stream
  * after a login, unnoticed by the reader. Later rejections are passed on for the reader to handle.
  */
-import { status as Status, type ServiceError } from '@grpc/grpc-js';
+import { status as Status } from '@grpc/grpc-js';
+import { EventEmitter } from 'node:events';
 import type { WatchRequest, WatchResponse } from '../api';
-import { isStale, type Login, type LoginTarget, type LoginSession } from './login';
+import {
+  isStale,
+  LOGIN_TIMEOUT_MS,
+  type Login,
+  type LoginSession,
+  type LoginTarget,
+} from './login';
 import type { WatchCall } from './watchStream';
 
 export interface LoginWatchOptions {
@@ -18,13 +25,7 @@ export interface LoginWatchOptions {
   readonly check: () => Promise<unknown>;
 }
 
-/** Timeout of the initial login; the stream itself has no timeout. */
-const LOGIN_TIMEOUT_MS = 5_000;
-
-type Listener = (value: never) => void;
-
-export class LoginWatchCall implements WatchCall {
-  private readonly listeners = new Map<string, Listener[]>();
+export class LoginWatchCall extends EventEmitter implements WatchCall {
   private call: WatchCall | undefined;
   /** Requests buffered for replay; undefined once the stream is accepted or has ended. */
   private replayBuffer: WatchRequest[] | undefined = [];
@@ -32,14 +33,12 @@ export class LoginWatchCall implements WatchCall {
   private isPaused = false;
 
   constructor(private readonly options: LoginWatchOptions) {
+    super();
+    // A stream of a closed client fails before anyone listens.
+    this.on('error', () => undefined);
     const session = options.login.current;
     if (session === undefined) void this.logInAndOpen(undefined);
     else this.open(session);
-  }
-
-  on(event: string, listener: Listener): this {
-    this.listeners.set(event, [...(this.listeners.get(event) ?? []), listener]);
-    return this;
   }
 
   write(request: WatchRequest): void {
@@ -62,14 +61,8 @@ export class LoginWatchCall implements WatchCall {
     else this.fail(Status.CANCELLED, 'Cancelled on client');
   }
 
-  private emit(event: string, value?: unknown): void {
-    for (const listener of this.listeners.get(event) ?? []) listener(value as never);
-  }
-
   private fail(code: Status, details: string): void {
-    if (this.replayBuffer === undefined) return;
-    this.replayBuffer = undefined;
-    this.emit('error', { code, details });
+    if (this.replayBuffer !== undefined) this.deliver('error', { code, details });
   }
 
   /** Opens a stream with a session newer than `stale`. */
@@ -96,18 +89,19 @@ export class LoginWatchCall implements WatchCall {
     call.on('error', (error) => {
       if (call !== this.call) return;
       if (this.canReopen && isStale(error.details, session)) this.replace(session);
-      else this.end('error', error);
+      else this.deliver('error', error);
     });
     call.on('end', () => {
-      if (call === this.call) this.end('end');
+      if (call === this.call) this.deliver('end');
     });
     for (const request of this.replayBuffer ?? []) call.write(request);
     if (this.isPaused) call.pause();
   }
 
-  private end(event: 'error' | 'end', error?: ServiceError): void {
+  /** Passes an event to the reader, after which the stream cannot be replaced unnoticed. */
+  private deliver(event: 'data' | 'error' | 'end', value?: object): void {
     this.replayBuffer = undefined;
-    this.emit(event, error);
+    this.emit(event, value);
   }
 
   /** Whether the stream can still be reopened with a new token, which happens at most once. */
@@ -117,22 +111,11 @@ export class LoginWatchCall implements WatchCall {
 
   private onResponse(call: WatchCall, response: WatchResponse, session: LoginSession): void {
     const { created, canceled, cancelReason } = response;
-    if (this.canReopen && created && canceled) {
-      if (isStale(cancelReason, session)) {
-        this.replace(session);
-        return;
-      }
-      if (cancelReason.includes('permission denied')) {
-        void this.recheck(call, response, session);
-        return;
-      }
-    }
-    this.deliver(response);
-  }
-
-  private deliver(response: WatchResponse): void {
-    this.replayBuffer = undefined;
-    this.emit('data', response);
+    const mayRetry = this.canReopen && created && canceled;
+    if (mayRetry && isStale(cancelReason, session)) this.replace(session);
+    else if (mayRetry && cancelReason.includes('permission denied'))
+      void this.recheck(call, response, session);
+    else this.deliver('data', response);
   }
 
   private replace(session: LoginSession): void {
@@ -157,7 +140,7 @@ export class LoginWatchCall implements WatchCall {
       this.replace(session);
       return;
     }
-    this.deliver(response);
+    this.deliver('data', response);
     if (!this.isPaused) call.resume();
   }
 }

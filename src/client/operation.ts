@@ -1,8 +1,8 @@
 /** Options and context shared by all sets of workload operations (`register`, `kv`, ...). */
-import type { RecordedCompletion } from '../history';
+import { isReadOnly, type EtcdRequest, type OutputOf, type RecordedCompletion } from '../history';
 import type { EtcdClient, RequestOptions } from './etcdClient';
 import type { OperationRequest } from './observers';
-import type { Ok } from './outcome';
+import { failedRead, failedWrite, type Ok } from './outcome';
 
 export type Vocabulary = 'register' | 'kv' | 'etcd' | 'coordination' | 'kubernetes';
 
@@ -30,11 +30,39 @@ export class OperationError extends Error {
 }
 
 /** The context needed to perform an operation. */
-export interface OperationContext {
-  readonly client: EtcdClient;
-  readonly options: OperationClientOptions;
-  /** Builds the completion event for a request that the store executed. */
-  readonly done: (ok: Ok<unknown>, completion: Partial<RecordedCompletion>) => RecordedCompletion;
+type Response<Request extends EtcdRequest> = Ok<OutputOf<Request['f']>>;
+
+/** Sends the requests of operations to one endpoint. */
+export class Performer {
+  constructor(
+    readonly client: EtcdClient,
+    readonly options: OperationClientOptions,
+  ) {}
+
+  /** Sends the request that decides an operation. `describe` interprets a successful response. */
+  async complete<Request extends EtcdRequest>(
+    request: Request,
+    describe: (response: Response<Request>) => Partial<RecordedCompletion>,
+  ): Promise<RecordedCompletion> {
+    const outcome = await this.client.send(request, this.options);
+    if (outcome.type !== 'ok')
+      return isReadOnly(request) ? failedRead(outcome) : failedWrite(outcome);
+    const member = this.options.memberName?.(outcome.memberId);
+    return {
+      type: 'ok',
+      // A response without a header has no revision, so do not record 0.
+      ...(outcome.revision !== 0 && { rev: outcome.revision }),
+      ...describe(outcome),
+      ...(member !== undefined && { member }),
+    };
+  }
+}
+
+export type Perform = (by: Performer, operation: OperationRequest) => Promise<RecordedCompletion>;
+
+/** Whether a transaction failed because of its comparison, and was not rejected. */
+export function isConflict({ type, error }: RecordedCompletion): boolean {
+  return type === 'fail' && error === undefined;
 }
 
 export function keyOf(operation: OperationRequest): string {

@@ -8,7 +8,7 @@
  */
 import { status as Status } from '@grpc/grpc-js';
 import type { RecordedCompletion } from '../history';
-import { etcdErrors, type FailureCode } from './etcdErrors';
+import { etcdErrors, failureCodes, type FailureCode } from './etcdErrors';
 import { reasonIn, type FailureReason } from './failureReason';
 
 export interface Ok<T> {
@@ -35,32 +35,12 @@ export interface Failure {
 
 export type RequestOutcome<T> = Ok<T> | Failure;
 
-/** Default maximum response size: 64 MiB. */
+/** Maximum response size: 64 MiB. */
 export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
-
-const grpcCodeNames: readonly FailureCode[] = [
-  'unknown', // Code 0 is OK, so it has no meaning as a failure.
-  'cancelled',
-  'unknown',
-  'invalidArgument',
-  'deadlineExceeded',
-  'notFound',
-  'alreadyExists',
-  'permissionDenied',
-  'resourceExhausted',
-  'failedPrecondition',
-  'aborted',
-  'outOfRange',
-  'unimplemented',
-  'internal',
-  'unavailable',
-  'dataLoss',
-  'unauthenticated',
-];
 
 /** Returns the name of a gRPC code. As in gRPC, numbers outside 1..16 are `unknown`. */
 export function failureCode(code: number): FailureCode {
-  return grpcCodeNames[code] ?? 'unknown';
+  return failureCodes[code - 1] ?? 'unknown';
 }
 
 /** Codes that only a server sends, and only for a request that it did not execute. */
@@ -81,7 +61,7 @@ const LARGER_THAN_MAX = /^Received message larger than max \(\d+ vs (\d+)\)/;
 /** Messages with which grpc-js reports a malformed response as `unimplemented`. */
 const malformedResponses = ['No message received', 'Too many responses received'];
 
-function isRejectedByServer(code: Status, error: string, responseBytesMax: number): boolean {
+function isRejectedByServer(code: Status, error: string): boolean {
   if (rejectionCodes.has(code)) return true;
   switch (code) {
     case Status.UNIMPLEMENTED:
@@ -91,7 +71,7 @@ function isRejectedByServer(code: Status, error: string, responseBytesMax: numbe
       return !error.startsWith('Received HTTP status code') && !malformedResponses.includes(error);
     case Status.RESOURCE_EXHAUSTED: {
       const limit = LARGER_THAN_MAX.exec(error)?.[1];
-      if (limit !== undefined) return Number(limit) !== responseBytesMax;
+      if (limit !== undefined) return Number(limit) !== RESPONSE_BYTES_MAX;
       return error.startsWith(REQUEST_TOO_LARGE);
     }
     default:
@@ -100,14 +80,9 @@ function isRejectedByServer(code: Status, error: string, responseBytesMax: numbe
 }
 
 /** Classifies a failed request. `sent` is false only if the request provably was never sent. */
-export function failure(
-  code: Status,
-  error: string,
-  sent: boolean,
-  responseBytesMax = RESPONSE_BYTES_MAX,
-): Failure {
+export function failure(code: Status, error: string, sent: boolean): Failure {
   const etcdError = etcdErrors.get(error);
-  const isRejection = etcdError?.isRejection ?? isRejectedByServer(code, error, responseBytesMax);
+  const isRejection = etcdError?.isRejection ?? isRejectedByServer(code, error);
   return {
     type: !sent || isRejection ? 'fail' : 'info',
     code: etcdError !== undefined && code === Status.UNKNOWN ? etcdError.code : failureCode(code),

@@ -10,70 +10,38 @@
  * Values are stored as JSON, so that numbers stay numbers. A cas that found a different value is
  * `fail` without an error: unlike a rejected request, it observed the register at `rev`.
  */
-import { kvsOf, op, type RecordedCompletion } from '../history';
-import { get, put } from './kvOperations';
-import type { OperationRequest } from './observers';
-import { keyOf, OperationError, type OperationContext } from './operation';
-import { failedWrite } from './outcome';
+import { kvsOf, op } from '../history';
+import { get } from './kvOperations';
+import { keyOf, OperationError, type Perform } from './operation';
 
-export async function performRegister(
-  context: OperationContext,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
+export const performRegister: Perform = (by, operation) => {
+  const { f, value } = operation;
   const key = keyOf(operation);
-  switch (operation.f) {
-    case 'read':
-      return get(context, key, decode);
-    case 'write':
-      return put(context, key, encode(operation, operation.value), operation.value);
-    case 'cas':
-      return cas(context, key, operation);
-    default:
-      throw new OperationError(operation, 'expected read, write or cas');
-  }
-}
-
-async function cas(
-  context: OperationContext,
-  key: string,
-  operation: OperationRequest,
-): Promise<RecordedCompletion> {
-  const { client, options } = context;
-  const pair: unknown = operation.value;
-  if (!Array.isArray(pair) || pair.length !== 2) {
-    throw new OperationError(operation, 'the value of a cas must be [from, to]');
-  }
-  const [from, to] = pair as [unknown, unknown];
-  const compare =
-    from === null
-      ? op.compare(key, 'create', 0)
-      : op.compare(key, 'value', encode(operation, from));
-  const outcome = await client.txn(
-    {
-      compare: [compare],
-      success: [op.put(key, encode(operation, to))],
-      failure: [op.range(key)],
-    },
-    options,
-  );
-  if (outcome.type !== 'ok') return failedWrite(outcome);
-  if (outcome.value.succeeded) {
-    const mod = outcome.revision;
-    return context.done(outcome, { value: operation.value, mod });
-  }
-  const mod = kvsOf(outcome.value.results[0])[0]?.mod ?? 0;
-  return context.done(outcome, { type: 'fail', mod });
-}
-
-function encode(operation: OperationRequest, value: unknown): string {
-  if (value === null || value === undefined) {
+  const encode = (content: unknown): string => {
+    if (content !== null && content !== undefined) return JSON.stringify(content);
     throw new OperationError(operation, 'a register cannot be set to null or undefined');
-  }
-  return JSON.stringify(value);
-}
+  };
+  if (f === 'read') return get(by, key, decodeRegister);
+  if (f === 'write')
+    return by.complete(op.put(key, encode(value)), ({ revision: mod }) => ({ value, mod }));
+  if (f !== 'cas') throw new OperationError(operation, 'expected read, write or cas');
+  if (!Array.isArray(value) || value.length !== 2)
+    throw new OperationError(operation, 'the value of a cas must be [from, to]');
+  const [from, to] = value as [unknown, unknown];
+  const cas = op.txn({
+    compare: [
+      from === null ? op.compare(key, 'create', 0) : op.compare(key, 'value', encode(from)),
+    ],
+    success: [op.put(key, encode(to))],
+    failure: [op.range(key)],
+  });
+  return by.complete(cas, ({ value: { succeeded, results }, revision }) =>
+    succeeded ? { value, mod: revision } : { type: 'fail', mod: kvsOf(results[0])[0]?.mod ?? 0 },
+  );
+};
 
 /** Parses a stored JSON value. A non-JSON value from another client is returned unchanged. */
-function decode(text: string): unknown {
+export function decodeRegister(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {

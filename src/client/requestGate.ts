@@ -17,5 +17,7 @@ export interface RequestGate {
   answered(path: string, request: unknown, response: unknown): void;
 }
 
-/** Prefix of the error message of a request that a `RequestGate` blocked. */
-export const BLOCKED_PREFIX = 'not sent';
+/** Describes the failure of a request that a `RequestGate` blocked. */
+export function blocked(refusal: string) {
+  return { code: 'permissionDenied', error: `not sent: ${refusal}`, reason: 'blocked' } as const;
+}

@@ -13,7 +13,7 @@ import type {
 } from '../api';
 import { ok, type CallSettings, type Connection } from './connection';
 import { failure, type RequestOutcome } from './outcome';
-import { BLOCKED_PREFIX, type RequestGate } from './requestGate';
+import { blocked, type RequestGate } from './requestGate';
 
 /**
  * Renews a lease once, on a stream that carries one request and one response.
@@ -74,7 +74,7 @@ export function openKeepAliveStream(
       const request = { ID: BigInt(lease) };
       const refusal = gate?.admit(leaseKeepAlive.path, request).refusal;
       if (refusal === undefined) stream.write(request);
-      else handlers.onEnd(`${BLOCKED_PREFIX}: ${refusal}`);
+      else handlers.onEnd(blocked(refusal).error);
     },
     close: () => stream.cancel(),
   };

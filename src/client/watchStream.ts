@@ -17,7 +17,7 @@ import { reasonIn, type FailureReason } from './failureReason';
 import { toBuffer } from './keys';
 import type { OnCompleted, OperationRequest } from './observers';
 import { failureCode, type RequestOutcome } from './outcome';
-import { BLOCKED_PREFIX, type RequestGate } from './requestGate';
+import { blocked, type RequestGate } from './requestGate';
 
 export interface WatchInit extends RecordedWatchRequest {
   /** Use `end` and `revision` instead: these protobuf field names would be silently ignored. */
@@ -130,11 +130,7 @@ export class WatchStream {
       return;
     }
     this.stream.cancel();
-    this.end({
-      code: 'permissionDenied',
-      error: `${BLOCKED_PREFIX}: ${admission.refusal}`,
-      reason: 'blocked',
-    });
+    this.end(blocked(admission.refusal));
   }
 
   /** Stops reading, like a slow client. The server sees backpressure once the buffers fill. */

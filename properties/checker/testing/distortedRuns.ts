@@ -48,9 +48,6 @@ class DistortingStore {
   readonly client = {
     send: this.send.bind(this),
     range: ({ key }, options) => this.send(op.range(key), options),
-    put: ({ key, value }, options) => this.send(op.put(key, value), options),
-    deleteRange: ({ key }, options) => this.send(op.delete(key), options),
-    txn: (input, options) => this.send(op.txn(input), options),
     leaseGrant: (value, options) => this.send({ f: 'leaseGrant', value }, options),
     leaseRevoke: (lease, options) => this.send({ f: 'leaseRevoke', value: { lease } }, options),
   } as EtcdClient;
