@@ -36,11 +36,11 @@ export function describeEnvironment(): Readonly<Record<string, string>> {
 }
 
 /** Makes the path of a counterexample page relative to the report's directory. */
-function relocated({ counterexample, ...rest }: PropertyResult, directory: string): PropertyResult {
-  if (counterexample === undefined) return rest;
-  const { page } = counterexample;
-  if (page === undefined) return { ...rest, counterexample };
-  return { ...rest, counterexample: { ...counterexample, page: `${directory}/${page}` } };
+export function relocated<Result extends PropertyResult>(result: Result, folder: string): Result {
+  const { counterexample } = result;
+  if (counterexample?.page === undefined) return result;
+  const page = `${folder}/${counterexample.page}`;
+  return { ...result, counterexample: { ...counterexample, page } };
 }
 
 /** With several runs, prefixes each check with its run's name, unless all runs share the check. */

@@ -5,13 +5,7 @@
  * so the run uses fresh keys and counts revisions from the one it found. Its history then looks
  * like that of an empty store and is checked just as strictly.
  */
-import {
-  FROM_KEY,
-  fromInt64,
-  prefixEnd,
-  type EtcdClient,
-  type OperationClientOptions,
-} from '../src/client';
+import { FROM_KEY, fromInt64, prefixEnd, type EtcdClient } from '../src/client';
 
 export interface StoreScope {
   /** Prefix of every key; empty if the run owns the whole store. */
@@ -44,17 +38,16 @@ export async function createScope(
   return { keyPrefix, root, revisionOffset: newestRevision - FIRST_REVISION };
 }
 
+type KeyRange = Readonly<Record<'key' | 'end', string>>;
+
 /** Returns the key range that covers all keys with the scope's prefix. */
-export function rangeOfScope({ keyPrefix }: Pick<StoreScope, 'keyPrefix'>): {
-  readonly key: string;
-  readonly end: string;
-} {
+export function rangeOfScope({ keyPrefix }: Pick<StoreScope, 'keyPrefix'>): KeyRange {
   if (keyPrefix === '') return { key: '\0', end: FROM_KEY };
   return { key: keyPrefix, end: prefixEnd(keyPrefix) };
 }
 
 /** Returns the key range that covers the keys of all workloads of the run. */
-export function rangeOfRun({ root }: StoreScope): ReturnType<typeof rangeOfScope> {
+export function rangeOfRun({ root }: StoreScope): KeyRange {
   return rangeOfScope({ keyPrefix: root });
 }
 
@@ -69,13 +62,6 @@ export async function writeMarker(
 ): Promise<number | undefined> {
   const outcome = await client.put({ key: `${scope.root}mark`, value: '' }, { endpoint });
   return outcome.type === 'ok' ? historyRevision(scope, outcome.revision) : undefined;
-}
-
-/** Returns the client options that apply a scope's key prefix and revision offset. */
-export function scopeOptions(
-  scope: StoreScope,
-): Pick<OperationClientOptions, 'keyPrefix' | 'revisionOffset'> {
-  return { keyPrefix: scope.keyPrefix, revisionOffset: scope.revisionOffset };
 }
 
 /** Strips the scope's prefix from a key; undefined if the key does not have it. */

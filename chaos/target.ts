@@ -333,6 +333,11 @@ export function membersAndHelpers(cluster: RunningCluster): readonly Member[] {
   return [...cluster.members(), ...(cluster.helpers?.() ?? [])];
 }
 
+/** Returns the names of the members and the helpers. */
+export function allNames(cluster: RunningCluster): readonly string[] {
+  return membersAndHelpers(cluster).map(({ name }) => name);
+}
+
 /** Returns why a target does not support the needed capabilities; undefined if it does. */
 export function unsupportedReason(
   needs: readonly Capability[],

@@ -10,7 +10,7 @@ import { callFaults, crashMember, traceCalls, wipeAll } from '../faults/fileCall
 import type { CallFault, CallTrace } from '../faults/fileCallTrap';
 import { startStopped } from '../faults/healing';
 import type { Stage } from '../stage';
-import { membersAndHelpers, TestMistake } from '../target';
+import { allNames, TestMistake } from '../target';
 import { checkOptions } from '../checkOptions';
 
 export interface SweepOptions {
@@ -153,10 +153,7 @@ async function runActivity<T>(
     );
   }
   const result = await use(async () => {
-    await startStopped(
-      cluster,
-      membersAndHelpers(cluster).map(({ name }) => name),
-    );
+    await startStopped(cluster, allNames(cluster));
     await stage.untilHealed();
   });
   await work();

@@ -228,10 +228,8 @@ export class CustomClients<Client extends object, State> {
 
   /** Whether all members have restarted, and a step could overwrite the only trace of a loss. */
   private mustReadBack(now: number): boolean {
-    const {
-      stage,
-      workload: { readBack, model },
-    } = this;
+    const { stage } = this;
+    const { readBack, model } = this.workload;
     const coldStart = stage.coldStarts.at(-1) ?? -Infinity;
     if (!readBack || coldStart < this.readBackAt) return false;
     const mayOverwrite = (operation: Operation): boolean =>
@@ -395,14 +393,10 @@ export class CustomClients<Client extends object, State> {
     const availability = await this.readUntilCaughtUp(limitMs);
     const history = (this.checkedHistory = this.recorder.history());
     const { operations } = history;
-    const racingCount = countDuringFaults(operations, faultWindows(history.faults));
+    const racing = countDuringFaults(operations, faultWindows(history.faults));
     const faults = history.faults.filter(({ phase }) => phase === 'injected').length;
     const properties = [
-      ...checkAgainstModel(stage, workload.model, {
-        name: this.name,
-        history,
-        racing: racingCount,
-      }),
+      ...checkAgainstModel(stage, workload.model, { name: this.name, history, racing }),
       ...availability,
       checkHealed(stage.faults, stage.healLimitMs),
       ...checkAlive(
@@ -411,7 +405,7 @@ export class CustomClients<Client extends object, State> {
         stage.recordings.clock() / 1e9,
         { hasFaults: faults > 0 },
       ),
-      checkExercised({ operations, faults, racing: racingCount }),
+      checkExercised({ operations, faults, racing }),
     ];
     const markedResults = markOutageSymptoms(properties, isDownAfterCrash(stage.cluster));
     return requireEvidence(markedResults, history, { isScripted: true });

@@ -2,7 +2,7 @@
 import { inspect, stripVTControlCharacters, types } from 'node:util';
 
 import { crashFinding, crashOf } from '../checks/crash';
-import { reportOf } from '../report';
+import { relocated, reportOf } from '../report';
 import { MemberCrash, type Stage } from '../stage';
 import { membersAndHelpers } from '../target';
 import { fileTail } from '../targets/memberProcess';
@@ -123,14 +123,7 @@ function failedTest({ unexpectedExits: [exit] }: Stage, title: string, error: Er
 }
 
 /** Prefixes the id and links of a check result with the folder of its history. */
-function prefixedWith(name: string, property: CheckResult): CheckResult {
-  const { id, symptomOf, counterexample } = property;
-  return {
-    ...property,
-    id: `${name}/${id}`,
-    ...(symptomOf && { symptomOf: `${name}/${symptomOf}` }),
-    ...(counterexample?.page && {
-      counterexample: { ...counterexample, page: `${name}/${counterexample.page}` },
-    }),
-  };
+function prefixedWith(name: string, result: CheckResult): CheckResult {
+  const cause = result.symptomOf && { symptomOf: `${name}/${result.symptomOf}` };
+  return { ...relocated(result, name), id: `${name}/${result.id}`, ...cause };
 }

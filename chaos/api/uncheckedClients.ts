@@ -1,7 +1,7 @@
 /** Checks the clients that a test started and never passed to `toHold`, however the test ended. */
 import { healEverything } from '../faults/healing';
 import { MemberCrash, Undecided, type Clients, type Stage } from '../stage';
-import { waitFor, WaitTimeout } from '../wait';
+import { WaitTimeout, waitUntil } from '../wait';
 import { findingKinds } from '../../models';
 import { overallVerdict, type CheckResult } from '../../reports';
 import { withCause, withParagraphs } from './failure';
@@ -26,8 +26,8 @@ export function builtInGroup(clients: Clients, { faults }: Stage): ClientGroup {
     properties: () => clients.properties(),
     async propertiesAfterFailure() {
       // After a timeout, the fault that was active is still being healed.
-      const isHealed = (): true | undefined => faults.faultedMembers.length === 0 || undefined;
-      await waitFor(isHealed, { what: 'the end of the fault', limitMs: HEAL_AFTER_TIMEOUT_MS });
+      const isHealed = (): boolean => faults.faultedMembers.length === 0;
+      await waitUntil('the end of the fault', HEAL_AFTER_TIMEOUT_MS, isHealed);
       return clients.properties();
     },
   };

@@ -7,6 +7,7 @@ import {
 } from '../../models';
 import { groupBy } from '../../src/basics/lists';
 import { failed, inconclusive, passed, skipped, type CheckResult } from '../../reports';
+import { listed } from '../../src/basics/words';
 import { describeDivergence } from './readBack/divergence';
 import type { FinalPhaseResult, MemberFinalState } from './readBack/finalPhase';
 import { differingKeys } from './readBack/memberDifference';
@@ -32,8 +33,7 @@ const NOTHING_TO_COMPARE = 'there is only one member, so there is nothing to com
 /** Lists the keys on which the members differ, or their hashes if all keys are equal. */
 function differenceOf(states: readonly MemberFinalState[], revision: number) {
   const names = states.map(({ member }) => member);
-  const nameList = `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
-  const title = `${nameList} differ at revision ${revision}`;
+  const title = `${listed(names)} differ at revision ${revision}`;
   const keysByMember = states.flatMap(({ member, keys }) => (keys ? [{ member, keys }] : []));
   const lines = keysByMember.length === states.length ? differingKeys(keysByMember) : [];
   if (lines.length > 0) return { observed: `${title}: ${lines[0]}`, title, lines };
@@ -63,12 +63,7 @@ export function divergedMembers({ finalStates }: FinalPhaseResult): readonly (re
 
 /** Checks that all members hold the same data at the same revision. */
 export function checkMembersAgree(result: FinalPhaseResult): CheckResult {
-  const {
-    finalStates,
-    comparedBy,
-    isInUse = false,
-    comparedAt: revision = result.revision,
-  } = result;
+  const { finalStates, comparedBy, isInUse, comparedAt: revision = result.revision } = result;
   const comparedStates = finalStates.filter(({ fingerprint }) => fingerprint !== undefined);
   const isLimitedToRun = isInUse && comparedBy === 'range';
   const check = isLimitedToRun
@@ -85,14 +80,8 @@ export function checkMembersAgree(result: FinalPhaseResult): CheckResult {
     return failed(check, evidence, findingOf(check, { observed }), { title: observed, lines });
   }
   const { violation, reason } = compareReadings(
-    finalStates.map(({ member, fingerprint: hash, compacted, stuckAt, reason: readError }) => {
-      return {
-        member,
-        hash,
-        compacted,
-        reason: readError,
-        revision: hash === undefined ? stuckAt : revision,
-      };
+    finalStates.map(({ fingerprint: hash, stuckAt, ...state }) => {
+      return { ...state, hash, revision: hash === undefined ? stuckAt : revision };
     }),
   );
   if (violation !== undefined && violation.kind === undefined) {

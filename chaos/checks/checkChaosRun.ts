@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 
 import { judge as judgeHistory, withoutMembers } from '../../models';
 import { countDuringFaults, faultWindows, skipped, type CheckResult } from '../../reports';
-import { sum } from '../../src/basics/lists';
+import { addTo, sum } from '../../src/basics/lists';
 import { shellWord } from '../../src/basics/shell';
 import type { History } from '../../src/history';
 import { checkMembersAgree, checkReplay, divergedMembers } from './agreement';
@@ -12,12 +12,12 @@ import { modelCheckResult, checkerRuntime } from './linearizable';
 import { checkAlive, checkAvailable, checkHealed } from './recovery';
 import { isExplainedByCrashes, markOutageSymptoms } from './recovery';
 import { checkRejections } from './rejected';
-import { ruleCheckResults } from './rules';
 import { missingCapabilities, type Fault } from '../faults/fault';
 import type { NemesisResult } from '../faults/nemesis';
 import type { FinalPhaseResult } from './readBack/finalPhase';
 import { chaosDefaults, type ChaosOptions } from '../options';
 import type { Cluster, UnexpectedExit } from '../target';
+import { ruleCheckResults } from './rules';
 
 /** Data collected while the cluster ran. It is checked after the cluster has stopped. */
 export interface RunObservations {
@@ -55,7 +55,7 @@ export function checkChaosRun(
   const { target } = options;
   const { history, nemesis, finalPhase, exits, workedSeconds } = observed;
   const { operations } = history;
-  const opsDuringFaults = countDuringFaults(operations, faultWindows(history.faults));
+  const racing = countDuringFaults(operations, faultWindows(history.faults));
   const faults = sum(nemesis.counts.values());
   const healLimitMs = options.healLimitMs ?? chaosDefaults.healLimitMs;
   const isStartedByRun = target.description.target !== 'endpoints';
@@ -73,10 +73,10 @@ export function checkChaosRun(
   ];
   return [
     ...(rejectionResult === undefined ? [] : [rejectionResult]),
-    ...checkData(options, name, observed, opsDuringFaults),
+    ...checkData(options, name, observed, racing),
     ...markOutageSymptoms(outageResults, isExplainedByCrashes(finalPhase.finalStates, exits)),
     ...(observed.members === undefined ? [] : [observed.members]),
-    checkExercised({ operations, faults, racing: opsDuringFaults, faultsPossible }),
+    checkExercised({ operations, faults, racing, faultsPossible }),
   ];
 }
 
@@ -85,7 +85,7 @@ function checkData(
   { workload, directory, checkLimitMs: budgetMs = chaosDefaults.checkLimitMs }: RunOptions,
   name: string,
   { history: recorded, finalPhase, refusal }: RunObservations,
-  opsDuringFaults: number,
+  racing: number,
 ): readonly CheckResult[] {
   const replay = `crucible check ${shellWord(shortPath(join(directory, 'history.jsonl')))}`;
   const agreement = checkMembersAgree(finalPhase);
@@ -95,7 +95,7 @@ function checkData(
       history,
       promise: workload.property,
       name,
-      racing: opsDuringFaults,
+      racing,
       directory,
       replay,
       refusal,
@@ -146,8 +146,7 @@ export function skippedFaults(
   const faultsByReason = new Map<string, string[]>();
   for (const fault of faults) {
     const reason = impossible.get(fault.name) ?? skipReason(fault, target);
-    if (reason === undefined) continue;
-    faultsByReason.set(reason, [...(faultsByReason.get(reason) ?? []), fault.name]);
+    if (reason !== undefined) addTo(faultsByReason, reason, fault.name);
   }
   const prefix = `the target ${target.description.target} does not support this`;
   return [...faultsByReason].map(([cause, names]) => {

@@ -25,17 +25,14 @@ export interface ExercisedInput {
 
 export function checkExercised(input: ExercisedInput): CheckResult {
   const { operations, faults, racing, faultsPossible = false } = input;
-  const successCounts = new Map<string, number>();
-  for (const { f, outcome } of operations) {
-    successCounts.set(f, (successCounts.get(f) ?? 0) + (outcome === 'ok' ? 1 : 0));
-  }
-  const sortedCounts = [...successCounts].sort(([a], [b]) => (a < b ? -1 : 1));
+  const succeeded = new Set(operations.filter(({ outcome }) => outcome === 'ok').map(({ f }) => f));
+  const types = [...new Set(operations.map(({ f }) => f))].sort();
   const responses = operations.filter(hasResponse).length;
   const counts = { ...responseEvidence(operations), responses, 'raced with a fault': racing };
   const titleSuffix = faultsPossible ? ', some of them during faults' : '';
   const check = { ...exercisedCheck, title: `${exercisedCheck.title}${titleSuffix}` };
   const evidence = { operations: operations.length, faults, counts };
-  const neverSucceeded = sortedCounts.filter(([, count]) => count === 0).map(([f]) => f);
+  const neverSucceeded = types.filter((f) => !succeeded.has(f));
   const errorOf = new Map(neverSucceeded.map((f) => [f, unimplementedError(operations, f)]));
   const reasons = neverSucceeded.filter((f) => !errorOf.get(f)).map((f) => `no ${f} succeeded`);
   if (operations.length === 0) reasons.push('no operation was performed');

@@ -20,21 +20,17 @@ export type MemberLists = ReadonlyMap<string, readonly MemberListEntry[]>;
 const REQUEST_TIMEOUT_MS = 5_000;
 
 export async function fetchMemberLists(cluster: RunningCluster): Promise<MemberLists> {
-  const client = clientOf(cluster, { timeoutMs: REQUEST_TIMEOUT_MS });
+  using client = clientOf(cluster, { timeoutMs: REQUEST_TIMEOUT_MS });
   const lists = new Map<string, readonly MemberListEntry[]>();
-  try {
-    for (const [endpoint, { name }] of cluster.members().entries()) {
-      const response = await client.memberList({}, { endpoint });
-      if (response.type !== 'ok') continue;
-      const entries = response.value.members.map(({ peerURLs, isLearner }) => {
-        return { peerUrl: peerURLs[0] ?? '', isLearner };
-      });
-      lists.set(name, entries);
-    }
-    return lists;
-  } finally {
-    client.close();
+  for (const [endpoint, { name }] of cluster.members().entries()) {
+    const response = await client.memberList({}, { endpoint });
+    if (response.type !== 'ok') continue;
+    const entries = response.value.members.map(({ peerURLs, isLearner }) => {
+      return { peerUrl: peerURLs[0] ?? '', isLearner };
+    });
+    lists.set(name, entries);
   }
+  return lists;
 }
 
 const check = defineCheck({

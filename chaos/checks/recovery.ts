@@ -41,11 +41,10 @@ const STOPPED_EARLY = 'the run was stopped before this could be checked';
 /** Minimum number of consecutive requests without a response that counts as an outage. */
 const OUTAGE_REQUESTS_MIN = 5;
 
+type Events = Pick<History, 'operations' | 'faults'>;
+
 /** If the store was already unresponsive before this fault, returns its last response time. */
-function silentSince(
-  { operations, faults }: Pick<History, 'operations' | 'faults'>,
-  fault: string,
-): number | undefined {
+function silentSince({ operations, faults }: Events, fault: string): number | undefined {
   const faultAt = faults.findLast((item) => item.fault === fault && item.phase === 'inject')?.time;
   if (faultAt === undefined) return undefined;
   const responded = operations.filter((item) => hasResponse(item) && item.return < faultAt);
@@ -58,7 +57,7 @@ function silentSince(
 export function checkHealed(
   nemesis: NemesisResult,
   limitMs: number,
-  history?: Pick<History, 'operations' | 'faults'>,
+  history?: Events,
 ): CheckResult {
   const evidence = { faults: sum(nemesis.counts.values()) };
   const check = { ...recoveryCheck, title: `${recoveryCheck.title} within ${limitMs / 1_000} s` };

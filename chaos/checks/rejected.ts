@@ -33,11 +33,7 @@ function describeRejections(f: string, attempts: readonly Operation[]): string |
   const summary = hasAnySucceeded
     ? `${rejected.length} of ${attempts.length} ${f} were rejected`
     : `no ${f} succeeded`;
-  return `${summary}: ${mostFrequent(rejected.map(({ error = '' }) => error))}`;
-}
-
-function mostFrequent(errors: readonly string[]): string {
-  const counts = new Map<string, number>();
-  for (const text of errors) counts.set(text, (counts.get(text) ?? 0) + 1);
-  return [...counts].reduce((best, entry) => (entry[1] > best[1] ? entry : best))[0];
+  const byError = [...groupBy(rejected, ({ error }) => error)];
+  const [mostFrequent] = byError.sort(([, a], [, b]) => b.length - a.length)[0]!;
+  return `${summary}: ${mostFrequent}`;
 }

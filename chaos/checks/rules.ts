@@ -2,6 +2,7 @@
 import type { RuleResult } from '../../models';
 import type { History } from '../../src/history';
 import { skipped, type CheckResult, type Evidence } from '../../reports';
+import { sum } from '../../src/basics/lists';
 import { unimplementedError } from './exercised';
 import { ruleCheckResult } from './ruleCheckResult';
 
@@ -33,10 +34,8 @@ export function ruleCheckResults(
 }
 
 function watchEvidence({ watches = [] }: History): Evidence {
-  const events = watches.reduce(
-    (sum, { responses }) => sum + responses.reduce((count, r) => count + r.events.length, 0),
-    0,
-  );
+  const responses = watches.flatMap((watch) => watch.responses);
+  const events = sum(responses.map((response) => response.events.length));
   return { counts: { watches: watches.length, 'watched events': events } };
 }
 

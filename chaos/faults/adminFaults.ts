@@ -1,11 +1,13 @@
 /** Admin operations as faults: member replacement, compaction, defragmentation, leader transfer. */
 import type { EtcdClient, RequestOutcome } from '../../src/client';
+import type { Ok } from '../../src/client/outcome';
 import { clientOf, storeClient } from '../storeClient';
-import { TargetError, type RunningCluster } from '../target';
+import { isTargetError, TargetError, type RunningCluster } from '../target';
 import { waitFor } from '../wait';
-import { describeAim, forEachMember, defineFault, type Aim, type Fault } from './fault';
+import { defineFault, each, faultsIn, type Aim, type Fault } from './fault';
 
 const COLOUR = '#7d8c3a';
+const adminFault = faultsIn(COLOUR);
 const REQUEST_MS = 3_000;
 const CHANGE_LIMIT_MS = 20_000;
 /** Number of recent revisions that a compaction keeps, because clients still read them. */
@@ -22,69 +24,40 @@ async function requestAny<Value>(
     .members()
     .filter(({ name, state }) => state === 'running' && name !== excludedName);
   const endpoints = members.map(({ clientUrl }) => clientUrl);
-  const client = storeClient(endpoints, cluster.access, { timeoutMs: REQUEST_MS });
-  let attempt = 0;
-  try {
-    const response = await waitFor(
-      async () => {
-        const outcome = await request(client, attempt++ % members.length);
-        if (outcome.type === 'ok') return { value: outcome.value };
-        if (outcome.code === 'unimplemented') {
-          throw new TargetError(
-            'notCapable',
-            `the store does not support ${operation}: ${outcome.error}`,
-          );
-        }
-        throw new Error(`${operation}: ${outcome.code}: ${outcome.error}`);
-      },
-      {
-        what: operation,
-        limitMs: CHANGE_LIMIT_MS,
-        intervalMs: 200,
-        isFinal: (error) => error instanceof TargetError,
-      },
-    );
-    return response.value;
-  } finally {
-    client.close();
-  }
+  using client = storeClient(endpoints, cluster.access, { timeoutMs: REQUEST_MS });
+  let attempts = 0;
+  const attempt = async (): Promise<Ok<Value>> => {
+    const outcome = await request(client, attempts++ % members.length);
+    if (outcome.type === 'ok') return outcome;
+    assertImplemented(operation, outcome);
+    throw new Error(`${operation}: ${outcome.code}: ${outcome.error}`);
+  };
+  const wait = { what: operation, limitMs: CHANGE_LIMIT_MS, intervalMs: 200 };
+  return (await waitFor(attempt, { ...wait, isFinal: isTargetError })).value;
 }
 
-/** Removes a member by its peer URL. Does nothing if it is not in the cluster. */
-async function removeMember(cluster: RunningCluster, name: string): Promise<void> {
+function assertImplemented(operation: string, outcome: RequestOutcome<unknown>): void {
+  if (outcome.type === 'ok' || outcome.code !== 'unimplemented') return;
+  throw new TargetError('notCapable', `the store does not support ${operation}: ${outcome.error}`);
+}
+
+/** Adds or removes a member by its peer URL, unless that is done. Returns the new member list. */
+function changeMembers(cluster: RunningCluster, change: 'addition' | 'removal', name: string) {
   const url = cluster.peerUrl(name);
-  await requestAny(
-    cluster,
-    'member removal',
-    async (client, endpoint) => {
-      const list = await client.memberList({}, { endpoint });
-      if (list.type !== 'ok') return list;
-      const member = list.value.members.find(({ peerURLs }) => peerURLs.includes(url));
-      if (member === undefined) return { ...list, value: undefined };
-      const response = await client.memberRemove(member.ID, { endpoint });
-      return response.type === 'ok' ? { ...response, value: undefined } : response;
-    },
-    name,
-  );
+  const request = async (client: EtcdClient, endpoint: number) => {
+    const list = await client.memberList({}, { endpoint });
+    if (list.type !== 'ok') return list;
+    // An earlier attempt that got no response may have taken effect.
+    const member = list.value.members.find(({ peerURLs }) => peerURLs.includes(url));
+    if (change === 'removal') return member ? client.memberRemove(member.ID, { endpoint }) : list;
+    return member ? list : client.memberAdd({ peerUrls: [url] }, { endpoint });
+  };
+  return requestAny(cluster, `member ${change}`, request, name);
 }
 
 /** Adds a new member and starts it with an empty data directory. */
 async function addMember(cluster: RunningCluster, name: string): Promise<void> {
-  const url = cluster.peerUrl(name);
-  const members = await requestAny(
-    cluster,
-    'member addition',
-    async (client, endpoint) => {
-      const list = await client.memberList({}, { endpoint });
-      if (list.type !== 'ok') return list;
-      const isListed = list.value.members.some(({ peerURLs }) => peerURLs.includes(url));
-      // An earlier MemberAdd that got no response may have taken effect.
-      if (isListed) return { ...list, value: list.value.members };
-      const response = await client.memberAdd({ peerUrls: [url] }, { endpoint });
-      return response.type === 'ok' ? { ...response, value: response.value.members } : response;
-    },
-    name,
-  );
+  const { members } = await changeMembers(cluster, 'addition', name);
   const initialCluster = members
     .map(({ name: ownName, peerURLs }) => `${ownName === '' ? name : ownName}=${peerURLs[0]}`)
     .join(',');
@@ -100,15 +73,12 @@ async function destroy(cluster: RunningCluster, name: string): Promise<void> {
 
 /** Kills the members and deletes their data; they rejoin as new members with the same names. */
 export function wipeAndRejoin(aim: Aim = 'follower'): Fault {
-  return defineFault({
-    name: `wipe ${describeAim(aim)}`,
+  return adminFault('wipe', aim, {
     needs: ['kill', 'rejoin'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) => forEachMember(members, (name) => destroy(cluster, name)),
+    inject: each(destroy),
     heal: async (cluster, members) => {
       for (const name of members) {
-        await removeMember(cluster, name);
+        await changeMembers(cluster, 'removal', name);
         await addMember(cluster, name);
       }
     },
@@ -117,16 +87,13 @@ export function wipeAndRejoin(aim: Aim = 'follower'): Fault {
 
 /** Removes running members from the cluster, and on healing adds them as new members. */
 export function removeAndAdd(aim: Aim = 'follower'): Fault {
-  return defineFault({
-    name: `remove ${describeAim(aim)}`,
+  return adminFault('remove', aim, {
     needs: ['kill', 'rejoin'],
-    aim,
-    colour: COLOUR,
     inject: async (cluster, members) => {
       for (const name of members) {
         // A member exits when it learns that it was removed.
         cluster.allowExit(name);
-        await removeMember(cluster, name);
+        await changeMembers(cluster, 'removal', name);
       }
     },
     heal: async (cluster, members) => {
@@ -150,40 +117,31 @@ export function compaction(): Fault {
         const current = await client.range({ key: client.healthKey }, { endpoint });
         if (current.type !== 'ok') return current;
         const revision = current.revision - KEPT_REVISIONS;
-        if (revision <= 1) return { ...current, value: undefined };
+        if (revision <= 1) return current;
         const compacted = await client.compact({ revision, physical: true }, { endpoint });
         // Another client compacted first, or an earlier attempt without a response took effect.
         const isDone = compacted.type !== 'ok' && compacted.reason === 'compacted';
-        return compacted.type === 'ok' || isDone ? { ...current, value: undefined } : compacted;
+        return compacted.type === 'ok' || isDone ? current : compacted;
       });
     },
-    heal: () => Promise.resolve(),
   });
 }
 
 /** Defragments the members, which may stop serving meanwhile. */
 export function defragment(aim: Aim = 'leader'): Fault {
-  return defineFault({
-    name: `defragment ${describeAim(aim)}`,
+  return adminFault('defragment', aim, {
     needs: ['defragment'],
-    aim,
-    colour: COLOUR,
     inject: async (cluster, members) => {
       const allMembers = cluster.members();
-      const client = clientOf(cluster);
-      try {
-        for (const name of members) {
-          const endpoint = allMembers.findIndex((member) => member.name === name);
-          const outcome = await client.defragment({ endpoint, timeoutMs: CHANGE_LIMIT_MS });
-          if (outcome.type === 'ok') continue;
-          const code = outcome.code === 'unimplemented' ? 'notCapable' : 'wrongState';
-          throw new TargetError(code, `defragment: ${outcome.code}: ${outcome.error}`);
-        }
-      } finally {
-        client.close();
+      using client = clientOf(cluster);
+      for (const name of members) {
+        const endpoint = allMembers.findIndex((member) => member.name === name);
+        const outcome = await client.defragment({ endpoint, timeoutMs: CHANGE_LIMIT_MS });
+        if (outcome.type === 'ok') continue;
+        const code = outcome.code === 'unimplemented' ? 'notCapable' : 'wrongState';
+        throw new TargetError(code, `defragment: ${outcome.code}: ${outcome.error}`);
       }
     },
-    heal: () => Promise.resolve(),
   });
 }
 
@@ -200,19 +158,8 @@ export function moveLeader(): Fault {
       // If an election is under way or the target already leads, there is nothing to transfer.
       if (leader === undefined || leader === target) return;
       const endpoint = cluster.members().findIndex(({ name }) => name === leader);
-      const client = clientOf(cluster, { timeoutMs: REQUEST_MS });
-      try {
-        const outcome = await client.moveLeader(memberId, { endpoint });
-        if (outcome.type !== 'ok' && outcome.code === 'unimplemented') {
-          throw new TargetError(
-            'notCapable',
-            `the store does not support leader transfer: ${outcome.error}`,
-          );
-        }
-      } finally {
-        client.close();
-      }
+      using client = clientOf(cluster, { timeoutMs: REQUEST_MS });
+      assertImplemented('leader transfer', await client.moveLeader(memberId, { endpoint }));
     },
-    heal: () => Promise.resolve(),
   });
 }

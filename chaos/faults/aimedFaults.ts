@@ -71,14 +71,8 @@ export function atFileCall(aim: Aim = 'random', options: FileCallOptions = {}): 
     disk: diskModels,
     afterErrorMs: 'a number of 0 or more',
   });
-  const {
-    fault = 'kill',
-    call,
-    file,
-    point,
-    disk: model = 'journal',
-    afterErrorMs = Infinity,
-  } = options;
+  const { fault = 'kill', disk: model = 'journal', afterErrorMs = Infinity } = options;
+  const { call, file, point } = options;
   const state = stateNamed(options.state ?? '');
   if (options.state !== undefined && (state === undefined || fault !== 'power'))
     throw new TypeError(`atFileCall: "state" needs the fault 'power', and a name like 'rename:db'`);

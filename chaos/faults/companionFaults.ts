@@ -3,24 +3,19 @@
  * behind a proxy. Members may reject requests or even exit meanwhile, but every response must be
  * correct and complete: the worst outcome is a truncated list without an error.
  */
-import type { Companions, RunningCluster } from '../target';
-import { forEachMember, defineFault, untilAllFollowOneLeader, type Fault } from './fault';
+import type { RunningCluster } from '../target';
+import type { UnitAction } from '../targets/memberUnit';
+import { defineFault, untilAllFollowOneLeader, type Fault } from './fault';
 import { inOrder, healCompanions, startStopped } from './healing';
 
-/** Builds a fault that applies `work` in parallel to all processes that members depend on. */
-function companionFault(
-  name: string,
-  work: (companions: Companions, name: string) => void | Promise<void>,
-): Fault {
+/** Builds a fault that applies an action in parallel to all processes that members depend on. */
+function companionFault(name: string, action: UnitAction | 'cut' | 'breakConnections'): Fault {
   const inject = async (cluster: RunningCluster, members: readonly string[]): Promise<void> => {
     for (const member of members) cluster.allowExit(member);
     const companions = cluster.companions!;
     // A companion process that has crashed cannot be signalled; healing restarts it.
     const liveCompanions = companions.list().filter(({ state }) => state !== 'down');
-    await forEachMember(
-      liveCompanions.map((companion) => companion.name),
-      async (companion) => work(companions, companion),
-    );
+    await Promise.all(liveCompanions.map(async (one) => companions[action](one.name)));
   };
   return defineFault({
     name,
@@ -39,25 +34,25 @@ function companionFault(
 
 /** Kills the companions. Healing restarts them with their data. */
 export function killCompanion(): Fault {
-  return companionFault('kill companion', (companions, name) => companions.kill(name));
+  return companionFault('kill companion', 'kill');
 }
 
 /** Stops the companions gracefully. */
 export function stopCompanion(): Fault {
-  return companionFault('stop companion', (companions, name) => companions.stop(name));
+  return companionFault('stop companion', 'stop');
 }
 
 /** Pauses the companions. Requests to them hang. */
 export function pauseCompanion(): Fault {
-  return companionFault('pause companion', (companions, name) => companions.pause(name));
+  return companionFault('pause companion', 'pause');
 }
 
 /** Drops all traffic between members and companions. Neither side is notified. */
 export function cutOffCompanion(): Fault {
-  return companionFault('cut off companion', (companions, name) => companions.cut(name));
+  return companionFault('cut off companion', 'cut');
 }
 
 /** Resets the connections between members and companions. New connections work. */
 export function resetCompanion(): Fault {
-  return companionFault('reset companion', (companions, name) => companions.breakConnections(name));
+  return companionFault('reset companion', 'breakConnections');
 }

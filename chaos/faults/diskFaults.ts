@@ -1,49 +1,38 @@
 /** Disk faults. Only a power failure tests durability, since unsynced writes survive a kill. */
 import { checkOptions } from '../checkOptions';
 import { diskModels, drawLosses, everything, type DiskModel, type Unsynced } from '../crashState';
-import { describeAim, forEachMember, defineFault, type Aim, type Fault } from './fault';
+import { each, faultsIn, forEachMember, type Aim, type Fault } from './fault';
 import { assertCanLosePower, crashMember } from './fileCallTrap';
 import { freeDiskSpace, inOrder, liftLimits, startStopped, thawDisks } from './healing';
 
-const COLOUR = '#a0522d';
+const diskFault = faultsIn('#a0522d');
 
 /** Fills the members' disks. Healing restarts any member that exited as a result. */
 export function diskFull(aim: Aim = 'minority'): Fault {
-  return defineFault({
-    name: `disk full ${describeAim(aim)}`,
+  return diskFault('disk full', aim, {
     needs: ['disk'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) =>
-      forEachMember(members, async (name) => {
-        cluster.allowExit(name);
-        await cluster.disk(name).fill();
-      }),
+    inject: each(async (cluster, name) => {
+      cluster.allowExit(name);
+      await cluster.disk(name).fill();
+    }),
     heal: inOrder(freeDiskSpace, startStopped),
   });
 }
 
 /** Blocks disk writes. Cached data can still be read. */
 export function diskHangs(aim: Aim = 'leader'): Fault {
-  return defineFault({
-    name: `disk hangs ${describeAim(aim)}`,
+  return diskFault('disk hangs', aim, {
     needs: ['disk'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) => forEachMember(members, (name) => cluster.disk(name).freeze()),
+    inject: each((cluster, name) => cluster.disk(name).freeze()),
     heal: inOrder(thawDisks, startStopped),
   });
 }
 
 /** Throttles disk writes, by default to 1 MB/s. */
 export function slowDisk(aim: Aim = 'leader', bytesPerSecond = 1_000_000): Fault {
-  return defineFault({
-    name: `slow disk ${describeAim(aim)}`,
+  return diskFault('slow disk', aim, {
     needs: ['slowDisk'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) =>
-      forEachMember(members, (name) => cluster.limit(name, { diskBytesPerSecond: bytesPerSecond })),
+    inject: each((cluster, name) => cluster.limit(name, { diskBytesPerSecond: bytesPerSecond })),
     heal: liftLimits,
   });
 }
@@ -53,16 +42,11 @@ export function slowDisk(aim: Aim = 'leader', bytesPerSecond = 1_000_000): Fault
  * anything. Healing kills it, repairs the disk and restarts it.
  */
 export function diskFails(aim: Aim = 'follower'): Fault {
-  return defineFault({
-    name: `disk fails ${describeAim(aim)}`,
+  const replug = each((cluster, name) => cluster.disk(name).replug());
+  return diskFault('disk fails', aim, {
     needs: ['disk'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) => forEachMember(members, (name) => cluster.disk(name).fail()),
-    heal: async (cluster, members) => {
-      await forEachMember(members, (name) => cluster.disk(name).replug());
-      await startStopped(cluster, members);
-    },
+    inject: each((cluster, name) => cluster.disk(name).fail()),
+    heal: inOrder(replug, startStopped),
   });
 }
 
@@ -71,11 +55,8 @@ export function powerFailure(aim: Aim = 'all', disk: DiskModel = 'journal'): Fau
   checkOptions('powerFailure', { disk }, { disk: diskModels });
   let outcomes: readonly string[] = [];
   let count = 0;
-  return defineFault({
-    name: `power failure ${describeAim(aim)}`,
+  return faultsIn('#b0569a')('power failure', aim, {
     needs: ['power', 'kill', 'pause'],
-    aim,
-    colour: '#b0569a',
     inject: async (cluster, members, random) => {
       assertCanLosePower(cluster, members, disk === 'posix');
       if (cluster.capabilities.has('disk'))

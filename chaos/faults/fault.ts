@@ -4,6 +4,7 @@
  */
 import type { Random } from '../random';
 import {
+  allNames,
   membersAndHelpers,
   TargetError,
   type Capability,
@@ -12,7 +13,7 @@ import {
 } from '../target';
 import { describeExit, exitReason, lastLine } from '../targets/exitReason';
 import { endOfLog } from '../targets/memberProcess';
-import { waitFor } from '../wait';
+import { waitUntil, type WaitOptions } from '../wait';
 
 /**
  * Which members a fault targets: `minority` is just under half, `majority` just over half. Helpers
@@ -36,23 +37,18 @@ export interface Shading {
 }
 
 /** The definition of a fault. Its chart label is derived from its name. */
-export interface FaultParts {
-  readonly name: string;
-  readonly needs: readonly Capability[];
-  readonly aim: Aim;
+export interface FaultParts extends Omit<Fault, 'shading' | 'heal' | 'verifyHealed'> {
   readonly colour: string;
-  readonly inject: Fault['inject'];
-  readonly heal: Fault['heal'];
-  readonly hasStruck?: NonNullable<Fault['hasStruck']>;
-  readonly outcome?: NonNullable<Fault['outcome']>;
+  /** Default: there is nothing to undo. */
+  readonly heal?: FaultStep;
   /** Waits for recovery. Default: until all members respond and follow one leader. */
   readonly verifyHealed?: Fault['verifyHealed'];
 }
 
-export interface HealedOptions {
-  readonly limitMs: number;
-  readonly signal?: AbortSignal | undefined;
-}
+/** Injects or heals a part of a fault. */
+export type FaultStep = (cluster: RunningCluster, members: readonly string[]) => Promise<void>;
+
+export type HealedOptions = Pick<WaitOptions, 'limitMs' | 'signal'>;
 
 export interface Fault {
   /** Name of the fault, unique within a run, e.g. `kill leader`. */
@@ -76,14 +72,26 @@ export interface Fault {
   ): Promise<void>;
 }
 
-export function defineFault({ colour, verifyHealed, ...parts }: FaultParts): Fault {
+export function defineFault({ colour, ...parts }: FaultParts): Fault {
   return {
+    heal: () => Promise.resolve(),
+    verifyHealed: (cluster, members, options) => untilAllFollowOneLeader(cluster, options, members),
     ...parts,
     shading: { label: parts.name, colour },
-    verifyHealed:
-      verifyHealed ??
-      ((cluster, members, options) => untilAllFollowOneLeader(cluster, options, members)),
   };
+}
+
+type AimedParts = Omit<FaultParts, 'name' | 'aim' | 'colour'>;
+
+/** Returns a `defineFault` for faults of one colour that are named like `kill leader`. */
+export function faultsIn(colour: string): (verb: string, aim: Aim, parts: AimedParts) => Fault {
+  return (verb, aim, parts) =>
+    defineFault({ ...parts, name: `${verb} ${describeAim(aim)}`, aim, colour });
+}
+
+/** Returns a step that runs `work` for each member in parallel. */
+export function each(work: (cluster: RunningCluster, name: string) => Promise<unknown>): FaultStep {
+  return (cluster, members) => forEachMember(members, (name) => work(cluster, name));
 }
 
 /** Returns the members that are in the given state, so that a fault heals only its own damage. */
@@ -92,12 +100,8 @@ export function membersInState(
   members: readonly string[],
   state: MemberState,
 ): readonly string[] {
-  const matchingNames = new Set(
-    membersAndHelpers(cluster)
-      .filter((member) => member.state === state)
-      .map(({ name }) => name),
-  );
-  return members.filter((name) => matchingNames.has(name));
+  const matching = membersAndHelpers(cluster).filter((member) => member.state === state);
+  return members.filter((name) => matching.some((member) => member.name === name));
 }
 
 /** Runs `work` for each member in parallel. */
@@ -156,25 +160,19 @@ export async function untilAllFollowOneLeader(
 ): Promise<void> {
   const members = cluster.members();
   let death: string | undefined;
-  await waitFor(
-    async () => {
-      death = describeDeadProcess(cluster, healed);
-      if (death !== undefined) throw new TargetError('notReady', death);
-      const statuses = await Promise.all(
-        membersAndHelpers(cluster).map(({ name }) => cluster.status(name, 1_000)),
-      );
-      if (!cluster.capabilities.has('leader')) return true;
-      const reports = statuses.slice(0, members.length).filter(({ isFollower }) => !isFollower);
-      const leaders = new Set(reports.map(({ leaderId }) => leaderId));
-      const [leader] = leaders;
-      return leaders.size === 1 && leader !== 0n ? true : undefined;
-    },
-    {
-      what: `all ${members.length} members to respond and follow one leader`,
-      limitMs,
-      intervalMs: 50,
-      signal,
-      isFinal: () => death !== undefined,
-    },
-  );
+  const agree = async (): Promise<boolean> => {
+    death = describeDeadProcess(cluster, healed);
+    if (death !== undefined) throw new TargetError('notReady', death);
+    const statuses = await Promise.all(
+      allNames(cluster).map((name) => cluster.status(name, 1_000)),
+    );
+    if (!cluster.capabilities.has('leader')) return true;
+    const reports = statuses.slice(0, members.length).filter(({ isFollower }) => !isFollower);
+    const leaders = new Set(reports.map(({ leaderId }) => leaderId));
+    const [leader] = leaders;
+    return leaders.size === 1 && leader !== 0n;
+  };
+  const what = `all ${members.length} members to respond and follow one leader`;
+  const isFinal = (): boolean => death !== undefined;
+  await waitUntil(what, limitMs, agree, { intervalMs: 50, signal, isFinal });
 }

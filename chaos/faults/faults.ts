@@ -8,7 +8,6 @@ import { missingCapabilities, type Fault } from './fault';
 import * as network from './networkFaults';
 import * as process from './processFaults';
 import * as resource from './resourceFaults';
-import * as upgrade from './upgradeFaults';
 
 /** Factories for the built-in faults, such as `faults.kill('leader')`. */
 export const faults = {
@@ -18,7 +17,6 @@ export const faults = {
   ...resource,
   ...admin,
   ...companion,
-  ...upgrade,
   ...aimed,
 } as const;
 

@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { diskModels } from '../crashState';
 import type { BuiltState, CrashState, DiskModel, Loss, Unsynced } from '../crashState';
 import type { FileCall } from '../intercepted';
-import { membersAndHelpers, TargetError, type Capability, type RunningCluster } from '../target';
+import { allNames, TargetError, type Capability, type RunningCluster } from '../target';
 import { pause } from '../wait';
 import { forEachMember, membersInState } from './fault';
 
@@ -197,7 +197,7 @@ export async function traceCalls(
 
 /** Kills all members and removes their data, so that their next start is a first one. */
 export async function wipeAll(cluster: RunningCluster): Promise<void> {
-  const names = membersAndHelpers(cluster).map(({ name }) => name);
+  const names = allNames(cluster);
   await forEachMember(names, (name) => crashMember(cluster, name));
   await forEachMember(names, async (name) => {
     await cluster.wipe(name);

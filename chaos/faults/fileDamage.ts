@@ -28,30 +28,22 @@ export async function dataFiles(directory: string): Promise<readonly string[]> {
 async function usedBlocks(path: string): Promise<readonly number[]> {
   const offsets: number[] = [];
   const chunk = Buffer.alloc(256 * BLOCK_BYTES);
-  const file = await open(path, 'r');
-  try {
-    for (let start = 0; ; start += chunk.length) {
-      const { bytesRead } = await file.read(chunk, 0, chunk.length, start);
-      for (let at = 0; at < bytesRead; at += BLOCK_BYTES) {
-        const block = chunk.subarray(at, Math.min(at + BLOCK_BYTES, bytesRead));
-        if (!block.equals(zeros.subarray(0, block.length))) offsets.push(start + at);
-      }
-      if (bytesRead < chunk.length) return offsets;
+  await using file = await open(path, 'r');
+  for (let start = 0; ; start += chunk.length) {
+    const { bytesRead } = await file.read(chunk, 0, chunk.length, start);
+    for (let at = 0; at < bytesRead; at += BLOCK_BYTES) {
+      const block = chunk.subarray(at, Math.min(at + BLOCK_BYTES, bytesRead));
+      if (!block.equals(zeros.subarray(0, block.length))) offsets.push(start + at);
     }
-  } finally {
-    await file.close();
+    if (bytesRead < chunk.length) return offsets;
   }
 }
 
 async function flipBits(path: string, offsets: ReadonlySet<number>, random: Random): Promise<void> {
-  const file = await open(path, 'r+');
-  try {
-    for (const offset of offsets) {
-      const { buffer } = await file.read(Buffer.alloc(1), 0, 1, offset);
-      await file.write(Buffer.of(buffer[0]! ^ (1 << random.integer(8))), 0, 1, offset);
-    }
-  } finally {
-    await file.close();
+  await using file = await open(path, 'r+');
+  for (const offset of offsets) {
+    const { buffer } = await file.read(Buffer.alloc(1), 0, 1, offset);
+    await file.write(Buffer.of(buffer[0]! ^ (1 << random.integer(8))), 0, 1, offset);
   }
 }
 

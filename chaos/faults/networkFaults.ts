@@ -2,9 +2,9 @@
  * Network faults between members: partitions of various shapes, and slow or lossy links. Clients
  * can still reach every member, so stale responses can be detected.
  */
-import { membersAndHelpers, type Capability, type LinkShape, type RunningCluster } from '../target';
+import { allNames, type Capability, type LinkShape, type RunningCluster } from '../target';
 import { pause } from '../wait';
-import { describeAim, forEachMember, defineFault, type Aim, type Fault } from './fault';
+import { defineFault, describeAim, each, faultsIn, type Aim, type Fault } from './fault';
 import { healLinks } from './healing';
 
 /** Directed links, each carrying the traffic from `from` to `to`. */
@@ -12,7 +12,7 @@ type Links = readonly (readonly [from: string, to: string])[];
 type ChooseLinks = (all: readonly string[], members: readonly string[]) => Links;
 
 const CUT_COLOUR = '#2e86ab';
-const SLOW_COLOUR = '#3c9d8f';
+const linkFault = faultsIn('#3c9d8f');
 
 /** How long to wait for traffic on a link. Even idle members exchange heartbeats by then. */
 const TRAFFIC_LIMIT_MS = 2_000;
@@ -29,7 +29,7 @@ async function hitsTraffic(cluster: RunningCluster, links: Links): Promise<boole
 }
 
 /** `among` lists the processes whose links can be chosen. Default: the members and the helpers. */
-function cutFault(name: string, aim: Aim, chooseLinks: ChooseLinks, among = namesOf): Fault {
+function cutFault(name: string, aim: Aim, chooseLinks: ChooseLinks, among = allNames): Fault {
   return defineFault({
     name,
     needs: ['partition'],
@@ -41,10 +41,6 @@ function cutFault(name: string, aim: Aim, chooseLinks: ChooseLinks, among = name
     hasStruck: (cluster, members) => hitsTraffic(cluster, chooseLinks(among(cluster), members)),
     heal: healLinks,
   });
-}
-
-function namesOf(cluster: RunningCluster): readonly string[] {
-  return membersAndHelpers(cluster).map(({ name }) => name);
 }
 
 function memberNamesOf(cluster: RunningCluster): readonly string[] {
@@ -129,17 +125,14 @@ export function ring(): Fault {
 }
 
 function shapeFault(name: string, aim: Aim, needs: readonly Capability[], shape: LinkShape): Fault {
-  return defineFault({
-    name: `${name} ${describeAim(aim)}`,
+  return linkFault(name, aim, {
     needs,
-    aim,
-    colour: SLOW_COLOUR,
     inject: async (cluster, members) => {
-      const links = bothWays(members, namesOf(cluster));
+      const links = bothWays(members, allNames(cluster));
       const uniqueLinks = new Map(links.map((link) => [link.join('>'), link]));
       for (const [from, to] of uniqueLinks.values()) await cluster.shape(from, to, shape);
     },
-    hasStruck: (cluster, members) => hitsTraffic(cluster, bothWays(members, namesOf(cluster))),
+    hasStruck: (cluster, members) => hitsTraffic(cluster, bothWays(members, allNames(cluster))),
     heal: healLinks,
   });
 }
@@ -172,12 +165,6 @@ export function reorder(aim: Aim = 'all', share = 0.25): Fault {
 
 /** Resets the members' connections, losing data in flight. New connections work. */
 export function reset(aim: Aim = 'all'): Fault {
-  return defineFault({
-    name: `reset ${describeAim(aim)}`,
-    needs: ['reset'],
-    aim,
-    colour: SLOW_COLOUR,
-    inject: (cluster, members) => forEachMember(members, (name) => cluster.breakConnections(name)),
-    heal: () => Promise.resolve(),
-  });
+  const inject = each((cluster, name) => cluster.breakConnections(name));
+  return linkFault('reset', aim, { needs: ['reset'], inject });
 }

@@ -1,12 +1,12 @@
 /** Resource faults: memory, CPU and clock. */
 import { TargetError, type RunningCluster } from '../target';
-import { clockAheadMs } from '../targets/wallClock';
-import { WaitTimeout, waitFor } from '../wait';
+import { clockAheadMs } from '../targets/fakeClock';
+import { WaitTimeout, waitUntil } from '../wait';
 import {
-  describeAim,
+  each,
+  faultsIn,
   forEachMember,
   membersInState,
-  defineFault,
   untilAllFollowOneLeader,
   type Aim,
   type Fault,
@@ -14,20 +14,16 @@ import {
 } from './fault';
 import { correctClocks, inOrder, liftLimits, startStopped } from './healing';
 
-const COLOUR = '#5b6c8f';
+const resourceFault = faultsIn('#5b6c8f');
 
 /** Gets the members OOM-killed once they grow by `memoryBytes`, by default 24 MiB. */
 export function outOfMemory(aim: Aim = 'leader', memoryBytes = 24 * 2 ** 20): Fault {
-  return defineFault({
-    name: `memory limit ${describeAim(aim)}`,
+  return resourceFault('memory limit', aim, {
     needs: ['memory'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) =>
-      forEachMember(members, async (name) => {
-        cluster.allowExit(name);
-        await cluster.limit(name, { memoryBytes });
-      }),
+    inject: each(async (cluster, name) => {
+      cluster.allowExit(name);
+      await cluster.limit(name, { memoryBytes });
+    }),
     // The fault counts only if a member was OOM-killed; an idle member never hits the limit.
     hasStruck: (cluster, members) => membersInState(cluster, members, 'down').length > 0,
     heal: inOrder(liftLimits, startStopped),
@@ -36,12 +32,9 @@ export function outOfMemory(aim: Aim = 'leader', memoryBytes = 24 * 2 ** 20): Fa
 
 /** Limits the members to a fraction of a CPU, by default 5%. */
 export function slowProcessor(aim: Aim = 'leader', cpus = 0.05): Fault {
-  return defineFault({
-    name: `slow processor ${describeAim(aim)}`,
+  return resourceFault('slow processor', aim, {
     needs: ['cpu'],
-    aim,
-    colour: COLOUR,
-    inject: (cluster, members) => forEachMember(members, (name) => cluster.limit(name, { cpus })),
+    inject: each((cluster, name) => cluster.limit(name, { cpus })),
     heal: liftLimits,
   });
 }
@@ -52,11 +45,8 @@ const CLOCK_LIMIT_MS = 5_000;
 
 /** Shifts the members' wall clocks, by default by an hour. */
 export function clockJump(aim: Aim = 'leader', offsetMs = 3_600_000): Fault {
-  return defineFault({
-    name: `clock ${offsetMs < 0 ? 'back' : 'ahead'} ${describeAim(aim)}`,
+  return resourceFault(offsetMs < 0 ? 'clock back' : 'clock ahead', aim, {
     needs: ['clock'],
-    aim,
-    colour: COLOUR,
     inject: async (cluster, members) => {
       await forEachMember(members, (name) => cluster.setClock(name, offsetMs));
       try {
@@ -83,16 +73,10 @@ async function untilClockOffset(
   { limitMs, signal }: HealedOptions,
 ): Promise<void> {
   const targets = cluster.members().filter(({ name }) => members.includes(name));
-  await forEachMember(
-    targets.map(({ clientUrl }) => clientUrl),
-    (url) =>
-      waitFor(
-        async () => {
-          const aheadMs = await clockAheadMs(url);
-          const hasOffset = Math.abs((aheadMs ?? offsetMs) - offsetMs) < CLOCK_TOLERANCE_MS;
-          return hasOffset ? true : undefined;
-        },
-        { what: `the clock of ${url} to be ${offsetMs} ms ahead`, limitMs, signal },
-      ),
-  );
+  const waits = targets.map(({ clientUrl: url }) => {
+    const isOff = async (): Promise<boolean> =>
+      Math.abs(((await clockAheadMs(url)) ?? offsetMs) - offsetMs) < CLOCK_TOLERANCE_MS;
+    return waitUntil(`the clock of ${url} to be ${offsetMs} ms ahead`, limitMs, isOff, { signal });
+  });
+  await Promise.all(waits);
 }

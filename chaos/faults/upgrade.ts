@@ -9,7 +9,7 @@ import type { Random } from '../random';
 import type { RunningCluster } from '../target';
 import type { Fault } from './fault';
 import type { NemesisStep } from './nemesis';
-import { changeVersion } from './upgradeFaults';
+import { changeVersion } from './processFaults';
 
 export interface UpgradePlan {
   readonly ends: 'older' | 'newer';
@@ -19,13 +19,8 @@ export interface UpgradePlan {
 /** Typical duration of one step on etcd, including the wait for a common leader. */
 export const UPGRADE_STEP_MS = 3_000;
 
-function upgrade(member: string): Fault {
-  return changeVersion({ member }, 'newer');
-}
-
-function downgrade(member: string): Fault {
-  return changeVersion({ member }, 'older');
-}
+const upgrade = (member: string): Fault => changeVersion({ member }, 'newer');
+const downgrade = (member: string): Fault => changeVersion({ member }, 'older');
 
 /** Plans the version changes of a rolling upgrade. Any that exceed `totalMs` run afterwards. */
 export function planUpgrade(
@@ -75,9 +70,5 @@ export function remainingSteps(
   return cluster
     .members()
     .filter(({ name }) => !isDone(name))
-    .map(({ name }) => ({
-      quietMs: 0,
-      fault: (ends === 'newer' ? upgrade : downgrade)(name),
-      holdMs: 0,
-    }));
+    .map(({ name }) => ({ quietMs: 0, fault: changeVersion({ member: name }, ends), holdMs: 0 }));
 }

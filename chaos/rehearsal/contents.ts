@@ -9,6 +9,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { KVService } from '../../src/api';
 import { counted } from '../../src/basics/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/client';
+import type { RequestOutcome } from '../../src/client/outcome';
 import { TargetError } from '../target';
 import { waitFor, WaitTimeout } from '../wait';
 
@@ -46,18 +47,11 @@ export async function votersAmong(
       valueOf(await client.range({ key: 'any' }, { endpoint }), 'a key');
       return true;
     };
-    const waitOptions = {
-      what: 'a member to catch up',
-      limitMs: CATCH_UP_LIMIT_MS,
-      intervalMs: 100,
-      signal,
-    };
-    const status = await waitFor(async () => ({ votes: await votes() }), waitOptions).catch(
-      (error: Error) => {
-        throw error instanceof WaitTimeout ? new TargetError('notReady', error.message) : error;
-      },
-    );
-    if (status.votes) voters.push(endpoint);
+    const wait = { what: 'a member to catch up', limitMs: CATCH_UP_LIMIT_MS, intervalMs: 100 };
+    const isVoter = await waitFor(votes, { ...wait, signal }).catch((error: Error) => {
+      throw error instanceof WaitTimeout ? new TargetError('notReady', error.message) : error;
+    });
+    if (isVoter) voters.push(endpoint);
   }
   return voters;
 }
@@ -173,10 +167,7 @@ export function differences(
   return problems;
 }
 
-function valueOf<Value>(
-  outcome: { readonly type: string; readonly value?: Value; readonly error?: string },
-  description: string,
-): Value {
-  if (outcome.type === 'ok' && outcome.value !== undefined) return outcome.value;
+function valueOf<Value>(outcome: RequestOutcome<Value>, description: string): Value {
+  if (outcome.type === 'ok') return outcome.value;
   throw new TargetError('notReady', `a member did not return ${description}: ${outcome.error}`);
 }

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 
 import { bytesText } from '../../src/advice';
 import { TargetError } from '../target';
+import { VarintReader } from '../targets/messages/frames';
 import { readMetadata, type RecordedMember, type EtcdMetadata } from './records';
 
 export interface DataCopy {
@@ -16,8 +17,7 @@ export interface DataCopy {
   readonly records: EtcdMetadata;
 }
 
-const invalidSource = (source: string, reason: string): TargetError =>
-  new TargetError('notFound', `${source}: ${reason}`);
+const DATABASE = 'member/snap/db';
 
 /** Lists the files that etcd reads, with size and mtime to detect changes. */
 async function filesOf(source: string) {
@@ -26,7 +26,7 @@ async function filesOf(source: string) {
     if (!existsSync(join(source, folder))) {
       const walHint = 'with --wal-dir, put that directory or a link to it there';
       const hint = folder.endsWith('wal') ? walHint : "pass etcd's --data-dir directory";
-      throw invalidSource(source, `the directory has no ${folder}: ${hint}`);
+      throw new Error(`the directory has no ${folder}: ${hint}`);
     }
     for (const name of (await readdir(join(source, folder))).sort()) {
       const stats = await stat(join(source, folder, name));
@@ -49,7 +49,7 @@ export async function copyData(
     const { bavail, bsize } = await statfs(dirname(directory));
     if (bytes > bavail * bsize) {
       const freeText = `${bytesText(bavail * bsize)} are free in ${dirname(directory)} (TMPDIR)`;
-      throw invalidSource(source, `the copy needs ${bytesText(bytes)}, but only ${freeText}`);
+      throw new Error(`the copy needs ${bytesText(bytes)}, but only ${freeText}`);
     }
     for (const { path } of files) {
       signal.throwIfAborted();
@@ -59,36 +59,29 @@ export async function copyData(
     }
     if (JSON.stringify(await filesOf(source)) !== JSON.stringify(files)) {
       const hint = 'stop the member, or take a snapshot of its file system';
-      throw invalidSource(source, `the data changed during the copy: ${hint}`);
+      throw new Error(`the data changed during the copy: ${hint}`);
     }
-    return await inspectCopy(
-      source,
-      directory,
-      files.findLast(({ path }) => path.endsWith('.wal'))?.path,
-    );
+    return await inspectCopy(directory, files.findLast(({ path }) => path.endsWith('.wal'))?.path);
   } catch (error) {
-    if (error instanceof TargetError || signal.aborted) throw error;
-    throw invalidSource(source, (error as Error).message);
+    if (signal.aborted) throw error;
+    // The user knows only the original.
+    const reason = (error as Error).message.replace(
+      `${join(directory, DATABASE)} `,
+      `${DATABASE} `,
+    );
+    throw new TargetError('notFound', `${source}: ${reason}`);
   }
 }
 
-async function inspectCopy(source: string, directory: string, log?: string): Promise<DataCopy> {
+async function inspectCopy(directory: string, log?: string): Promise<DataCopy> {
   const ids = log === undefined ? undefined : await idsIn(join(directory, log));
-  if (ids === undefined) throw invalidSource(source, 'member/wal contains no etcd raft log');
-  const database = join(directory, 'member/snap/db');
-  if (!existsSync(database)) throw invalidSource(source, 'member/snap/db is missing');
-  let records: EtcdMetadata;
-  try {
-    records = readMetadata(database);
-  } catch (error) {
-    throw invalidSource(source, (error as Error).message.replace(database, 'member/snap/db'));
-  }
+  if (ids === undefined) throw new Error('member/wal contains no etcd raft log');
+  const database = join(directory, DATABASE);
+  if (!existsSync(database)) throw new Error(`${DATABASE} is missing`);
+  const records = readMetadata(database);
   const member = records.members.find(({ id }) => id === ids.memberId);
   if (member === undefined) {
-    throw invalidSource(
-      source,
-      `its member ${ids.memberId} was removed from the cluster, or never joined`,
-    );
+    throw new Error(`its member ${ids.memberId} was removed from the cluster, or never joined`);
   }
   const databaseBytes = (await stat(database)).size;
   return { directory, member, clusterId: ids.clusterId, databaseBytes, records };
@@ -101,16 +94,8 @@ async function inspectCopy(source: string, directory: string, log?: string): Pro
 async function idsIn(log: string) {
   await using file = await open(log);
   const { buffer } = await file.read(Buffer.alloc(128), 0, 128, 0);
-  let offset = 8 + 8 * Math.ceil(buffer[0]! / 8) + 8;
-  const readVarint = (tag: number): bigint | undefined => {
-    if (buffer[offset++] !== tag) return undefined;
-    let value = 0n;
-    for (let shift = 0n, byte = 0x80; byte >= 0x80; shift += 7n) {
-      byte = buffer[offset++] ?? 0;
-      value |= BigInt(byte & 0x7f) << shift;
-    }
-    return value;
-  };
+  const reader = new VarintReader(buffer, 8 + 8 * Math.ceil(buffer[0]! / 8) + 8);
+  const readVarint = (tag: number) => (reader.next() === BigInt(tag) ? reader.next() : undefined);
   const [type, , , memberId, clusterId] = [0x08, 0x10, 0x1a, 0x08, 0x10].map(readVarint);
   if (type !== 1n || memberId === undefined || clusterId === undefined) return undefined;
   return { memberId: memberId.toString(16), clusterId: clusterId.toString(16) };

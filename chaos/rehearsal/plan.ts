@@ -1,7 +1,12 @@
 /** Plans an upgrade rehearsal and collects its warnings before any member is started. */
 import { isBefore } from '../../src/advice';
 import { TargetError } from '../target';
-import { versionOf, type VersionedBinary } from '../targets/binaryVersions';
+import {
+  numbersOf,
+  versionOf,
+  type VersionedBinary,
+  type VersionPair,
+} from '../targets/binaryVersions';
 import { findOnPath, versionsOf } from '../targets/etcdProcess';
 import type { DataCopy } from './dataCopy';
 import { readMetadata, type EtcdMetadata } from './records';
@@ -9,9 +14,7 @@ import { restoreToolFor } from './restore';
 import { checkSnapshot } from './snapshotFile';
 import { warningsFor, type RehearsalWarning } from './warnings';
 
-export interface PlannedUpgrade {
-  readonly older: VersionedBinary;
-  readonly newer: VersionedBinary;
+export interface PlannedUpgrade extends VersionPair {
   /** The tool that restores the initial snapshot. Not needed for data directories. */
   readonly tool?: VersionedBinary;
 }
@@ -32,25 +35,15 @@ interface PlanOptions {
 }
 
 /** Plans a rehearsal from a snapshot. @throws TargetError if it is damaged or versions clash. */
-export async function planFor({
-  snapshot,
-  binaries,
-  etcdutl,
-}: PlanOptions): Promise<RehearsalPlan> {
+export async function planFor(options: PlanOptions): Promise<RehearsalPlan> {
+  const { snapshot, binaries, etcdutl } = options;
   const pairs = planUpgrades(binaries);
   const databaseBytes = await checkSnapshot(snapshot);
   const records = readMetadata(snapshot);
   assertSameVersion(snapshot, records, pairs[0]!.older.version);
-  const upgrades = pairs.map(({ older, newer }) => {
-    return { older, newer, tool: restoreToolFor(older, etcdutl) };
-  });
-  const { hasAuthentication } = records;
-  return {
-    upgrades,
-    hasAuthentication,
-    databaseBytes,
-    warnings: warningsFor(upgradePath(pairs), records),
-  };
+  const upgrades = pairs.map((pair) => ({ ...pair, tool: restoreToolFor(pair.older, etcdutl) }));
+  const warnings = warningsFor(upgradePath(pairs), records);
+  return { upgrades, hasAuthentication: records.hasAuthentication, databaseBytes, warnings };
 }
 
 /** Plans a rehearsal from data directories. @throws TargetError if they are unusable or mixed. */
@@ -102,14 +95,10 @@ export function upgradePath(upgrades: readonly PlannedUpgrade[]): readonly strin
 
 /** Throws for a downgrade, or an upgrade that skips a minor version. Ignores missing binaries. */
 function assertOneAtATime(binaries: readonly string[]): void {
-  const commands = binaries
-    .map((binary) => findOnPath(binary))
-    .filter((path) => path !== undefined);
-  const versions = commands.map(versionOf);
+  const versions = binaries.flatMap((binary) => findOnPath(binary) ?? []).map(versionOf);
   for (const [i, to] of versions.slice(1).entries()) {
     const from = versions[i]!;
-    const [major = 0, minor = 0, patch = 0] = from.split(/[.-]/).map(Number);
-    if (isBefore(to, major, minor, patch)) {
+    if (isBefore(to, ...numbersOf(from))) {
       const order = '--from is the current version, and --to lists newer ones in order';
       throw new TargetError('notCapable', `etcd ${from} to ${to} is a downgrade: ${order}`);
     }

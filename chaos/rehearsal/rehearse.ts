@@ -64,15 +64,12 @@ async function upgrade(options: RehearseOptions, run: UpgradeRun): Promise<boole
     return false;
   }
   await using cluster = running;
-  const first = (keys: number): RehearsalStep => {
+  const firstStep = (keys: number): RehearsalStep => {
     const what = `restored ${counted(keys, 'key')} into 3 members of etcd ${run.older.version}`;
     return { what, seconds: secondsSince(startedMs) };
   };
-  const hasPassed = await upgradeMembers(
-    cluster,
-    { versions: cluster.versions!, firstStep: first },
-    options,
-  );
+  const versions = cluster.versions!;
+  const hasPassed = await upgradeMembers(cluster, { versions, firstStep }, options);
   if (hasPassed && run.saveTo !== undefined) await saveSnapshot(cluster, run.saveTo);
   return hasPassed;
 }
@@ -106,7 +103,7 @@ async function startRestored(run: UpgradeRun, signal: AbortSignal) {
 }
 
 async function saveSnapshot(cluster: RunningCluster, file: string): Promise<void> {
-  const client = clientOf(cluster);
+  using client = clientOf(cluster);
   const descriptor = openSync(file, 'w');
   try {
     const outcome = await client.snapshot({ timeoutMs: SNAPSHOT_LIMIT_MS }, (chunk) => {
@@ -116,6 +113,5 @@ async function saveSnapshot(cluster: RunningCluster, file: string): Promise<void
     throw new TargetError('notReady', `cannot snapshot the upgraded members: ${outcome.error}`);
   } finally {
     closeSync(descriptor);
-    client.close();
   }
 }

@@ -2,14 +2,14 @@
 import { basename, dirname, join } from 'node:path';
 
 import { isBefore } from '../../src/advice';
-import { runProgram, runProgramSync } from '../../src/runtime/runProgram';
+import { runProgram } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 import { findOnPath } from '../targets/etcdProcess';
-import type { VersionedBinary } from '../targets/binaryVersions';
+import { numbersOf, query, type VersionedBinary } from '../targets/binaryVersions';
 import type { DataLocation } from '../targets/clusterOptions';
+import { flagsOf } from '../targets/memberSetup';
 import { programEnvironment } from '../targets/programEnvironment';
 
-const VERSION_LIMIT_MS = 20_000;
 /** Matches `etcdutl version: 3.5.36`. */
 const VERSION_PATTERN = /version:\s*v?(\d+\.\d+\.\S+)/i;
 /** Before 3.4, etcdctl defaults to the v2 API. */
@@ -28,10 +28,11 @@ export function restoreToolFor(etcd: VersionedBinary, explicitPath?: string): Ve
   for (const candidate of candidates) {
     const command = findOnPath(candidate);
     if (command === undefined) continue;
-    const version = toolVersion(command);
+    const version = VERSION_PATTERN.exec(query(command, ['version'], v3Api).stdout)?.[1];
     if (version === undefined) rejections.push(`${command} does not print its version`);
-    else if (isOlder(version, etcd.version)) rejections.push(`${command} is ${version}, too old`);
-    else if (cannotRestore(command, version))
+    else if (isBefore(version, ...numbersOf(etcd.version)))
+      rejections.push(`${command} is ${version}, too old`);
+    else if (basename(command).startsWith('etcdctl') && !isBefore(version, 3, 6))
       rejections.push(`${command} ${version} cannot restore snapshots`);
     else return { command, version };
   }
@@ -44,34 +45,19 @@ export function restoreToolFor(etcd: VersionedBinary, explicitPath?: string): Ve
   );
 }
 
-function toolVersion(command: string): string | undefined {
-  const options = { limitMs: VERSION_LIMIT_MS, env: programEnvironment(v3Api) };
-  return VERSION_PATTERN.exec(runProgramSync(command, ['version'], options).stdout)?.[1];
-}
-
-function isOlder(version: string, minimum: string): boolean {
-  const [major, minor, patch] = minimum.split('.').map((part) => Number.parseInt(part, 10));
-  return isBefore(version, major!, minor!, patch);
-}
-
-function cannotRestore(command: string, version: string): boolean {
-  return basename(command).startsWith('etcdctl') && !isBefore(version, 3, 6);
-}
-
 export async function restore(
   { command }: VersionedBinary,
   snapshot: string,
   location: DataLocation,
   extraFlags: readonly string[] = [],
 ): Promise<void> {
-  const flags = {
+  const args = flagsOf({
     name: location.name,
     'data-dir': location.dataDirectory,
     'initial-cluster': location.initialCluster,
     'initial-cluster-token': location.token,
     'initial-advertise-peer-urls': location.peerUrl,
-  };
-  const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
+  });
   const argv = ['snapshot', 'restore', snapshot, ...args, ...extraFlags];
   const { exit, stderr, error } = await runProgram(command, argv, {
     env: programEnvironment(v3Api),

@@ -54,7 +54,7 @@ export async function upgradeMembers(
   reporter: RehearsalReporter,
 ): Promise<boolean> {
   const { signal, onStep, onProgress } = reporter;
-  const client = clientOf(cluster, { timeoutMs: 5_000 });
+  using client = clientOf(cluster, { timeoutMs: 5_000 });
   const names = cluster.members().map(({ name }) => name);
   let writer: SteadyWriter | undefined;
   try {
@@ -77,7 +77,6 @@ export async function upgradeMembers(
     return true;
   } finally {
     await writer?.stop();
-    client.close();
   }
 }
 

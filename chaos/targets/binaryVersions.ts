@@ -1,9 +1,10 @@
 /** Reads the versions of etcd binaries and checks that they are at most one minor version apart. */
 import { statSync } from 'node:fs';
 
+import { isBefore } from '../../src/advice';
 import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
-import { programEnvironment } from './programEnvironment';
+import { programEnvironment, type Environment } from './programEnvironment';
 
 const VERSION_LIMIT_MS = 20_000;
 const VERSION_PATTERN = /etcd Version:\s*v?(\d+)\.(\d+)\.(\S+)/;
@@ -26,8 +27,9 @@ export function versionOf(command: string): string {
   return versions.get(key)!;
 }
 
-function query(command: string, argv: readonly string[]): ProgramResult {
-  return runProgramSync(command, argv, { limitMs: VERSION_LIMIT_MS, env: programEnvironment() });
+/** Runs a program that only prints something about itself. */
+export function query(command: string, argv: readonly string[], env?: Environment): ProgramResult {
+  return runProgramSync(command, argv, { limitMs: VERSION_LIMIT_MS, env: programEnvironment(env) });
 }
 
 function printedVersionOf(command: string): string {
@@ -49,21 +51,21 @@ export function helpOf(command: string, argvPrefix: readonly string[]): string {
 
 /** Throws TargetError `notCapable` if the two versions cannot run in one cluster. */
 export function assertMixable(older: VersionedBinary, newer: VersionedBinary): void {
-  const [from, to] = [numbersOf(older.version), numbersOf(newer.version)];
+  const [major, minor, patch] = numbersOf(older.version);
+  const [newMajor, newMinor] = numbersOf(newer.version);
   const versionPair = `${older.version} and ${newer.version}`;
-  if (from.major !== to.major || Math.abs(to.minor - from.minor) > 1) {
+  if (major !== newMajor || Math.abs(newMinor - minor) > 1) {
     throw new TargetError(
       'notCapable',
       `etcd ${versionPair} cannot be mixed: only adjacent minor versions can, such as ` +
-        `${from.major}.${from.minor} and ${from.major}.${from.minor + 1}`,
+        `${major}.${minor} and ${major}.${minor + 1}`,
     );
   }
-  const isOlderFirst = to.minor > from.minor || (to.minor === from.minor && to.patch >= from.patch);
-  if (!isOlderFirst)
+  if (isBefore(newer.version, major, minor, patch))
     throw new TargetError('notCapable', `etcd ${versionPair}: list the older version first`);
 }
 
-function numbersOf(version: string) {
-  const [major, minor, patch] = version.split('.').map((part) => Number.parseInt(part, 10));
-  return { major: major!, minor: minor!, patch: patch! };
+export function numbersOf(version: string): readonly [major: number, minor: number, patch: number] {
+  const [major = 0, minor = 0, patch = 0] = version.split('.').map((part) => parseInt(part, 10));
+  return [major, minor, patch];
 }

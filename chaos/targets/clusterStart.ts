@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path';
 import { counted, listed, plural } from '../../src/basics/words';
 import type { Address } from '../addresses';
 import {
+  allNames,
   isTargetError,
-  membersAndHelpers,
   TargetError,
   TestMistake,
   type Capability,
@@ -154,7 +154,7 @@ export async function untilReady(
   const startMs = performance.now();
   const attempt = async (): Promise<true | undefined> => {
     running.assertNoneExited();
-    const names = membersAndHelpers(running).map(({ name }) => name);
+    const names = allNames(running);
     // The timeout grows, since the store may be slow and its latency is not known yet.
     const timeoutMs = Math.min(FIRST_CONTACT_MS, STATUS_MS + performance.now() - startMs);
     const needsLeader = running.capabilities.has('leader');

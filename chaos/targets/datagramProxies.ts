@@ -27,7 +27,6 @@ export interface DatagramFaults {
   /** Returns the fault that applies to one datagram, if any. */
   readonly between: (from: Owner, to: Owner) => 'cut' | FlowShape | undefined;
   readonly ownerOf: (port: number) => Owner;
-  readonly random: () => number;
 }
 
 const PROXY_HOST = '127.0.0.1';
@@ -109,7 +108,7 @@ export class DatagramProxies {
       this.heldBytes -= bytes;
       send();
     };
-    const timer = setTimeout(deliver, freeAtMs - nowMs + latencyMs(shape, this.faults.random));
+    const timer = setTimeout(deliver, freeAtMs - nowMs + latencyMs(shape, Math.random));
     this.timers.add(timer);
   }
 }

@@ -13,7 +13,7 @@ export type FlowShape = Pick<LinkShape, 'delayMs' | 'jitterMs' | 'bytesPerSecond
 
 interface QueuedChunk {
   readonly chunk: Buffer;
-  readonly dueMs: number;
+  dueMs: number;
 }
 
 /** Most bytes to buffer: roughly the bandwidth-delay product of a long, fast link. */
@@ -61,10 +61,8 @@ export class LinkFlow {
     this.shape = shape;
     this.freeAtMs = 0;
     // Shorten the delay of queued bytes to what the new settings allow.
-    const latestMs = this.latestDeliveryMs(performance.now());
-    const queuedChunks = this.queue.splice(0);
-    for (const { chunk, dueMs } of queuedChunks)
-      this.queue.push({ chunk, dueMs: Math.min(dueMs, latestMs) });
+    const latestMs = performance.now() + (shape.delayMs ?? 0) + (shape.jitterMs ?? 0);
+    for (const queued of this.queue) queued.dueMs = Math.min(queued.dueMs, latestMs);
     this.flush();
   }
 
@@ -72,12 +70,6 @@ export class LinkFlow {
     clearTimeout(this.timer);
     this.queue.length = 0;
     this.heldBytes = 0;
-  }
-
-  /** Returns the latest delivery time for bytes accepted now. */
-  private latestDeliveryMs(nowMs: number): number {
-    const { delayMs = 0, jitterMs = 0 } = this.shape;
-    return nowMs + delayMs + jitterMs;
   }
 
   private accept(chunk: Buffer): void {

@@ -64,7 +64,6 @@ export class LinkProxies {
       // The socket may have been closed during the lookup.
       return name ?? (inode && udpSocketsAt(port).includes(inode) ? undefined : null);
     },
-    random: () => this.random(),
   });
   private readonly reader = new SocketReader();
   /** The local ports of all connections that the proxies have opened. */
@@ -77,16 +76,11 @@ export class LinkProxies {
   private constructor(
     private readonly routes: readonly LinkRoute[],
     private readonly members: Members | undefined,
-    private readonly random: () => number,
   ) {}
 
   /** Opens one proxy per route. `members` identifies who connects to a route without `from`. */
-  static async forRoutes(
-    routes: readonly LinkRoute[],
-    members?: Members,
-    random: () => number = Math.random,
-  ): Promise<LinkProxies> {
-    const proxies = new LinkProxies(routes, members, random);
+  static async forRoutes(routes: readonly LinkRoute[], members?: Members): Promise<LinkProxies> {
+    const proxies = new LinkProxies(routes, members);
     try {
       for (const route of routes)
         await proxies.listen(route.proxyPort, (near) => proxies.accept(near, route));
@@ -267,8 +261,7 @@ export class LinkProxies {
 
   private closeLinkWith(socket: Socket, link: Link): void {
     socket.setNoDelay(true);
-    socket.on('error', () => this.closeLink(link));
-    socket.on('close', () => this.closeLink(link));
+    for (const event of ['error', 'close']) socket.on(event, () => this.closeLink(link));
   }
 
   private isCut(from: string | undefined, to: string): boolean {
@@ -303,7 +296,7 @@ export class LinkProxies {
     link.far = far;
     this.closeLinkWith(far, link);
     far.pause();
-    link.flows = [new LinkFlow(near, far, this.random), new LinkFlow(far, near, this.random)];
+    link.flows = [new LinkFlow(near, far, Math.random), new LinkFlow(far, near, Math.random)];
     this.apply(link);
   }
 

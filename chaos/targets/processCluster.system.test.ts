@@ -10,11 +10,11 @@ import { waitFor } from '../wait';
 import { endpoints } from './endpoints';
 import { etcdProcess, findOnPath } from './etcdProcess';
 import { freePorts, PortReservation } from './freePorts';
-import { leaderAmong } from './leader';
 import { ProcessCluster } from './processCluster';
 import { registryDirectory, sweepLeftovers } from './processRegistry';
 import { commandLine } from './processTable';
 import { referenceProcess } from './referenceProcess';
+import { leaderAmong } from './runningMembers';
 
 function stateOf(cluster: RunningCluster, name: string): string | undefined {
   return cluster.members().find((member) => member.name === name)?.state;

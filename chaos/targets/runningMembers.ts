@@ -20,7 +20,6 @@ import {
 import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../wait';
 import type { RunningCompanions } from './clusterFile/companions';
 import { exitReason, lastLine } from './exitReason';
-import { leaderAmong } from './leader';
 import { fileTail } from './memberProcess';
 import { UnitGroup, type MemberUnit, type UnitAction } from './memberUnit';
 import { LeaderClaims, memberAddressOf, statusProbeOf } from './customStore';
@@ -283,4 +282,26 @@ function currentState({ name, clientUrl, ports, unit }: PlacedMember): Member {
 
 export function noSuchMember(name: string): TargetError {
   return new TargetError('noSuchMember', `there is no member called ${name}`);
+}
+
+/** Returns the name of the member that claims to lead in the highest term. */
+export async function leaderAmong(
+  cluster: Pick<RunningCluster, 'members' | 'status'>,
+  timeoutMs?: number,
+): Promise<string | undefined> {
+  const names = cluster
+    .members()
+    .filter(({ state }) => state === 'running')
+    .map(({ name }) => name);
+  const results = await Promise.allSettled(names.map((name) => cluster.status(name, timeoutMs)));
+  const statuses = results.flatMap((result, i) =>
+    result.status === 'fulfilled' ? [{ ...result.value, name: names[i]! }] : [],
+  );
+  const votesFor = ({ memberId }: MemberStatus): number =>
+    statuses.filter(({ leaderId }) => leaderId === memberId).length;
+  const claims = statuses.filter(
+    ({ memberId, leaderId }) => memberId !== 0n && leaderId === memberId,
+  );
+  return claims.sort((a, b) => Number(b.raftTerm - a.raftTerm) || votesFor(b) - votesFor(a))[0]
+    ?.name;
 }

@@ -14,6 +14,7 @@ import {
   type MemberDisk,
 } from '../target';
 import { waitFor } from '../wait';
+import { clockOffset } from './fakeClock';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';
 import { ProcessLimits } from './limits';
@@ -190,11 +191,6 @@ export class RunningProcessCluster extends RunningMembers<PlacedProcess> {
     if (this.parts.proxies) return this.parts.proxies;
     throw new MachineLimit('the members have no proxies between them that could cut a link');
   }
-}
-
-/** Formats an offset for libfaketime: signed seconds. */
-export function clockOffset(offsetMs: number): string {
-  return `${offsetMs < 0 ? '-' : '+'}${(Math.abs(offsetMs) / 1_000).toFixed(3)}\n`;
 }
 
 /** Returns the block device that holds a path, as `major:minor`. */

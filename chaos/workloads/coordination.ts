@@ -5,11 +5,12 @@
  * after the workload, so the final reads must find no leased key.
  */
 import type { AcquireOutput, OperationRequest } from '../../src/client';
-import type {
-  LeaseGrantOutput,
-  LeaseInput,
-  LeaseTimeToLiveOutput,
-  RecordedCompletion,
+import {
+  op,
+  type LeaseGrantOutput,
+  type LeaseInput,
+  type LeaseTimeToLiveOutput,
+  type RecordedCompletion,
 } from '../../src/history';
 import type { Random } from '../random';
 import type { Generator, GeneratorOptions, Workload } from './workload';
@@ -79,37 +80,19 @@ class LeaseUser implements Generator {
       const shouldGrant = this.hasLeases || random.chance(0.1);
       return shouldGrant ? { f: 'leaseGrant', value: { ttlSeconds: TTL_SECONDS } } : this.plainOp();
     }
-    const f = random.weighted([
-      [6, 'put'],
-      [3, 'plain'],
-      [5, 'leaseKeepAlive'],
-      [6, 'look'],
-      [1, 'leaseTimeToLive'],
-      [this.abandoned.length === 0 ? 0 : 2, 'lookBack'],
-      [2, 'leaseRevoke'],
-      [1, 'leave'],
-    ] as const);
-    switch (f) {
-      case 'put':
-        return { f, key: random.pick(leasedKeys), value: { value: this.uniqueValue(), lease } };
-      case 'plain':
-        return this.plainOp();
-      case 'look':
-        return readLeased();
-      case 'leave':
-        this.abandoned.push(lease);
-        this.lease = undefined;
-        return readLeased();
-      case 'lookBack':
-        return { f: 'leaseTimeToLive', value: { lease: random.pick(this.abandoned), keys: true } };
-      case 'leaseKeepAlive':
-        return { f, value: { lease } };
-      case 'leaseTimeToLive':
-        return { f, value: { lease, keys: true } };
-      case 'leaseRevoke':
-        this.lease = undefined;
-        return { f, value: { lease } };
-    }
+    const { abandoned } = this;
+    const inspect = (id: string) => ({ f: 'leaseTimeToLive', value: { lease: id, keys: true } });
+    const draw = random.weighted<() => OperationRequest>([
+      [6, () => op.put(random.pick(leasedKeys), this.uniqueValue(), { lease })],
+      [3, () => this.plainOp()],
+      [5, () => ({ f: 'leaseKeepAlive', value: { lease } })],
+      [6, readLeased],
+      [1, () => inspect(lease)],
+      [abandoned.length === 0 ? 0 : 2, () => inspect(random.pick(abandoned))],
+      [2, () => this.giveUp(lease, 'revoke')],
+      [1, () => this.giveUp(lease, 'abandon')],
+    ]);
+    return draw();
   }
 
   observe(request: OperationRequest, { type, value, error }: RecordedCompletion): void {
@@ -125,6 +108,13 @@ class LeaseUser implements Generator {
     const ttl =
       type === 'ok' && f.startsWith('leaseK') ? (value as LeaseGrantOutput).ttlSeconds : 1;
     if (isGone || ttl <= 0) this.lease = undefined;
+  }
+
+  private giveUp(lease: string, how: 'revoke' | 'abandon'): OperationRequest {
+    this.lease = undefined;
+    if (how === 'revoke') return { f: 'leaseRevoke', value: { lease } };
+    this.abandoned.push(lease);
+    return readLeased();
   }
 
   private plainOp(): OperationRequest {

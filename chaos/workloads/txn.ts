@@ -5,14 +5,15 @@
  * single-key, full-range, historical and serializable reads.
  */
 import type { OperationRequest } from '../../src/client';
-import type {
-  Compare,
-  EtcdKeyValue,
-  RangeInput,
-  RangeOutput,
-  RecordedCompletion,
-  TxnInput,
-  TxnOperation,
+import {
+  op,
+  type Compare,
+  type EtcdKeyValue,
+  type RangeInput,
+  type RangeOutput,
+  type RecordedCompletion,
+  type TxnInput,
+  type TxnOperation,
 } from '../../src/history';
 import type { Random } from '../random';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
@@ -61,37 +62,18 @@ class TxnGenerator implements Generator {
   next(): OperationRequest {
     const { random } = this;
     const key = random.pick(this.keys);
-    const f = random.weighted([
-      [25, 'range'],
-      [10, 'all'],
-      [5, 'stale'],
-      [5, 'past'],
-      [20, 'put'],
-      [5, 'delete'],
-      [2, 'deleteRange'],
-      [30, 'txn'],
-      [this.compacts ? 3 : 0, 'compact'],
-    ] as const);
-    switch (f) {
-      case 'range':
-        return { f, key, value: {} };
-      case 'all':
-        return { f: 'range', key: 'k', value: this.wholeRange() };
-      case 'stale':
-        return { f: 'range', key: 'k', value: { end: RANGE_END, serializable: true } };
-      case 'past':
-        return { f: 'range', key, value: { revision: this.pastRevision() } };
-      case 'put':
-        return { f, key, value: { value: this.newValue() } };
-      case 'delete':
-        return { f, key, value: {} };
-      case 'deleteRange':
-        return { f: 'delete', key, value: { end: this.endAfter(key) } };
-      case 'txn':
-        return { f, value: this.txn() };
-      case 'compact':
-        return { f, value: { revision: this.pastRevision() } };
-    }
+    const draw = random.weighted<() => OperationRequest>([
+      [25, () => op.range(key)],
+      [10, () => op.range('k', this.wholeRange())],
+      [5, () => op.range('k', { end: RANGE_END, serializable: true })],
+      [5, () => op.range(key, { revision: this.pastRevision() })],
+      [20, () => op.put(key, this.newValue())],
+      [5, () => op.delete(key)],
+      [2, () => op.delete(key, { end: this.keys[this.keys.indexOf(key) + 2] ?? RANGE_END })],
+      [30, () => op.txn(this.txn())],
+      [this.compacts ? 3 : 0, () => ({ f: 'compact', value: { revision: this.pastRevision() } })],
+    ]);
+    return draw();
   }
 
   observe({ f, key, value }: OperationRequest, completion: RecordedCompletion): void {
@@ -156,9 +138,7 @@ class TxnGenerator implements Generator {
    */
   private pastReads(keys: readonly string[]): readonly TxnOperation[] {
     const count = 1 + this.random.integer(TXN_OPERATIONS_MAX);
-    return keys.slice(0, count).map((key): TxnOperation => {
-      return { f: 'range', key, value: { revision: this.pastRevision() } };
-    });
+    return keys.slice(0, count).map((key) => op.range(key, { revision: this.pastRevision() }));
   }
 
   private wholeRange(): RangeInput {
@@ -166,10 +146,6 @@ class TxnGenerator implements Generator {
     if (random.chance(0.1)) return { end: RANGE_END, countOnly: true };
     if (random.chance(0.1)) return { end: RANGE_END, keysOnly: true };
     return random.chance(0.2) ? { end: RANGE_END, limit: 2 } : { end: RANGE_END };
-  }
-
-  private endAfter(key: string): string {
-    return this.keys[this.keys.indexOf(key) + 2] ?? RANGE_END;
   }
 
   private pastRevision(): number {

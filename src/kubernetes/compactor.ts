@@ -3,7 +3,7 @@
  * key. The winner stores the revision and compacts up to the one from its previous attempt; the
  * others learn the key's new version. Between attempts, the client sends ordinary reads.
  */
-import type { RangeOutput, RecordedCompletion, TxnInput } from '../history';
+import { kvsOf, type RecordedCompletion, type TxnInput } from '../history';
 import type { Draw } from './draw';
 import { ObjectReader } from './reader';
 import { txnOutputOf, type KubernetesClient, type KubernetesRequest } from './requests';
@@ -52,12 +52,7 @@ export class Compactor implements KubernetesClient {
     if (output.succeeded) {
       this.version += 1;
       this.revisionToCompact = this.savedRevision;
-      this.savedRevision = completion.rev ?? 0;
-      return;
-    }
-    const [result] = output.results as readonly (RangeOutput | undefined)[];
-    const [kv] = result?.kvs ?? [];
-    this.version = kv?.version ?? 0;
+    } else this.version = kvsOf(output.results[0])[0]?.version ?? 0;
     // Save the revision even after losing the race, so the next winner compacts about as far.
     this.savedRevision = completion.rev ?? 0;
   }

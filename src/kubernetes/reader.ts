@@ -2,7 +2,7 @@
  * Reads like an apiserver: lists (whole or in pages of 1, 3 and 500; at current, past or future
  * revisions; streamed if supported), single objects, counts, keys only, and the current revision.
  */
-import type { RecordedCompletion } from '../history';
+import { op, type RecordedCompletion } from '../history';
 import { pick, weighted, type Draw } from './draw';
 import { absentKeyOf, resourceRange, allObjects, HEALTH_KEY, resources } from './objects';
 import { PagedList } from './pages';
@@ -29,31 +29,17 @@ export class ObjectReader implements KubernetesClient {
     this.pages = undefined;
     const resource = pick(draw, resources);
     const { key, end } = resourceRange(resource);
-    const kind = weighted(draw, [
-      [8, 'list'],
-      [revision > 0 ? 3 : 0, 'past'],
-      [revision > 0 ? 1 : 0, 'future'],
-      [3, 'current'],
-      [1, 'count'],
-      [1, 'keys'],
-      [1, 'health'],
-    ] as const);
-    switch (kind) {
-      case 'list':
-        return this.list();
-      case 'past':
-        return this.list(Math.max(1, revision - draw(REVISIONS_BACK_MAX)));
-      case 'future':
-        return { f: 'range', key, value: { end, limit: 500, revision: revision + FUTURE_OFFSET } };
-      case 'current':
-        return get(absentKeyOf(resource));
-      case 'count':
-        return { f: 'range', key, value: { end, countOnly: true } };
-      case 'keys':
-        return { f: 'range', key, value: { end, keysOnly: true } };
-      case 'health':
-        return { f: 'range', key: HEALTH_KEY, value: {} };
-    }
+    const future = { end, limit: 500, revision: revision + FUTURE_OFFSET };
+    const request = weighted<() => KubernetesRequest>(draw, [
+      [8, () => this.list()],
+      [revision > 0 ? 3 : 0, () => this.list(Math.max(1, revision - draw(REVISIONS_BACK_MAX)))],
+      [revision > 0 ? 1 : 0, () => op.range(key, future)],
+      [3, () => get(absentKeyOf(resource))],
+      [1, () => op.range(key, { end, countOnly: true })],
+      [1, () => op.range(key, { end, keysOnly: true })],
+      [1, () => op.range(HEALTH_KEY)],
+    ]);
+    return request();
   }
 
   observe({ f }: KubernetesRequest, completion: RecordedCompletion): void {
@@ -64,14 +50,13 @@ export class ObjectReader implements KubernetesClient {
     if (this.pages?.observe(completion) === false) this.pages = undefined;
   }
 
-  private list(revision?: number): KubernetesRequest {
+  private list(revision = 0): KubernetesRequest {
     const { draw } = this;
     const isStream = this.listsUntilRetry === 0 && draw(3) === 0;
     if (this.listsUntilRetry > 0) this.listsUntilRetry -= 1;
     const interval = draw(8) === 0 ? allObjects : resourceRange(pick(draw, resources));
     const limit = pick(draw, pageSizes);
-    const atRevision = revision === undefined ? {} : { revision };
-    this.pages = new PagedList({ interval, limit, isStream, ...atRevision });
+    this.pages = new PagedList({ interval, limit, isStream, revision });
     return this.pages.next()!;
   }
 }

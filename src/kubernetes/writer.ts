@@ -4,12 +4,12 @@
  * a store must reject. Events share a lease. A heartbeat gets a new lease with each update and must
  * outlive its previous lease.
  */
-import type {
-  EtcdKeyValue,
-  LeaseGrantOutput,
-  RangeOutput,
-  RecordedCompletion,
-  TxnInput,
+import {
+  kvsOf,
+  type LeaseGrantOutput,
+  type RangeOutput,
+  type RecordedCompletion,
+  type TxnInput,
 } from '../history';
 import { weighted, type Draw } from './draw';
 import { drawObject, eventKey, heartbeatKey, type DrawnObject } from './objects';
@@ -85,22 +85,13 @@ export class ObjectWriter implements KubernetesClient {
     // For an object not seen yet, either read it first or update it expecting mod revision 0.
     if (mod === undefined) return draw(3) === 0 ? update(key, 0, this.value(bytes)) : get(key);
     if (mod === 0) return create(key, this.value(bytes));
-    const action = weighted(draw, [
-      [12, 'update'],
-      [4, 'remove'],
-      [1, 'create'],
-      [3, 'get'],
-    ] as const);
-    switch (action) {
-      case 'update':
-        return update(key, mod, this.value(bytes));
-      case 'remove':
-        return remove(key, mod);
-      case 'create':
-        return create(key, this.value(bytes));
-      case 'get':
-        return get(key);
-    }
+    const request = weighted(draw, [
+      [12, () => update(key, mod, this.value(bytes))],
+      [4, () => remove(key, mod)],
+      [1, () => create(key, this.value(bytes))],
+      [3, () => get(key)],
+    ]);
+    return request();
   }
 
   private heartbeat(lease: string): KubernetesRequest {
@@ -132,14 +123,10 @@ export class ObjectWriter implements KubernetesClient {
       const mod = this.modRevisions.get(key) ?? 0;
       if (action.f === 'delete') this.lastDeleted = { key, mod };
       this.modRevisions.set(key, action.f === 'delete' ? 0 : (completion.rev ?? 0));
-    } else this.modRevisions.set(key, currentObjectIn(output.results)?.mod ?? 0);
+    } else this.modRevisions.set(key, kvsOf(output.results[0])[0]?.mod ?? 0);
   }
 
   private value(bytes: number): string {
     return valueName(`${this.options.name}.${this.valueCount++}`, bytes);
   }
-}
-
-function currentObjectIn([result]: readonly unknown[]): EtcdKeyValue | undefined {
-  return (result as RangeOutput | undefined)?.kvs?.[0];
 }

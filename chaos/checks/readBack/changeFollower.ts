@@ -7,24 +7,25 @@
  * stream resumes after the newest revision seen; a revision's events arrive together, so none is
  * missed or duplicated. A change that is compacted on every member stays unknown.
  */
-import type { EtcdClient, Vocabulary, WatchStream } from '../../../src/client';
-import { ChangeCollector, type ChangesRead, type RawWatchEvents } from './changeLog';
+import type { EtcdClient, Vocabulary, WatchHandlers, WatchStream } from '../../../src/client';
+import {
+  ChangeCollector,
+  FIRST_CHANGE,
+  REOPEN_MS,
+  type ChangesRead,
+  type RawWatchEvents,
+} from './changeLog';
 import { storeClient } from '../../storeClient';
 import {
-  rangeOfRun,
-  writeMarker,
   historyRevision,
   revisionInStore,
   wholeStoreScope,
+  writeMarker,
   type StoreScope,
 } from '../../storeScope';
 import type { StoreAccess } from '../../target';
 import { waitFor } from '../../wait';
 
-/** Revision of the first change in an empty store. */
-const FIRST_CHANGE = 2;
-/** Delay before reopening a watch on the next member. */
-const REOPEN_MS = 200;
 /** A partitioned member keeps its stream open but silent, so reopen after this much silence. */
 const SILENT_MS = 3_000;
 
@@ -116,35 +117,30 @@ export class ChangeFollower {
 
   private open(watch: MemberWatch): void {
     const { collector } = this;
-    const stream: WatchStream = this.client.watch(
-      {
-        onResponse: ({ events, canceled, compactRevision, cancelReason }) => {
-          if (stream !== watch.stream) return;
-          if (events.length > 0) this.collect(watch, events);
-          if (!canceled) return;
-          if (compactRevision !== 0n) {
-            this.recordRejection(
-              watch,
-              `history after revision ${collector.lastRevision} is compacted ${cancelReason}`,
-            );
-          }
-          this.reopen(watch);
-        },
-        onEnd: ({ code, error }) => {
-          if (stream !== watch.stream) return;
-          if (code === 'unimplemented')
-            this.lossReason ??= `the store does not support watches: ${error}`;
-          else this.reopen(watch);
-        },
+    const handlers: WatchHandlers = {
+      onResponse: ({ events, canceled, compactRevision, cancelReason }) => {
+        if (stream !== watch.stream) return;
+        if (events.length > 0) this.collect(watch, events);
+        if (!canceled) return;
+        if (compactRevision !== 0n) {
+          const loss = `history after revision ${collector.lastRevision} is compacted`;
+          watch.rejection = `${loss} ${cancelReason}`.trim();
+          if (this.watchers.every(({ rejection }) => rejection))
+            this.lossReason ??= watch.rejection;
+        }
+        this.reopen(watch);
       },
-      { endpoint: watch.endpoint },
-    );
+      onEnd: ({ code, error }) => {
+        if (stream !== watch.stream) return;
+        if (code === 'unimplemented')
+          this.lossReason ??= `the store does not support watches: ${error}`;
+        else this.reopen(watch);
+      },
+    };
+    const stream = this.client.watch(handlers, { endpoint: watch.endpoint });
     watch.stream = stream;
     watch.lastRevision = collector.lastRevision;
-    stream.create({
-      ...rangeOfRun(this.scope),
-      revision: revisionInStore(this.scope, Math.max(FIRST_CHANGE, collector.lastRevision + 1)),
-    });
+    stream.create(collector.nextWatch());
   }
 
   /** Collects new events. Those already delivered by another watch are only checked for order. */
@@ -154,23 +150,14 @@ export class ChangeFollower {
     const revisions = events.map(({ kv }) =>
       kv ? historyRevision(this.scope, kv.modRevision) : 0,
     );
-    if (revisions[0]! < watch.lastRevision) {
-      collector.reportViolation(
-        `revision ${revisions[0]} came after revision ${watch.lastRevision}`,
-      );
-    }
+    if (revisions[0]! < watch.lastRevision)
+      collector.violation ??= `revision ${revisions[0]} came after revision ${watch.lastRevision}`;
     // Drop events already seen, unless this watch delivered them: then they are real duplicates.
     const taken = events.filter((_, i) => this.leadingWatch === watch || revisions[i]! > newest);
     if (taken.length > 0) this.leadingWatch = watch;
     collector.add(taken);
     watch.lastRevision = Math.max(watch.lastRevision, ...revisions);
     watch.rejection = undefined;
-  }
-
-  private recordRejection(watch: MemberWatch, reason: string): void {
-    watch.rejection = reason.trim();
-    if (this.watchers.every(({ rejection }) => rejection !== undefined))
-      this.lossReason ??= watch.rejection;
   }
 
   private reopen(watch: MemberWatch): void {

@@ -4,7 +4,14 @@
  * The checker uses the changes to decide which indeterminate operations took effect. This also
  * tests the watch itself, since every member must deliver the same changes in the same order.
  */
-import type { EtcdClient, Vocabulary, WatchHandlers, WatchStream } from '../../../src/client';
+import type {
+  EtcdClient,
+  Vocabulary,
+  WatchHandlers,
+  WatchInit,
+  WatchStream,
+} from '../../../src/client';
+import { decodeRegister } from '../../../src/client/registerOperations';
 import type { WatchedChange } from '../../../src/history';
 import {
   rangeOfRun,
@@ -19,7 +26,7 @@ export interface ReadChangesOptions {
   readonly client: EtcdClient;
   readonly endpoint: number;
   /** The last revision to read. Unless the store is shared, an event must have this revision. */
-  readonly toRevision: number;
+  readonly revision: number;
   /** Determines how values are decoded: registers hold JSON. */
   readonly vocabulary: Vocabulary;
   readonly scope: StoreScope;
@@ -39,17 +46,7 @@ export type ChangesRead =
 
 /** The revision of an empty store, and that of its first change. */
 const EMPTY_REVISION = 1;
-const FIRST_CHANGE = 2;
-
-function decode(value: Buffer, vocabulary: Vocabulary): unknown {
-  const text = value.toString('utf8');
-  if (vocabulary !== 'register') return text;
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    return text;
-  }
-}
+export const FIRST_CHANGE = 2;
 
 export type RawWatchEvents = Parameters<WatchHandlers['onResponse']>[0]['events'];
 
@@ -60,7 +57,8 @@ export class ChangeCollector {
   lastRevision = 0;
   /** All revisions that the run created, inside or outside this scope. */
   readonly revisions = new Set<number>();
-  private violation: string | undefined;
+  /** The first duplicate or reordering. */
+  violation: string | undefined;
   private isRepeated = false;
   private readonly seenEvents = new Set<string>();
 
@@ -89,13 +87,16 @@ export class ChangeCollector {
       if (scopedKey === undefined) continue;
       // In the generated enum, DELETE is 1.
       const isDeletion = Number(type) === 1;
-      this.changes.push({ rev, key, value: isDeletion ? null : decode(kv.value, this.vocabulary) });
+      const text = kv.value.toString('utf8');
+      const decode = this.vocabulary === 'register' ? decodeRegister : String;
+      this.changes.push({ rev, key, value: isDeletion ? null : decode(text) });
     }
   }
 
-  /** Records a watch violation that the caller detected. */
-  reportViolation(violation: string): void {
-    this.violation ??= violation;
+  /** Returns the watch that delivers the changes that are still missing. */
+  nextWatch(): WatchInit {
+    const revision = revisionInStore(this.scope, Math.max(FIRST_CHANGE, this.lastRevision + 1));
+    return { ...rangeOfRun(this.scope), revision };
   }
 
   read(): ChangesRead {
@@ -105,17 +106,17 @@ export class ChangeCollector {
 }
 
 /** Delay before a watch resumes after a disconnect. */
-const REOPEN_MS = 200;
+export const REOPEN_MS = 200;
 
 /** Returns the changes or why they are unavailable. `problem` reports a duplicate or reordering. */
 export async function readChanges(options: ReadChangesOptions): Promise<ChangesRead> {
   const { client, endpoint, vocabulary, scope, limitMs, signal } = options;
-  if (options.toRevision <= EMPTY_REVISION) return { changes: [] };
+  if (options.revision <= EMPTY_REVISION) return { changes: [] };
   const abortedResult = { reason: 'the run was stopped before the change log was read' };
   if (signal.aborted) return abortedResult;
   // On a shared store the last revision may be outside our range, so write a marker key.
   const markerRevision = scope.root === '' ? undefined : await writeMarker(client, scope, endpoint);
-  const toRevision = markerRevision ?? options.toRevision;
+  const toRevision = markerRevision ?? options.revision;
   return new Promise((resolve) => {
     const collector = new ChangeCollector(vocabulary, scope);
     let isOver = false;
@@ -155,10 +156,7 @@ export async function readChanges(options: ReadChangesOptions): Promise<ChangesR
     };
     const openWatch = (): void => {
       stream = client.watch(handlers, { endpoint });
-      stream.create({
-        ...rangeOfRun(scope),
-        revision: revisionInStore(scope, Math.max(FIRST_CHANGE, collector.lastRevision + 1)),
-      });
+      stream.create(collector.nextWatch());
     };
     openWatch();
   });

@@ -9,9 +9,9 @@ import type { HistoryRecorder } from '../../../src/history';
 import { readChanges, type ChangesRead } from './changeLog';
 import { compareMembers, type MemberComparison, type MemberData } from './memberComparison';
 import { clientOf } from '../../storeClient';
-import { scopeOptions, type StoreScope } from '../../storeScope';
+import type { StoreScope } from '../../storeScope';
 import type { RunningCluster } from '../../target';
-import { pause, WaitTimeout, waitFor } from '../../wait';
+import { pause, waitFor, WaitTimeout, waitUntil } from '../../wait';
 import type { Workload } from '../../workloads';
 
 export interface FinalPhaseOptions {
@@ -58,11 +58,8 @@ export interface FinalPhaseResult {
   readonly isAborted: boolean;
 }
 
-interface FinalReads {
-  readonly answeredMs: number | undefined;
-  readonly hasReadAll: boolean;
+interface FinalReads extends Pick<MemberFinalState, 'answeredMs' | 'hasReadAll' | 'reason'> {
   readonly revision: number;
-  readonly reason?: string;
 }
 
 const REQUEST_TIMEOUT_MS = 2_000;
@@ -72,65 +69,39 @@ const RESPONSE_WAIT_MS_MIN = 3_000;
 
 export async function runFinalPhase(options: FinalPhaseOptions): Promise<FinalPhaseResult> {
   const members = options.cluster.members();
-  const client = clientOf(options.cluster, { timeoutMs: REQUEST_TIMEOUT_MS });
-  try {
-    // Wait in parallel, because a dead member uses up the whole limit.
-    const waits = await Promise.all(members.map((_, i) => untilServing(options, client, i)));
-    const reads: FinalReads[] = [];
-    for (const [i, wait] of waits.entries()) reads.push(await readFrom(options, client, i, wait));
-    const isSilent = (endpoint: number): boolean => reads[endpoint]!.answeredMs === undefined;
-    const revision = Math.max(0, ...reads.map((read) => read.revision));
-    const { scope, limitMs, signal, workload } = options;
-    const mayHash = options.cluster.capabilities.has('hash');
-    const comparison = await compareMembers({
-      client,
-      scope,
-      revision,
-      mayHash,
-      limitMs,
-      signal,
-      silent: new Set([...members.keys()].filter(isSilent)),
-    });
-    const replays: ChangesRead[] = [];
-    for (const [endpoint] of members.entries()) {
-      const { vocabulary } = workload;
-      const skipReason = workload.compacts
-        ? 'old revisions are compacted in this workload'
-        : isSilent(endpoint)
-          ? 'the member did not respond'
-          : undefined;
-      replays.push(
-        skipReason !== undefined
-          ? { reason: skipReason }
-          : await readChanges({
-              client,
-              endpoint,
-              toRevision: revision,
-              vocabulary,
-              scope,
-              limitMs,
-              signal,
-            }),
-      );
-    }
-    const finalStates = options.cluster.members().map(({ name, state }, i): MemberFinalState => {
-      const { answeredMs, hasReadAll, reason } = reads[i]!;
-      return {
-        member: name,
-        answeredMs,
-        isDown: state === 'down',
-        hasReadAll,
-        replay: replays[i]!,
-        ...comparison.members[i]!,
-        ...(reason === undefined ? {} : { reason }),
-      };
-    });
-    const { by: comparedBy, revision: comparedAt } = comparison;
-    const isInUse = !options.cluster.capabilities.has('ownStore');
-    return { finalStates, revision, comparedAt, comparedBy, isInUse, isAborted: signal.aborted };
-  } finally {
-    client.close();
+  using client = clientOf(options.cluster, { timeoutMs: REQUEST_TIMEOUT_MS });
+  // Wait in parallel, because a dead member uses up the whole limit.
+  const waits = await Promise.all(members.map((_, i) => untilServing(options, client, i)));
+  const reads: FinalReads[] = [];
+  for (const [i, wait] of waits.entries()) reads.push(await readFrom(options, client, i, wait));
+  const isSilent = (endpoint: number): boolean => reads[endpoint]!.answeredMs === undefined;
+  const revision = Math.max(0, ...reads.map((read) => read.revision));
+  const { scope, limitMs, signal, workload } = options;
+  const mayHash = options.cluster.capabilities.has('hash');
+  const silent = new Set([...members.keys()].filter(isSilent));
+  const reading = { client, scope, revision, limitMs, signal };
+  const comparison = await compareMembers({ ...reading, mayHash, silent });
+  const replays: ChangesRead[] = [];
+  for (const endpoint of members.keys()) {
+    if (workload.compacts) replays.push({ reason: 'old revisions are compacted in this workload' });
+    else if (silent.has(endpoint)) replays.push({ reason: 'the member did not respond' });
+    else replays.push(await readChanges({ ...reading, endpoint, vocabulary: workload.vocabulary }));
   }
+  const finalStates = options.cluster.members().map(({ name, state }, i): MemberFinalState => {
+    const { answeredMs, hasReadAll, reason } = reads[i]!;
+    return {
+      member: name,
+      answeredMs,
+      isDown: state === 'down',
+      hasReadAll,
+      replay: replays[i]!,
+      ...comparison.members[i]!,
+      ...(reason === undefined ? {} : { reason }),
+    };
+  });
+  const { by: comparedBy, revision: comparedAt } = comparison;
+  const isInUse = !options.cluster.capabilities.has('ownStore');
+  return { finalStates, revision, comparedAt, comparedBy, isInUse, isAborted: signal.aborted };
 }
 
 type ServingResult = Pick<FinalReads, 'answeredMs' | 'reason'>;
@@ -154,12 +125,8 @@ async function untilServing(
   const leftMs = Math.max(RESPONSE_WAIT_MS_MIN, limitMs - silentMs);
   const notice = noticeTimer(options, name);
   try {
-    await waitFor(async () => (await client.healthy({ endpoint })) || undefined, {
-      what: 'a linearizable read',
-      limitMs: leftMs,
-      intervalMs: 50,
-      signal,
-    });
+    const serves = (): Promise<boolean> => client.healthy({ endpoint });
+    await waitUntil('a linearizable read', leftMs, serves, { intervalMs: 50, signal });
     return { answeredMs: performance.now() - start };
   } catch (error) {
     const wasWaitShortened = error instanceof WaitTimeout && leftMs < limitMs;
@@ -187,13 +154,8 @@ async function readFrom(
   if (endpoint === 0) await pause(workload.restMs ?? 0, signal);
   const member = cluster.members()[endpoint]!.name;
   const memberName = (id: bigint): string | undefined => memberNames.get(id);
-  const { vocabulary } = workload;
-  const operationClient = new OperationClient(client, {
-    vocabulary,
-    endpoint,
-    memberName,
-    ...scopeOptions(options.scope),
-  });
+  const settings = { ...options.scope, vocabulary: workload.vocabulary, endpoint, memberName };
+  const operationClient = new OperationClient(client, settings);
   let revision = 0;
   // A lone member is read twice, because one wrong response would otherwise look like data loss.
   const rounds = cluster.members().length === 1 ? [1, 2] : [1];

@@ -54,6 +54,8 @@ export interface MemberData {
    * `stuckAt`, this is divergence rather than lag, even on a live cluster.
    */
   readonly divergedAt?: number;
+  /** Whether the revision was compacted before the member was queried. */
+  readonly wasCompacted?: boolean;
   readonly reason?: string;
 }
 
@@ -65,11 +67,6 @@ export interface MemberComparison {
   readonly members: readonly MemberData[];
 }
 
-interface MemberReading extends MemberData {
-  /** Whether the revision was compacted before the member was queried. */
-  readonly wasCompacted?: boolean;
-}
-
 const ROUNDS_MIN = 5;
 const RETRY_DELAY_MS = 100;
 
@@ -77,7 +74,7 @@ export async function compareMembers(options: ComparisonOptions): Promise<Member
   if (options.mayHash) {
     const byHash = await compareBy('HashKV', options);
     const isHashed = byHash.members.some(({ fingerprint }) => fingerprint !== undefined);
-    if (isHashed && !isAtCompaction(byHash, options)) return withKeys(byHash, options);
+    if (isHashed && !isAtCompaction(byHash, options.scope)) return withKeys(byHash, options);
   }
   return compareBy('range', options);
 }
@@ -111,35 +108,27 @@ async function compareBy(
     const members = await Promise.all(
       client.endpoints.map((_, endpoint) => readingOf(endpoint, by, { ...options, revision })),
     );
+    const comparison = { by, revision, members };
+    if (signal.aborted || !racedWithCompaction(members)) return comparison;
     // A member that is behind has not applied the last compaction yet, and needs more time.
-    const isWorthWaiting =
-      performance.now() < endMs && !isAtCompaction({ members, revision }, options);
-    if (
-      (round >= ROUNDS_MIN && !isWorthWaiting) ||
-      signal.aborted ||
-      !racedWithCompaction(members)
-    ) {
-      return { by, revision, members };
-    }
+    const isWorthWaiting = performance.now() < endMs && !isAtCompaction(comparison, options.scope);
+    if (round >= ROUNDS_MIN && !isWorthWaiting) return comparison;
     await pause(RETRY_DELAY_MS, signal);
     revision = Math.max(revision, await newestRevision(options));
   }
 }
 
 /** Whether a compaction happened while the members were being queried. */
-function racedWithCompaction(members: readonly MemberReading[]): boolean {
+function racedWithCompaction(members: readonly MemberData[]): boolean {
   const hashedMembers = members.filter(({ fingerprint }) => fingerprint !== undefined);
   const compactRevisions = new Set(hashedMembers.map(({ compacted }) => compacted));
   return compactRevisions.size > 1 || members.some(({ wasCompacted }) => wasCompacted);
 }
 
 /** Whether the hashes may differ only because the compared revision is the compact revision. */
-function isAtCompaction(
-  { members, revision }: { readonly members: readonly MemberReading[]; readonly revision: number },
-  { scope }: ComparisonOptions,
-): boolean {
+function isAtCompaction({ members, revision }: MemberComparison, scope: StoreScope): boolean {
   const storeRevision = revisionInStore(scope, revision);
-  const isAffected = ({ compacted, wasCompacted }: MemberReading): boolean =>
+  const isAffected = ({ compacted, wasCompacted }: MemberData): boolean =>
     wasCompacted || compacted === storeRevision;
   return racedWithCompaction(members) && members.some(isAffected);
 }
@@ -157,7 +146,7 @@ async function readingOf(
   endpoint: number,
   by: MemberComparison['by'],
   options: ComparisonOptions,
-): Promise<MemberReading> {
+): Promise<MemberData> {
   const { client, scope, revision, limitMs, signal, silent } = options;
   if (silent?.has(endpoint))
     return { fingerprint: undefined, reason: 'the member did not respond' };
@@ -204,7 +193,7 @@ interface ReadError {
 async function hashOf(
   endpoint: number,
   { client, scope, revision }: ComparisonOptions,
-): Promise<MemberReading | ReadError> {
+): Promise<MemberData | ReadError> {
   const storeRevision = revisionInStore(scope, revision);
   const outcome = await client.hashKv(storeRevision, { endpoint });
   if (outcome.type !== 'ok') return readError(outcome);
@@ -220,7 +209,7 @@ async function hashOf(
 async function rangeOf(
   endpoint: number,
   { client, scope, revision }: ComparisonOptions,
-): Promise<(MemberReading & { readonly keys: StoredKeys }) | ReadError> {
+): Promise<(MemberData & { readonly keys: StoredKeys }) | ReadError> {
   const outcome = await client.range(
     { ...rangeOfScope(scope), revision: revisionInStore(scope, revision), serializable: true },
     { endpoint },

@@ -1,5 +1,6 @@
 /** Lists the keys on which members differ, since a hash only shows that they do. */
 import { crc32 } from 'node:zlib';
+import { groupBy } from '../../../src/basics/lists';
 import { counted } from '../../../src/basics/words';
 import { toBuffer } from '../../../src/client';
 import type { EtcdKeyValue } from '../../../src/history';
@@ -34,14 +35,11 @@ export interface MemberKeys {
 export function differingKeys(members: readonly MemberKeys[]): readonly string[] {
   const names = new Set(members.flatMap(({ keys }) => [...keys.keys()]));
   const lines = [...names].sort().flatMap((name) => {
-    const membersByValue = new Map<string, string[]>();
-    for (const { member, keys } of members) {
-      const value = keys.get(name) ?? 'nothing';
-      membersByValue.set(value, [...(membersByValue.get(value) ?? []), member]);
-    }
+    const membersByValue = groupBy(members, ({ keys }) => keys.get(name) ?? 'nothing');
     if (membersByValue.size < 2) return [];
     const parts = [...membersByValue].map(([value, holders]) => {
-      return `${holders.join(' and ')} ${holders.length === 1 ? 'has' : 'have'} ${value}`;
+      const subject = holders.map(({ member }) => member).join(' and ');
+      return `${subject} ${holders.length === 1 ? 'has' : 'have'} ${value}`;
     });
     return [`${JSON.stringify(name)}: ${parts.join(', ')}`];
   });

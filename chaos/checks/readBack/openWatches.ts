@@ -33,7 +33,7 @@ export async function settleOpenWatches(options: OpenWatchesOptions): Promise<re
   const isComplete = (log: WatchLog): boolean => missedBy(log, replay!, revision).length === 0;
   const eventsOf = ({ responses }: WatchLog): number =>
     responses.reduce((sum, { events }) => sum + events.length, 0);
-  const client = clientOf(cluster);
+  using client = clientOf(cluster);
   try {
     const state = await untilIdle({
       isDone: () => watchers.isUpTo?.(revision) ?? watchers.open().every(isComplete),
@@ -50,7 +50,5 @@ export async function settleOpenWatches(options: OpenWatchesOptions): Promise<re
   } catch (error) {
     if (signal.aborted) return [];
     throw error;
-  } finally {
-    client.close();
   }
 }

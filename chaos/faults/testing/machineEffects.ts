@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import { clockAheadMs } from '../../targets/fakeClock';
 import type { LoopDisk } from '../../targets/loopDisk';
-import { clockAheadMs } from '../../targets/wallClock';
 import { pause } from '../../wait';
 import { faults } from '../faults';
 import type { FaultEffect, EffectBench } from './effectBench';

@@ -5,6 +5,7 @@
  * Invariant: a member receives only bytes that the named sender wrote for it. Messages can be lost,
  * delayed, reordered and repeated, but are never changed or forged.
  */
+import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 
@@ -44,9 +45,7 @@ export class MessageProxies implements MessageRouter {
       near.on('readable', sniff);
     });
     this.servers.push(server);
-    await new Promise<void>((resolve, reject) => {
-      server.on('error', reject).listen(0, '127.0.0.1', resolve);
-    });
+    await once(server.on('error', () => undefined).listen(0, '127.0.0.1'), 'listening');
     return (server.address() as AddressInfo).port;
   }
 

@@ -5,13 +5,8 @@
  * heartbeat key, `alive`, is attached to a lease that the run renews, so the next run can detect
  * and remove what a killed run left. A marker key protects application keys with similar names.
  */
-import {
-  EtcdClient,
-  prefixEnd,
-  type EtcdClientOptions,
-  type RequestOutcome,
-} from '../../../src/client';
-import { op, type EtcdKeyValue } from '../../../src/history';
+import { EtcdClient, prefixEnd, type EtcdClientOptions } from '../../../src/client';
+import { op, type EtcdKeyValue, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { pause } from '../../wait';
 import { RunLeases } from './runLeases';
 
@@ -86,10 +81,8 @@ export class Footprint {
       this.leases.recordGranted(BigInt(this.lease), granted.value.ttlSeconds);
     }
     const value = new Date().toISOString();
-    const alive = { key: `${this.prefix}${ALIVE_KEY}`, value, lease: this.lease };
-    await this.retry((endpoint) => this.client.put(alive, { endpoint }));
-    const marker = { key: `${this.prefix}${MARKER_KEY}`, value: MARKER_VALUE };
-    await this.retry((endpoint) => this.client.put(marker, { endpoint }));
+    await this.retry(op.put(`${this.prefix}${ALIVE_KEY}`, value, { lease: this.lease }));
+    await this.retry(op.put(`${this.prefix}${MARKER_KEY}`, MARKER_VALUE));
   }
 
   /**
@@ -138,21 +131,15 @@ export class Footprint {
   }
 
   private async read(key: string) {
-    const { kvs } = await this.retry((endpoint) => this.client.range({ key }, { endpoint }));
-    return kvs[0];
+    return (await this.retry(op.range(key))).kvs[0];
   }
 
   /** Lists the other runs, with one request per run however many keys it has. */
-  private async otherRuns(): Promise<
-    readonly { readonly prefix: string; readonly block: number }[]
-  > {
+  private async otherRuns() {
     const runs: { readonly prefix: string; readonly block: number }[] = [];
     const rangeEnd = prefixEnd(RUNS_PREFIX);
     for (let key = RUNS_PREFIX; ;) {
-      const from = key;
-      const { kvs } = await this.retry((endpoint) =>
-        this.client.range({ key: from, end: rangeEnd, limit: 1, keysOnly: true }, { endpoint }),
-      );
+      const { kvs } = await this.retry(op.range(key, { end: rangeEnd, limit: 1, keysOnly: true }));
       const name = kvs[0]?.key;
       if (name === undefined) return runs;
       const id = RUN_ID_PATTERN.exec(name)?.[1];
@@ -182,20 +169,14 @@ export class Footprint {
   private async removeKeys(prefix: string): Promise<void> {
     const rangeEnd = prefixEnd(prefix);
     for (;;) {
-      const { kvs, more } = await this.retry((endpoint) =>
-        this.client.range(
-          { key: prefix, end: rangeEnd, limit: DELETE_BATCH_SIZE, keysOnly: true },
-          { endpoint },
-        ),
-      );
+      const page = { end: rangeEnd, limit: DELETE_BATCH_SIZE, keysOnly: true };
+      const { kvs, more } = await this.retry(op.range(prefix, page));
       const lastKey = kvs.at(-1)?.key;
       if (lastKey === undefined) break;
       const end = more ? `${lastKey}\0` : rangeEnd;
       const deletion = await this.client.deleteRange({ key: prefix, end });
       if (deletion.type !== 'ok' && deletion.code === 'unimplemented') await this.removeEach(kvs);
-      else if (deletion.type !== 'ok') {
-        await this.retry((endpoint) => this.client.deleteRange({ key: prefix, end }, { endpoint }));
-      }
+      else if (deletion.type !== 'ok') await this.retry(op.delete(prefix, { end }));
       if (!more) break;
     }
   }
@@ -203,23 +184,17 @@ export class Footprint {
   /** Deletes keys one by one with Kubernetes-style transactions, for stores without DeleteRange. */
   private async removeEach(kvs: readonly EtcdKeyValue[]): Promise<void> {
     for (const { key, mod } of kvs) {
-      const guard = op.compare(key, 'mod', mod);
-      const request = {
-        compare: [guard],
-        success: [op.delete(key)],
-        failure: [op.range(key)],
-      };
-      await this.retry((endpoint) => this.client.txn(request, { endpoint }));
+      const compare = [op.compare(key, 'mod', mod)];
+      await this.retry(op.txn({ compare, success: [op.delete(key)], failure: [op.range(key)] }));
     }
   }
 
   /** Tries the endpoints in turn until one succeeds. Authorization errors are not retried. */
-  private async retry<Value>(
-    request: (endpoint: number) => Promise<RequestOutcome<Value>>,
-  ): Promise<Value> {
+  private async retry<R extends EtcdRequest>(request: R): Promise<OutputOf<R['f']>> {
     const start = performance.now();
     for (let attempt = 0; ; attempt += 1) {
-      const outcome = await request(attempt % this.client.endpoints.length);
+      const endpoint = attempt % this.client.endpoints.length;
+      const outcome = await this.client.send(request, { endpoint });
       if (outcome.type === 'ok') return outcome.value;
       const { code, error } = outcome;
       const isFinal = code === 'permissionDenied' || code === 'unauthenticated';

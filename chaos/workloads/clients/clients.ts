@@ -7,30 +7,20 @@
  * process has at most one open operation.
  */
 import { OperationClient } from '../../../src/client';
-import type { HistoryRecorder } from '../../../src/history';
 import { hasResponse } from '../../../reports';
-import type { Random } from '../../random';
 import { storeClient } from '../../storeClient';
-import { scopeOptions, type StoreScope } from '../../storeScope';
-import type { Member, StoreAccess } from '../../target';
 import { pause } from '../../wait';
 import type { Workload } from '..';
 import type { Quota } from './quota';
+import type { ClientSetting } from './watchingClients';
 
-export interface RunClientsOptions {
-  readonly members: readonly Member[];
-  readonly access: StoreAccess;
+export interface RunClientsOptions extends ClientSetting {
   /** Member names by the member id in responses. */
   readonly memberNames: ReadonlyMap<bigint, string>;
   readonly workload: Workload;
-  readonly scope: StoreScope;
-  readonly recorder: HistoryRecorder;
-  readonly random: Random;
   readonly clientCount: number;
   /** Whether clients may compact the store. */
   readonly mayCompact: boolean;
-  /** Whether the run is the store's only client. */
-  readonly ownsStore: boolean;
   /** Mean pause of a client between two operations. */
   readonly pauseMs: number;
   /** Time after which a request's outcome counts as indeterminate. */
@@ -60,7 +50,7 @@ export async function runClients(options: RunClientsOptions): Promise<number> {
 
 async function runClient(options: RunClientsOptions, client: number): Promise<number> {
   const { members, workload, recorder, clientCount, pauseMs, timeoutMs, stop } = options;
-  const { ownsStore, quota } = options;
+  const { ownsStore = false, quota } = options;
   const random = options.random.stream(`client ${client}`);
   const generator = workload.generator({
     random: random.stream('work'),
@@ -70,42 +60,32 @@ async function runClient(options: RunClientsOptions, client: number): Promise<nu
     mayCompact: options.mayCompact,
   });
   const endpoints = members.map(({ clientUrl }) => clientUrl);
-  const etcd = storeClient(endpoints, options.access, { timeoutMs });
+  using etcd = storeClient(endpoints, options.access, { timeoutMs });
   const memberName = (id: bigint): string | undefined => options.memberNames.get(id);
+  const common = { ...options.scope, vocabulary: workload.vocabulary, memberName, ownsStore };
   const memberClients = members.map(
-    (_, endpoint) =>
-      new OperationClient(etcd, {
-        vocabulary: workload.vocabulary,
-        endpoint,
-        memberName,
-        ownsStore,
-        ...scopeOptions(options.scope),
-      }),
+    (_, i) => new OperationClient(etcd, { ...common, endpoint: i }),
   );
   const isRotating = client % ROTATING_EVERY === ROTATING_EVERY - 1;
   let process = client;
-  try {
-    for (let turn = 0; !stop.aborted; turn += 1) {
-      const memberIndex = (client + (isRotating ? turn : 0)) % members.length;
-      await quota?.take();
-      if (stop.aborted) break;
-      await etcd.turn();
-      const request = generator.next();
-      const member = members[memberIndex]!.name;
-      const id = recorder.invoke({ process, member, ...request });
-      options.onInvoke();
-      const completion = await memberClients[memberIndex]!.perform(request);
-      recorder.complete(id, { member, ...completion });
-      const isAnswered = hasResponse({ outcome: completion.type, error: completion.error });
-      if (isAnswered) options.onResponse(completion.type === 'ok');
-      quota?.settle(isAnswered);
-      generator.observe(request, completion);
-      if (completion.type === 'info') process += clientCount;
-      const hasFailed = completion.type === 'fail' && completion.error !== undefined;
-      await pause(random.around(hasFailed ? FAILURE_PAUSE_MS : pauseMs), stop);
-    }
-    return process;
-  } finally {
-    etcd.close();
+  for (let turn = 0; !stop.aborted; turn += 1) {
+    const memberIndex = (client + (isRotating ? turn : 0)) % members.length;
+    await quota?.take();
+    if (stop.aborted) break;
+    await etcd.turn();
+    const request = generator.next();
+    const member = members[memberIndex]!.name;
+    const id = recorder.invoke({ process, member, ...request });
+    options.onInvoke();
+    const completion = await memberClients[memberIndex]!.perform(request);
+    recorder.complete(id, { member, ...completion });
+    const isAnswered = hasResponse({ outcome: completion.type, error: completion.error });
+    if (isAnswered) options.onResponse(completion.type === 'ok');
+    quota?.settle(isAnswered);
+    generator.observe(request, completion);
+    if (completion.type === 'info') process += clientCount;
+    const hasFailed = completion.type === 'fail' && completion.error !== undefined;
+    await pause(random.around(hasFailed ? FAILURE_PAUSE_MS : pauseMs), stop);
   }
+  return process;
 }

@@ -8,7 +8,7 @@ const WRITE_PAUSE_MS = 5;
 export class SteadyWriter {
   private lastSuccessMs = performance.now();
   private longestMs = 0;
-  private writeCount = 0;
+  writes = 0;
   private readonly stopping = new AbortController();
   private readonly writing: Promise<void>;
 
@@ -17,10 +17,6 @@ export class SteadyWriter {
     private readonly key: string,
   ) {
     this.writing = this.write();
-  }
-
-  get writes(): number {
-    return this.writeCount;
   }
 
   /** Returns the longest time without a successful write since the previous call. */
@@ -39,13 +35,13 @@ export class SteadyWriter {
   private async write(): Promise<void> {
     let endpoint = 0;
     while (!this.stopping.signal.aborted) {
-      const put = { key: this.key, value: String(this.writeCount) };
+      const put = { key: this.key, value: String(this.writes) };
       const outcome = await this.client.put(put, { endpoint, timeoutMs: WRITE_LIMIT_MS });
       if (outcome.type === 'ok') {
         const now = performance.now();
         this.longestMs = Math.max(this.longestMs, now - this.lastSuccessMs);
         this.lastSuccessMs = now;
-        this.writeCount++;
+        this.writes++;
       } else {
         endpoint = (endpoint + 1) % this.client.endpoints.length;
       }

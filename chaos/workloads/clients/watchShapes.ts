@@ -1,11 +1,9 @@
 /** Converts watch stream responses to the history format. */
-import { fromInt64, type WatchStream } from '../../../src/client';
+import { fromInt64, type WatchHandlers } from '../../../src/client';
 import type { WatchEvent, WatchResponse } from '../../../src/history';
 import { keyIn, historyRevision, type StoreScope } from '../../storeScope';
 
-export type StreamResponse = Parameters<
-  ConstructorParameters<typeof WatchStream>[1]['onResponse']
->[0];
+export type StreamResponse = Parameters<WatchHandlers['onResponse']>[0];
 
 type StreamEvent = StreamResponse['events'][number];
 
@@ -45,16 +43,13 @@ function eventOf(
   const storedKey = kv.key.toString('utf8');
   const key = keyIn(scope, storedKey) ?? storedKey;
   const rev = historyRevision(scope, kv.modRevision);
-  const prev =
-    prevKv === undefined
-      ? {}
-      : {
-          prev: {
-            value: textOf(prevKv.value.toString('utf8')),
-            mod: historyRevision(scope, prevKv.modRevision),
-            version: fromInt64(prevKv.version),
-          },
-        };
+  const prev = prevKv && {
+    prev: {
+      value: textOf(prevKv.value.toString('utf8')),
+      mod: historyRevision(scope, prevKv.modRevision),
+      version: fromInt64(prevKv.version),
+    },
+  };
   if (Number(type) === DELETION) return [{ type: 'delete', key, rev, ...prev }];
   const create = historyRevision(scope, kv.createRevision);
   const version = fromInt64(kv.version);
