@@ -14,7 +14,11 @@ it('every situation has a defect on which it is seen to fail', () => {
     expect(readFileSync(join(__dirname, file), 'utf8')).toContain(name);
 });
 
-it.each(readdirSync(PLANS_FOLDER))('%s is a valid plan, with no placeholder left', (file) => {
+const planFiles = readdirSync(PLANS_FOLDER, { recursive: true, encoding: 'utf8' }).filter((name) =>
+  name.endsWith('.json'),
+);
+
+it.each(planFiles)('%s is a valid plan, with no placeholder left', (file) => {
   const { steps } = readPlan(join(PLANS_FOLDER, file));
   expect(JSON.stringify(steps)).not.toMatch(/\{i\}|[^:]\{\}/);
 });

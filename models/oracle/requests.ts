@@ -6,22 +6,18 @@
 import fc from 'fast-check';
 import { op, type Compare, type RequestOf, type TxnOperation, type Write } from '../../src/history';
 
-export const keys = fc.oneof(
-  { weight: 30, arbitrary: fc.constantFrom('a', 'b', 'ab', 'c') },
-  {
-    weight: 10,
-    arbitrary: fc.constantFrom(
-      '\0',
-      'a\0',
-      'a\0\0',
-      'a\0\udcff',
-      'a\x01',
-      'a\udcff',
-      '\udcff',
-      '\udcff\udcff',
-    ),
-  },
-  { weight: 1, arbitrary: fc.constant('') },
+export function weighted<T>(
+  ...choices: readonly (readonly [weight: number, arbitrary: fc.Arbitrary<T>])[]
+): fc.Arbitrary<T> {
+  return fc.oneof(...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })));
+}
+
+const oddKeys = ['\0', 'a\0', 'a\0\0', 'a\0\udcff', 'a\x01', 'a\udcff', '\udcff', '\udcff\udcff'];
+
+export const keys = weighted(
+  [30, fc.constantFrom('a', 'b', 'ab', 'c')],
+  [10, fc.constantFrom(...oddKeys)],
+  [1, fc.constant('')],
 );
 
 /** Range ends, including the special ones: single key, open-ended and prefix. */
@@ -32,11 +28,7 @@ export const rangeEnds = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom('b', 'c', 'd', '\udcff\udcff\udcff') },
 );
 
-const revisions = fc.oneof(
-  { weight: 6, arbitrary: fc.constant(0) },
-  { weight: 6, arbitrary: fc.nat(25) },
-  { weight: 1, arbitrary: fc.constant(-1) },
-);
+const revisions = weighted([6, fc.constant(0)], [6, fc.nat(25)], [1, fc.constant(-1)]);
 
 export const values = fc
   .oneof(
@@ -113,28 +105,13 @@ export const deleteRequests = fc
 
 const compareResults = fc.constantFrom('equal', 'greater', 'less', 'notEqual');
 
+const comparing = <Target, Value>(target: fc.Arbitrary<Target>, value: fc.Arbitrary<Value>) =>
+  fc.record({ result: compareResults, target, key: keys, end: rangeEnds, value });
+
 export const compares: fc.Arbitrary<Compare> = fc.oneof(
-  fc.record({
-    result: compareResults,
-    target: fc.constantFrom('version', 'create', 'mod'),
-    key: keys,
-    end: rangeEnds,
-    value: fc.nat(6),
-  }),
-  fc.record({
-    result: compareResults,
-    target: fc.constant('value'),
-    key: keys,
-    end: rangeEnds,
-    value: values,
-  }),
-  fc.record({
-    result: compareResults,
-    target: fc.constant('lease'),
-    key: keys,
-    end: rangeEnds,
-    value: leaseIds,
-  }),
+  comparing(fc.constantFrom('version', 'create', 'mod'), fc.nat(6)),
+  comparing(fc.constant('value'), values),
+  comparing(fc.constant('lease'), leaseIds),
 );
 
 const txnRequests = fc.letrec<{ txn: RequestOf<'txn'>; op: TxnOperation }>((tie) => ({

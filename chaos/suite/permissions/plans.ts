@@ -1,5 +1,6 @@
 /** Plans of `explore` that test one area of access control, so that one defect masks no other. */
 import fc from 'fast-check';
+import { weighted } from '../../../models/oracle/requests';
 import { op, type TxnOperation } from '../../../src/history';
 import { inspections, LONG_TTL_SECONDS, type Plan, type Step } from '../explore/plan/plan';
 import * as drawn from '../explore/plan/requests';
@@ -40,7 +41,7 @@ export const areas = {
     f: 'leaseTimeToLive',
     value: { lease, keys: true },
   })),
-  leases: drawn.weighted<Step>(
+  leases: weighted<Step>(
     [4, onLease('leaseKeepAlive', 'leaseKeepAlive', 'leaseRevoke')],
     [
       2,
@@ -79,10 +80,7 @@ const grant = drawn.grants.map((step): readonly Step[] =>
 
 function requestsOfUsers(area: Area, member = 0): fc.Arbitrary<readonly Step[]> {
   // Some versions serve any lookup of a lease without a login, which is a defect of its own.
-  const user = drawn.weighted(
-    [9, drawn.userNames],
-    [area === 'keysOfLeases' ? 0 : 1, fc.constant('')],
-  );
+  const user = weighted([9, drawn.userNames], [area === 'keysOfLeases' ? 0 : 1, fc.constant('')]);
   const request = fc.tuple<[Step, string]>(areas[area], user);
   return exactly(
     REQUESTS_PER_ROUND,

@@ -1,5 +1,5 @@
 /** Defines the checks that the random request test reports. */
-import { defineCheck, findingKinds } from '../../../models';
+import { defineCheck, findingKinds, type Check } from '../../../models';
 
 const keysRead = { operations: 1, 'keys read': 1 };
 
@@ -41,3 +41,8 @@ export const noCrashCheck = defineCheck({
   title: 'No request crashes a member',
   evidence: { operations: 1, sequences: 1 },
 });
+
+/** Names the result for a defect of a check. The second and later ones get a number. */
+export function numbered({ id, title }: Check, number: number): Pick<Check, 'id' | 'title'> {
+  return number === 1 ? { id, title } : { id: `${id}-${number}`, title: `${title} (${number})` };
+}

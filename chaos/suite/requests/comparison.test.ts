@@ -2,11 +2,13 @@
 import { OracleRejection } from '../../../models/oracle/naiveModel';
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import { op } from '../../../src/history';
+import { responsesCheck } from './checks';
 import { mismatchIn } from './comparison';
 import { sequenceFinding } from './findings';
 import { KnownFailures } from './known';
-import { leasedKeyRead } from './fixedSequences';
+import { savedSequences } from './plans';
 
+const leasedKeyRead = savedSequences(responsesCheck)[1]!;
 const none = new Set<string>();
 const read = op.range('a', { keysOnly: true });
 const kv = { key: 'a', value: '', mod: 2, create: 2, version: 1 };

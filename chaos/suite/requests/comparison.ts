@@ -1,13 +1,8 @@
 /** Compares a store's responses with the responses that the model expects. */
-import { describeOutput, describeKv, quoted } from '../../../models/etcd/etcdDescribe';
-import {
-  OracleRejection,
-  type OracleResponse,
-  type OracleEvent,
-} from '../../../models/oracle/naiveModel';
+import { describeOutput } from '../../../models/etcd/etcdDescribe';
+import { OracleRejection, type OracleResponse } from '../../../models/oracle/naiveModel';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { EtcdOutput, OutputOf } from '../../../src/history';
-import { ALL_VERSIONS, type SkippedComparisons } from './difference';
 import type { SequenceStep } from './steps';
 
 export function describeResponse(response: OracleResponse): string {
@@ -16,11 +11,8 @@ export function describeResponse(response: OracleResponse): string {
   return describeOutput(response, true);
 }
 
-export function describeEvent({ type, kv }: OracleEvent): string {
-  return type === 'put'
-    ? `put ${describeKv(kv, true)}`
-    : `delete ${quoted(kv.key)} (changed ${kv.mod})`;
-}
+/** The name that leaves the versions of keys out of all comparisons. */
+export const ALL_VERSIONS = 'versions';
 
 /** The mismatch of a keys-only read that is right except for the leases of its keys. */
 const KEYS_ONLY_LEASE = 'lease of a keys-only range';
@@ -46,7 +38,7 @@ export function mismatchIn(
   step: SequenceStep,
   expected: OracleResponse,
   actual: OracleResponse,
-  leftOut: SkippedComparisons,
+  leftOut: ReadonlySet<string>,
 ): string | undefined {
   if (expected instanceof OracleRejection) {
     if (!(actual instanceof OracleRejection)) return 'served';

@@ -6,7 +6,7 @@
 import { isSentByKubernetes } from '../../../models';
 import type { Trigger } from '../../../models/check';
 import type { SequenceFailure } from './difference';
-import { isRead, type SequenceStep } from './steps';
+import { isRead, type Sequence, type SequenceStep } from './steps';
 import { isUsual, traitsOf, type Traits } from './traits';
 
 function featuresOfStep(step: SequenceStep, traits: Traits): readonly string[] {
@@ -26,7 +26,7 @@ function featuresOfStep(step: SequenceStep, traits: Traits): readonly string[] {
 }
 
 /** Returns the features of each step, such as options. A read has features only if it is last. */
-export function featuresOf(steps: readonly SequenceStep[]): readonly (readonly string[])[] {
+export function featuresOf(steps: Sequence): readonly (readonly string[])[] {
   return traitsOf(steps).map((traits, i) => {
     const step = steps[i]!;
     return isRead(step) && i < steps.length - 1 ? [] : featuresOfStep(step, traits);
@@ -60,7 +60,7 @@ export function triggerOfStep(step: SequenceStep): Trigger {
   return needsRoot ? 'administrator' : 'client';
 }
 
-export function triggerOf(steps: readonly SequenceStep[]): Trigger {
+export function triggerOf(steps: Sequence): Trigger {
   const triggers = new Set(steps.map(triggerOfStep));
   return (['fault', 'administrator'] as const).find((trigger) => triggers.has(trigger)) ?? 'client';
 }
@@ -69,7 +69,7 @@ const KUBERNETES_RPCS = /^(?:range|rangeStream|txn|watch|compact|leaseGrant|stat
 const MALFORMED = / (?:outside its enum|absent|empty|huge|below 0)$/;
 
 /** Whether Kubernetes could send these steps; undefined if raw gRPC calls make that unclear. */
-export function areSentByKubernetes(steps: readonly SequenceStep[]): boolean | undefined {
+export function areSentByKubernetes(steps: Sequence): boolean | undefined {
   const perStep = traitsOf(steps).map((traits, i) => {
     const step = steps[i]!;
     if (step.f === 'call') {

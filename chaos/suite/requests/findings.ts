@@ -10,7 +10,7 @@ import { responsesCheck, durabilityCheck } from './checks';
 import { isRecurring } from './comparison';
 import type { SequenceFailure } from './difference';
 import { areSentByKubernetes, featuresOf, isOpenRangeFailure, triggerOf } from './features';
-import { describeStep, type SequenceStep } from './steps';
+import { describeStep, hasRestart, type Sequence, type SequenceStep } from './steps';
 import { traitsOf } from './traits';
 
 export const wronglyAccepted: FindingKind = {
@@ -68,7 +68,6 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
   const traits = new Set(traitsOf(sent).flatMap((set) => [...set]));
   if (isRecurring(wrong)) traits.add(wrong);
   const isSentByKubernetes = isOpenRangeFailure(failure) ? undefined : areSentByKubernetes(sent);
-  const isRestarted = sent.some(({ f }) => f === 'restart');
   return {
     actual,
     expected,
@@ -77,7 +76,7 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
     ...(failure.planFile !== undefined && { planFile: failure.planFile }),
     counts: { steps: sent.length },
     ...(last && { step: { text: describeStep(last), ...(member !== undefined && { member }) } }),
-    ...(isRestarted && { fault: { name: 'a restart of all members', isActive: false } }),
+    ...(hasRestart(sent) && { fault: { name: 'a restart of all members', isActive: false } }),
     ...(isSentByKubernetes !== undefined && { isSentByKubernetes }),
   };
 }
@@ -87,7 +86,7 @@ function responseKindOf({ sent, wrong, field, isRejected }: SequenceFailure): Fi
   if (field === 'error' || isRecurring(wrong)) return responsesCheck;
   if (isRejected) return wronglyRejected;
   const { f } = sent.at(-1)!;
-  if (sent.some((step) => step.f === 'restart')) return durabilityCheck;
+  if (hasRestart(sent)) return durabilityCheck;
   return f === 'range' && /^(?:kvs|key|value)\b/.test(wrong)
     ? { ...responsesCheck, category: 'reads' }
     : responsesCheck;
@@ -112,7 +111,7 @@ function triggersOf(failure: SequenceFailure): readonly string[] {
 }
 
 /** Returns the error with which etcd rejects the last step. */
-function rejectionOf(sent: readonly SequenceStep[]): readonly string[] {
+function rejectionOf(sent: Sequence): readonly string[] {
   return [...traitsOf(sent).at(-1)!]
     .filter((trait) => trait.startsWith('refused: '))
     .map((trait) => trait.replace(/^.*: /, ''));

@@ -6,41 +6,31 @@
  * Plain requests cannot be avoided, so later failures that follow from a defect in them are not
  * reported. A crash counts as known only if the same crash was seen before.
  */
-import { isRecurring } from './comparison';
-import {
-  ALL_VERSIONS,
-  comparisonNameOf,
-  isOutage,
-  type SkippedComparisons,
-  type SequenceFailure,
-} from './difference';
+import { ALL_VERSIONS, isRecurring } from './comparison';
+import { comparisonNameOf, isOutage, type SequenceFailure } from './difference';
 import { isOpenRangeFailure } from './features';
 import { isKnown, patternOf, withoutPatterns, type Pattern } from './patterns';
-import { confineToOwnKeys, isRead, type SequenceStep } from './steps';
+import { confineToOwnKeys, isRead, type Sequence, type SequenceStep } from './steps';
 import { arePlainTraits, isUsual } from './traits';
 
 export class KnownFailures {
   /** A hang after a restart with only ordinary requests. If set, later sequences omit restarts. */
   plainHang: SequenceFailure | undefined;
-  private compactionFailure: SequenceFailure | undefined;
+  private avoidsCompactions = false;
   /** Whether to bound all reads, because a read without an upper bound got a wrong response. */
   private avoidsOpenEnds = false;
   private readonly byPattern = new Map<Pattern, SequenceFailure>();
-  private readonly dropped = new Set<string>();
-
-  get leftOut(): SkippedComparisons {
-    return this.dropped;
-  }
+  /** The names of the comparisons that are dropped. */
+  readonly leftOut = new Set<string>();
 
   learn(failure: SequenceFailure): void {
     const { sent, wrong, shows } = failure;
-    if (shows === 'compactionIgnored') {
-      this.compactionFailure = failure;
-    } else if (isOutage(failure)) {
+    if (shows === 'compactionIgnored') this.avoidsCompactions = true;
+    else if (isOutage(failure)) {
       const pattern = patternOf(sent, wrong);
       if (shows === 'hang' && pattern.traits.every(isUsual)) this.plainHang = failure;
       else this.byPattern.set(pattern, failure);
-    } else if (isRecurring(wrong)) this.dropped.add(wrong);
+    } else if (isRecurring(wrong)) this.leftOut.add(wrong);
     else this.learnDifference(failure);
   }
 
@@ -54,9 +44,9 @@ export class KnownFailures {
     const [last, endsWithRead] = [pattern.traits.at(-1)!, isRead(sent.at(-1)!)];
     const isAllOrdinary = pattern.traits.every(arePlainTraits);
     this.avoidsOpenEnds ||= isOpenRangeFailure(failure);
-    if (wrong === 'version' && pattern.traits.every(isUsual)) this.dropped.add(ALL_VERSIONS);
+    if (wrong === 'version' && pattern.traits.every(isUsual)) this.leftOut.add(ALL_VERSIONS);
     else if (wrong === 'revision' || (isAllOrdinary && !endsWithRead)) {
-      this.dropped.add(comparisonNameOf(sent, wrong));
+      this.leftOut.add(comparisonNameOf(sent, wrong));
     } else if (
       endsWithRead &&
       !arePlainTraits(last) &&
@@ -82,9 +72,9 @@ export class KnownFailures {
     return isPanic && [...this.byPattern.values()].some((earlier) => earlier.wrong === wrong);
   }
 
-  without(steps: readonly SequenceStep[]): readonly SequenceStep[] {
+  without(steps: Sequence): Sequence {
     const isAvoided = ({ f }: SequenceStep): boolean =>
-      (f === 'compact' && this.compactionFailure !== undefined) ||
+      (f === 'compact' && this.avoidsCompactions) ||
       (f === 'restart' && this.plainHang !== undefined);
     const boundRange = (step: SequenceStep): SequenceStep =>
       this.avoidsOpenEnds && step.f === 'range' ? confineToOwnKeys(step) : step;

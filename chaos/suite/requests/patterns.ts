@@ -5,7 +5,7 @@
  * needs them; a defect that they trigger is reported only once.
  */
 import { firstResult } from '../../../src/basics/lists';
-import type { SequenceStep } from './steps';
+import type { Sequence } from './steps';
 import { arePlainTraits, traitsOf, type Traits } from './traits';
 
 export interface Pattern {
@@ -15,16 +15,13 @@ export interface Pattern {
   readonly wrong?: string;
 }
 
-export function patternOf(steps: readonly SequenceStep[], wrong?: string): Pattern {
+export function patternOf(steps: Sequence, wrong?: string): Pattern {
   const traits = traitsOf(steps);
   return wrong === undefined ? { traits } : { traits, wrong };
 }
 
 /** Removes steps until the sequence can no longer trigger any of these known defects. */
-export function withoutPatterns(
-  steps: readonly SequenceStep[],
-  patterns: readonly Pattern[],
-): readonly SequenceStep[] {
+export function withoutPatterns(steps: Sequence, patterns: readonly Pattern[]): Sequence {
   const unusual = patterns.map(withoutFinalReads).filter((traits) => !traits.every(arePlainTraits));
   let remaining = steps;
   for (;;) {
@@ -36,11 +33,7 @@ export function withoutPatterns(
 }
 
 /** Whether a wrong response repeats a known defect, or is explained by a known data loss. */
-export function isKnown(
-  sent: readonly SequenceStep[],
-  wrong: string,
-  patterns: readonly Pattern[],
-): boolean {
+export function isKnown(sent: Sequence, wrong: string, patterns: readonly Pattern[]): boolean {
   const traits = traitsOf(sent);
   if (patterns.some(isDataLoss) && traits.some((step) => step.has('restart'))) return true;
   return patterns.some((pattern) => {

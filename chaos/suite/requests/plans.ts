@@ -1,26 +1,46 @@
-/** Stores each failing sequence as a plan of `explore`, which repeats that one finding alone. */
+/** Reads and writes sequences as plan files, which `explore` can also run. */
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { Step } from '../explore/plan/plan';
-import { writePlan } from '../explore/plan/planFile';
-import type { CheckSearch } from './results';
-import type { SequenceStep } from './steps';
+import type { Check } from '../../../models';
+import { packageDirectory } from '../../../reports';
+import { isRequest, requestOf, type Step } from '../explore/plan/plan';
+import { readPlan, writePlan } from '../explore/plan/planFile';
+import { rpcs } from './calls/rpcs';
+import type { SequenceFailure } from './difference';
+import { isModelStep, type Sequence } from './steps';
 
-function stepsOf(step: SequenceStep, member: number): readonly Step[] {
-  if (step.f === 'restart') return [{ f: 'kill', member: 'all' }, { f: 'recover' }];
-  return [{ ...step, member }];
+/** Returns the sequences with which a search begins, so that every seed finds their defects. */
+export function savedSequences({ id }: Check): readonly Sequence[] {
+  const folder = join(packageDirectory(), 'chaos', 'suite', 'plans', id);
+  const files = readdirSync(folder).filter((name) => name.endsWith('.json'));
+  return files.sort().map((name) =>
+    readPlan(join(folder, name)).steps.flatMap((planned): Sequence => {
+      const step = isRequest(planned) ? requestOf(planned) : planned;
+      if (isModelStep(step)) return [step];
+      // JSON omits an absent message, but its absence is a trait of the call.
+      if (step.f === 'call')
+        return [{ ...step, request: { ...rpcs[step.rpc]!.blank, ...step.request } }];
+      if (step.f === 'kill' && step.member === 'all') return [{ f: 'restart' }];
+      if (step.f === 'recover') return [];
+      throw new Error(`${join(folder, name)}: a sequence cannot have this ${step.f} step`);
+    }),
+  );
 }
 
 export async function writePlans(
-  searches: readonly CheckSearch[],
+  failures: readonly SequenceFailure[],
   directory: string,
 ): Promise<void> {
-  const discoveries = searches.flatMap(({ search }) => search?.discoveries ?? []);
-  for (const [i, discovery] of discoveries.entries()) {
-    const members = discovery.script?.setup?.memberCount;
+  for (const [i, failure] of failures.entries()) {
+    const members = failure.script?.setup?.memberCount;
     if (members === undefined) continue;
-    const steps = discovery.sent.flatMap((step, at) => stepsOf(step, at % members));
-    discovery.planFile = join(directory, `plan-${i + 1}.json`);
-    await writePlan(discovery.planFile, { cluster: { members }, steps });
+    const steps = failure.sent.flatMap((step, at): readonly Step[] =>
+      step.f === 'restart'
+        ? [{ f: 'kill', member: 'all' }, { f: 'recover' }]
+        : [{ ...step, member: at % members }],
+    );
+    failure.planFile = join(directory, `plan-${i + 1}.json`);
+    await writePlan(failure.planFile, { cluster: { members }, steps });
   }
 }

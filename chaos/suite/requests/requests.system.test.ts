@@ -16,16 +16,15 @@ import { EtcdClient } from '../../../src/client';
 import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { findOnPath } from '../../targets/etcdProcess';
-import { Random } from '../..';
 import { runAgreement } from './agreement';
 import { responsesCheck } from './checks';
 import type { ResponseDiff } from './difference';
-import { DisposableStore } from './disposableStore';
 import { checkRequests } from './requests';
 import { searchResults } from './results';
-import { RequestSearch } from './search';
 import { anySequences } from './steps';
-import type { RunSequence } from './trials';
+import { SearchedStore } from './store';
+import { searchOf } from './testing/soloCluster';
+import type { RunSequence } from './trial';
 
 /** Most tests stop at their first finding, long before this many sequences. */
 const SEQUENCES_MAX = 3_000;
@@ -275,32 +274,14 @@ it('a wrong response that does not reproduce in an empty store is inconclusive',
   const server = await FaultyStore.start({});
   const openStage = () => Stage.open(stubCluster(server.urls[0]!), { name: 'once', seed: '' });
   try {
-    await using store = new DisposableStore(await openStage(), openStage);
-    const search = new RequestSearch({
-      store,
-      root: '',
-      signal,
-      random: new Random('once'),
-      onProgress: () => undefined,
-      findingsMax: 1,
-      shrinkTries: Infinity,
-    });
-    const steps = [{ f: 'leaseTimeToLive', value: { lease: '1' } }] as const;
-    const difference: ResponseDiff = {
-      lines: ['m1: put'],
-      expected: 'ok',
-      actual: 'nothing',
-      sent: steps,
-      wrong: 'lease',
+    await using store = new SearchedStore(await openStage(), openStage);
+    const differences: ResponseDiff[] = [{ expected: 'ok', actual: 'nothing', wrong: 'lease' }];
+    const failOnce: RunSequence = (trial) => {
+      trial.record({ f: 'leaseTimeToLive', value: { lease: '1' } }, trial.nextMember());
+      return Promise.resolve(differences.pop());
     };
-    const seen = { keys: 1, 'keys after compactions': 0, 'keys after restarts': 0 };
-    let isFirst = true;
-    const failOnce: RunSequence = () => {
-      const result = { answered: 1, unsupported: [], seen, ...(isFirst && { difference }) };
-      isFirst = false;
-      return Promise.resolve(result);
-    };
-    await search.find(anySequences, failOnce, { sequences: SEQUENCES_MAX });
+    const search = searchOf(store, { signal, runner: failOnce, findingsMax: 1 });
+    await search.find(anySequences, { sequences: SEQUENCES_MAX });
     const [result] = searchResults([{ check: responsesCheck, search }]);
     expect(result).toMatchObject({
       verdict: 'unknown',
@@ -321,25 +302,24 @@ it("the random request test shows each member's data if the members diverge", as
       },
     },
   );
-  const client = new EtcdClient({ endpoints: store.urls });
+  const members = () =>
+    store.urls.map((clientUrl, i) => ({
+      name: `m${i + 1}`,
+      clientUrl,
+      pid: undefined,
+      state: 'running' as const,
+    }));
   try {
-    const search = new RequestSearch({
-      store: { client, members: ['m1', 'm2'], isOwn: true },
-      root: '',
-      signal,
-      random: new Random('agreement'),
-      onProgress: () => undefined,
-      findingsMax: 1,
-      shrinkTries: Infinity,
-    });
-    await search.find(anySequences, runAgreement, { sequences: SEQUENCES_MAX });
+    const stage = await Stage.open(stubCluster('', { members }), { name: 'agreement', seed: '' });
+    await using searched = new SearchedStore(stage);
+    const search = searchOf(searched, { signal, runner: runAgreement, findingsMax: 1 });
+    await search.find(anySequences, { sequences: SEQUENCES_MAX });
     const [divergence] = search.discoveries;
     expect(divergence!.actual).toMatch(
       /^m1 has 1 new revision, the keys .*; m2 has 1 new revision, no keys$/,
     );
     expect(divergence!.lines.length).toBeLessThanOrEqual(2);
   } finally {
-    client.close();
     await store.close();
   }
 });

@@ -7,29 +7,27 @@
  * fixed sequences with compactions, restarts and requests that could crash a member.
  */
 import { join } from 'node:path';
-import { findingKinds, findingOf, type Finding } from '../../../models';
+import { findingKinds, findingOf, type Check, type Finding } from '../../../models';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
 import { Random } from '../../random';
 import { hasResponse, runTest, stopReasonOf, type Stage } from '../../stage';
-import type { TestContext, TestRun } from '../../stage';
+import type { TestContext } from '../../stage';
 import { describeHang, findHangs, type Probe } from '../../stage/hangs';
-import type { StorePart } from '../../target';
 import { makeTarget, type TargetOptions, type TargetChoice } from '../../targets/makeTarget';
 import type { Amount } from '../../verify/amounts';
 import { runAgreement } from './agreement';
 import { edgeCaseCalls } from './calls/edgeCases';
 import { runCalls } from './calls/runCalls';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
-import { DisposableStore, unrecordedClient } from './disposableStore';
 import { KnownFailures } from './known';
-import { leasedKeyRead, fixedSequences } from './fixedSequences';
-import { writePlans } from './plans';
+import { savedSequences, writePlans } from './plans';
 import { searchResults, type CheckSearch } from './results';
-import { RequestSearch, type SearchOptions, type SearchWork } from './search';
+import { RequestSearch, type SearchOptions } from './search';
 import { runSequence } from './sequence';
 import { anySequences, sequences } from './steps';
-import type { SearchedStore } from './store';
+import { SearchedStore } from './store';
+import type { RunSequence } from './trial';
 
 export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'shrinkTries'> {
   readonly target: TargetChoice;
@@ -56,64 +54,35 @@ const TIMEOUT_MS = 1_000;
 /** Even a run whose time the user chose compares this many sequences with the model. */
 const TIMED_SEQUENCES = 10;
 
-/**
- * The tests. `timeShare` divides a time among them. `countShare` gives their random sequences for
- * each one that is compared with the model. Restarts and raw calls have only fixed sequences here,
- * as `explore` generates them.
- */
-const searchPlans = {
-  durability: {
-    check: durabilityCheck,
-    play: runSequence,
-    first: () => fixedSequences.durability,
-    timeShare: 0,
-    countShare: 0,
-  },
-  calls: {
-    check: rawCallsCheck,
-    play: runCalls,
-    first: () => [...fixedSequences.calls, ...edgeCaseCalls()],
-    timeShare: 0,
-    countShare: 0,
-  },
-  responses: {
-    check: responsesCheck,
-    drawn: sequences,
-    play: runSequence,
-    first: () => fixedSequences.responses,
-    timeShare: 0.85,
-    countShare: 1,
-  },
-  agreement: {
-    check: agreementCheck,
-    drawn: anySequences,
-    play: runAgreement,
-    first: () => fixedSequences.agreement,
-    timeShare: 0.15,
-    countShare: 0.3,
-  },
-} as const;
-
-type SearchPlan = (typeof searchPlans)[keyof typeof searchPlans];
-
-/** The searches that share a cluster. Constant restarts need a short election timeout. */
-const clusterPlans: readonly (readonly [TargetOptions, readonly SearchPlan[]])[] = [
-  [
-    { memberCount: 1, electionMs: 100, cheapHashes: true },
-    [searchPlans.durability, searchPlans.calls],
-  ],
-  [{ partitions: false }, [searchPlans.responses, searchPlans.agreement]],
-];
-
-function agreementSkipReason({ members }: SearchedStore): string | undefined {
-  return members.length > 1 ? undefined : 'there is only one member';
+interface SearchPlan {
+  readonly check: Check;
+  readonly runner: RunSequence;
+  /** Default: the search has only fixed sequences, as `explore` generates such steps. */
+  readonly drawn?: typeof sequences;
+  /** Its part of a time, and its random sequences for each one that is compared with the model. */
+  readonly shares?: readonly [time: number, count: number];
 }
 
+const restartingPlans: readonly SearchPlan[] = [
+  { check: durabilityCheck, runner: runSequence },
+  { check: rawCallsCheck, runner: runCalls },
+];
+const randomPlans: readonly SearchPlan[] = [
+  { check: responsesCheck, runner: runSequence, drawn: sequences, shares: [0.85, 1] },
+  { check: agreementCheck, runner: runAgreement, drawn: anySequences, shares: [0.15, 0.3] },
+];
+
 export async function checkRequests(options: RequestsOptions): Promise<readonly CheckResult[]> {
-  const { target, progress } = options;
+  const { progress, directory, comparesOnly } = options;
   progress.update('requests: starting');
   const run = new SearchRun(options);
-  const results = await (target.kind === 'endpoints' ? run.searchLive() : run.searchDisposable());
+  // Constant restarts need a short election timeout.
+  if (run.isOwn && !comparesOnly)
+    await run.onCluster(restartingPlans, { memberCount: 1, electionMs: 100, cheapHashes: true });
+  await run.onCluster(comparesOnly ? randomPlans.slice(0, 1) : randomPlans, { partitions: false });
+  const discoveries = run.searched.flatMap(({ search }) => search?.discoveries ?? []);
+  await writePlans(discoveries, join(directory, 'requests'));
+  const results = searchResults(run.searched, run.isOwn);
   progress.line(`${run.describe()}, compared`);
   options.onResults?.(results);
   return results;
@@ -121,12 +90,15 @@ export async function checkRequests(options: RequestsOptions): Promise<readonly 
 
 /** Runs all random request tests of one run. Each avoids the defects that earlier ones found. */
 class SearchRun {
-  private readonly searched: CheckSearch[] = [];
+  readonly searched: CheckSearch[] = [];
+  /** Whether the run starts its clusters. One that is already running must not be harmed. */
+  readonly isOwn: boolean;
   private readonly known = new KnownFailures();
   private readonly random: Random;
   private readonly startedMs = performance.now();
 
   constructor(private readonly options: RequestsOptions) {
+    this.isOwn = options.target.kind !== 'endpoints';
     this.random = new Random(`${options.seed}/requests`);
   }
 
@@ -137,136 +109,75 @@ class SearchRun {
     return `requests: ${total('answered')} in ${total('sequences')} sequences`;
   }
 
-  /** Runs the tests on disposable clusters, starting a new one whenever a request breaks one. */
-  async searchDisposable(): Promise<readonly CheckResult[]> {
-    const { searched, options } = this;
-    for (const [clusterOptions, all] of clusterPlans) {
-      const plans = all.filter((plan) => this.isRequested(plan));
-      if (plans.length === 0) continue;
-      const countBefore = searched.length;
-      const { stop } = await this.runOnCluster(plans[0]!, clusterOptions, (stage, context) =>
-        this.searchCluster(plans, stage, context),
-      );
-      const isStopped = options.signal.aborted;
-      // Fail only if no store ever started; otherwise keep the findings so far.
-      if (stop !== undefined && !isStopped && searched.length === 0) throw stop.error;
-      const problem = isStopped ? stopReasonOf(options.signal) : stop?.reason;
-      if (problem === undefined) continue;
-      const startedCount = searched.length - countBefore;
-      if (startedCount > 0) searched.push({ ...searched.pop()!, problem });
-      searched.push(...plans.slice(startedCount).map(({ check }) => ({ check, problem })));
-    }
-    await writePlans(searched, join(options.directory, 'requests'));
-    return searchResults(searched, true);
-  }
-
-  private async searchCluster(
-    plans: readonly SearchPlan[],
-    stage: Stage,
-    { startCluster }: TestContext,
-  ): Promise<void> {
-    const { searched } = this;
-    let renewals = 0;
-    const store = new DisposableStore(stage, () => startCluster(`renewed-${++renewals}`));
-    for (const plan of plans) {
-      this.options.signal.throwIfAborted();
-      const { check, play, first } = plan;
-      const drawn = 'drawn' in plan ? plan.drawn : sequences;
-      const skippedBecause = searched.some(({ hang }) => hang !== undefined)
-        ? 'the store hangs even without a fault'
-        : check === agreementCheck && agreementSkipReason(store);
-      if (skippedBecause) {
-        searched.push({ check, skippedBecause });
-        continue;
-      }
-      const search = this.search(plan, store);
-      await search.find(drawn, play, this.workOf(plan), first());
-      if (!search.trials.isUnanswered) continue;
-      const hang = await hangIn(store.stage);
-      searched.push({ ...searched.pop()!, hang });
-      if (hang === undefined) await store.renew();
-      else this.options.onResults?.(searchResults(searched));
-    }
-  }
-
-  /** Runs the tests on a store that is already running and must not be harmed. */
-  async searchLive(): Promise<readonly CheckResult[]> {
-    const { responses, agreement } = searchPlans;
-    const { stop } = await this.runOnCluster(responses, {}, async (stage) => {
-      const { part } = stage.cluster;
-      const isOwn = part === undefined;
-      const store = { client: unrecordedClient(stage), members: stage.names, isOwn };
-      const first = this.search(responses, store, part);
-      const work = this.workOf(responses, 1 - agreement.timeShare);
-      await first.find(sequences, runSequence, work, [leasedKeyRead]);
-      if (!this.isRequested(agreement)) return;
-      const divergenceRisk = 'the replicas of a live cluster could diverge permanently';
-      const skippedBecause = isOwn ? agreementSkipReason(store) : divergenceRisk;
-      if (skippedBecause !== undefined)
-        return void this.searched.push({ check: agreementCheck, skippedBecause });
-      const second = this.search(agreement, store);
-      if (!first.trials.isSilent)
-        await second.find(anySequences, runAgreement, this.workOf(agreement));
-    });
-    if (stop !== undefined) throw stop.error;
-    return searchResults(this.searched);
-  }
-
-  private isRequested(plan: SearchPlan): boolean {
-    return this.options.comparesOnly !== true || plan === searchPlans.responses;
-  }
-
-  private workOf(plan: SearchPlan, timeShare: number = plan.timeShare): SearchWork {
-    const { amount } = this.options;
-    const count = 'count' in amount ? amount.count : TIMED_SEQUENCES;
-    const seconds = 'seconds' in amount ? amount.seconds * timeShare : 0;
-    return { sequences: Math.ceil(count * plan.countShare), seconds };
-  }
-
-  private search(
-    { check }: SearchPlan,
-    store: SearchedStore | DisposableStore,
-    part?: StorePart,
-  ): RequestSearch {
-    const { signal, progress, findingsMax, shrinkTries, onResults } = this.options;
-    const { random, known, startedMs, searched } = this;
-    // Each test gets a numbered key prefix, so that its keys sort after those of earlier tests.
-    const runPrefix = part === undefined ? '' : `${part.keyPrefix}requests/`;
-    const search = new RequestSearch({
-      store,
-      random,
-      signal,
-      known,
-      findingsMax,
-      shrinkTries,
-      startedMs,
-      root: `${runPrefix}${searched.length}/`,
-      leaseRoot: part?.leaseRoot,
-      onProgress: () => progress.update(this.describe()),
-      onDiscovery: () => onResults?.(searchResults(searched, true)),
-    });
-    searched.push({ check, search });
-    return search;
-  }
-
-  private runOnCluster(
-    { check }: SearchPlan,
-    clusterOptions: TargetOptions,
-    run: (stage: Stage, context: TestContext) => Promise<void>,
-  ): Promise<TestRun<void>> {
+  /** Runs searches that share a cluster, which is replaced whenever a request breaks it. */
+  async onCluster(plans: readonly SearchPlan[], clusterOptions: TargetOptions): Promise<void> {
+    const { searched, isOwn } = this;
     const { target, directory, seed, signal, onTarget } = this.options;
-    const test = { name: check.id, promise: check.title, needs: [], seconds: 0, clusterOptions };
-    return runTest(
-      { ...test, run },
+    const { id, title } = plans[0]!.check;
+    const countBefore = searched.length;
+    const run = async (stage: Stage, { startCluster }: TestContext): Promise<void> => {
+      let renewals = 0;
+      const renew = (): Promise<Stage> => startCluster(`renewed-${++renewals}`);
+      const store = new SearchedStore(stage, isOwn ? renew : undefined);
+      for (const plan of plans) await this.search(plan, store);
+    };
+    const { stop } = await runTest(
+      { name: id, promise: title, needs: [], seconds: 0, clusterOptions, run },
       {
         makeCluster: (dir, wishes) => makeTarget(target, dir, wishes, signal),
-        directory: join(directory, 'requests', check.id),
+        directory: join(directory, 'requests', id),
         onTarget,
         seed,
         signal,
         timeoutMs: TIMEOUT_MS,
       },
     );
+    // Once a store of our own has started, keep the findings so far.
+    if (stop && (!isOwn || (!signal.aborted && searched.length === 0))) throw stop.error;
+    const problem = isOwn && signal.aborted ? stopReasonOf(signal) : stop?.reason;
+    if (problem === undefined) return;
+    const startedCount = searched.length - countBefore;
+    if (startedCount > 0) searched.push({ ...searched.pop()!, problem });
+    searched.push(...plans.slice(startedCount).map(({ check }) => ({ check, problem })));
+  }
+
+  private skipReasonOf(check: Check, { members }: SearchedStore): string | undefined {
+    if (this.searched.some(({ hang }) => hang)) return 'the store hangs even without a fault';
+    if (check !== agreementCheck) return undefined;
+    if (!this.isOwn) return 'the replicas of a live cluster could diverge permanently';
+    return members.length > 1 ? undefined : 'there is only one member';
+  }
+
+  private async search(plan: SearchPlan, store: SearchedStore): Promise<void> {
+    const { check, runner, drawn = sequences, shares: [timeShare, countShare] = [0, 0] } = plan;
+    const { random, known, startedMs, searched, isOwn } = this;
+    const { signal, progress, amount, onResults } = this.options;
+    if (isOwn) signal.throwIfAborted();
+    const skippedBecause = this.skipReasonOf(check, store);
+    if (skippedBecause !== undefined) return void searched.push({ check, skippedBecause });
+    const { part } = store.stage.cluster;
+    const search = new RequestSearch({
+      ...this.options,
+      store,
+      runner,
+      random,
+      known,
+      startedMs,
+      // Each search gets a numbered key prefix, so that its keys sort after those of earlier ones.
+      root: `${part ? `${part.keyPrefix}requests/` : ''}${searched.length}/`,
+      onProgress: () => progress.update(this.describe()),
+      onDiscovery: () => onResults?.(searchResults(searched, true)),
+    });
+    searched.push({ check, search });
+    const count = 'count' in amount ? amount.count : TIMED_SEQUENCES;
+    const seconds = 'seconds' in amount ? amount.seconds * timeShare : 0;
+    const first = [...savedSequences(check), ...(check === rawCallsCheck ? edgeCaseCalls() : [])];
+    await search.find(drawn, { sequences: Math.ceil(count * countShare), seconds }, first);
+    if (!isOwn || !search.trials.isUnanswered) return;
+    const hang = await hangIn(store.stage);
+    searched.push({ ...searched.pop()!, hang });
+    if (hang === undefined) await store.renew();
+    else onResults?.(searchResults(searched));
   }
 }
 

@@ -13,14 +13,14 @@ import {
   offendingAt,
   withSteps,
 } from '../../../reports';
-import { agreementCheck, noCrashCheck, responsesCheck, durabilityCheck } from './checks';
-import { keyCountNames } from './difference';
+import { agreementCheck, noCrashCheck, numbered, responsesCheck, durabilityCheck } from './checks';
 import { sequenceFinding, furtherEvidence } from './findings';
 import type { Discovery, RequestSearch } from './search';
-import type { SequenceRunner } from './trials';
+import type { Trials } from './trials';
 
 type Evidence = PropertyResult['evidence'];
 
+const keyCountNames = ['keys read', 'keys after compactions', 'keys after restarts'];
 const LINES_MAX = 40;
 export const RANDOM_SEQUENCES = 'random sequences';
 
@@ -65,15 +65,10 @@ export function searchResults(
   const evidence = { operations, counts: { sequences } };
   const crashes = failuresOf(noCrashCheck, evidence);
   if (crashes.length > 0) return [...results, ...crashes];
-  const noResponses = inconclusive(noCrashCheck, evidence, 'no request got a response');
-  if (operations === 0) return [...results, noResponses];
   const unfinished = searches.find(({ problem }) => problem !== undefined);
-  return [
-    ...results,
-    unfinished
-      ? inconclusive(noCrashCheck, evidence, unfinished.problem!)
-      : passed(noCrashCheck, evidence),
-  ];
+  const doubt = operations === 0 ? 'no request got a response' : unfinished?.problem;
+  if (doubt !== undefined) return [...results, inconclusive(noCrashCheck, evidence, doubt)];
+  return [...results, passed(noCrashCheck, evidence)];
 }
 
 function hangOf(
@@ -86,10 +81,6 @@ function hangOf(
   return [failed(numbered(check, earlierCount + 1), evidence, hang, { title: hang.title, lines })];
 }
 
-function numbered({ id, title }: Check, number: number): Pick<Check, 'id' | 'title'> {
-  return number === 1 ? { id, title } : { id: `${id}-${number}`, title: `${title} (${number})` };
-}
-
 /** Whether a failure counts as a defect: any crash does, anything else must be reproducible. */
 function isProven({ isUnrepeated, crash }: Discovery): boolean {
   return !isUnrepeated || crash !== undefined;
@@ -98,13 +89,11 @@ function isProven({ isUnrepeated, crash }: Discovery): boolean {
 function distinctDefects(searches: readonly CheckSearch[]): readonly ReportedDefect[] {
   const defects = searches
     .flatMap(({ check, search }) =>
-      (search?.discoveries ?? []).map((discovery) => {
-        return {
-          check: checkFor(discovery, check),
-          discovery,
-          finding: sequenceFinding(discovery),
-        };
-      }),
+      (search?.discoveries ?? []).map((discovery) => ({
+        check: checkFor(discovery, check),
+        discovery,
+        finding: sequenceFinding(discovery),
+      })),
     )
     .sort((a, b) => Number(isProven(b.discovery)) - Number(isProven(a.discovery)));
   // A defect found with basic requests recurs with request options; report only the basic case.
@@ -153,7 +142,8 @@ function evidenceOf({ search, check }: CheckSearch): Evidence {
   const { answered, sequences, unsupported, seen } = search.trials;
   const counts: Record<string, number> = { sequences, [RANDOM_SEQUENCES]: search.compared.count };
   if (unsupported.length > 0) counts['unsupported'] = unsupported.length;
-  for (const name of keyCountNames) if (name in Object(check.evidence)) counts[name] = seen[name];
+  for (const name of keyCountNames)
+    if (name in Object(check.evidence)) counts[name] = seen[name] ?? 0;
   return { operations: answered, counts };
 }
 
@@ -190,7 +180,7 @@ function summarize(
 }
 
 /** Explains why there were too few responses for a verdict; undefined if there were enough. */
-function explainNoResponses(trials: SequenceRunner): string | undefined {
+function explainNoResponses(trials: Trials): string | undefined {
   const { answered, sequences, unsupported, firstUnanswered, isUnanswered, unanswered } = trials;
   if (answered === 0 && trials.blockedBy === undefined) {
     const explanation = unsupported[0] ?? firstUnanswered?.message ?? 'no request was sent';

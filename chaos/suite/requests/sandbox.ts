@@ -20,25 +20,14 @@ export interface SandboxOptions {
   readonly revisions: readonly number[];
   /** Whether other clients write meanwhile. Default false. */
   readonly isShared?: boolean;
-  /** Whether this run confirms a shrunk failure in a fresh store. Default false. */
-  readonly isConfirmation?: boolean;
 }
 
 export class Sandbox {
   /** Maps each revision as the sequence numbers it (from 1) to the store's actual revision. */
   private readonly revisions: number[];
 
-  constructor(private readonly options: SandboxOptions) {
+  constructor(private options: SandboxOptions) {
     this.revisions = [0, options.revisions[0]!];
-  }
-
-  get isConfirmation(): boolean {
-    return this.options.isConfirmation === true;
-  }
-
-  /** Returns a copy for raw calls, whose keys are sent unchanged. */
-  withoutPrefix(): Sandbox {
-    return new Sandbox({ ...this.options, prefix: '' });
   }
 
   /** Returns the member's revision after the latest write of the request sequence. */
@@ -49,6 +38,11 @@ export class Sandbox {
   /** Records the revision that a member returned for a write of the request sequence. */
   recordWrite(revision: number, member: number): void {
     this.revisions.push(revision - this.memberOffset(member));
+  }
+
+  /** Raw calls send their keys unchanged, so the reads after them must do that too. */
+  dropPrefix(): void {
+    this.options = { ...this.options, prefix: '' };
   }
 
   /** Returns request options that map keys, leases and revisions for a member. */

@@ -4,7 +4,7 @@ import { edgeCaseCalls } from './calls/edgeCases';
 import { runCalls } from './calls/runCalls';
 import { responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { KnownFailures } from './known';
-import { basicSequences } from './fixedSequences';
+import { savedSequences } from './plans';
 import { searchResults } from './results';
 import { runSequence } from './sequence';
 import { sequences } from './steps';
@@ -12,6 +12,8 @@ import { NoResponse } from './store';
 import { searchOf, soloStore, type SoloDefects } from './testing/soloCluster';
 
 const { signal } = new AbortController();
+const basicSequences = savedSequences(durabilityCheck).slice(0, 2);
+const riskyCalls = edgeCaseCalls()[0]!;
 const work = { sequences: 12 };
 
 /** Runs the durability search and then the raw-call search on a store with these defects. */
@@ -19,9 +21,9 @@ async function searchForLosses(faults: SoloDefects): Promise<readonly PropertyRe
   await using store = await soloStore(faults, signal);
   const known = new KnownFailures();
   const first = searchOf(store, { signal, known, root: '1/' });
-  await first.find(sequences, runSequence, work, basicSequences);
-  const second = searchOf(store, { signal, known, root: '2/' });
-  await second.find(sequences, runCalls, { sequences: 0 }, edgeCaseCalls().slice(0, 1));
+  await first.find(sequences, work, basicSequences);
+  const second = searchOf(store, { signal, known, root: '2/', runner: runCalls });
+  await second.find(sequences, { sequences: 0 }, [riskyCalls]);
   const found = [
     { check: durabilityCheck, search: first },
     { check: rawCallsCheck, search: second },
@@ -124,7 +126,7 @@ it('RequestSearch reports a hang on restart separately unless a crash caused it'
 it('RequestSearch is inconclusive if the store stops responding partway through', async () => {
   await using store = await soloStore({ writesMax: 30 }, signal);
   const search = searchOf(store, { signal });
-  await search.find(sequences, runSequence, { sequences: 100 });
+  await search.find(sequences, { sequences: 100 });
   const [result] = searchResults([{ check: responsesCheck, search }]);
   expect(result!.evidence.operations).toBeGreaterThan(0);
   expect(result).toMatchObject({
@@ -136,7 +138,7 @@ it('RequestSearch is inconclusive if the store stops responding partway through'
 it('RequestSearch continues if the store responds again after a stall', async () => {
   await using store = await soloStore({}, signal);
   const search = searchOf(store, { signal });
-  await search.find(sequences, runSequence, { sequences: 0 }, basicSequences.slice(0, 1));
+  await search.find(sequences, { sequences: 0 }, basicSequences.slice(0, 1));
   const range = jest.spyOn(store.client, 'range');
   const timeout = { type: 'info', code: 'deadlineExceeded', error: 'timeout' };
   // The stall outlasts every sequence that the search tries before it assumes an outage.
@@ -145,7 +147,7 @@ it('RequestSearch continues if the store responds again after a stall', async ()
     range.mockRestore();
     return store.client.range(request, options);
   });
-  await search.find(sequences, runSequence, { sequences: 0 }, Array(8).fill(basicSequences[0]));
+  await search.find(sequences, { sequences: 0 }, Array(8).fill(basicSequences[0]));
   expect(search.trials.unanswered).toBeGreaterThan(1);
   expect(search.trials.isUnanswered).toBe(false);
 });
@@ -154,11 +156,9 @@ it('RequestSearch compares its number of sequences, and repeats those that time 
   await using store = await soloStore({}, signal);
   let playCount = 0;
   const timesOutOften: typeof runSequence = (...given) =>
-    ++playCount % 3 === 0
-      ? Promise.reject(new NoResponse('timeout', [], []))
-      : runSequence(...given);
-  const search = searchOf(store, { signal });
-  await search.find(sequences, timesOutOften, { sequences: 6 });
+    ++playCount % 3 === 0 ? Promise.reject(new NoResponse('timeout')) : runSequence(...given);
+  const search = searchOf(store, { signal, runner: timesOutOften });
+  await search.find(sequences, { sequences: 6 });
   expect([search.compared.count, playCount]).toEqual([6, 8]);
 });
 
@@ -168,9 +168,9 @@ it.each(['call', 'range'] as const)(
     await using store = await soloStore({}, signal);
     const timeout = { type: 'info', code: 'deadlineExceeded', error: 'timeout' };
     jest.spyOn(store.client, method).mockResolvedValueOnce(timeout as never);
-    const put = edgeCaseCalls()[0]![0]!;
-    const search = searchOf(store, { signal });
-    await search.find(sequences, runCalls, { sequences: 0 }, [[put, put, { f: 'restart' }]]);
+    const put = riskyCalls[0]!;
+    const search = searchOf(store, { signal, runner: runCalls });
+    await search.find(sequences, { sequences: 0 }, [[put, put, { f: 'restart' }]]);
     expect(verdicts(searchResults([{ check: rawCallsCheck, search }]))).toEqual([
       'requests-calls ok',
     ]);

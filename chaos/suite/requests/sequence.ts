@@ -1,9 +1,7 @@
 /**
  * Sends one sequence of requests to a store and to a simple model, until a response differs.
  *
- * Each request goes to the next member, so all members must respond alike. At the end, all keys are
- * read at the current and at every past revision, as are the keys of each lease.
- *
+ * At the end, all keys are read at every revision, as are the keys of each lease.
  * `exemptions.ts` lists the differences that do not count as a mismatch.
  */
 import { quoted } from '../../../models/etcd/etcdDescribe';
@@ -12,316 +10,212 @@ import {
   OracleRejection,
   type OracleResponse,
 } from '../../../models/oracle/naiveModel';
-import { type Failure, type Ok, type RequestOutcome, isUnsupported } from '../../../src/client';
+import { type Failure, type RequestOutcome, isUnsupported } from '../../../src/client';
 import { op, type OutputOf } from '../../../src/history';
 import { describeResponse, mismatchIn } from './comparison';
-import {
-  comparisonNameOf,
-  type ResponseDiff,
-  type SkippedComparisons,
-  type SequenceResult,
-} from './difference';
-import type { Sandbox } from './sandbox';
-import {
-  classifyMissed,
-  ignoresCompaction,
-  isPlainRead,
-  findingKindFor,
-  outdatedKeys,
-  valueIn,
-} from './probes';
-import {
-  describeStep,
-  readOwnKeys,
-  isModelStep,
-  isRead,
-  type ModelStep,
-  type SequenceStep,
-} from './steps';
-import { SequenceLog, type SearchedStore } from './store';
+import { comparisonNameOf, type ResponseDiff } from './difference';
+import { classifyMissed, ignoresCompaction, outdatedKeys } from './probes';
+import { describeStep, hasRestart, isModelStep, isRead, readOwnKeys } from './steps';
+import type { ModelStep, Sequence } from './steps';
+import { NoResponse } from './store';
+import type { Trial } from './trial';
 
-export async function runSequence(
-  store: SearchedStore,
-  sandbox: Sandbox,
-  steps: readonly SequenceStep[],
-  leftOut: SkippedComparisons = new Set(),
-): Promise<SequenceResult> {
-  const runner = new ModelRunner(store, sandbox, leftOut);
-  if (await runner.runAll(steps)) await runner.verifyAll();
-  await runner.probe();
-  return runner.result;
+type Difference = ResponseDiff | undefined;
+
+export async function runSequence(trial: Trial, steps: Sequence): Promise<Difference> {
+  const runner = new ModelRunner(trial);
+  return (await runner.runAll(steps)) ?? runner.verifyAll();
 }
 
 /** Error codes about the user or the rate limit, not about the request itself. */
-const userErrorCodes: ReadonlySet<string> = new Set([
-  'permissionDenied',
-  'unauthenticated',
-  'resourceExhausted',
-]);
+const userErrorCodes = ['permissionDenied', 'unauthenticated', 'resourceExhausted'];
 
 class ModelRunner {
   private readonly model = new NaiveModel();
-  private readonly log: SequenceLog;
-  private readonly unsupported: string[] = [];
   private readonly grantedLeases = new Set<string>();
-  private difference: ResponseDiff | undefined;
-  /** Index of the member that received the most recent request. */
-  private member = 0;
-  private wrongResponse: OracleResponse | undefined;
-  /** When the most recent requests were sent. */
-  private sentMs = 0;
-  private asked = 0;
-  private keys = 0;
 
-  constructor(
-    private readonly store: SearchedStore,
-    private readonly sandbox: Sandbox,
-    private readonly leftOut: SkippedComparisons,
-  ) {
-    this.log = new SequenceLog(store, sandbox);
-  }
+  constructor(private readonly trial: Trial) {}
 
-  get result(): SequenceResult {
-    const { difference, unsupported, keys } = this;
-    const answered = this.asked - unsupported.length;
-    const isRestarted = this.log.sent.some(({ f }) => f === 'restart');
-    const seen = {
-      'keys read': keys,
-      'keys after compactions': this.model.compacted > 1 ? keys : 0,
-      'keys after restarts': isRestarted ? keys : 0,
-    };
-    return { answered, unsupported, seen, ...(difference === undefined ? {} : { difference }) };
-  }
-
-  /** Runs the steps, and returns whether every response matched the model. */
-  async runAll(steps: readonly SequenceStep[]): Promise<boolean> {
-    const isSequential = this.store.areMembersAlive !== undefined;
-    for (let at = 0; at < steps.length;) {
+  async runAll(steps: Sequence): Promise<Difference> {
+    const isSequential = this.trial.rerun.uncheckedRequests !== undefined;
+    let difference: Difference;
+    for (let at = 0; at < steps.length && difference === undefined;) {
+      const batch = [steps[at++]!];
       // Consecutive reads all see the same state, so they can be sent concurrently.
-      let end = at + 1;
-      while (!isSequential && isRead(steps[at]!) && end < steps.length && isRead(steps[end]!)) {
-        end += 1;
-      }
-      if (!(await this.runBatch(steps.slice(at, end)))) return false;
-      at = end;
+      while (!isSequential && isRead(batch[0]!) && at < steps.length && isRead(steps[at]!))
+        batch.push(steps[at++]!);
+      if (batch[0]!.f === 'restart') await this.trial.restart();
+      else if (batch.every(isModelStep)) difference = await this.runBatch(batch);
+      else throw new Error(`the model does not support ${batch[0]!.f}`);
     }
-    return true;
-  }
-
-  /** Sends one write or several concurrent reads, and returns whether the responses matched. */
-  private async runBatch(steps: readonly SequenceStep[]): Promise<boolean> {
-    const { client, members } = this.store;
-    const [first] = steps;
-    this.sentMs = performance.now();
-    if (first?.f === 'restart') return this.log.restart().then(() => true);
-    const asked = steps.map((step) => ({ step, member: this.asked++ % members.length }));
-    const outcomes = await Promise.all(
-      asked.map(({ step, member }) =>
-        client.send(step as ModelStep, this.sandbox.optionsFor(member)),
-      ),
-    );
-    await this.assertAlive(first!, asked[0]!.member);
-    for (const [i, { step, member }] of asked.entries()) {
-      if (!this.check(step, member, await this.withRevision(step, member, outcomes[i]!)))
-        return false;
-    }
-    return true;
-  }
-
-  /** Throws if a member has crashed, which can happen just after it responds. */
-  private async assertAlive(step: SequenceStep, member: number): Promise<void> {
-    if ((await this.store.areMembersAlive?.()) ?? true) return;
-    this.record(step, member);
-    throw this.log.noResponse('a member crashed');
-  }
-
-  private record(step: SequenceStep, member: number): void {
-    this.log.record(step, member);
-    this.member = member;
-  }
-
-  /** If a lease response has no revision, derives the revision from a follow-up read. */
-  private async withRevision(
-    step: SequenceStep,
-    member: number,
-    outcome: RequestOutcome<OutputOf>,
-  ): Promise<RequestOutcome<OutputOf>> {
-    const { isOwn, client } = this.store;
-    if (isOwn || outcome.type !== 'ok' || outcome.revision > 0 || !isLeaseRequest(step))
-      return outcome;
-    const read = await client.send(readOwnKeys, this.sandbox.optionsFor(member));
-    if (read.type !== 'ok') throw this.log.noResponse(`${read.code}: ${read.error}`);
-    const { kvs } = read.value;
-    const newestMod = Math.max(0, ...kvs.map(({ mod }) => mod));
-    const isNew = newestMod > this.sandbox.newestRevision(member);
-    return { ...outcome, revision: isNew ? newestMod : read.revision };
-  }
-
-  private check(step: SequenceStep, member: number, outcome: RequestOutcome<OutputOf>): boolean {
-    this.record(step, member);
-    if (outcome.type !== 'ok') return this.checkFailure(step, outcome);
-    const before = this.model.revision;
-    const wanted = this.applyToModel(step);
-    const hasWritten = this.model.revision > before;
-    if (step.f === 'leaseGrant') this.grantedLeases.add(step.value.lease!);
-    // For a read, check the data first: wrong data matters more than a wrong header revision.
-    if (!hasWritten) {
-      const isRight = this.compare(
-        step,
-        wanted,
-        this.sandbox.unmapRevisions(outcome.value, member),
-      );
-      return isRight && this.isRevisionRight(outcome, hasWritten, member);
-    }
-    if (!this.isRevisionRight(outcome, hasWritten, member)) return false;
-    this.sandbox.recordWrite(outcome.revision, member);
-    return this.compare(step, wanted, this.sandbox.unmapRevisions(outcome.value, member));
+    return difference;
   }
 
   /** Verifies all leases, then reads every revision. The oldest may be missing, so it is last. */
-  async verifyAll(): Promise<void> {
+  async verifyAll(): Promise<Difference> {
+    const { store, seen, sent } = this.trial;
+    const { states, current, compacted } = this.model;
     // Read from every member, to detect a member that missed the last write.
-    const reads = this.store.members.map(() => readOwnKeys);
-    if (!(await this.runAll(reads))) return;
-    for (const id of this.grantedLeases) if (!(await this.verifyLease(id))) return;
-    const pastReads = this.model.states.map((_, revision): SequenceStep => {
-      return op.range(readOwnKeys.key, { ...readOwnKeys.value, revision });
-    });
-    if (!(await this.runAll(pastReads.slice(1).reverse()))) return;
-    this.keys = this.model.current.length;
+    let difference = await this.runAll(store.members.map(() => readOwnKeys));
+    for (const id of this.grantedLeases) difference ??= await this.verifyLease(id);
+    const { key, value } = readOwnKeys;
+    const pastReads = states.map((_, revision) => op.range(key, { ...value, revision }));
+    difference ??= await this.runAll(pastReads.slice(1).reverse());
+    if (difference !== undefined) return difference;
+    seen['keys read'] = current.length;
+    if (compacted > 1) seen['keys after compactions'] = current.length;
+    if (hasRestart(sent)) seen['keys after restarts'] = current.length;
+    return undefined;
   }
 
-  private async verifyLease(id: string): Promise<boolean> {
-    this.sentMs = performance.now();
+  /** Sends one write or several concurrent reads. */
+  private async runBatch(steps: readonly ModelStep[]): Promise<Difference> {
+    const { trial } = this;
+    const sinceMs = performance.now();
+    const exchanges = steps.map(async (step) => {
+      const member = trial.nextMember();
+      return { step, member, outcome: await trial.send(step, member) };
+    });
+    for (const { step, member, outcome } of await Promise.all(exchanges)) {
+      trial.record(step, member);
+      await trial.assertAlive();
+      const difference = await this.check(step, member, outcome);
+      if (difference === undefined) continue;
+      const place = this.placeOf(member, sinceMs);
+      return { ...place, ...(await this.classified(difference, step, member, outcome)) };
+    }
+    return undefined;
+  }
+
+  private placeOf(member: number, sinceMs: number): Pick<ResponseDiff, 'member' | 'offence'> {
+    const offence = { sinceMs, untilMs: performance.now() };
+    return { member: this.trial.store.members[member], offence };
+  }
+
+  private async check(
+    step: ModelStep,
+    member: number,
+    outcome: RequestOutcome<OutputOf>,
+  ): Promise<Difference> {
+    if (outcome.type !== 'ok') return this.checkFailure(step, outcome);
+    const { sandbox, store } = this.trial;
+    const isUnset = !store.isOwn && outcome.revision <= 0 && step.f.startsWith('lease');
+    const revision = isUnset ? await this.readRevision(member) : outcome.revision;
+    const before = this.model.revision;
+    const wanted = this.model.apply(step);
+    if (step.f === 'leaseGrant') this.grantedLeases.add(step.value.lease!);
+    const wrongData = () =>
+      this.compare(step, wanted, sandbox.unmapRevisions(outcome.value, member));
+    const wrongRevision = this.checkRevision(revision, this.model.revision > before, member);
+    // For a read, wrong data matters more than a wrong header revision.
+    if (this.model.revision === before) return wrongData() ?? wrongRevision;
+    sandbox.recordWrite(revision, member);
+    return wrongRevision ?? wrongData();
+  }
+
+  /** Derives the revision of a lease response that has none. */
+  private async readRevision(member: number): Promise<number> {
+    const { value, revision } = await this.trial.read(readOwnKeys, member);
+    const newestMod = Math.max(0, ...value.kvs.map(({ mod }) => mod));
+    return newestMod > this.trial.sandbox.newestRevision(member) ? newestMod : revision;
+  }
+
+  private async verifyLease(id: string): Promise<Difference> {
+    const sinceMs = performance.now();
     const exists = this.model.leases.has(id);
     const step = { f: 'leaseTimeToLive', value: { lease: id, keys: true } } as const;
-    const outcome = await this.store.client.send(step, this.sandbox.optionsFor(0));
-    if (outcome.type !== 'ok') {
+    const outcome = await this.trial.send(step, 0);
+    const expected = describeLease(exists, this.model.leaseKeys(id));
+    let actual: string;
+    if (outcome.type === 'ok') {
+      const { ttlSeconds, grantedTtlSeconds = 0, keys = [] } = outcome.value;
+      actual = describeLease(ttlSeconds >= 0, keys);
+      // A paused leader may report a negative TTL and revoke the lease at any moment, so skip it.
+      if (actual === expected || (ttlSeconds < 0 && grantedTtlSeconds > 0)) return undefined;
+    } else {
       const isGone = outcome.code === 'notFound' && !exists;
-      if (isGone || isUnsupported(outcome) || this.isIndeterminate(outcome)) return true;
-      this.record(step, 0);
-      const wanted = exists ? 'its TTL and its keys' : 'no such lease';
-      const actual = describeResponse(new OracleRejection(outcome.code, outcome.error));
-      return this.recordMismatch(wanted, actual, 'refused', { isRejected: true });
+      if (isGone || isUnsupported(outcome) || this.isIndeterminate(outcome)) return undefined;
+      actual = describeResponse(new OracleRejection(outcome.code, outcome.error));
     }
-    // A paused leader may report a negative TTL and revoke the lease at any moment, so skip it.
-    if (outcome.value.ttlSeconds < 0 && outcome.value.grantedTtlSeconds! > 0) return true;
-    const { keys = [] } = outcome.value;
-    const received = outcome.value.ttlSeconds < 0 ? 'no such lease' : `its keys are ${list(keys)}`;
-    const wanted = exists ? `its keys are ${list(this.model.leaseKeys(id))}` : 'no such lease';
-    if (received === wanted) return true;
-    this.record(step, 0);
-    return this.recordMismatch(wanted, received, 'lease');
+    this.trial.record(step, 0);
+    const isRejected = outcome.type !== 'ok';
+    const wrong = isRejected ? 'refused' : 'lease';
+    return { expected, actual, wrong, isRejected, ...this.placeOf(0, sinceMs) };
   }
 
   /** Whether a failure says nothing about the request. `unavailable` never does. */
   private isIndeterminate({ type, code }: Failure): boolean {
-    const isThrottled = !this.store.isOwn && userErrorCodes.has(code);
+    const isThrottled = !this.trial.store.isOwn && userErrorCodes.includes(code);
     return type === 'info' || code === 'unavailable' || isThrottled;
   }
 
-  private checkFailure(step: SequenceStep, failure: Failure): boolean {
-    const { code, error } = failure;
+  private checkFailure(step: ModelStep, failure: Failure): Difference {
+    const { trial } = this;
     if (isUnsupported(failure)) {
-      this.log.dropLast();
-      this.unsupported.push(`${describeStep(step)}: ${error}`);
-      return true;
+      trial.unsupported.push(`${describeStep(step)}: ${failure.error}`);
+      return trial.dropLast();
     }
-    if (this.isIndeterminate(failure)) throw this.log.noResponse(`${code}: ${error}`);
-    if (this.isLeftOut('refused') || (!this.store.isOwn && failure.reason === 'compacted')) {
-      this.log.dropLast();
-      return true;
-    }
-    const received = new OracleRejection(code, error);
-    const wanted = this.applyToModel(step);
+    if (this.isIndeterminate(failure)) throw NoResponse.of(failure);
+    const isCompacted = failure.reason === 'compacted';
+    if (this.isLeftOut('refused') || (isCompacted && !trial.store.isOwn)) return trial.dropLast();
+    const received = new OracleRejection(failure.code, failure.error);
+    const wanted = this.model.apply(step);
     // The previous request sequence may have compacted the revision at which this one starts.
-    const compactsFirstRevision = step.f === 'compact' && step.value.revision === 1;
-    const isRight = compactsFirstRevision && failure.reason === 'compacted';
+    const isRight = isCompacted && step.f === 'compact' && step.value.revision === 1;
     return this.compare(step, isRight ? received : wanted, received);
   }
 
-  private applyToModel(step: SequenceStep): OracleResponse {
-    if (!isModelStep(step)) throw new Error(`the model does not support ${step.f}`);
-    return this.model.apply(step);
-  }
-
   /** Checks the header revision: a write must add exactly one revision, and a read none. */
-  private isRevisionRight({ revision }: Ok<unknown>, hasWritten: boolean, member: number): boolean {
-    const expected = this.sandbox.newestRevision(member) + (hasWritten ? 1 : 0);
-    if (this.store.isOwn ? revision === expected : revision >= expected) return true;
-    if (this.isLeftOut('revision') && (!hasWritten || revision > expected)) return true;
-    const wanted = this.model.revision;
-    const kind = revision < this.sandbox.newestRevision(member) ? 'revisionsBack' : 'counting';
-    const actual = revision === 0 ? 'no revision' : `revision ${wanted + revision - expected}`;
-    const shows = revision === 0 ? 'headers' : kind;
-    return this.recordMismatch(`revision ${wanted}`, actual, 'revision', { shows });
+  private checkRevision(revision: number, hasWritten: boolean, member: number): Difference {
+    const newest = this.trial.sandbox.newestRevision(member);
+    const excess = revision - newest - Number(hasWritten);
+    if (this.trial.store.isOwn ? excess === 0 : excess >= 0) return undefined;
+    if (this.isLeftOut('revision') && (!hasWritten || excess > 0)) return undefined;
+    return {
+      expected: `revision ${this.model.revision}`,
+      actual: revision === 0 ? 'no revision' : `revision ${this.model.revision + excess}`,
+      wrong: 'revision',
+      shows: revision === 0 ? 'headers' : revision < newest ? 'revisionsBack' : 'counting',
+    };
   }
 
-  private compare(step: SequenceStep, wanted: OracleResponse, received: OracleResponse): boolean {
-    const wrong = mismatchIn(step, wanted, received, this.leftOut);
-    if (wrong !== undefined && !this.isLeftOut(wrong)) {
-      this.wrongResponse = received;
-      return this.recordMismatch(describeResponse(wanted), describeResponse(received), wrong, {
-        field: wrong,
-        shows: wrong === 'version' ? 'versions' : undefined,
-        isRejected: received instanceof OracleRejection,
-      });
-    }
-    this.log.recordResponse(describeResponse(received));
-    return true;
+  private compare(step: ModelStep, wanted: OracleResponse, received: OracleResponse): Difference {
+    const wrong = mismatchIn(step, wanted, received, this.trial.leftOut);
+    const actual = describeResponse(received);
+    if (wrong === undefined || this.isLeftOut(wrong)) return this.trial.recordResponse(actual);
+    const shows = wrong === 'version' ? 'versions' : undefined;
+    const isRejected = received instanceof OracleRejection;
+    return { expected: describeResponse(wanted), actual, wrong, field: wrong, shows, isRejected };
   }
 
   private isLeftOut(wrong: string): boolean {
-    return this.leftOut.has(comparisonNameOf(this.log.sent, wrong));
-  }
-
-  private recordMismatch(
-    expected: string,
-    actual: string,
-    field: string,
-    details: Pick<ResponseDiff, 'field' | 'shows' | 'isRejected'> = {},
-  ): false {
-    const last = this.log.sent.at(-1);
-    // Report the initial revision separately: many stores can read every revision but that one.
-    const isOldest = last?.f === 'range' && last.value.revision === 1;
-    const wrong = isOldest ? `${field} at the beginning` : field;
-    const { lines, sent } = this.log;
-    const member = this.store.members[this.member];
-    const offence = { sinceMs: this.sentMs, untilMs: performance.now() };
-    this.difference = { lines, expected, actual, wrong, sent, member, offence, ...details };
-    return false;
+    return this.trial.leftOut.has(comparisonNameOf(this.trial.sent, wrong));
   }
 
   /** Sends further requests if the wrong response alone does not show the kind of defect. */
-  async probe(): Promise<void> {
-    const { difference, store, sandbox, model, member, wrongResponse } = this;
-    if (difference === undefined) return;
-    const last = this.log.sent.at(-1)!;
-    const involvesCompaction =
-      last.f === 'compact' || (difference.field === 'served' && model.compacted > 0);
-    if (involvesCompaction && (await ignoresCompaction(store, sandbox))) {
-      this.difference = { ...difference, wrong: 'compaction', shows: 'compactionIgnored' };
-      return;
-    }
-    if (!isPlainRead(last) || wrongResponse === undefined || !('kvs' in wrongResponse)) return;
-    const outdated = outdatedKeys(model, last, wrongResponse.kvs);
-    if (outdated.length === 0) return;
-    const values = new Map(outdated.map((key) => [key, valueIn(model.current, key)]));
-    const missedWriteKind = await classifyMissed(store, sandbox, { member, read: last, values });
-    const isRestarted = this.log.sent.some(({ f }) => f === 'restart');
-    this.difference = { ...difference, shows: findingKindFor(missedWriteKind, isRestarted) };
+  private async classified(
+    difference: ResponseDiff,
+    step: ModelStep,
+    member: number,
+    outcome: RequestOutcome<OutputOf>,
+  ): Promise<ResponseDiff> {
+    const { trial, model } = this;
+    const { field, wrong } = difference;
+    const involvesCompaction = step.f === 'compact' || (field === 'served' && model.compacted > 0);
+    if (involvesCompaction && (await ignoresCompaction(trial)))
+      return { ...difference, wrong: 'compaction', shows: 'compactionIgnored' };
+    if (step.f !== 'range') return difference;
+    // Report the initial revision separately: many stores can read every revision but that one.
+    if (step.value.revision === 1) return { ...difference, wrong: `${wrong} at the beginning` };
+    const isPlain = Object.keys(step.value).every((option) => option === 'end');
+    if (!isPlain || !field || outcome.type !== 'ok' || !('kvs' in outcome.value)) return difference;
+    const missed = outdatedKeys(model, step, outcome.value.kvs);
+    if (missed.size === 0) return difference;
+    return { ...difference, shows: await classifyMissed(trial, member, step, missed) };
   }
 }
 
-function isLeaseRequest({ f }: SequenceStep): boolean {
-  return f === 'leaseGrant' || f === 'leaseRevoke';
-}
-
-function list(keys: readonly string[]): string {
-  return keys.length === 0
-    ? 'none'
-    : [...keys]
-        .sort()
-        .map((key) => quoted(key))
-        .join(', ');
+function describeLease(exists: boolean, keys: readonly string[]): string {
+  const names = keys.toSorted().map((key) => quoted(key));
+  return exists ? `its keys are ${names.join(', ') || 'none'}` : 'no such lease';
 }

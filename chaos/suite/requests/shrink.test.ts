@@ -1,6 +1,7 @@
 /** On a slow store, the shrinker must try the most promising candidates first. */
 import { op } from '../../../src/history';
-import { basicSequences } from './fixedSequences';
+import { durabilityCheck } from './checks';
+import { savedSequences } from './plans';
 import { shrink } from './shrink';
 import type { SequenceStep } from './steps';
 
@@ -22,7 +23,7 @@ it('shrinking reduces a data loss to just a put and a restart in two attempts', 
     steps.some(({ f }) => f === 'put') && steps.at(-1)?.f === 'restart';
   const found = [compact, op.put('a', ''), compact, op.put('b', '1'), compact, restart];
   expect(await shrunkIn(2, found, isLoss)).toEqual([op.put('b', '1'), restart]);
-  const fullyShrunk = await shrunkIn(Infinity, basicSequences[1]!, isLoss);
+  const fullyShrunk = await shrunkIn(Infinity, savedSequences(durabilityCheck)[1]!, isLoss);
   expect(fullyShrunk.map(({ f }) => f)).toEqual(['put', 'restart']);
 });
 

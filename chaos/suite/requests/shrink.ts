@@ -3,8 +3,8 @@ import { NaiveModel } from '../../../models/oracle/naiveModel';
 import { op, mapFields } from '../../../src/history';
 import { simplerMessages } from './calls/text';
 import { featuresOf } from './features';
-import { isTxnOperation, shrinkList, simplerRequests } from './shrinkList';
-import { isModelStep, type SequenceStep } from './steps';
+import { isTxnOperation, Shrinker, simplerRequests } from './shrinker';
+import { hasRestart, isModelStep, type Sequence, type SequenceStep } from './steps';
 import { arePlainTraits, traitsOf } from './traits';
 
 /** Longer sequences first lose their middle, since removing steps one by one is too slow. */
@@ -13,48 +13,48 @@ const EDGE_STEPS = 4;
 
 /** Shrinks `failing` while `fails` still returns true. `at` is the index of the failing step. */
 export async function shrink(
-  failing: readonly SequenceStep[],
-  fails: (steps: readonly SequenceStep[]) => Promise<boolean>,
+  failing: Sequence,
+  fails: (steps: Sequence) => Promise<boolean>,
   at = failing.length - 1,
-): Promise<readonly SequenceStep[]> {
-  let steps = failing;
-  const attempt = async (candidate: readonly SequenceStep[]): Promise<boolean> => {
-    if (candidate.length === 0 || !(await fails(candidate))) return false;
-    steps = candidate;
-    return true;
-  };
+): Promise<Sequence> {
+  const shrinker = new Shrinker(failing, async (steps) =>
+    steps.length > 0 && (await fails(steps)) ? steps : undefined,
+  );
   // Try the failing request alone first, which is usually enough. Later ones never matter.
-  const isAlone = failing.length > 1 && (await attempt(failing.slice(at, at + 1)));
-  const isTrimmed =
-    !isAlone && at >= LONG_SEQUENCE && (await attempt(cutMiddle(failing.slice(0, at + 1))));
-  if (!isAlone && !isTrimmed && at < failing.length - 1) await attempt(failing.slice(0, at + 1));
+  const head = failing.slice(0, at + 1);
+  const cuts = [head.slice(-1), ...(at >= LONG_SEQUENCE ? [cutMiddle(head)] : []), head];
+  await shrinker.tryFirst(cuts.filter(({ length }) => length < failing.length));
   // Restarts make each attempt slow, so try early on to drop all unusual steps.
-  if (!isAlone && steps.some(({ f }) => f === 'restart')) {
-    const traits = traitsOf(steps);
-    const plainSteps = steps.filter((_, i) => arePlainTraits(traits[i]!));
-    if (plainSteps.length < steps.length) await attempt(plainSteps);
-  }
+  const isPlain = traitsOf(shrinker.best).map(arePlainTraits);
+  if (hasRestart(shrinker.best) && isPlain.includes(false))
+    await shrinker.tryFirst([shrinker.best.filter((_, i) => isPlain[i])]);
   // Repeat until nothing shrinks, since one simplification can make another possible.
-  for (let before = Infinity; weightOf(steps) < before;) {
-    before = weightOf(steps);
+  for (let before = Infinity; weightOf(shrinker.best) < before;) {
+    before = weightOf(shrinker.best);
     for (const simplified of [withPlainSetup, withUsualKeys, withUsualValues]) {
-      const candidate = simplified(steps);
-      if (weightOf(candidate) < weightOf(steps)) await attempt(candidate);
+      const candidate = simplified(shrinker.best);
+      if (weightOf(candidate) < weightOf(shrinker.best)) await shrinker.tryFirst([candidate]);
     }
-    await shrinkList(steps, attempt, simplerSteps, shiftRevisions);
-    if (weightOf(steps) === 0 || steps.some(({ f }) => f === 'call')) break;
+    await shrinker.tryParts(
+      (steps) => steps,
+      (_, steps) => steps,
+      shiftRevisions,
+    );
+    for (const i of shrinker.best.keys())
+      await shrinker.tryAny((steps) => simplerSteps(steps[i]!).map((one) => steps.with(i, one)));
+    if (weightOf(shrinker.best) === 0 || shrinker.best.some(({ f }) => f === 'call')) break;
   }
-  return steps;
+  return shrinker.best;
 }
 
-function weightOf(steps: readonly SequenceStep[]): number {
+function weightOf(steps: Sequence): number {
   return featuresOf(steps).flat().length;
 }
 
 /** Replaces all steps but the last with plain puts and deletes that have the same effect. */
-function withPlainSetup(steps: readonly SequenceStep[]): readonly SequenceStep[] {
+function withPlainSetup(steps: Sequence): Sequence {
   const model = new NaiveModel();
-  const setup = steps.slice(0, -1).flatMap((step): readonly SequenceStep[] => {
+  const setup = steps.slice(0, -1).flatMap((step): Sequence => {
     if (!isModelStep(step) || step.f === 'compact') return [step];
     const { revision } = model;
     model.apply(step);
@@ -67,7 +67,7 @@ function withPlainSetup(steps: readonly SequenceStep[]): readonly SequenceStep[]
 }
 
 /** Makes keys printable, preserving their prefixes and keeping distinct keys distinct. */
-function withUsualKeys(steps: readonly SequenceStep[]): readonly SequenceStep[] {
+function withUsualKeys(steps: Sequence): Sequence {
   const printable = (key: string): string =>
     key.replaceAll(/[^ -~]/g, (char) => (char < ' ' ? `!${char.charCodeAt(0)}` : '~'));
   const simplifyKey = (key: string): string => (key === '\0' ? key : printable(key));
@@ -78,7 +78,7 @@ function withUsualKeys(steps: readonly SequenceStep[]): readonly SequenceStep[] 
   });
 }
 
-function withUsualValues(steps: readonly SequenceStep[]): readonly SequenceStep[] {
+function withUsualValues(steps: Sequence): Sequence {
   return steps.map((step) => {
     const isEmptyPut = step.f === 'put' && step.value.value === '' && !step.value.ignoreValue;
     return isEmptyPut ? { ...step, value: { ...step.value, value: ' ' } } : step;
@@ -89,7 +89,7 @@ function withUsualValues(steps: readonly SequenceStep[]): readonly SequenceStep[
  * Keeps the first steps (the setup), the last few steps (a crash can come a few requests after its
  * cause), and any other call of an RPC that those last steps use.
  */
-function cutMiddle(steps: readonly SequenceStep[]): readonly SequenceStep[] {
+function cutMiddle(steps: Sequence): Sequence {
   const lastSteps = steps.slice(-EDGE_STEPS);
   const sharesRpc = (step: SequenceStep): boolean =>
     step.f === 'call' && lastSteps.some((other) => other.f === 'call' && other.rpc === step.rpc);
@@ -97,16 +97,13 @@ function cutMiddle(steps: readonly SequenceStep[]): readonly SequenceStep[] {
   return [...before, ...lastSteps];
 }
 
-function simplerSteps(step: SequenceStep): readonly SequenceStep[] {
+function simplerSteps(step: SequenceStep): Sequence {
   if (step.f !== 'call') return simplerRequests(step);
   return simplerMessages(step.request).map((request) => ({ ...step, request }));
 }
 
 /** Lowers the revisions of compactions after `offset` earlier writes were removed. */
-function shiftRevisions(
-  steps: readonly SequenceStep[],
-  offset: number,
-): readonly SequenceStep[] | undefined {
+function shiftRevisions(steps: Sequence, offset: number): Sequence | undefined {
   const hasRevision = ({ f }: SequenceStep): boolean => f === 'compact';
   if (!steps.some(hasRevision)) return undefined;
   const revision = (rev: number): number => Math.max(1, rev - offset);

@@ -7,6 +7,7 @@ import fc from 'fast-check';
 import { describeFields, describeRequest } from '../../../models/etcd/etcdDescribe';
 import {
   values,
+  weighted,
   withoutDefaults,
   writeRequests,
   compares,
@@ -27,7 +28,7 @@ import {
   type TxnOperation,
   type Write,
 } from '../../../src/history';
-import { hasOperations, isTxnOperation } from './shrinkList';
+import { hasOperations, isTxnOperation } from './shrinker';
 import { withoutOverlaps, transactions, withoutUnspecifiedOrder } from './transactions';
 import { abbreviateHuge } from './calls/text';
 
@@ -39,11 +40,17 @@ export type SequenceStep =
   /** A protobuf message of any RPC, which may be malformed. */
   | { readonly f: 'call'; readonly rpc: string; readonly request: object };
 
+export type Sequence = readonly SequenceStep[];
+
 export type ModelStep = Write | TxnOperation;
 
 /** Whether the model can apply this step. */
-export function isModelStep(step: SequenceStep): step is ModelStep {
-  return !['restart', 'leaseTimeToLive', 'call'].includes(step.f);
+export function isModelStep(step: { readonly f: string }): step is ModelStep {
+  return isTxnOperation(step) || ['compact', 'leaseGrant', 'leaseRevoke'].includes(step.f);
+}
+
+export function hasRestart(steps: Sequence): boolean {
+  return steps.some(({ f }) => f === 'restart');
 }
 
 export function describeStep(step: SequenceStep): string {
@@ -82,13 +89,10 @@ export const withoutLeadBytes = (value: string): string =>
 /** Replaces a negative lease id by 0 (no lease), since these sequences never grant such an id. */
 const nonNegativeLease = (id: string): string => (id.startsWith('-') ? '0' : id);
 
-const drawnCommands: fc.Arbitrary<Write> = fc.oneof(
-  { weight: 10, arbitrary: putRequests },
-  {
-    weight: 4,
-    arbitrary: fc.oneof(writeRequests.delete, writeRequests.leaseGrant, writeRequests.leaseRevoke),
-  },
-  { weight: 8, arbitrary: transactions },
+const drawnCommands = weighted<Write>(
+  [10, putRequests],
+  [4, fc.oneof(writeRequests.delete, writeRequests.leaseGrant, writeRequests.leaseRevoke)],
+  [8, transactions],
 );
 
 const clientCommands = fc
@@ -106,11 +110,9 @@ const clientCommands = fc
   .filter(({ f, value }) => f !== 'txn' || hasOperations(value));
 
 /** Whether a write txn contains a historical read. Before etcd 3.7, replicas can diverge on it. */
-function writesAndReadsThePast(command: Write): boolean {
-  return (
-    !isReadOnly(command) &&
-    leavesOf(command).some(({ f, value }) => f === 'range' && value.revision)
-  );
+export function writesAndReadsThePast(request: Write): boolean {
+  const readsThePast = leavesOf(request).some(({ f, value }) => f === 'range' && value.revision);
+  return readsThePast && !isReadOnly(request);
 }
 
 /** Range reads with at most two options, since more would usually filter out every key. */
@@ -153,14 +155,9 @@ export function isRead(step: SequenceStep): boolean {
   return [...success, ...failure].every(({ f }) => f === 'range');
 }
 
-const writeOrReads: fc.Arbitrary<readonly SequenceStep[]> = fc.oneof(
-  {
-    weight: 3,
-    arbitrary: clientCommands
-      .filter((write) => !writesAndReadsThePast(write))
-      .map((write) => [write]),
-  },
-  { weight: 2, arbitrary: fc.array(readStep, { minLength: 1, maxLength: READS_MAX }) },
+const writeOrReads = weighted<Sequence>(
+  [3, clientCommands.filter((write) => !writesAndReadsThePast(write)).map((write) => [write])],
+  [2, fc.array(readStep, { minLength: 1, maxLength: READS_MAX })],
 );
 
 const grants = ['1', '2'].map((lease): SequenceStep => ({
@@ -177,7 +174,7 @@ const firstPuts = fc.array(
 );
 
 /** Sequences to which every etcd version responds in the same way. */
-export const sequences: fc.Arbitrary<readonly SequenceStep[]> = fc
+export const sequences: fc.Arbitrary<Sequence> = fc
   .tuple(
     fc.boolean(),
     firstPuts,

@@ -7,8 +7,8 @@
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import type { Compare, TxnOperation } from '../../../src/history';
 import { messageTraits } from './calls/text';
-import { isTxnOperation } from './shrinkList';
-import { isModelStep, type SequenceStep } from './steps';
+import { isTxnOperation } from './shrinker';
+import { isModelStep, type Sequence, type SequenceStep } from './steps';
 
 export type Traits = ReadonlySet<string>;
 
@@ -34,7 +34,7 @@ export function isUsual(traits: Traits): boolean {
 }
 
 /** Returns labels for the options and state of each request, starting from an empty store. */
-export function traitsOf(steps: readonly SequenceStep[]): readonly Traits[] {
+export function traitsOf(steps: Sequence): readonly Traits[] {
   const model = new NaiveModel();
   return steps.map((step) => new Set([...traitsOfStep(step), ...stateTraits(step, model)]));
 }

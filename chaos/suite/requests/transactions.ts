@@ -1,7 +1,7 @@
 /** Generates nested transactions, and removes the operations that have no single correct result. */
 import fc from 'fast-check';
 
-import { keySpanOf, type KeySpan } from '../../../models/oracle/naiveModel';
+import { keySpanOf } from '../../../models/oracle/naiveModel';
 import {
   compares,
   deleteRequests,
@@ -9,11 +9,12 @@ import {
   rangeRequests,
   withoutDefaults,
 } from '../../../models/oracle/requests';
-import { covers, op, type RequestOf, type TxnInput, type TxnOperation } from '../../../src/history';
+import { covers, leavesOf, op } from '../../../src/history';
+import type { RequestOf, TxnInput, TxnOperation } from '../../../src/history';
 
 const DEPTH_MAX = 3;
 
-const newestRanges = rangeRequests.map(({ key, value }) =>
+export const newestRanges = rangeRequests.map(({ key, value }) =>
   op.range(key, withoutDefaults({ ...value, revision: 0 })),
 );
 
@@ -32,50 +33,22 @@ function nested(depth: number): fc.Arbitrary<RequestOf<'txn'>> {
 
 export const transactions = nested(1);
 
-interface WrittenKeys {
-  readonly puts: readonly string[];
-  readonly deletes: readonly KeySpan[];
-}
+type Leaf = RequestOf<'range' | 'put' | 'delete'>;
 
-const noWrites: WrittenKeys = { puts: [], deletes: [] };
-
-/** Returns the transaction without the writes that overlap an earlier write. */
-export function withoutOverlaps(txn: TxnInput): TxnInput {
-  return filterTxn(txn, noWrites)[0];
-}
-
-function filterTxn(txn: TxnInput, before: WrittenKeys): readonly [TxnInput, WrittenKeys] {
-  const [success, then] = filterOps(txn.success, before);
-  const [failure, otherwise] = filterOps(txn.failure, before);
-  const writtenKeys = {
-    puts: [...then.puts, ...otherwise.puts],
-    deletes: [...then.deletes, ...otherwise.deletes],
-  };
-  return [{ compare: txn.compare, success, failure }, writtenKeys];
-}
-
-function filterOps(
-  ops: readonly TxnOperation[],
-  before: WrittenKeys,
-): readonly [readonly TxnOperation[], WrittenKeys] {
-  const keptOps: TxnOperation[] = [];
-  let { puts, deletes } = before;
-  for (const item of ops) {
-    if (item.f === 'put') {
-      if (puts.includes(item.key) || deletes.some((span) => covers(span, item.key))) continue;
-      puts = [...puts, item.key];
-    } else if (item.f === 'delete') {
-      if (puts.some((key) => covers(keySpanOf(item), key))) continue;
-      deletes = [...deletes, keySpanOf(item)];
-    } else if (item.f === 'txn') {
-      const [txn, writtenKeys] = filterTxn(item.value, { puts, deletes });
-      ({ puts, deletes } = writtenKeys);
-      keptOps.push(op.txn(txn));
-      continue;
+/** Returns the transaction without the writes that overlap an earlier write of their branch. */
+export function withoutOverlaps(txn: TxnInput, before: readonly Leaf[] = []): TxnInput {
+  const hits = (write: Leaf, put: Leaf): boolean =>
+    write.f !== 'range' && put.f === 'put' && covers(keySpanOf(write), put.key);
+  const branch = (ops: readonly TxnOperation[]): readonly TxnOperation[] => {
+    const kept: TxnOperation[] = [];
+    for (const item of ops) {
+      const earlier = [...before, ...(kept.flatMap(leavesOf) as Leaf[])];
+      if (item.f === 'txn') kept.push(op.txn(withoutOverlaps(item.value, earlier)));
+      else if (!earlier.some((other) => hits(other, item) || hits(item, other))) kept.push(item);
     }
-    keptOps.push(item);
-  }
-  return [keptOps, { puts, deletes }];
+    return kept;
+  };
+  return { compare: txn.compare, success: branch(txn.success), failure: branch(txn.failure) };
 }
 
 /**
@@ -88,43 +61,25 @@ function filterOps(
  */
 export function withoutUnspecifiedOrder(txn: TxnInput): TxnInput {
   const isNested = [...txn.success, ...txn.failure].some(({ f }) => f === 'txn');
-  const deduplicated = withoutDoubleDeletes(isNested ? withoutOverlaps(txn) : txn);
-  return isNested ? withoutReadsOf(writtenSpans(deduplicated), deduplicated) : deduplicated;
-}
-
-/** Drops deletes that overlap an earlier delete, even one in another branch. */
-function withoutDoubleDeletes(txn: TxnInput): TxnInput {
-  const deletedSpans: KeySpan[] = [];
-  return filtered(txn, (op) => {
-    if (op.f !== 'delete') return true;
-    if (deletedSpans.some((span) => overlap(span, keySpanOf(op)))) return false;
-    deletedSpans.push(keySpanOf(op));
-    return true;
+  const deletes: Leaf[] = [];
+  // A delete is dropped even if the earlier one that it overlaps is in another branch.
+  const distinct = filtered(isNested ? withoutOverlaps(txn) : txn, (leaf) => {
+    if (leaf.f !== 'delete') return true;
+    return !overlapsAny(leaf, deletes) && deletes.push(leaf) > 0;
   });
+  if (!isNested) return distinct;
+  const writes = leavesOf(op.txn(distinct)).filter(({ f }) => f !== 'range') as Leaf[];
+  return filtered(distinct, (leaf) => leaf.f !== 'range' || !overlapsAny(leaf, writes));
 }
 
-function withoutReadsOf(written: readonly KeySpan[], txn: TxnInput): TxnInput {
-  return filtered(txn, (op) => {
-    return op.f !== 'range' || !written.some((span) => overlap(span, keySpanOf(op)));
-  });
-}
-
-function writtenSpans({ success, failure }: TxnInput): readonly KeySpan[] {
-  return [...success, ...failure].flatMap((op): readonly KeySpan[] => {
-    if (op.f === 'txn') return writtenSpans(op.value);
-    return op.f === 'range' ? [] : [keySpanOf(op)];
-  });
-}
-
-function filtered(txn: TxnInput, keeps: (op: TxnOperation) => boolean): TxnInput {
+function filtered(txn: TxnInput, keeps: (leaf: Leaf) => boolean): TxnInput {
   const list = (ops: readonly TxnOperation[]): readonly TxnOperation[] =>
     ops
-      .filter(keeps)
-      .map((op) => (op.f === 'txn' ? { ...op, value: filtered(op.value, keeps) } : op));
+      .filter((item) => item.f === 'txn' || keeps(item))
+      .map((item) => (item.f === 'txn' ? op.txn(filtered(item.value, keeps)) : item));
   return { ...txn, success: list(txn.success), failure: list(txn.failure) };
 }
 
-/** Whether two intervals may have a key in common. */
-function overlap(a: KeySpan, b: KeySpan): boolean {
-  return covers(b, a.key) || covers(a, b.key);
+function overlapsAny(leaf: Leaf, others: readonly Leaf[]): boolean {
+  return others.some((one) => covers(keySpanOf(one), leaf.key) || covers(keySpanOf(leaf), one.key));
 }

@@ -4,42 +4,27 @@
  * members' current revisions, so that earlier failures do not affect it.
  */
 import { randomInt } from 'node:crypto';
-import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
-import type { UnexpectedExit } from '../../target';
-import { REASON_BYTES } from '../../targets/exitReason';
-import { fileTail } from '../../targets/memberProcess';
-import {
-  keyCountNames,
-  type SkippedComparisons,
-  type SequenceResult,
-  type SequenceFailure,
-} from './difference';
-import { DisposableStore } from './disposableStore';
+import { crashSignature, describeCrash } from '../../checks/crash';
+import { crashIn } from '../explore/run/failure';
+import type { SequenceFailure } from './difference';
 import type { KnownFailures } from './known';
 import { Sandbox } from './sandbox';
-import { confineToOwnKeys, forLiveCluster, type SequenceStep } from './steps';
-import { NoResponse, type SearchedStore } from './store';
+import { forLiveCluster, type Sequence } from './steps';
+import { Hang, NoResponse, type SearchedStore } from './store';
+import { Trial, type Rerun, type RunSequence } from './trial';
 
-export type RunSequence = (
-  store: SearchedStore,
-  sandbox: Sandbox,
-  steps: readonly SequenceStep[],
-  leftOut?: SkippedComparisons,
-) => Promise<SequenceResult>;
-
-export interface FailingSequence {
-  readonly steps: readonly SequenceStep[];
-  readonly trouble: SequenceFailure;
+export interface FailingSequence extends SequenceFailure {
+  /** The steps that were to be run. `sent` may end earlier, or go on with the final reads. */
+  readonly steps: Sequence;
 }
 
-export interface SequenceRunnerOptions {
-  /** The store under test. Only a `DisposableStore` gets requests that may break it. */
-  readonly store: SearchedStore | DisposableStore;
+export interface TrialsOptions {
+  readonly store: SearchedStore;
+  readonly runner: RunSequence;
   /** Prefix for all keys. */
   readonly root: string;
-  /** Start of a range of unused lease ids. Default: random, for a store that the run owns. */
-  readonly leaseRoot?: bigint | undefined;
   readonly signal: AbortSignal;
+  /** The defects that were already found, also by other searches. */
   readonly known: KnownFailures;
 }
 
@@ -51,7 +36,7 @@ const RETRY_TIMEOUT_MS = 5_000;
 /** Typical delay between a member's last response and its exit. */
 const EXIT_DELAY_MS = 100;
 
-export class SequenceRunner {
+export class Trials {
   /** Number of requests that got a response. */
   answered = 0;
   sequences = 0;
@@ -61,28 +46,23 @@ export class SequenceRunner {
   readonly crashes = new Map<string, FailingSequence>();
   /** The known defect that most recently ended a sequence early. */
   private lastKnownFailure: SequenceFailure | undefined;
-  readonly seen: Record<(typeof keyCountNames)[number], number> = {
-    'keys read': 0,
-    'keys after compactions': 0,
-    'keys after restarts': 0,
-  };
+  readonly seen: Trial['seen'] = {};
   /** Requests that the store rejected as unsupported. */
   readonly unsupported: string[] = [];
   /** The first request without a response since the store last responded. */
-  firstUnanswered: NoResponse | undefined;
+  firstUnanswered: { readonly message: string; readonly lines: readonly string[] } | undefined;
   /** The last completed sequence; a crash that it caused may show only during the next one. */
-  previous: readonly SequenceStep[] = [];
+  private previous: Sequence = [];
   /** Number of steps sent in the last sequence, if it was cut short. */
   stepsSent: number | undefined;
-  /** Whether to pause after each sequence, to see if it makes a member crash. */
-  waitsForCrash = false;
   private readonly leaseRoot: bigint;
   private lastClient: SearchedStore['client'] | undefined;
   private silentCount = 0;
   private silentSinceMs = 0;
 
-  constructor(private readonly options: SequenceRunnerOptions) {
-    this.leaseRoot = options.leaseRoot ?? BigInt(randomInt(2 ** 36)) << 26n;
+  constructor(readonly options: TrialsOptions) {
+    this.leaseRoot =
+      options.store.stage.cluster.part?.leaseRoot ?? BigInt(randomInt(2 ** 36)) << 26n;
   }
 
   /** The already reported defect, if any, that cut these sequences short. */
@@ -109,85 +89,64 @@ export class SequenceRunner {
     if ((await store.client.range({ key }, options)).type === 'ok') this.silentCount = 0;
   }
 
-  /** Runs the steps under the key `prefix`. Returns their failure, unless it is already known. */
-  async trouble(
-    drawn: readonly SequenceStep[],
-    play: RunSequence,
-    prefix?: string,
-  ): Promise<SequenceFailure | undefined> {
+  /** Runs the steps. Returns their failure, unless it is already known. */
+  async run(steps: Sequence, rerun: Rerun = {}): Promise<FailingSequence | undefined> {
     const { signal, known } = this.options;
     if (signal.aborted || this.isSilent) return undefined;
     this.sequences += 1;
     this.stepsSent = undefined;
-    const trouble = await this.play(drawn, play, prefix);
-    if (trouble === undefined) return undefined;
-    if (trouble.crash !== undefined && !this.crashes.has(trouble.wrong)) {
-      const steps = trouble.sent.length === 0 ? this.previous : drawn;
-      this.crashes.set(trouble.wrong, { steps, trouble });
-    }
-    const knownFailure = known.explanationOf(trouble);
-    if (knownFailure === undefined) return trouble;
-    this.lastKnownFailure = knownFailure;
+    const failure = await this.failureOf(steps, rerun);
+    if (failure === undefined) return undefined;
+    // If the member was already down before the first request, blame the previous sequence.
+    const found = { ...failure, steps: failure.sent.length === 0 ? this.previous : steps };
+    if (found.crash && !this.crashes.has(found.wrong)) this.crashes.set(found.wrong, found);
+    const explanation = known.explanationOf(found);
+    if (explanation === undefined) return found;
+    this.lastKnownFailure = explanation;
     return undefined;
   }
 
-  private async play(
-    drawn: readonly SequenceStep[],
-    play: RunSequence,
-    prefix?: string,
-  ): Promise<SequenceFailure | undefined> {
-    const { store, known } = this.options;
+  private async failureOf(steps: Sequence, rerun: Rerun): Promise<SequenceFailure | undefined> {
+    const { store, known, runner, signal } = this.options;
+    let trace: Pick<SequenceFailure, 'lines' | 'sent'> = { lines: [], sent: [] };
     try {
-      const sandbox = await this.nextSandbox(prefix);
-      const steps = drawn.map(this.restrictStep);
-      const result = await play(store, sandbox, steps, known.leftOut);
-      if (this.waitsForCrash && store instanceof DisposableStore) {
-        const exit = await store.waitForExit(EXIT_DELAY_MS);
-        if (exit !== undefined) throw new NoResponse('a member crashed', [], steps);
+      const trial = new Trial(store, await this.nextSandbox(rerun.prefix), known.leftOut, rerun);
+      trace = { lines: trial.lines, sent: trial.sent };
+      const difference = await runner(trial, store.isOwn ? steps : steps.map(forLiveCluster));
+      if (rerun.shrinks?.crash && (await store.waitForExit(EXIT_DELAY_MS))) {
+        trace = { lines: [], sent: steps };
+        throw new NoResponse('a member crashed');
       }
-      this.previous = drawn;
-      this.count(result);
-      return result.difference;
+      this.previous = steps;
+      this.count(trial);
+      return difference && { ...difference, ...trace };
     } catch (error) {
       if (!(error instanceof NoResponse)) throw error;
-      const { length } = error.sentSteps;
-      if (length > 0 && length < drawn.length) this.stepsSent = length;
-      return this.end(error, prefix);
+      const { length } = trace.sent;
+      if (length > 0 && length < steps.length) this.stepsSent = length;
+      const outage = store.isOwn && !signal.aborted && (await outageOf(store, error));
+      if (!outage) return this.countUnanswered(error, trace.lines);
+      // Replace the broken cluster, except when reproducing: then its member is restarted later.
+      if (rerun.prefix === undefined) await store.renew();
+      return { ...outage, ...trace };
     }
   }
 
-  private count({ answered, unsupported, seen }: SequenceResult): void {
-    this.answered += answered;
+  private count({ requestCount, unsupported, seen }: Trial): void {
+    this.answered += requestCount - unsupported.length;
     this.unsupported.push(...unsupported);
     this.silentCount = 0;
     this.firstUnanswered = undefined;
-    for (const name of keyCountNames) this.seen[name] += seen[name] ?? 0;
+    for (const [name, keys] of Object.entries(seen))
+      this.seen[name] = keys + (this.seen[name] ?? 0);
   }
 
-  private readonly restrictStep = (step: SequenceStep): SequenceStep => {
-    const { store } = this.options;
-    if (store instanceof DisposableStore) return step;
-    return store.isOwn ? confineToOwnKeys(step) : forLiveCluster(step);
-  };
-
-  /** Diagnoses a missing response: returns a failure for a crash, or a hang after a restart. */
-  private async end(error: NoResponse, prefix?: string): Promise<SequenceFailure | undefined> {
-    const { store, signal } = this.options;
-    if (store instanceof DisposableStore && !signal.aborted) {
-      const exit = await store.waitForExit();
-      const trouble = exit === undefined ? hangIn(error) : crashIn(store, exit, error);
-      if (trouble !== undefined) {
-        // Replace the broken cluster, except when reproducing: then its member is restarted later.
-        if (prefix === undefined) await store.renew();
-        return trouble;
-      }
-    }
+  private async countUnanswered({ message }: Error, lines: readonly string[]): Promise<undefined> {
     if (this.silentCount === 0) this.silentSinceMs = performance.now();
     this.silentCount += 1;
     this.unanswered += 1;
-    this.firstUnanswered ??= error;
-    if (this.isSilent && this.answered > 0 && !signal.aborted) await this.retryOnce();
-    return undefined;
+    this.firstUnanswered ??= { message, lines };
+    if (this.isSilent && this.answered > 0 && !this.options.signal.aborted) await this.retryOnce();
   }
 
   /** Creates the next key range. It sorts last, so an open-ended read sees only its own keys. */
@@ -196,45 +155,36 @@ export class SequenceRunner {
     const prefix = fixedPrefix ?? `${root}${String(this.sequences).padStart(7, '0')}/`;
     const { client, members } = store;
     // A new cluster can respond to Status before it serves reads, so its first read gets more time.
-    const isNew = store instanceof DisposableStore && client !== this.lastClient;
+    const isNew = store.isOwn && client !== this.lastClient;
     this.lastClient = client;
     const timeout = isNew ? { timeoutMs: RETRY_TIMEOUT_MS } : {};
     const reads = await Promise.all(
       members.map((_, endpoint) => client.range({ key: prefix || '\0' }, { endpoint, ...timeout })),
     );
     const revisions = reads.map((head) => {
-      if (head.type !== 'ok') throw new NoResponse(`${head.code}: ${head.error}`, [], []);
+      if (head.type !== 'ok') throw NoResponse.of(head);
       return head.revision;
     });
     // With other writers, the members' revisions differ from one moment to the next.
     if (!store.isOwn) revisions.fill(Math.max(...revisions));
     const isFinal = fixedPrefix !== undefined;
     const leaseBase = isFinal ? 0n : this.leaseRoot + (BigInt(this.sequences) << 8n);
-    return new Sandbox({
-      prefix,
-      leaseBase,
-      revisions,
-      isShared: !store.isOwn,
-      isConfirmation: isFinal,
-    });
+    return new Sandbox({ prefix, leaseBase, revisions, isShared: !store.isOwn });
   }
 }
 
-function hangIn({
-  isHang,
-  lines,
-  sentSteps: sent,
-  message,
-}: NoResponse): SequenceFailure | undefined {
-  if (!isHang) return undefined;
+/** Diagnoses a missing response: returns a failure for a crash, or a hang after a restart. */
+async function outageOf(
+  store: SearchedStore,
+  error: NoResponse,
+): Promise<Omit<SequenceFailure, 'lines' | 'sent'> | undefined> {
+  const exit = await store.waitForExit();
+  if (exit !== undefined) {
+    const crash = crashIn(store.stage.cluster, exit);
+    const wrong = crashSignature(crash, 'request');
+    return { expected: 'a response', actual: describeCrash(crash), wrong, crash };
+  }
+  if (!(error instanceof Hang)) return undefined;
   const expected = 'the members serve again';
-  return { lines, sent, expected, actual: message, wrong: 'hang', shows: 'hang' };
-}
-
-function crashIn(store: DisposableStore, exit: UnexpectedExit, error: NoResponse): SequenceFailure {
-  const { lines, sentSteps: sent } = error;
-  const file = store.cluster.log(exit.member);
-  const crash = crashOf(exit, file === undefined ? exit.logTail : fileTail(file, REASON_BYTES));
-  const wrong = crashSignature(crash, 'request');
-  return { lines, sent, expected: 'a response', actual: describeCrash(crash), wrong, crash };
+  return { expected, actual: error.message, wrong: 'hang', shows: 'hang' };
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { faults } from '../../faults/faults';
 import { Stage } from '../../stage';
-import { DisposableStore } from '../../suite/requests/disposableStore';
+import { SearchedStore } from '../../suite/requests/store';
 import type { RunningCluster } from '../../target';
 import { describeWithEtcd } from '../../testing';
 import { waitFor } from '../../wait';
@@ -70,7 +70,7 @@ describeWithEtcd('a companion process that the members depend on', () => {
   }, 60_000);
 
   it('is restarted after a process crash, to find out whether the store recovers', async () => {
-    const store = new DisposableStore(stage, () => Promise.reject(new Error('not renewed')));
+    const store = new SearchedStore(stage, () => Promise.reject(new Error('not renewed')));
     await crashCompanion(stage.cluster);
     expect(await store.restartCrashed()).toBe('serves');
 

@@ -11,7 +11,7 @@ import { featureNames, features } from './features';
 import { limitsOf, offeredFlags, respelled } from './flags';
 import { isEtcdRequest, isRequest, type Plan } from './plan';
 import { readPlan, writePlan } from './planFile';
-import { writesAndReadsThePast } from './requests';
+import { writesAndReadsThePast } from '../../requests/steps';
 import { featuresOfCluster, featuresOfStep, withoutPadding } from './traits';
 
 const help = `
@@ -68,7 +68,11 @@ describe('generated plans', () => {
     const steps = sample(scopeOf(safe, { isLive: true }), 60).flatMap((plan) => plan.steps);
     const others = steps.filter((step) => !isEtcdRequest(step)).map(({ f }) => f);
     expect(new Set(others)).toEqual(new Set(['watch', 'progress', 'unwatch']));
-    expect(steps.filter((step) => 'cancelMs' in step || writesAndReadsThePast(step))).toEqual([]);
+    expect(
+      steps.filter(
+        (step) => 'cancelMs' in step || (step.f === 'txn' && writesAndReadsThePast(step)),
+      ),
+    ).toEqual([]);
     expect(steps.map(({ f }) => f)).not.toContain('leaseLeases');
     const leaves = steps.flatMap((step) => (isEtcdRequest(step) ? leavesOf(step) : []));
     expect(

@@ -1,7 +1,8 @@
 /** The fast-check arbitrary of plans: a cluster, some features, and their shuffled steps. */
 import fc from 'fast-check';
+import { weighted } from '../../../../models/oracle/requests';
 import { leavesOf, mapFields } from '../../../../src/history';
-import { boundedKeys, forLiveCluster } from '../../requests/steps';
+import { boundedKeys, forLiveCluster, writesAndReadsThePast } from '../../requests/steps';
 import { features, type Episode, type FeatureName, type Setting } from './features';
 import { limitsOf, nameOfFlag, type OfferedFlags } from './flags';
 import { isEtcdRequest, isFault, isRequest } from './plan';
@@ -33,7 +34,7 @@ export function plans(scope: Scope): fc.Arbitrary<Plan> {
   const sizes = [...scope.features.keys()].map(
     (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
   );
-  const plan = drawn.weighted(...sizes).chain((members) => {
+  const plan = weighted(...sizes).chain((members) => {
     return someOf(scope.features.get(members)!).chain((names) =>
       clusters(members, names, scope.flags).chain((cluster) => {
         const has = (name: FeatureName): boolean => names.includes(name);
@@ -86,7 +87,7 @@ function clusters(
 function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrary<readonly Step[]> {
   const basic = setting.isKubernetes ? drawn.objectRequests : drawn.keyRequests;
   const own = names.flatMap((name) => features[name].steps?.(setting) ?? []);
-  const draws = drawn.weighted<readonly Step[]>(
+  const draws = weighted<readonly Step[]>(
     [Math.max(1, Math.ceil(own.length / 2)), basic.map((step) => [step])],
     ...own.map((steps) => [1, steps] as const),
   );
@@ -96,7 +97,7 @@ function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrar
     ...(setting.has('contention') ? [contentionOf(draws)] : []),
   ]
     // An episode sometimes happens twice, since the first may leave something behind.
-    .flatMap((episode) => [episode, drawn.weighted<Episode>([4, fc.constant([])], [1, episode])])
+    .flatMap((episode) => [episode, weighted<Episode>([4, fc.constant([])], [1, episode])])
     .map((episode) => fc.tuple(episode, places));
   return fc
     .tuple(fc.array(draws, drawCounts), fc.tuple(...episodes))
@@ -135,13 +136,13 @@ function interleave(
 /** Draws when a step starts and, for a request, who sends it where and whether it is cancelled. */
 function withDelivery(step: Step, { members, has }: Setting): fc.Arbitrary<Step> {
   const sometimes = <T>(isOn: boolean, count: number, values: fc.Arbitrary<T>) =>
-    drawn.weighted<T | undefined>([count - 1, fc.constant(undefined)], [isOn ? 1 : 0, values]);
+    weighted<T | undefined>([count - 1, fc.constant(undefined)], [isOn ? 1 : 0, values]);
   const canOverlap = has('concurrency') && (isRequest(step) || isFault(step) || step.f === 'lead');
   const afterMs = sometimes(canOverlap, 3, fc.constantFrom(0, 0, 1, 3, 10));
   if (!isRequest(step)) return afterMs.map((ms) => withoutGaps({ ...step, afterMs: ms }));
   // Root makes most changes of the state that later steps meet, or they would mostly be denied.
   const isAdministrative = ['access', 'alarmRaise', 'alarmDisarm', 'call'].includes(step.f);
-  const users = drawn.weighted([5, drawn.userNames], [1, fc.constant('')]);
+  const users = weighted([5, drawn.userNames], [1, fc.constant('')]);
   const delivery = fc.record({
     member: fc.nat(members - 1).map((member) => step.member ?? (member || undefined)),
     user: sometimes(has('auth') && step.f !== 'scan', isAdministrative ? 10 : 2, users),
@@ -165,7 +166,7 @@ function withoutGaps(step: object): Step {
 /** Makes a step safe for a live cluster, or drops it. */
 export function harmless(step: Step): readonly Step[] {
   // A list of leases would show those of other clients.
-  if (step.f === 'leaseLeases' || drawn.writesAndReadsThePast(step)) return [];
+  if (step.f === 'leaseLeases' || (step.f === 'txn' && writesAndReadsThePast(step))) return [];
   if (step.f === 'txn') return [{ ...step, ...(forLiveCluster(step) as Step) }];
   return [isEtcdRequest(step) || step.f === 'watch' ? mapFields(step, boundedKeys) : step];
 }

@@ -5,6 +5,7 @@
  * How likely a feature is depends only on its cost. None is written for a particular defect.
  */
 import fc from 'fast-check';
+import { weighted } from '../../../../models/oracle/requests';
 import { op } from '../../../../src/history';
 import type { Capability } from '../../../target';
 import type { Limits, OfferedFlags } from './flags';
@@ -86,7 +87,7 @@ const leaseSample: Request = { f: 'leaseGrant', value: { ttlSeconds: LONG_TTL_SE
 function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Arbitrary<Episode> {
   const { members, has } = setting;
   const canHitAll = !bySnapshot && f !== 'partition' && f !== 'pause';
-  const member = drawn.weighted<MemberChoice | 'all'>(
+  const member = weighted<MemberChoice | 'all'>(
     [3, anyMember(setting)],
     [1, fc.constant('leader')],
     [canHitAll ? 2 : 0, fc.constant('all')],
@@ -158,7 +159,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     isSafe: true,
     steps: ({ has }) =>
       singly(
-        drawn.weighted<Step>(
+        weighted<Step>(
           [1, drawn.pastReads],
           [has('transactions') ? 1 : 0, drawn.pastReadsInTransactions],
         ),
@@ -182,7 +183,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     isForKubernetes: true,
     steps: ({ isKubernetes }) =>
       singly(
-        drawn.weighted<Step>(
+        weighted<Step>(
           [3, isKubernetes ? drawn.objectWatches : drawn.watchRequests],
           [1, fc.constantFrom({ f: 'progress' }, { f: 'progress' }, { f: 'unwatch' })],
         ),
@@ -220,7 +221,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
   },
   data: {
     sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
-    steps: () => singly(drawn.weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
+    steps: () => singly(weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
   },
   flags: { cost: 'low', isForKubernetes: true, flags: ['tuning'] },
   tls: { isForKubernetes: true },

@@ -32,7 +32,7 @@ export async function writePlan(file: string, { cluster, steps }: Plan): Promise
   await writeFile(file, `{\n${head},\n  "steps": [\n${lines}\n  ]\n}\n`);
 }
 
-function encode(this: Record<string, unknown>, name: string, value: unknown): unknown {
+export function encode(this: Record<string, unknown>, name: string, value: unknown): unknown {
   const original = this[name];
   if (Buffer.isBuffer(original)) return { $bytes: original.toString('latin1') };
   return typeof value === 'bigint' ? { $int: String(value) } : value;

@@ -2,24 +2,19 @@
 import fc from 'fast-check';
 import type { RuleChange } from '../../../../models/etcd/accessRules';
 import * as oracle from '../../../../models/oracle/requests';
+import { weighted } from '../../../../models/oracle/requests';
 import { MIB } from '../../../../src/basics/sizes';
-import { leavesOf, mapFields, op, type TxnOperation } from '../../../../src/history';
+import { mapFields, op, type TxnOperation } from '../../../../src/history';
 import { rpcs, rpcsByService } from '../../requests/calls/rpcs';
 import { extremeMessages, simplerMessages } from '../../requests/calls/text';
-import { hasOperations } from '../../requests/shrinkList';
+import { hasOperations } from '../../requests/shrinker';
 import { withoutLeadBytes } from '../../requests/steps';
-import { withoutOverlaps } from '../../requests/transactions';
+import { newestRanges, withoutOverlaps } from '../../requests/transactions';
 import type { Limits } from './flags';
 import { alarmNames, inspections, passwords, LONG_TTL_SECONDS, SHORT_LEASE } from './plan';
 import type { Request, RequestStep, Step } from './plan';
 
 type Requests = fc.Arbitrary<Request>;
-
-export function weighted<T>(
-  ...choices: readonly (readonly [weight: number, arbitrary: fc.Arbitrary<T>])[]
-): fc.Arbitrary<T> {
-  return fc.oneof(...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })));
-}
 
 /** Generates true once in `count` times. */
 export const oneIn = (count: number): fc.Arbitrary<boolean> =>
@@ -48,15 +43,11 @@ export const plainOperation = weighted<TxnOperation>(
 /** An operation with any of its options, except for a past revision or an invalid lease. */
 const richOperation = weighted<TxnOperation>(
   [3, oracle.putRequests],
-  [2, oracle.rangeRequests.map(({ key: from, value: options }) => currentRange(from, options))],
+  [2, newestRanges],
   [1, oracle.deleteRequests],
 ).map((request) =>
   mapFields(request, { value: withoutLeadBytes, lease: (id) => (id === '2' ? id : '1') }),
 );
-
-function currentRange(from: string, options: object): TxnOperation {
-  return op.range(from, oracle.withoutDefaults({ ...options, revision: 0 }));
-}
 
 const operation = weighted([3, plainOperation], [2, richOperation]);
 
@@ -270,10 +261,3 @@ export const objectWatches: Requests = fc.oneof(fc.constant(0), recent).map((at)
   const options = { ...objectList.value, prevKv: true, revision: at };
   return { f: 'watch', key: objectList.key, value: options };
 });
-
-/** Whether a step names a past revision beside a write, which can make old replicas diverge. */
-export function writesAndReadsThePast(step: Step): boolean {
-  const leaves = step.f === 'txn' ? leavesOf(step) : [];
-  const readsThePast = leaves.some(({ f, value: input }) => f === 'range' && input.revision);
-  return readsThePast && leaves.some(({ f }) => f !== 'range');
-}

@@ -1,6 +1,7 @@
 /** What can go wrong in a case. */
 import { findingKinds, type Crash, type FindingKind } from '../../../../models';
-import { crashSignature, describeCrash } from '../../../checks/crash';
+import { crashOf, crashSignature, describeCrash } from '../../../checks/crash';
+import type { RunningCluster, UnexpectedExit } from '../../../target';
 import { panicOf, REASON_BYTES } from '../../../targets/exitReason';
 import { fileTail } from '../../../targets/memberProcess';
 import type { Request, Step } from '../plan/plan';
@@ -88,6 +89,12 @@ export interface Failure {
 
 export function isAboutPermissions({ kind }: Failure): boolean {
   return kind === kinds.unauthorized || kind === kinds.denied;
+}
+
+/** Reads a crash from the member's log file, since the tail in `exit` may miss the panic. */
+export function crashIn(cluster: RunningCluster, exit: UnexpectedExit): Crash {
+  const log = cluster.log(exit.member);
+  return crashOf(exit, log && fileTail(log, REASON_BYTES));
 }
 
 export function failureOfCrash(crash: Crash): Failure {

@@ -11,6 +11,7 @@ import { describePlanned } from '../plan/traits';
 import { kinds } from './failure';
 import type { Members } from './members';
 import { REQUEST_MS, type Scene } from './scene';
+import { disarm } from './sender';
 import type { Watches } from './watches';
 
 /** A new leader gives each lease its whole TTL again, and stores look for expiry periodically. */
@@ -64,7 +65,7 @@ export class Probes {
     const failure = { kind: kinds.broken, symptom: 'no disarming', expected: 'no alarm' };
     await scene.expect(failure, async () => {
       const list = await scene.ask(this.members.serving[0]!, (options) =>
-        scene.sender.disarm(() => true, options),
+        disarm(scene.sender.client, options),
       );
       if (list.type !== 'served') return list.type === 'lost' ? list.error : undefined;
       if (list.value.alarms.length > 0) scene.lines.push('disarm all alarms');

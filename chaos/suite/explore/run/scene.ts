@@ -1,14 +1,12 @@
 /** What all parts of a running case share: its cluster, its sender, its trace and its waits. */
 import type { RequestOptions, RequestOutcome } from '../../../../src/client';
-import { crashOf } from '../../../checks/crash';
 import { PATIENCE, ResponsiveTime, touchDisk } from '../../../machine';
 import { Undecided } from '../../../stage';
 import type { RunningCluster } from '../../../target';
-import { hasLostPort, REASON_BYTES } from '../../../targets/exitReason';
-import { fileTail } from '../../../targets/memberProcess';
+import { hasLostPort } from '../../../targets/exitReason';
 import { pause } from '../../../wait';
 import type { FeatureName } from '../plan/features';
-import { CaseFailure, failureOfCrash, type Failure } from './failure';
+import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
 import type { Reply, Sender } from './sender';
 
 export const REQUEST_MS = 2_000;
@@ -42,9 +40,7 @@ export class Scene {
     const [exit] = this.cluster.unexpectedExits();
     if (exit === undefined) return;
     if (hasLostPort(exit)) throw new Undecided(`another process took a port of ${exit.member}`);
-    const log = this.cluster.log(exit.member);
-    const crash = crashOf(exit, log === undefined ? exit.logTail : fileTail(log, REASON_BYTES));
-    throw new CaseFailure(failureOfCrash(crash));
+    throw new CaseFailure(failureOfCrash(crashIn(this.cluster, exit)));
   }
 
   async sleep(ms: number): Promise<void> {

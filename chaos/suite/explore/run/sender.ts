@@ -43,7 +43,11 @@ export type Send = (options: RequestOptions) => Promise<RequestOutcome<object>>;
 /** The keys that a cluster starts with, and those that other clients write under load. */
 export const backgroundKeys = { key: '!', end: '"' } as const;
 
-const allAlarms = { action: AlarmRequest_AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE };
+export const allAlarms = {
+  action: AlarmRequest_AlarmAction.GET,
+  memberID: 0n,
+  alarm: AlarmType.NONE,
+};
 const LOGINS_MAX = 3;
 const grantKinds = ['read', 'write', 'readwrite'] as const;
 
@@ -218,25 +222,13 @@ export class Sender {
     // The model has one alarm of each type, so those of all members are disarmed.
     const others =
       f === 'alarmDisarm' &&
-      (await this.disarm((one) => one.alarm === alarm && one.memberID !== memberID, options));
+      (await disarm(
+        this.client,
+        options,
+        (one) => one.alarm === alarm && one.memberID !== memberID,
+      ));
     if (others && !hasResponse(others)) return others;
     return callerOf(this.client, options)(MaintenanceService.alarm, { action, memberID, alarm });
-  }
-
-  /** Disarms the chosen alarms, and returns the list of all that were raised before. */
-  async disarm(
-    isChosen: (alarm: AlarmMember) => boolean,
-    options: RequestOptions,
-  ): Promise<RequestOutcome<AlarmResponse>> {
-    const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;
-    const send = (action: AlarmRequest_AlarmAction, alarm: AlarmMember) =>
-      this.client.call(MaintenanceService.alarm, { action, ...alarm }, options);
-    const list = await send(GET, { memberID: 0n, alarm: AlarmType.NONE });
-    for (const alarm of list.type === 'ok' ? list.value.alarms.filter(isChosen) : []) {
-      const outcome = await send(DEACTIVATE, alarm);
-      if (!hasResponse(outcome)) return outcome;
-    }
-    return list;
   }
 
   private changeAccess(
@@ -272,6 +264,21 @@ export class Sender {
       revokePermission: () => call(AuthService.roleRevokePermission, { role, ...range }),
     }[change]();
   }
+}
+
+/** Disarms the chosen alarms, and returns the list of all that were raised before. */
+export async function disarm(
+  client: EtcdClient,
+  options: RequestOptions,
+  isChosen: (alarm: AlarmMember) => boolean = () => true,
+): Promise<RequestOutcome<AlarmResponse>> {
+  const action = AlarmRequest_AlarmAction.DEACTIVATE;
+  const list = await client.call(MaintenanceService.alarm, allAlarms, options);
+  for (const alarm of list.type === 'ok' ? list.value.alarms.filter(isChosen) : []) {
+    const outcome = await client.call(MaintenanceService.alarm, { action, ...alarm }, options);
+    if (!hasResponse(outcome)) return outcome;
+  }
+  return list;
 }
 
 /** Returns a function that sends a message, and keeps only a list of names from its response. */

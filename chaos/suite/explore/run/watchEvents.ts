@@ -1,12 +1,11 @@
 /** Compares what a watch has delivered with the events of the model. */
 import { findingKinds } from '../../../../models';
-import { describeKv } from '../../../../models/etcd/etcdDescribe';
+import { describeKv, quoted } from '../../../../models/etcd/etcdDescribe';
 import type { NaiveModel, OracleEvent } from '../../../../models/oracle/naiveModel';
 import { counted } from '../../../../src/basics/words';
 import { covers } from '../../../../src/history';
 import { reasonIn } from '../../../../src/client';
 import { Undecided } from '../../../stage';
-import { describeEvent } from '../../requests/comparison';
 import { SETTLE_MS } from '../../watches/watchAudit';
 import { describePlanned, withoutPadding } from '../plan/traits';
 import { CaseFailure, type Failure } from './failure';
@@ -187,7 +186,9 @@ class Comparison {
     const texts = events
       .slice(-LISTED_MAX)
       .map(({ type, kv }) =>
-        describeEvent({ type, kv: isKubernetes || ignoresVersions ? objectOf(kv) : kv }),
+        type === 'put'
+          ? `put ${describeKv(isKubernetes || ignoresVersions ? objectOf(kv) : kv, true)}`
+          : `delete ${quoted(kv.key)} (changed ${kv.mod})`,
       );
     if (events.length > LISTED_MAX) texts.unshift(counted(events.length - LISTED_MAX, 'event'));
     return withoutPadding(texts.join(', ')) || 'no event';

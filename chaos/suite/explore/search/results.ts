@@ -15,6 +15,7 @@ import {
 import type { CheckResult } from '../../../../reports';
 import { counted, listed } from '../../../../src/basics/words';
 import { crashFinding } from '../../../checks/crash';
+import { numbered } from '../../requests/checks';
 import { triggerOfStep } from '../../requests/features';
 import type { Scope } from '../plan/drawPlan';
 import { featureNames } from '../plan/features';
@@ -139,17 +140,10 @@ export function resultsOf(
     if (totals.cases >= casesMin)
       return [passed(needing(casesCheck, { cases: casesMin }), evidence)];
     const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
-    return [
-      inconclusive(
-        casesCheck,
-        evidence,
-        [reason, stopReason ?? doubts[0]?.reason].filter(Boolean).join('; '),
-      ),
-    ];
+    const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
+    return [inconclusive(casesCheck, evidence, reasons.join('; '))];
   }
   return defects.map((defect, i) => {
-    const { id, title } = casesCheck;
-    const name = i === 0 ? casesCheck : { id: `${id}-${i + 1}`, title: `${title} (${i + 1})` };
     const { seconds, caseNumber } = defect;
     const finding = findingOfDefect(defect);
     const own = {
@@ -157,7 +151,7 @@ export function resultsOf(
       'first failed case': caseNumber,
       'failed cases': sightings.get(defect)!,
     };
-    return failed(name, { ...evidence, seconds, counts: own }, finding, {
+    return failed(numbered(casesCheck, i + 1), { ...evidence, seconds, counts: own }, finding, {
       title: finding.title,
       ...withSteps(storyOf(defect)),
       script: defect.script,

@@ -4,23 +4,23 @@
  * same lengths in up to three times as many attempts.
  */
 import { simplerMessages } from '../../requests/calls/text';
-import { simplerRequests } from '../../requests/shrinkList';
+import { Shrinker, simplerRequests, type Edit } from '../../requests/shrinker';
+import { encode } from '../plan/planFile';
 import { featuresOfStep } from '../plan/traits';
-import { deliveryFields, isFault, isRequest, type Plan, type Step } from '../plan/plan';
+import {
+  deliveryFields,
+  isFault,
+  isRequest,
+  membershipChanges,
+  type Plan,
+  type Step,
+} from '../plan/plan';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
 
 const optionalFields = [...deliveryFields, 'isUnderLoad', 'bySnapshot', 'atFollower'];
-const needsPeers: readonly Step['f'][] = [
-  'partition',
-  'lead',
-  'remove',
-  'addVoter',
-  'addLearner',
-  'promote',
-  'update',
-];
+const needsPeers: readonly Step['f'][] = ['partition', 'lead', ...membershipChanges];
 
 export interface ShrinkLimits {
   /** The numbers of members that the target allows. */
@@ -29,69 +29,19 @@ export interface ShrinkLimits {
   readonly keepsRequests?: boolean;
 }
 
-/** Returns a smaller form of a plan; undefined if it has nothing to remove. */
-type Edit = (plan: Plan) => Plan | undefined;
-
-/** The smallest failing plan so far, and the attempts that were begun. */
-class Shrinker implements AsyncDisposable {
-  private readonly attempts = new Map<string, Promise<Plan | undefined>>();
-
-  constructor(
-    public best: Plan,
-    private readonly attempt: Attempt,
-    private readonly lookaheadOf: (plan: Plan) => number,
-  ) {}
-
-  /** Applies each edit that keeps the failure. Most do not, so the next few can start early. */
-  async tryEach(edits: readonly Edit[]): Promise<void> {
-    for (const at of edits.keys()) {
-      const next = edits.slice(at, at + 1 + this.lookaheadOf(this.best));
-      const [result] = next.map((edit) => this.start(edit(this.best)));
-      this.best = (await result) ?? this.best;
-    }
-  }
-
-  /** Takes the first candidate that fails, and then asks for new ones, until none does. */
-  async tryAny(candidatesOf: (plan: Plan) => readonly Plan[]): Promise<void> {
-    const before = this.best;
-    await this.tryEach(
-      candidatesOf(before).map((one) => (plan) => (plan === before ? one : undefined)),
-    );
-    if (this.best !== before) await this.tryAny(candidatesOf);
-  }
-
-  /** Removes halves of a list in the plan, then quarters and so on, each from its end. */
-  async tryParts<T>(
-    listOf: (plan: Plan) => readonly T[],
-    withList: (plan: Plan, list: readonly T[]) => Plan | undefined,
-  ): Promise<void> {
-    for (let size = Math.ceil(listOf(this.best).length / 2); size >= 1; size >>= 1) {
-      const { length } = listOf(this.best);
-      const ends = Array.from({ length: Math.ceil(length / size) }, (_, i) => length - i * size);
-      await this.tryEach(
-        ends.map((end) => (plan) => {
-          const rest = listOf(plan).filter((_, i) => i < end - size || i >= end);
-          return rest.length < listOf(plan).length ? withList(plan, rest) : undefined;
-        }),
-      );
-    }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.allSettled(this.attempts.values());
-  }
-
-  private start(plan: Plan | undefined): Promise<Plan | undefined> | undefined {
-    if (plan === undefined) return undefined;
-    const key = JSON.stringify(plan, (_, value: unknown) =>
-      typeof value === 'bigint' ? String(value) : value,
-    );
-    const result = this.attempts.get(key) ?? this.attempt(plan);
-    this.attempts.set(key, result);
+/** Runs each plan only once, so that an attempt can start before its result is needed. */
+function memoized(attempt: Attempt): Attempt & AsyncDisposable {
+  const attempts = new Map<string, ReturnType<Attempt>>();
+  const start: Attempt = (plan) => {
+    const key = JSON.stringify(plan, encode);
+    const result = attempts.get(key) ?? attempt(plan);
+    attempts.set(key, result);
     // Nobody waits for an attempt that was started in vain.
     result.catch(() => undefined);
     return result;
-  }
+  };
+  const finish = async (): Promise<void> => void (await Promise.allSettled(attempts.values()));
+  return Object.assign(start, { [Symbol.asyncDispose]: finish });
 }
 
 /** `lookaheadOf` says how many attempts may run beside the one whose result is needed next. */
@@ -101,7 +51,8 @@ export async function shrinkPlan(
   { sizes, keepsRequests = false }: ShrinkLimits,
   lookaheadOf: (plan: Plan) => number,
 ): Promise<Plan> {
-  await using shrinker = new Shrinker(failing, attempt, lookaheadOf);
+  await using once = memoized(attempt);
+  const shrinker = new Shrinker(failing, once, lookaheadOf);
   await shrinker.tryEach([keeping((_, isLast) => isLast)]);
   await shrinker.tryAny((plan) => smallerClusters(plan, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
@@ -134,7 +85,7 @@ export async function shrinkPlan(
   return shrinker.best;
 }
 
-function keeping(isKept: (step: Step, isLast: boolean) => boolean, removedMin = 1): Edit {
+function keeping(isKept: (step: Step, isLast: boolean) => boolean, removedMin = 1): Edit<Plan> {
   return (plan) => {
     const steps = plan.steps.filter((step, i, { length }) => isKept(step, i === length - 1));
     return steps.length <= plan.steps.length - removedMin ? { ...plan, steps } : undefined;

@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check';
 import { plainMessage } from '../../../../src/client';
-import type { SequenceStep } from '../steps';
+import type { Sequence, SequenceStep } from '../steps';
 import { rpcs } from './rpcs';
 import { extremeMessages, messageTraits, simplerMessages } from './text';
 
@@ -48,7 +48,7 @@ const RISKY_TRAIT = / (?:outside its enum|absent|empty|huge)$/;
 const usualLease = { TTL: 600n, ID: 1n };
 
 /** Returns the edge-case calls as two sequences that end in a restart, the riskier one first. */
-export function edgeCaseCalls(): readonly (readonly SequenceStep[])[] {
+export function edgeCaseCalls(): readonly Sequence[] {
   const byRpc = new Map(Object.keys(rpcs).map((rpc) => [rpc, callsOf(rpc)]));
   // First create a key, lease, role and user; otherwise most calls would just get "not found".
   const setup: readonly Call[] = [

@@ -1,24 +1,11 @@
 /** Generators for every field of the etcd v3 messages, with extreme, invalid and absent values. */
 import fc from 'fast-check';
-import type {
-  Compare,
-  DeleteRangeRequest,
-  LeaderKey,
-  Permission,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
-  WatchCreateRequest,
-  WatchRequest,
-} from '../../../../src/api';
+import { weighted } from '../../../../models/oracle/requests';
+import * as api from '../../../../src/api';
 import { enumSizes } from './text';
 
-type Fields<Message> = { readonly [Name in keyof Message]: fc.Arbitrary<Message[Name]> };
-
-export function message<Message>(fields: Fields<Message>): fc.Arbitrary<Message> {
-  return fc.record(fields, { noNullPrototype: true });
-}
+/** Generators by the name of their field. */
+export type Fields = Readonly<Record<string, fc.Arbitrary<unknown>>>;
 
 /** Generates one case of a protobuf `oneof`. */
 function caseOf<const Name, Value>($case: Name, values: fc.Arbitrary<Value>) {
@@ -34,128 +21,72 @@ export const number = (...usual: readonly bigint[]): fc.Arbitrary<bigint> =>
     { weight: 1, arbitrary: fc.constantFrom(0n, 1n, -1n, 2n, 7n, INT64_MAX, -INT64_MAX - 1n) },
   );
 
-export const flag = fc.boolean();
-export const bytes = fc
-  .constantFrom('a', 'a', 'b', 'ab', 'c', '', '\0', 'a\0', '\xff', 'a\xff')
-  .map((text) => Buffer.from(text, 'latin1'));
-const rangeEnd = fc
-  .constantFrom('', '', '', '\0', 'b', 'c', 'a', '\xff\xff')
-  .map((text) => Buffer.from(text, 'latin1'));
-export const name = fc.constantFrom('', 'u', 'v', 'r', 'a name', '\u20ac');
-/** Generates a value of the field's enum, or sometimes an invalid one. */
-export const enumValue = (field: keyof typeof enumSizes): fc.Arbitrary<number> => {
-  const size = enumSizes[field];
-  return fc.oneof(
-    { weight: 4, arbitrary: fc.nat(size - 1) },
-    fc.constantFrom(size, -1, 99, 2 ** 31 - 1),
-  );
+const bytesOf = (...texts: readonly string[]): fc.Arbitrary<Buffer> =>
+  fc.constantFrom(...texts).map((text) => Buffer.from(text, 'latin1'));
+
+export const bytes = bytesOf('a', 'a', 'b', 'ab', 'c', '', '\0', 'a\0', '\xff', 'a\xff');
+/** Generates lock and election keys (`name/leaseId`) for lease ids 1 and 2, and invalid ones. */
+export const queueKey = bytesOf('a/1', 'a/1', 'b/2', '/1', 'a', '');
+const revision = number(0n, 0n, 0n, 1n, 2n, 3n, 4n, 5n, 8n);
+const lease = number(0n, 0n, 1n, 2n);
+
+/** Generates a value of an enum, or sometimes an invalid one. */
+const enumValue = (size: number): fc.Arbitrary<number> =>
+  fc.oneof({ weight: 4, arbitrary: fc.nat(size - 1) }, fc.constantFrom(size, -1, 99, 2 ** 31 - 1));
+
+const byType: Fields = {
+  bytes,
+  bigint: revision,
+  boolean: fc.boolean(),
+  string: fc.constantFrom('', 'u', 'v', 'r', 'a name', '\u20ac'),
 };
 
-export const revision = number(0n, 0n, 0n, 1n, 2n, 3n, 4n, 5n, 8n);
-export const lease = number(0n, 0n, 1n, 2n);
-
-/** Generates lock and election keys (`name/leaseId`) for lease ids 1 and 2, and invalid ones. */
-export const queueKey = fc
-  .constantFrom('a/1', 'a/1', 'b/2', '/1', 'a', '')
-  .map((text) => Buffer.from(text, 'latin1'));
-
-export const leaderKey = fc.option(
-  message<LeaderKey>({ name: bytes, key: queueKey, rev: revision, lease }),
-  { nil: undefined },
-);
-
-export const range = message<RangeRequest>({
-  key: bytes,
-  rangeEnd,
+const byName: Fields = {
+  ...Object.fromEntries(Object.entries(enumSizes).map(([name, size]) => [name, enumValue(size)])),
+  filters: fc.array(enumValue(enumSizes.filters), { maxLength: 3 }),
+  rangeEnd: bytesOf('', '', '', '\0', 'b', 'c', 'a', '\xff\xff'),
   limit: number(0n, 0n, 1n, 2n),
-  revision,
-  sortOrder: enumValue('sortOrder'),
-  sortTarget: enumValue('sortTarget'),
-  serializable: flag,
-  keysOnly: flag,
-  countOnly: flag,
-  minModRevision: revision,
-  maxModRevision: revision,
-  minCreateRevision: revision,
-  maxCreateRevision: revision,
-});
-
-export const put = message<PutRequest>({
-  key: bytes,
-  value: bytes,
+  watchId: number(0n, 0n, 1n),
   lease,
-  prevKv: flag,
-  ignoreValue: flag,
-  ignoreLease: flag,
-});
-
-export const deleteRange = message<DeleteRangeRequest>({ key: bytes, rangeEnd, prevKv: flag });
-
-const compare = message<Compare>({
-  result: enumValue('result'),
-  target: enumValue('target'),
-  key: bytes,
-  rangeEnd,
   // The compared value may have another type than `target` says, or be missing.
   targetUnion: fc.oneof(
     fc.constant(undefined),
-    caseOf('version', revision),
-    caseOf('createRevision', revision),
-    caseOf('modRevision', revision),
+    ...['version', 'createRevision', 'modRevision'].map((name) => caseOf(name, revision)),
     caseOf('value', bytes),
     caseOf('lease', lease),
   ),
-});
+};
+
+/** Generates each field of a blank message: as `own` says, or else by its name or its type. */
+export function messagesLike(blank: object, own: Fields = {}): fc.Arbitrary<object> {
+  const fields = Object.entries(blank).map(([name, value]) => {
+    const type = Buffer.isBuffer(value) ? 'bytes' : typeof value;
+    const values = own[name] ?? byName[name] ?? byType[type];
+    if (values === undefined) throw new Error(`no generator for the field ${name}`);
+    return [name, values] as const;
+  });
+  return fc.record(Object.fromEntries(fields), { noNullPrototype: true });
+}
 
 const DEPTH_MAX = 3;
 
-function transaction(depth: number): fc.Arbitrary<TxnRequest> {
-  const operation: fc.Arbitrary<RequestOp> = fc
-    .oneof(
-      { weight: 1, arbitrary: fc.constant(undefined) },
-      { weight: 3, arbitrary: caseOf('requestRange', range) },
-      { weight: 6, arbitrary: caseOf('requestPut', put) },
-      { weight: 4, arbitrary: caseOf('requestDeleteRange', deleteRange) },
-      ...(depth < DEPTH_MAX
-        ? [{ weight: 2, arbitrary: caseOf('requestTxn', transaction(depth + 1)) }]
-        : []),
-    )
-    .map((request) => ({ request }));
+export function txnFields(depth = 1): Fields {
+  const inner = depth < DEPTH_MAX && messagesLike(api.TxnRequest.create(), txnFields(depth + 1));
+  const operation = weighted<unknown>(
+    [1, fc.constant(undefined)],
+    [3, caseOf('requestRange', messagesLike(api.RangeRequest.create()))],
+    [6, caseOf('requestPut', messagesLike(api.PutRequest.create()))],
+    [4, caseOf('requestDeleteRange', messagesLike(api.DeleteRangeRequest.create()))],
+    ...(inner ? [[2, caseOf('requestTxn', inner)] as const] : []),
+  ).map((request) => ({ request }));
   const operations = fc.array(operation, { maxLength: 3 });
-  return message<TxnRequest>({
-    compare: fc.array(compare, { maxLength: 2 }),
-    success: operations,
-    failure: operations,
-  });
+  const compare = fc.array(messagesLike(api.Compare.create()), { maxLength: 2 });
+  return { compare, success: operations, failure: operations };
 }
 
-export const txn = transaction(1);
-
-const watchCreate = message<WatchCreateRequest>({
-  key: bytes,
-  rangeEnd,
-  startRevision: revision,
-  progressNotify: flag,
-  prevKv: flag,
-  filters: fc.array(enumValue('filters'), { maxLength: 3 }),
-  watchId: number(0n, 0n, 1n),
-  fragment: flag,
-});
-
-export const watch = message<WatchRequest>({
-  requestUnion: fc.oneof<fc.MaybeWeightedArbitrary<WatchRequest['requestUnion']>[]>(
-    { weight: 1, arbitrary: fc.constant(undefined) },
-    { weight: 8, arbitrary: caseOf('createRequest', watchCreate) },
-    {
-      weight: 2,
-      arbitrary: number(0n, 1n).map((watchId) => ({ $case: 'cancelRequest', value: { watchId } })),
-    },
-    { weight: 2, arbitrary: fc.constant({ $case: 'progressRequest', value: {} }) },
-  ),
-});
-
-export const permission = message<Permission>({
-  permType: enumValue('permType'),
-  key: bytes,
-  rangeEnd,
-});
+export const watchMessages = weighted<unknown>(
+  [1, fc.constant(undefined)],
+  [8, caseOf('createRequest', messagesLike(api.WatchCreateRequest.create()))],
+  [2, caseOf('cancelRequest', messagesLike({ watchId: 0n }, { watchId: number(0n, 1n) }))],
+  [2, caseOf('progressRequest', fc.constant({}))],
+).map((requestUnion) => ({ requestUnion }));

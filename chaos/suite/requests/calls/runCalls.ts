@@ -5,14 +5,14 @@
  */
 import { quoted } from '../../../../models/etcd/etcdDescribe';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
-import { AlarmRequest_AlarmAction, MaintenanceService } from '../../../../src/api';
-import { FROM_KEY, toBuffer } from '../../../../src/client';
+import { toBuffer } from '../../../../src/client';
 import type { EtcdKeyValue } from '../../../../src/history';
-import type { ResponseDiff, SequenceResult } from '../difference';
-import type { Sandbox } from '../sandbox';
-import { classifyMissed, findingKindFor } from '../probes';
-import type { SequenceStep } from '../steps';
-import { SequenceLog, type SearchedStore } from '../store';
+import { disarm } from '../../explore/run/sender';
+import type { ResponseDiff } from '../difference';
+import { classifyMissed } from '../probes';
+import type { Sequence } from '../steps';
+import { NoResponse } from '../store';
+import type { Trial } from '../trial';
 import { rpcs } from './rpcs';
 import { abbreviateHuge } from './text';
 
@@ -20,132 +20,60 @@ const TIMEOUT_MS = 3_000;
 /** A sequence is abandoned after this many timeouts, since the rest would take minutes. */
 const TIMEOUTS_MAX = 3;
 
-export async function runCalls(
-  store: SearchedStore,
-  sandbox: Sandbox,
-  steps: readonly SequenceStep[],
-): Promise<SequenceResult> {
-  const runner = new CallRunner(store, sandbox.withoutPrefix());
+export async function runCalls(trial: Trial, steps: Sequence): Promise<ResponseDiff | undefined> {
+  trial.sandbox.dropPrefix();
+  let timeouts = 0;
   for (const step of steps) {
-    const isCorrect = await (step.f === 'restart' ? runner.restart() : runner.send(step));
-    if (!isCorrect) break;
-  }
-  return runner.result;
-}
-
-interface KeyDump {
-  readonly kvs: readonly EtcdKeyValue[];
-  readonly text: string;
-}
-
-class CallRunner {
-  private readonly log: SequenceLog;
-  private responseCount = 0;
-  /** Number of calls that timed out; each of them may still change the store later. */
-  private timeouts = 0;
-  private keyCount = 0;
-  private difference: ResponseDiff | undefined;
-
-  constructor(
-    private readonly store: SearchedStore,
-    private readonly sandbox: Sandbox,
-  ) {
-    this.log = new SequenceLog(store, sandbox);
-  }
-
-  get result(): SequenceResult {
-    const { responseCount: answered, difference, keyCount } = this;
-    const seen = { 'keys after restarts': keyCount };
-    return { answered, unsupported: [], seen, ...(difference === undefined ? {} : { difference }) };
-  }
-
-  async send(step: SequenceStep): Promise<true> {
+    if (step.f === 'restart') {
+      // A call that timed out may still be applied. After a first restart, it no longer can.
+      if (timeouts > 0) await trial.restart();
+      timeouts = 0;
+      const difference = await changeByRestart(trial);
+      if (difference !== undefined) return difference;
+      continue;
+    }
     if (step.f !== 'call') throw new Error(`${step.f} is not a raw call`);
-    const { client, members } = this.store;
-    const endpoint = this.log.sent.length % members.length;
-    this.log.record(step, endpoint);
-    const outcome = await rpcs[step.rpc]!.send(client, step.request, {
-      endpoint,
-      timeoutMs: TIMEOUT_MS,
-    });
-    await this.log.assertAlive();
-    if (outcome.type !== 'ok' && outcome.code === 'unavailable') {
-      throw this.log.noResponse(outcome.error);
-    }
-    const response = outcome.type === 'ok' ? 'ok' : `${outcome.code} (${outcome.error})`;
-    this.log.recordResponse(response);
-    this.responseCount += 1;
-    if (outcome.type !== 'ok' && outcome.code === 'deadlineExceeded') this.timeouts += 1;
-    if (this.timeouts === TIMEOUTS_MAX) throw this.log.noResponse(response);
-    return true;
+    const options = { endpoint: trial.nextMember(), timeoutMs: TIMEOUT_MS };
+    trial.record(step, options.endpoint);
+    const outcome = await rpcs[step.rpc]!.send(trial.store.client, step.request, options);
+    await trial.assertAlive();
+    if (outcome.type !== 'ok' && outcome.code === 'unavailable') throw NoResponse.of(outcome);
+    trial.recordResponse(outcome.type === 'ok' ? 'ok' : `${outcome.code} (${outcome.error})`);
+    const isTimeout = outcome.type !== 'ok' && outcome.code === 'deadlineExceeded';
+    if (isTimeout && ++timeouts === TIMEOUTS_MAX) throw NoResponse.of(outcome);
   }
+  return undefined;
+}
 
-  async restart(): Promise<boolean> {
-    // A call that timed out may still be applied. After a first restart, it no longer can.
-    if (this.timeouts > 0) await this.restartMembers();
-    const before = await this.unleasedKeys();
-    await this.restartMembers();
-    const sinceMs = performance.now();
-    const after = await this.unleasedKeys();
-    const offence = { sinceMs, untilMs: performance.now() };
-    if (before.text === after.text) {
-      this.keyCount = Math.max(this.keyCount, before.kvs.length);
-      return true;
-    }
-    this.log.record(rangeOfAllKeys, 0);
-    const outdated = before.kvs.filter(({ key, mod }) => {
-      return !after.kvs.some((kv) => kv.key === key && kv.mod >= mod);
-    });
-    const values = new Map(outdated.map(({ key, value }) => [key, value]));
-    const missed = { member: 0, read: rangeOfAllKeys, values };
-    const fate =
-      values.size === 0 ? undefined : await classifyMissed(this.store, this.sandbox, missed);
-    const findingKind = fate && findingKindFor(fate, true);
-    const { lines, sent } = this.log;
-    this.difference = {
-      lines,
-      actual: after.text,
-      expected: before.text,
-      sent,
-      wrong: 'kvs',
-      offence,
-      shows: findingKind,
-    };
-    return false;
-  }
+async function changeByRestart(trial: Trial): Promise<ResponseDiff | undefined> {
+  const before = await unleasedKeys(trial);
+  await trial.restart();
+  await trial.assertAlive();
+  const sinceMs = performance.now();
+  const after = await unleasedKeys(trial);
+  const offence = { sinceMs, untilMs: performance.now() };
+  const [expected, actual] = [describeKeys(before), describeKeys(after)];
+  if (actual === expected) return void (trial.seen['keys after restarts'] = before.length);
+  trial.record(rangeOfAllKeys, 0);
+  const outdated = before.filter(
+    ({ key, mod }) => !after.some((kv) => kv.key === key && kv.mod >= mod),
+  );
+  const values = new Map(outdated.map(({ key, value }) => [key, value]));
+  const shows = await classifyMissed(trial, 0, rangeOfAllKeys, values);
+  return { actual, expected, wrong: 'kvs', offence, shows };
+}
 
-  private async restartMembers(): Promise<void> {
-    await this.log.restart();
-    await this.log.assertAlive();
-    this.timeouts = 0;
-  }
+async function unleasedKeys(trial: Trial): Promise<readonly EtcdKeyValue[]> {
+  // An alarm that a call has raised would reject the read.
+  const alarms = await disarm(trial.store.client, { timeoutMs: TIMEOUT_MS });
+  // A store without alarms may reject the call with the indeterminate code `unknown`.
+  if (alarms.type === 'info' && alarms.code !== 'unknown') throw NoResponse.of(alarms);
+  return (await trial.read(rangeOfAllKeys, 0)).value.kvs.filter(({ lease }) => lease === undefined);
+}
 
-  private async unleasedKeys(): Promise<KeyDump> {
-    await this.disarm();
-    const { client } = this.store;
-    const outcome = await client.range({ key: '\0', end: FROM_KEY }, { timeoutMs: TIMEOUT_MS });
-    if (outcome.type !== 'ok') throw this.log.noResponse(outcome.error);
-    const unleased = outcome.value.kvs.filter(({ lease }) => lease === undefined);
-    const texts = unleased.map(({ key, value, mod }) => {
-      return `${abbreviateHuge(quoted(key))} = ${toBuffer(value).length} bytes (${mod})`;
-    });
-    return { kvs: unleased, text: texts.join(', ') || 'no keys' };
-  }
-
-  /** Disarms all alarms, since an alarm raised by a call would reject the reads. */
-  private async disarm(): Promise<void> {
-    const { client } = this.store;
-    const { GET, DEACTIVATE } = AlarmRequest_AlarmAction;
-    const all = { action: GET, memberID: 0n, alarm: 0 };
-    const raised = await client.call(MaintenanceService.alarm, all, { timeoutMs: TIMEOUT_MS });
-    // A store without alarms may reject the call with the indeterminate code `unknown`.
-    if (raised.type === 'info' && raised.code !== 'unknown')
-      throw this.log.noResponse(raised.error);
-    // A store without alarms has nothing to disarm.
-    if (raised.type !== 'ok') return;
-    for (const { memberID, alarm } of raised.value.alarms) {
-      const request = { action: DEACTIVATE, memberID, alarm };
-      await client.call(MaintenanceService.alarm, request, { timeoutMs: TIMEOUT_MS });
-    }
-  }
+function describeKeys(kvs: readonly EtcdKeyValue[]): string {
+  const texts = kvs.map(
+    (kv) => `${quoted(kv.key)} = ${toBuffer(kv.value).length} bytes (${kv.mod})`,
+  );
+  return abbreviateHuge(texts.join(', ')) || 'no keys';
 }

@@ -4,7 +4,7 @@
  * so the result would not be simpler.
  */
 import { isDefault } from '../../../../src/client';
-import { simplerLists } from '../shrinkList';
+import { simplerLists } from '../shrinker';
 
 /** Number of values in the enum of each field; numbers from this one upwards are invalid. */
 export const enumSizes = {

@@ -11,8 +11,10 @@ import { Random } from '../../../random';
 import { Stage } from '../../../stage';
 import { stubCluster, stubStatus } from '../../../stage/testing';
 import type { RunningCluster, UnexpectedExit } from '../../../target';
-import { DisposableStore } from '../disposableStore';
+import { KnownFailures } from '../known';
 import { RequestSearch, type SearchOptions } from '../search';
+import { runSequence } from '../sequence';
+import { SearchedStore } from '../store';
 
 export interface SoloDefects {
   /** Whether the member loses its data at a restart. */
@@ -140,10 +142,7 @@ class SoloCluster {
 }
 
 /** Opens a store with these defects, which is replaced by a new in-process one on `renew`. */
-export async function soloStore(
-  faults: SoloDefects,
-  signal: AbortSignal,
-): Promise<DisposableStore> {
+export async function soloStore(faults: SoloDefects, signal: AbortSignal): Promise<SearchedStore> {
   const start = async (): Promise<RunningCluster> => {
     const cluster = new SoloCluster(faults);
     await cluster.start();
@@ -151,11 +150,11 @@ export async function soloStore(
   };
   const openStage = () =>
     Stage.open({ ...stubCluster(''), start }, { name: NAME, seed: '', signal, timeoutMs: 1_000 });
-  return new DisposableStore(await openStage(), openStage, faults.hangs && HANG_MS);
+  return new SearchedStore(await openStage(), openStage, faults.hangs && HANG_MS);
 }
 
 export function searchOf(
-  store: DisposableStore,
+  store: SearchedStore,
   options: Partial<SearchOptions> & Pick<SearchOptions, 'signal'>,
 ): RequestSearch {
   const random = new Random('solo');
@@ -163,6 +162,9 @@ export function searchOf(
     store,
     root: '',
     random,
+    runner: runSequence,
+    known: new KnownFailures(),
+    startedMs: performance.now(),
     // Tests expect the fully shrunk sequence.
     shrinkTries: Infinity,
     onProgress: () => undefined,
