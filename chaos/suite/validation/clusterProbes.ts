@@ -1,12 +1,6 @@
 /** Probes of the membership, maintenance and auth APIs, which administrators use. */
-import {
-  AlarmRequest_AlarmAction,
-  AlarmType,
-  AuthService,
-  ClusterService,
-  MaintenanceService,
-  type Member,
-} from '../../../src/api';
+import { AuthService, ClusterService, MaintenanceService } from '../../../src/api';
+import { allAlarms } from '../explore/run/sender';
 import { differs, unless, type Probes } from './probeContext';
 
 /** Peer URL of a member that never starts; no machine has this address (RFC 5737). */
@@ -31,12 +25,9 @@ export const clusterProbes: Probes = {
       const learner = { peerUrls: [UNUSED_URL], isLearner: true };
       const { member } = (await ctx.served(client.memberAdd(learner, options))).value;
       const id = member?.ID ?? 0n;
-      let members: readonly Member[];
-      try {
-        members = (await ctx.served(client.memberList({}, options))).value.members;
-      } finally {
-        await client.memberRemove(id, options);
-      }
+      const { members } = await ctx
+        .call(ClusterService.memberList, { linearizable: false })
+        .finally(() => client.memberRemove(id, options));
       const isShown = members.find(({ ID }) => ID === id)?.isLearner === true;
       return unless(isShown, 'the member list shows no learner');
     },
@@ -45,7 +36,7 @@ export const clusterProbes: Probes = {
     needs: 'ownStore',
     run: (ctx) =>
       ctx.rejects(
-        /member not found/,
+        'member not found',
         ctx.client.call(ClusterService.memberPromote, { ID: 7n }, ctx.options),
       ),
   },
@@ -61,38 +52,28 @@ export const clusterProbes: Probes = {
   alarms: {
     needs: 'ownStore',
     run: async (ctx) => {
-      const request = {
-        action: AlarmRequest_AlarmAction.GET,
-        memberID: 0n,
-        alarm: AlarmType.NONE,
-      };
-      const pending = ctx.client.call(MaintenanceService.alarm, request, ctx.options);
-      return differs((await ctx.served(pending)).value.alarms.length, 0);
+      const { alarms } = await ctx.call(MaintenanceService.alarm, allAlarms);
+      return differs(alarms.length, 0);
     },
   },
   'hash of all keys at a revision': {
     needs: 'hash',
     run: async (ctx) => {
-      const revision = await ctx.write(['a', '1']);
+      const revision = await ctx.write('a=1');
       const first = (await ctx.served(ctx.client.hashKv(revision, ctx.options))).value.hash;
-      await ctx.write(['a', '2']);
+      await ctx.write('a=2');
       const second = (await ctx.served(ctx.client.hashKv(revision, ctx.options))).value.hash;
       return unless(first !== 0 && second === first, `gives ${first}, then ${second}`);
     },
   },
   'hash of the database': {
     needs: 'hash',
-    run: async (ctx) => {
-      const pending = ctx.client.call(MaintenanceService.hash, {}, ctx.options);
-      return unless((await ctx.served(pending)).value.hash !== 0, 'returns 0');
-    },
+    run: async (ctx) =>
+      unless((await ctx.call(MaintenanceService.hash, {})).hash !== 0, 'returns 0'),
   },
   defragment: {
     needs: 'defragment',
-    run: async (ctx) => {
-      await ctx.served(ctx.client.defragment(ctx.options));
-      return undefined;
-    },
+    run: async (ctx) => void (await ctx.call(MaintenanceService.defragment, {})),
   },
   snapshot: {
     needs: 'ownStore',
@@ -103,37 +84,30 @@ export const clusterProbes: Probes = {
   },
   'auth status': {
     needs: 'ownStore',
-    run: async (ctx) => {
-      const pending = ctx.client.call(AuthService.authStatus, {}, ctx.options);
-      return differs((await ctx.served(pending)).value.enabled, false);
-    },
+    run: async (ctx) => differs((await ctx.call(AuthService.authStatus, {})).enabled, false),
   },
   'add, list and delete a user': {
     needs: 'ownStore',
-    run: async ({ client, options, served }) => {
-      await served(client.call(AuthService.userAdd, user, options));
-      let users: readonly string[];
-      try {
-        users = (await served(client.call(AuthService.userList, {}, options))).value.users;
-      } finally {
-        await client.call(AuthService.userDelete, { name: user.name }, options);
-      }
+    run: async (ctx) => {
+      await ctx.call(AuthService.userAdd, user);
+      const remove = () => ctx.client.call(AuthService.userDelete, user, ctx.options);
+      const { users } = await ctx.call(AuthService.userList, {}).finally(remove);
       return unless(users.includes(user.name), 'the user list lacks the new user');
     },
   },
   'grant a permission to a role': {
     needs: 'ownStore',
-    run: async ({ client, key, options, served }) => {
+    run: async (ctx) => {
       const role = user.name;
-      await served(client.call(AuthService.roleAdd, { name: role }, options));
-      const perm = { permType: 2, key: Buffer.from(key), rangeEnd: Buffer.from(`${key}z`) };
+      await ctx.call(AuthService.roleAdd, { name: role });
+      const perm = { permType: 2, key: Buffer.from(ctx.key), rangeEnd: Buffer.from(`${ctx.key}z`) };
       const grant = { name: role, perm };
       try {
-        await served(client.call(AuthService.roleGrantPermission, grant, options));
-        const found = await served(client.call(AuthService.roleGet, { role }, options));
-        return differs(found.value.perm.length, 1);
+        await ctx.call(AuthService.roleGrantPermission, grant);
+        const found = await ctx.call(AuthService.roleGet, { role });
+        return differs(found.perm.length, 1);
       } finally {
-        await client.call(AuthService.roleDelete, { role }, options);
+        await ctx.client.call(AuthService.roleDelete, { role }, ctx.options);
       }
     },
   },

@@ -12,28 +12,34 @@ async function newLease(ctx: ProbeContext, ttlSeconds = LONG_SECONDS): Promise<s
   return (await ctx.served(grant)).value.lease;
 }
 
-async function attach(ctx: ProbeContext, lease: string, name = ''): Promise<void> {
-  await ctx.writeOne({ key: ctx.key + name, value: '1', lease });
+/** Grants a lease, and attaches the probe's key to it. */
+async function leaseWithKey(ctx: ProbeContext, ttlSeconds?: number, name = ''): Promise<string> {
+  const lease = await newLease(ctx, ttlSeconds);
+  await ctx.write(`${name}=1`, { lease });
+  return lease;
+}
+
+/** Leases the key `a`, writes a pair without a lease, and expects only that after a revocation. */
+async function outlivesLease(ctx: ProbeContext, pair: string): Promise<string | undefined> {
+  const lease = await leaseWithKey(ctx, LONG_SECONDS, 'a');
+  await ctx.write(pair);
+  await ctx.send({ f: 'leaseRevoke', value: { lease } });
+  return differs(ctx.formatKvs(await ctx.read(ctx.all)), pair);
 }
 
 export const leaseProbes = {
   'grant with a client-chosen id': async (ctx) => differs(await newLease(ctx), ctx.leaseId),
   'a duplicate id is rejected': async (ctx) => {
     await newLease(ctx);
-    const duplicate = ctx.client.leaseGrant(
-      { ttlSeconds: LONG_SECONDS, lease: ctx.leaseId },
-      ctx.options,
-    );
-    return ctx.rejects(/lease already exists/, duplicate);
+    const grant = { ttlSeconds: LONG_SECONDS, lease: ctx.leaseId };
+    return ctx.rejects('lease already exists', ctx.client.leaseGrant(grant, ctx.options));
   },
   'a key shows its lease': async (ctx) => {
-    const lease = await newLease(ctx);
-    await attach(ctx, lease);
-    return differs((await ctx.read({ key: ctx.key }))[0]?.lease, lease);
+    const lease = await leaseWithKey(ctx);
+    return differs((await ctx.get())?.lease, lease);
   },
   'a keys-only read shows the lease': async (ctx) => {
-    const lease = await newLease(ctx);
-    await attach(ctx, lease);
+    const lease = await leaseWithKey(ctx);
     const [kv] = await ctx.read({ key: ctx.key, keysOnly: true });
     const difference =
       'omits the lease, as etcd 3.7 does (etcd-io/etcd#22209); etcd 3.6 returns it';
@@ -41,12 +47,11 @@ export const leaseProbes = {
   },
   'a put with an unknown lease is rejected': (ctx) =>
     ctx.rejects(
-      /requested lease not found/,
+      'requested lease not found',
       ctx.client.put({ key: ctx.key, value: '1', lease: ctx.leaseId }, ctx.options),
     ),
   'time to live, with the keys': async (ctx) => {
-    const id = await newLease(ctx);
-    await attach(ctx, id);
+    const id = await leaseWithKey(ctx);
     const pending = ctx.client.leaseTimeToLive({ lease: id, keys: true }, ctx.options);
     const { ttlSeconds, grantedTtlSeconds, keys } = (await ctx.served(pending)).value;
     const isPlausible = ttlSeconds > 0 && ttlSeconds <= LONG_SECONDS;
@@ -60,32 +65,18 @@ export const leaseProbes = {
     const { value } = await ctx.served(ctx.client.leaseKeepAlive(ctx.leaseId, ctx.options));
     return differs(value.ttlSeconds, 0);
   },
-  'the keys of a revoked lease are gone': async (ctx) => {
-    const lease = await newLease(ctx);
-    await attach(ctx, lease, 'a');
-    await ctx.write(['b', '1']);
-    await ctx.served(ctx.client.leaseRevoke(lease, ctx.options));
-    return differs(ctx.formatKvs(await ctx.read(ctx.all)), 'b=1');
-  },
-  'a put without a lease detaches the key': async (ctx) => {
-    const lease = await newLease(ctx);
-    await attach(ctx, lease, 'a');
-    await ctx.write(['a', '2']);
-    await ctx.served(ctx.client.leaseRevoke(lease, ctx.options));
-    return differs(ctx.formatKvs(await ctx.read(ctx.all)), 'a=2');
-  },
+  'the keys of a revoked lease are gone': (ctx) => outlivesLease(ctx, 'b=1'),
+  'a put without a lease detaches the key': (ctx) => outlivesLease(ctx, 'a=2'),
   'put: ignore_lease keeps the lease': async (ctx) => {
-    const lease = await newLease(ctx);
-    await attach(ctx, lease);
+    const lease = await leaseWithKey(ctx);
     const put = ctx.client.put({ key: ctx.key, value: '2', ignoreLease: true }, ctx.options);
     await ctx.served(put);
-    return differs((await ctx.read({ key: ctx.key }))[0]?.lease, lease);
+    return differs((await ctx.get())?.lease, lease);
   },
   'an unrenewed lease expires and deletes its keys': async (ctx) => {
     // The TTL starts after this moment, however long the grant takes.
     const startMs = performance.now();
-    const lease = await newLease(ctx, SHORT_SECONDS);
-    await attach(ctx, lease);
+    await leaseWithKey(ctx, SHORT_SECONDS);
     const isGone = async (): Promise<true | undefined> =>
       (await ctx.read({ key: ctx.key })).length === 0 ? true : undefined;
     try {

@@ -3,13 +3,12 @@
  * Kubernetes run reports them, to show what other etcd clients could not rely on.
  */
 import type { EtcdClient } from '../../../src/client';
-import { op } from '../../../src/history';
 import type { StoreScope } from '../../storeScope';
 import type { StorePart } from '../../target';
+import { createRequest } from '../explore/plan/requests';
 import { probeContextOf, RequestFailed, type Probe } from './probeContext';
-import { kvProbes } from './kvProbes';
+import { kvProbes, txnProbes } from './kvProbes';
 import { leaseProbes } from './leaseProbes';
-import { txnProbes } from './txnProbes';
 
 type RunProbe = Probe['run'];
 
@@ -18,12 +17,8 @@ const GAP_ATTEMPTS = 3;
 
 /** Checks that a create whose comparison fails does not consume a revision. */
 const withoutGaps: RunProbe = async (ctx) => {
-  const create = async (name: string): Promise<number> => {
-    const key = ctx.key + name;
-    const compare = [op.compare(key, 'mod', 0)];
-    const success = [op.put(key, '1')];
-    return (await ctx.served(ctx.client.txn({ compare, success }, ctx.options))).revision;
-  };
+  const create = async (name: string): Promise<number> =>
+    (await ctx.served(ctx.client.send(createRequest(ctx.key + name, '1'), ctx.options))).revision;
   for (let attempt = 0; attempt < GAP_ATTEMPTS; attempt += 1) {
     const first = await create(`a${attempt}`);
     await create(`a${attempt}`);

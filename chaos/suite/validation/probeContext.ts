@@ -2,17 +2,19 @@
  * The context of an API probe: a client, its own keys, and helpers to describe responses. A probe
  * returns how the store differs from etcd, or undefined. A failed call ends it with that error.
  */
+import type { ResponseHeader } from '../../../src/api';
 import {
   prefixEnd,
   type EtcdClient,
   type RequestOutcome,
-  type Keyed,
+  type Method,
   type RequestOptions,
   type WatchEnd,
   isUnsupported,
 } from '../../../src/client';
 import { etcdErrors } from '../../../src/client/etcdErrors';
-import { op, type EtcdKeyValue, type PutInput } from '../../../src/history';
+import { op } from '../../../src/history';
+import type { EtcdKeyValue, EtcdRequest, OutputOf, RequestOf } from '../../../src/history';
 import { noResponseCodes } from '../../stage/session';
 import type { Capability, StorePart } from '../../target';
 
@@ -54,7 +56,7 @@ function isRejection({ code, error }: WatchEnd): boolean {
 }
 
 /** How probes write their setup keys: with puts or, failing that, Kubernetes-style transactions. */
-export type WriteMode = 'puts' | 'transactions';
+type WriteMode = 'puts' | 'transactions';
 
 const TIMEOUT_MS = 5_000;
 const TRIES_MAX = 3;
@@ -77,77 +79,68 @@ export class ProbeContext {
   }
 
   /** Awaits a request that etcd serves, and throws if it fails. */
-  readonly served = async <T>(
-    pending: Promise<RequestOutcome<T>>,
-  ): Promise<{ value: T; revision: number }> => {
+  async served<T>(pending: Promise<RequestOutcome<T>>): Promise<{ value: T; revision: number }> {
     const outcome = await pending;
     if (outcome.type === 'ok') return outcome;
     throw new RequestFailed(outcome);
-  };
+  }
 
-  /** Awaits a request that etcd rejects with an error matching `pattern`. */
-  async rejects(pattern: RegExp, pending: Promise<RequestOutcome<unknown>>): Promise<ProbeResult> {
+  async send<Request extends EtcdRequest>(request: Request): Promise<OutputOf<Request['f']>> {
+    return (await this.served(this.client.send(request, this.options))).value;
+  }
+
+  async call<Message, Response extends { header: ResponseHeader | undefined }>(
+    method: Method<Message, Response>,
+    message: Message,
+  ): Promise<Response> {
+    return (await this.served(this.client.call(method, message, this.options))).value;
+  }
+
+  /** Awaits a request that etcd rejects with an error that contains `text`. */
+  async rejects(text: string, pending: Promise<RequestOutcome<unknown>>): Promise<ProbeResult> {
     const outcome = await pending;
-    if (outcome.type === 'ok') return `succeeds; etcd rejects it (${pattern.source})`;
-    if (pattern.test(outcome.error)) return undefined;
+    if (outcome.type === 'ok') return `succeeds; etcd rejects it (${text})`;
+    if (outcome.error.includes(text)) return undefined;
     const wasBlocked = outcome.reason === 'blocked';
     if (wasBlocked || isUnsupported(outcome) || !isRejection(outcome))
       throw new RequestFailed(outcome);
-    return `rejected with "${outcome.error}"; etcd returns "${pattern.source}"`;
+    return `rejected with "${outcome.error}"; etcd returns "${text}"`;
   }
 
-  /** Writes keys under the probe's prefix in order, and returns the last revision. */
-  async write(...pairs: readonly (readonly [name: string, value: string])[]): Promise<number> {
+  /** Writes pairs such as `a=1 b=2` under the probe's prefix, and returns the last revision. */
+  async write(pairs: string, options?: { readonly lease: string }): Promise<number> {
     let last = 0;
-    for (const [name, value] of pairs) last = await this.writeOne({ key: this.key + name, value });
-    return last;
-  }
-
-  /** Like `write`, but always uses puts; for the probes that test puts. */
-  async put(...pairs: readonly (readonly [name: string, value: string])[]): Promise<number> {
-    let last = 0;
-    for (const [name, value] of pairs) {
-      const put = this.client.put({ key: this.key + name, value }, this.options);
-      last = (await this.served(put)).revision;
+    for (const [name, value] of pairs.split(' ').map((pair) => pair.split('='))) {
+      const put = op.put(this.key + name!, value!, options);
+      if (this.writeMode === 'transactions') last = await this.writeGuarded(put);
+      else last = (await this.served(this.client.send(put, this.options))).revision;
     }
     return last;
-  }
-
-  async writeOne(put: Keyed<PutInput>): Promise<number> {
-    const { client, options, writeMode } = this;
-    if (writeMode === 'puts') return (await this.served(client.put(put, options))).revision;
-    const { key, ...input } = put;
-    for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-      const operand = await this.modRevisionOf(key);
-      const txn = {
-        compare: [op.compare(key, 'mod', operand)],
-        success: [{ f: 'put', key, value: input } as const],
-        failure: operand === 0 ? [] : [op.range(key)],
-      };
-      const { value, revision } = await this.served(client.txn(txn, options));
-      if (value.succeeded) return revision;
-    }
-    throw new Error(`no transaction wrote ${key}`);
   }
 
   /** Deletes a key under the probe's prefix; some stores delete only in transactions. */
   async remove(name: string): Promise<void> {
-    const { client, options } = this;
-    const key = this.key + name;
-    if ((await client.deleteRange({ key }, options)).type === 'ok') return;
-    const operand = await this.modRevisionOf(key);
-    const txn = {
-      compare: [op.compare(key, 'mod', operand)],
-      success: [op.delete(key)],
-      failure: [op.range(key)],
-    };
-    await this.served(client.txn(txn, options));
+    const request = op.delete(this.key + name);
+    const { type } = await this.client.send(request, this.options);
+    if (type !== 'ok') await this.writeGuarded(request);
   }
 
-  /** Returns a key's mod revision, or 0 if the key does not exist. */
-  private async modRevisionOf(key: string): Promise<number> {
-    const [kv] = await this.read({ key, limit: 1 });
-    return kv?.mod ?? 0;
+  /** Writes as Kubernetes does, in a transaction that compares the key's mod revision. */
+  private async writeGuarded(write: RequestOf<'put' | 'delete'>): Promise<number> {
+    const { key } = write;
+    for (let tries = 0; tries < TRIES_MAX; tries += 1) {
+      const mod = (await this.read({ key, limit: 1 }))[0]?.mod ?? 0;
+      const failure = mod === 0 && write.f === 'put' ? [] : [op.range(key)];
+      const txn = { compare: [op.compare(key, 'mod', mod)], success: [write], failure };
+      const { value, revision } = await this.served(this.client.txn(txn, this.options));
+      if (value.succeeded || write.f === 'delete') return revision;
+    }
+    throw new Error(`no transaction wrote ${key}`);
+  }
+
+  /** Reads the key that has no name after the probe's prefix. */
+  async get(): Promise<EtcdKeyValue | undefined> {
+    return (await this.read({ key: this.key }))[0];
   }
 
   async read(init: Parameters<EtcdClient['range']>[0]): Promise<readonly EtcdKeyValue[]> {
@@ -170,19 +163,6 @@ export function probeContextOf(
 ): ProbeContext {
   const leaseId = (part?.leaseRoot ?? LEASE_ROOT_DEFAULT) + BigInt(i + 1);
   return new ProbeContext(client, key, String(leaseId), writeMode);
-}
-
-/** Detects how keys can be written: a store may reject puts, or accept and ignore them. */
-export async function detectWriteMode(ctx: ProbeContext): Promise<WriteMode> {
-  const value = 'second';
-  try {
-    await ctx.put(['', 'first'], ['', value]);
-    return ctx.formatKvs(await ctx.read({ key: ctx.key })) === `=${value}`
-      ? 'puts'
-      : 'transactions';
-  } catch {
-    return 'transactions';
-  }
 }
 
 /** Returns `difference` unless the condition is true. */

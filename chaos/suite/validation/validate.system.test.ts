@@ -22,7 +22,7 @@ const probesPassingWhenEmpty = [
 describe('the API probes', () => {
   const allProbes = Object.values(probesByArea).flatMap((probes) => Object.entries(probes));
 
-  it.each(allProbes.filter(([title]) => !probesPassingWhenEmpty.includes(title)))(
+  it.concurrent.each(allProbes.filter(([title]) => !probesPassingWhenEmpty.includes(title)))(
     'report a difference if the store sends only empty responses: %s',
     async (_, probe) => {
       const run = typeof probe === 'function' ? probe : probe.run;
@@ -47,22 +47,18 @@ async function tableOf(defect: StoreDefect): Promise<ReadonlyMap<string, string>
 }
 
 describe('API validation of a store with one defect', () => {
-  let normal: ReadonlyMap<string, string>;
-
-  beforeAll(async () => {
-    normal = await tableOf({});
-  });
+  let normalTable: ReturnType<typeof tableOf> | undefined;
 
   /** Returns the probes whose result differs from that of the store without the defect. */
   async function changedBy(defect: StoreDefect): Promise<readonly string[]> {
-    const table = await tableOf(defect);
+    const [normal, table] = await Promise.all([(normalTable ??= tableOf({})), tableOf(defect)]);
     expect([...table.keys()]).toEqual([...normal.keys()]);
     return [...table]
       .filter(([title, answer]) => answer !== normal.get(title))
       .map(([title]) => title);
   }
 
-  it('fails exactly one probe if the store accepts compacting a future revision', async () => {
+  it.concurrent('fails exactly one probe if a future revision can be compacted', async () => {
     let isCompacted = false;
     const compacted = Object.assign(new Error(), {
       code: status.OUT_OF_RANGE,
@@ -83,7 +79,7 @@ describe('API validation of a store with one defect', () => {
     expect(changed).toEqual(['compact: a future revision is rejected']);
   });
 
-  it.each<readonly [string, StoreDefect]>([
+  it.concurrent.each<readonly [string, StoreDefect]>([
     ['rejects puts', { put: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) }],
     [
       'ignores puts that overwrite a value',
@@ -105,7 +101,7 @@ describe('API validation of a store with one defect', () => {
   });
 });
 
-it('validate reports a timeout as no response, and a definite error as a rejection', async () => {
+it.concurrent('validate distinguishes a timeout from a rejection', async () => {
   const details = 'etcdserver: unhealthy cluster';
   const store = await FaultyStore.start({
     compact: () => new Promise(() => undefined),

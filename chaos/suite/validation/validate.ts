@@ -5,17 +5,14 @@ import { TargetError, unsupportedReason, type Cluster } from '../../target';
 import {
   probeContextOf,
   RequestFailed,
-  detectWriteMode,
   type ProbeContext,
-  type ProbeResult,
   type Probe,
   type Probes,
 } from './probeContext';
 import { clusterProbes } from './clusterProbes';
-import { kvProbes } from './kvProbes';
+import { kvProbes, txnProbes } from './kvProbes';
 import { leaseProbes } from './leaseProbes';
 import { probeIds } from './probeIds';
-import { txnProbes } from './txnProbes';
 import { watchProbes } from './watchProbes';
 
 /** All API probes, in display order. They run in this order too, but destructive ones last. */
@@ -57,21 +54,24 @@ async function probeAll(
   const { client, signal, target: cluster } = stage;
   const { part } = stage.cluster;
   const all = Object.entries(probesByArea).flatMap(([area, probes]) =>
-    Object.entries(probes).map(([what, probe]) => ({ area, what, probe })),
+    Object.entries(probes).map(([what, probe]) => ({ area, what, ...probeOf(probe) })),
   );
   const findings: (ApiTableRow | undefined)[] = all.map(() => undefined);
   const keyPrefix = stage.storeKey('validate/');
   const status = await client.status();
-  const writeMode = await detectWriteMode(
-    probeContextOf(client, `${keyPrefix}writing/`, part, all.length),
-  );
-  for (const [done, i] of runOrder(all.map(({ probe }) => probe)).entries()) {
+  // A store may reject puts, or accept and ignore them.
+  const writing = probeContextOf(client, `${keyPrefix}writing/`, part, all.length);
+  const writeMode = (await kvProbes['put and get'](writing).catch(String))
+    ? 'transactions'
+    : 'puts';
+  const ordered = runOrder.flatMap((risk) => all.filter(({ mayDestroy }) => mayDestroy === risk));
+  for (const [done, probe] of ordered.entries()) {
     if (signal.aborted) break;
-    const { area, what, probe } = all[i]!;
+    const { area, what } = probe;
+    const i = all.indexOf(probe);
     onProgress?.(done, all.length, what);
-    const asked: Probe = typeof probe === 'function' ? { run: probe } : probe;
     const ctx = probeContextOf(client, `${keyPrefix}${i}/`, part, i, writeMode);
-    const outcome = await runProbe(asked, ctx, cluster);
+    const outcome = await runProbe(probe, ctx, cluster);
     findings[i] = { area, what: probeIds[what] ?? what, title: what, ...outcome };
   }
   const version = status.type === 'ok' ? status.value.version : '';
@@ -79,15 +79,11 @@ async function probeAll(
   return { target: cluster.description.target, version, findings: asked };
 }
 
-/** Returns the probe indexes in run order: destructive probes, such as compaction, come last. */
-function runOrder(probes: readonly (Probe | Probe['run'])[]): readonly number[] {
-  const rankOf = (probe: Probe | Probe['run']): number => {
-    const damage = typeof probe === 'function' ? undefined : probe.mayDestroy;
-    return damage === undefined ? 0 : damage === 'the past' ? 1 : 2;
-  };
-  return [...probes.keys()].sort((a, b) => rankOf(probes[a]!) - rankOf(probes[b]!));
+function probeOf(probe: Probes[string]): Probe {
+  return typeof probe === 'function' ? { run: probe } : probe;
 }
 
+const runOrder = [undefined, 'the past', 'the members'];
 const TIMEOUT_MS = 5_000;
 const WITHHELD_REASON = 'on a live cluster, requests may touch only the keys of this run';
 
@@ -98,9 +94,9 @@ async function runProbe(
 ): Promise<Pick<ApiTableRow, 'answer' | 'how'>> {
   const reason = needs === undefined ? undefined : unsupportedReason([needs], cluster);
   if (reason !== undefined) return { answer: 'notAsked', how: reason };
-  let difference: ProbeResult;
   try {
-    difference = await run(ctx);
+    const difference = await run(ctx);
+    return difference === undefined ? { answer: 'etcd' } : { answer: 'other', how: difference };
   } catch (error) {
     if (error instanceof RequestFailed && error.isRejection) {
       // Our own client blocked this request to protect a live cluster; the store never saw it.
@@ -111,5 +107,4 @@ async function runProbe(
     if (error instanceof TargetError) throw error;
     return { answer: 'other', how: (error as Error).message };
   }
-  return difference === undefined ? { answer: 'etcd' } : { answer: 'other', how: difference };
 }
