@@ -28,10 +28,7 @@ export class Background {
       const puts = Array.from({ length: size }, (_, i) =>
         op.put(`${backgroundKeys.key}${first + i}`, '1'),
       );
-      const send = scene.sender.client.txn.bind(scene.sender.client, { success: puts });
-      const reply = await scene.ask(0, (options) =>
-        send({ ...options, timeoutMs: scene.patienceMs }),
-      );
+      const reply = await scene.send(0, op.txn({ success: puts }), scene.patienceMs);
       if (reply.type === 'lost')
         throw new Error(`the first keys could not be written: ${reply.error}`);
     }
@@ -47,11 +44,7 @@ export class Background {
       while (count < 2 * LOAD_WRITES) {
         if (++count === LOAD_WRITES) (acting = act()).catch(() => undefined);
         const key = `${LOAD_PREFIX}${++this.writeCount}`;
-        const reply = await scene.sender.asRoot(
-          (options) => scene.sender.client.send(createRequest(key, '1'), options),
-          member,
-          WRITE_MS,
-        );
+        const reply = await scene.send(member, createRequest(key, '1'), WRITE_MS);
         if (reply.type !== 'served') return;
         if ('succeeded' in reply.value && reply.value.succeeded === true)
           this.acknowledged.push(key);

@@ -1,16 +1,16 @@
 /** Reads all state of a member, to compare it with other members or with itself after a restart. */
 import { findingKinds } from '../../../../models';
 import { describeFields, describeKv } from '../../../../models/etcd/etcdDescribe';
-import { AuthService, LeaseService, MaintenanceService } from '../../../../src/api';
-import { plainMessage, type RequestOptions, type RequestOutcome } from '../../../../src/client';
-import { mapFields, type RequestOf } from '../../../../src/history';
+import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../../../../src/api';
+import { plainMessage } from '../../../../src/client';
+import { mapFields, op, type RequestOf } from '../../../../src/history';
 import { Undecided } from '../../../stage';
 import { abbreviateHuge } from '../../requests/calls/text';
 import { durabilityCheck } from '../../requests/checks';
 import { withoutPadding } from '../plan/traits';
 import { CaseFailure, kinds } from './failure';
 import type { Scene } from './scene';
-import { backgroundKeys } from './sender';
+import { allAlarms, backgroundKeys, type Reply } from './sender';
 
 /** The parts that change only by a request, and not by an expiry or a full quota. */
 const lastingParts = [
@@ -126,10 +126,9 @@ export class ContentsReader {
   }
 
   private async keys(member: number): Promise<Contents> {
-    const { cluster, sender, used } = this.scene;
-    const { client, namespace } = sender;
-    const request = mapFields(this.allKeys, namespace.toStore);
-    const reply = await this.scene.ask(member, (options) => client.send(request, options));
+    const { scene } = this;
+    const { cluster, sender, used } = scene;
+    const reply = await scene.send(member, mapFields(this.allKeys, sender.namespace.toStore));
     if (reply.type === 'rejected') return { parts: {} };
     if (reply.type !== 'served') throw new NoContents();
     const textOf = (isLeased: boolean): string => {
@@ -141,14 +140,14 @@ export class ContentsReader {
     };
     const keys = { keys: textOf(false), 'leased keys': textOf(true) };
     if (this.isKubernetes) return { parts: keys };
-    const count = { ...backgroundKeys, countOnly: true };
+    const count = op.range(backgroundKeys.key, { end: backgroundKeys.end, countOnly: true });
     const others =
-      (used.has('data') || used.has('load')) &&
-      (await this.get(member, (options) => client.range(count, options)));
+      (used.has('data') || used.has('load')) && (await valueOf(scene.send(member, count)));
     // Two versions may hash the same data differently.
     const hasHash = cluster.capabilities.has('hash') && cluster.versions === undefined;
+    const revision = BigInt(reply.revision);
     const hash =
-      hasHash && (await this.get(member, (options) => client.hashKv(reply.revision, options)));
+      hasHash && (await valueOf(scene.call(member, MaintenanceService.hashKv, { revision })));
     const parts = {
       ...keys,
       revision: `revision ${reply.revision}`,
@@ -159,14 +158,12 @@ export class ContentsReader {
   }
 
   private async leases(member: number): Promise<Parts> {
-    const { client } = this.scene.sender;
-    const list = await this.get(member, (options) =>
-      client.call(LeaseService.leaseLeases, {}, options),
-    );
+    const { scene } = this;
+    const list = await valueOf(scene.call(member, LeaseService.leaseLeases, {}));
     const texts: [string[], string[]] = [[], []];
     for (const { ID } of list?.leases ?? []) {
-      const lease = await this.get(member, (options) =>
-        client.call(LeaseService.leaseTimeToLive, { ID, keys: true }, options),
+      const lease = await valueOf(
+        scene.call(member, LeaseService.leaseTimeToLive, { ID, keys: true }),
       );
       const { grantedTTL = 0n, keys = [] } = lease ?? {};
       texts[grantedTTL < LASTING_SECONDS ? 1 : 0].push(
@@ -178,22 +175,14 @@ export class ContentsReader {
   }
 
   private async access(member: number): Promise<Parts> {
-    const { client } = this.scene.sender;
+    const { scene } = this;
     const { authStatus, userList, userGet, roleList, roleGet } = AuthService;
-    const status = await this.get(member, (options) => client.call(authStatus, {}, options));
-    const { users = [] } =
-      (await this.get(member, (options) => client.call(userList, {}, options))) ?? {};
-    const { roles = [] } =
-      (await this.get(member, (options) => client.call(roleList, {}, options))) ?? {};
+    const status = await valueOf(scene.call(member, authStatus, {}));
+    const { users = [] } = (await valueOf(scene.call(member, userList, {}))) ?? {};
+    const { roles = [] } = (await valueOf(scene.call(member, roleList, {}))) ?? {};
     const entries = await Promise.all([
-      ...users.map(async (name) => [
-        name,
-        await this.get(member, (options) => client.call(userGet, { name }, options)),
-      ]),
-      ...roles.map(async (role) => [
-        role,
-        await this.get(member, (options) => client.call(roleGet, { role }, options)),
-      ]),
+      ...users.map(async (name) => [name, await valueOf(scene.call(member, userGet, { name }))]),
+      ...roles.map(async (role) => [role, await valueOf(scene.call(member, roleGet, { role }))]),
     ]);
     return {
       'users and roles': textOf(entries),
@@ -202,7 +191,8 @@ export class ContentsReader {
   }
 
   private async alarms(member: number): Promise<Parts> {
-    const { alarms = [] } = (await this.alarmsAt(member)) ?? {};
+    const { alarms = [] } =
+      (await valueOf(this.scene.call(member, MaintenanceService.alarm, allAlarms))) ?? {};
     const listOf = (isOwn: boolean): string =>
       `the alarms [${alarms
         .filter(({ memberID }) => (memberID === 0n) === isOwn)
@@ -212,34 +202,24 @@ export class ContentsReader {
     return { alarms: listOf(true), 'raised alarms': listOf(false) };
   }
 
-  private alarmsAt(member: number) {
-    const all = { action: 0, memberID: 0n, alarm: 0 };
-    return this.get(member, (options) =>
-      this.scene.sender.client.call(MaintenanceService.alarm, all, options),
-    );
-  }
-
   private async membership(member: number): Promise<Parts> {
-    const list = await this.get(member, (options) =>
-      this.scene.sender.client.memberList({}, options),
+    const list = await valueOf(
+      this.scene.call(member, ClusterService.memberList, { linearizable: false }),
     );
     const entries = list?.members.map(({ ID, peerURLs, isLearner }) =>
       textOf({ ID, peerURLs, isLearner }),
     );
     return entries ? { members: entries.sort().join(', ') } : {};
   }
+}
 
-  /** Returns a response; undefined if the store rejects the request or does not support it. */
-  private async get<T extends object>(
-    member: number,
-    send: (options: RequestOptions) => Promise<RequestOutcome<T>>,
-  ): Promise<T | undefined> {
-    const reply = await this.scene.ask(member, send);
-    if (reply.type === 'served') return reply.value;
-    const isFinal = reply.type === 'rejected' ? reply.isCertain : 'isUnsupported' in reply;
-    if (isFinal) return undefined;
-    throw new NoContents();
-  }
+/** Returns a response; undefined if the store rejects the request or does not support it. */
+async function valueOf<T>(pending: Promise<Reply<T>>): Promise<T | undefined> {
+  const reply = await pending;
+  if (reply.type === 'served') return reply.value;
+  const isFinal = reply.type === 'rejected' ? reply.isCertain : 'isUnsupported' in reply;
+  if (isFinal) return undefined;
+  throw new NoContents();
 }
 
 function differingParts(one: Contents, other: Contents): readonly Part[] {

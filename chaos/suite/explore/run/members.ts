@@ -86,9 +86,7 @@ export class Members {
     const { client } = scene.sender;
     const failure = { ...noReads, expected: 'a response' };
     const problemAt = async (member: number): Promise<string | undefined> => {
-      const reply = await scene.ask(member, (options) =>
-        client.range({ key: client.healthKey }, options),
-      );
+      const reply = await scene.send(member, op.range(client.healthKey));
       if (reply.type !== 'lost' && reply.type !== 'void') return undefined;
       Object.assign(failure, 'isTokenRejected' in reply ? noToken : noReads);
       return `${scene.names[member]} has a quorum, but serves no read (${reply.error})`;
@@ -209,8 +207,7 @@ export class Members {
   }
 
   async appendEntry(): Promise<void> {
-    const { scene, serving } = this;
-    await scene.ask(serving[0]!, (options) => scene.sender.client.send(emptyWrite, options));
+    await this.scene.send(this.serving[0]!, emptyWrite);
   }
 
   /** Makes the serving members take a snapshot, and forget the entries before it. */

@@ -1,18 +1,15 @@
 /** Changes the membership as an operator would, and checks that every member lists the result. */
 import { findingKinds } from '../../../../models';
 import { ClusterService, type Member } from '../../../../src/api';
-import type { RequestOptions, RequestOutcome } from '../../../../src/client';
 import { hasResponse, Undecided } from '../../../stage';
 import type { MembershipStep } from '../plan/plan';
 import { CaseFailure, kinds } from './failure';
 import type { Members, Role } from './members';
 import { REQUEST_MS, type Scene } from './scene';
+import type { Reply } from './sender';
 
 /** A change may take several attempts: a learner must catch up, and an error may hide a success. */
-type Change = (
-  entry: Member | undefined,
-  options: RequestOptions,
-) => Promise<RequestOutcome<object>>;
+type Change = (asked: number, ID: bigint) => Promise<Reply>;
 
 export class Membership {
   /** Whether the requests of the current step go to a follower. */
@@ -41,16 +38,15 @@ export class Membership {
   }
 
   async promote(member: number): Promise<void> {
-    const { client } = this.scene.sender;
-    await this.apply(member, 'voter', `promote ${this.scene.names[member]}`, (entry, options) =>
-      client.call(ClusterService.memberPromote, { ID: entry?.ID ?? 0n }, options),
+    await this.apply(member, 'voter', `promote ${this.scene.names[member]}`, (asked, ID) =>
+      this.scene.call(asked, ClusterService.memberPromote, { ID }),
     );
     await this.members.settle();
   }
 
   private async remove(member: number): Promise<void> {
     const { members, scene } = this;
-    const { cluster, sender } = scene;
+    const { cluster } = scene;
     const name = scene.names[member]!;
     const others = members.withRole('voter').filter((other) => other !== member);
     if (members.roles[member] === 'removed' || others.length === 0) return;
@@ -60,8 +56,8 @@ export class Membership {
     if (!keepsQuorum || sharesCut) await members.recover();
     // A member exits when it learns that it was removed.
     cluster.allowExit(name);
-    await this.apply(member, 'removed', `remove ${name}`, (entry, options) =>
-      sender.client.memberRemove(entry?.ID ?? 0n, options),
+    await this.apply(member, 'removed', `remove ${name}`, (asked, ID) =>
+      scene.call(asked, ClusterService.memberRemove, { ID }),
     );
     if (members.faults.get(member) === 'partition') await cluster.mendAll();
     members.faults.delete(member);
@@ -81,8 +77,8 @@ export class Membership {
     const { cluster, names, sender } = scene;
     const name = names[member]!;
     const text = `add ${name} as a ${isLearner ? 'learner' : 'voter'}, without data`;
-    await this.apply(member, isLearner ? 'learner' : 'voter', text, (_, options) =>
-      sender.client.memberAdd({ peerUrls: [cluster.peerUrl(name)], isLearner }, options),
+    await this.apply(member, isLearner ? 'learner' : 'voter', text, (asked) =>
+      scene.call(asked, ClusterService.memberAdd, { peerURLs: [cluster.peerUrl(name)], isLearner }),
     );
     const peers = members.withRole('voter', 'learner').map((one) => names[one]!);
     await cluster.wipe(name);
@@ -101,14 +97,11 @@ export class Membership {
   /** Sets the peer URL that the member already has, which must change nothing. */
   private async update(member: number): Promise<void> {
     const { scene, members } = this;
-    const { client } = scene.sender;
     const name = scene.names[member]!;
     const [asked = member] = await this.askedAbout(member);
     const entry = (await this.listAt(asked))?.find(this.isEntryOf(member));
     const request = { ID: entry?.ID ?? 0n, peerURLs: [scene.cluster.peerUrl(name)] };
-    const reply = await scene.ask(asked, (options) =>
-      client.call(ClusterService.memberUpdate, request, options),
-    );
+    const reply = await scene.call(asked, ClusterService.memberUpdate, request);
     scene.lines.push(
       `update the peer URL of ${name} to the same one -> ${'error' in reply ? reply.error : 'ok'}`,
     );
@@ -156,8 +149,7 @@ export class Membership {
       const list = await this.listAt(asked);
       if (list === undefined) return 'there is no member list';
       if (this.roleIn(list, member) === role) return undefined;
-      const entry = list.find(this.isEntryOf(member));
-      const reply = await scene.ask(asked, (options) => change(entry, options));
+      const reply = await change(asked, list.find(this.isEntryOf(member))?.ID ?? 0n);
       return reply.type === 'served' ? undefined : reply.error;
     };
     const problem = await scene.problemAfterWait(() => problemAt(first!));
@@ -179,8 +171,7 @@ export class Membership {
   }
 
   private async listAt(member: number): Promise<readonly Member[] | undefined> {
-    const { client } = this.scene.sender;
-    const reply = await this.scene.ask(member, (options) => client.memberList({}, options));
+    const reply = await this.scene.call(member, ClusterService.memberList, { linearizable: false });
     return reply.type === 'served' ? reply.value.members : undefined;
   }
 

@@ -10,7 +10,7 @@ import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import type { Script } from '../../../../reports/runReport';
 import { isInternalError } from '../../../../src/basics/internalError';
 import { sum } from '../../../../src/basics/lists';
-import { HistoryRecorder, type RangeOutput, type RequestOf } from '../../../../src/history';
+import { HistoryRecorder, op, type RangeOutput, type RequestOf } from '../../../../src/history';
 import { counterexampleOf } from '../../../checks/ruleCheckResult';
 import { offenceOfCrash, scriptOf } from '../../../reproduce/script';
 import { scriptRules } from '../../../stage/recordings';
@@ -166,9 +166,7 @@ class Case {
     const { client } = scene.sender;
     await this.members.begin(this.options.keepsOrder);
     await this.background.fill(this.plan.cluster.keys ?? 0, this.options.limits.txnOps);
-    const reply = await scene.ask(0, (options) =>
-      client.range({ key: client.healthKey }, { ...options, timeoutMs: scene.patienceMs }),
-    );
+    const reply = await scene.send(0, op.range(client.healthKey), scene.patienceMs);
     if (reply.type !== 'served') throw new Error(`the first read failed: ${reply.error}`);
     scene.sender.startAt(reply.revision);
     new RequestLog().observe(client, this.recorder, scene.names);

@@ -1,5 +1,7 @@
 /** What all parts of a running case share: its cluster, its sender, its trace and its waits. */
-import type { RequestOptions, RequestOutcome } from '../../../../src/client';
+import type { ResponseHeader } from '../../../../src/api';
+import type { Method } from '../../../../src/client';
+import type { EtcdRequest } from '../../../../src/history';
 import { PATIENCE, ResponsiveTime, touchDisk } from '../../../machine';
 import { Undecided } from '../../../stage';
 import type { RunningCluster } from '../../../target';
@@ -7,7 +9,7 @@ import { hasLostPort } from '../../../targets/exitReason';
 import { pause } from '../../../wait';
 import type { FeatureName } from '../plan/features';
 import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
-import type { Reply, Sender } from './sender';
+import type { Reply, Send, Sender } from './sender';
 
 export const REQUEST_MS = 2_000;
 const POLL_MS = 25;
@@ -98,10 +100,20 @@ export class Scene {
   }
 
   /** Sends a request as root, and returns its response or the reply that says why there is none. */
-  async ask<T extends object>(
+  ask<T>(member: number, send: Send<T>): Promise<Reply<T>> {
+    return this.sender.asRoot(send, member, REQUEST_MS);
+  }
+
+  send<R extends EtcdRequest>(member: number, request: R, timeoutMs = REQUEST_MS) {
+    const { sender } = this;
+    return sender.asRoot((options) => sender.client.send(request, options), member, timeoutMs);
+  }
+
+  call<Message, Response extends { header: ResponseHeader | undefined }>(
     member: number,
-    send: (options: RequestOptions) => Promise<RequestOutcome<T>>,
-  ): Promise<{ value: T; revision: number; type: 'served' } | Exclude<Reply, { type: 'served' }>> {
-    return (await this.sender.asRoot(send, member, REQUEST_MS)) as never;
+    method: Method<Message, Response>,
+    message: Message,
+  ): Promise<Reply<Response>> {
+    return this.ask(member, (options) => this.sender.client.call(method, message, options));
   }
 }

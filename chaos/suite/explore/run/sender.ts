@@ -26,8 +26,8 @@ import { rpcs } from '../../requests/calls/rpcs';
 import { passwords, type Request } from '../plan/plan';
 import { nameOfGrant, type Call } from './expected';
 
-export type Reply =
-  | { readonly type: 'served'; readonly value: object; readonly revision: number }
+export type Reply<T = object> =
+  | { readonly type: 'served'; readonly value: T; readonly revision: number }
   /** `isCertain` is false for an error that etcd's client would not recognize. */
   | { type: 'rejected'; error: string; isDenial: boolean; isCertain: boolean }
   /** The store is out of space. The write may have taken effect, but cannot do so later. */
@@ -38,7 +38,7 @@ export type Reply =
   | { type: 'void'; error: string; isUnsupported?: boolean; isTokenRejected?: boolean };
 
 /** Sends a request that has been given its member, timeout and token. */
-export type Send = (options: RequestOptions) => Promise<RequestOutcome<object>>;
+export type Send<T> = (options: RequestOptions) => Promise<RequestOutcome<T>>;
 
 /** The keys that a cluster starts with, and those that other clients write under load. */
 export const backgroundKeys = { key: '!', end: '"' } as const;
@@ -98,11 +98,16 @@ export class Sender {
   }
 
   /** Sends any request as root. Its keys and revisions are the store's own. */
-  asRoot(send: Send, endpoint: number, timeoutMs: number): Promise<Reply> {
+  asRoot<T>(send: Send<T>, endpoint: number, timeoutMs: number): Promise<Reply<T>> {
     return this.sendAs(ROOT_ROLE, send, endpoint, timeoutMs);
   }
 
-  async sendAs(user: string, send: Send, endpoint: number, timeoutMs: number): Promise<Reply> {
+  async sendAs<T>(
+    user: string,
+    send: Send<T>,
+    endpoint: number,
+    timeoutMs: number,
+  ): Promise<Reply<T>> {
     for (let logins = 0; ; logins++) {
       const needsToken = user !== '' && (this.logsIn || logins > 0) && !this.tokens.has(user);
       const failure = needsToken ? await this.logIn(user, endpoint, timeoutMs) : undefined;
@@ -129,8 +134,8 @@ export class Sender {
     name: string,
     endpoint: number,
     timeoutMs: number,
-  ): Promise<Reply | undefined> {
-    let reply: Reply | undefined;
+  ): Promise<Reply<never> | undefined> {
+    let reply: Reply<never> | undefined;
     // The password may change between two attempts.
     for (const password of [...passwords, passwords[0]]) {
       const outcome = await this.client.authenticate({ name, password }, { endpoint, timeoutMs });
@@ -312,7 +317,7 @@ function needsLogin({ reason }: Failure): boolean {
   return reason === 'staleToken' || reason === 'noUser';
 }
 
-function replyOf(failure: Failure): Reply {
+function replyOf(failure: Failure): Reply<never> {
   const { type, code, error, reason } = failure;
   if (reason === 'noSpace') return { type: 'full', error };
   if (reason === 'tooManyRequests' || reason === 'isLearner') return { type: 'void', error };

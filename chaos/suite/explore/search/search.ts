@@ -237,8 +237,8 @@ export class Search {
   ): Promise<void> {
     const { plan, failure } = found;
     if (this.defectOf(found)?.replays.failures) return;
-    const name = `plan-${++this.fileCount}`;
-    const logDirectory = join(this.options.directory, `${name}-logs`);
+    const number = ++this.fileCount;
+    const logDirectory = join(this.options.directory, `plan-${number}-logs`);
     const replays = { runs: 0, failures: 0 };
     const usual = failure.isTimeout ? replayCounts.expensive : replayCounts.usual;
     let latest = found;
@@ -248,7 +248,7 @@ export class Search {
       replays.failures += Number(again !== undefined);
       latest = again ?? latest;
     }
-    await this.record({ ...latest, plan }, replays, caseNumber, { name, planFile });
+    await this.record({ ...latest, plan }, replays, caseNumber, number, planFile);
   }
 
   private defectOf({
@@ -266,9 +266,8 @@ export class Search {
     found: Counterexample,
     replays: Defect['replays'],
     caseNumber: number,
-    file: { readonly name: string; readonly planFile?: string | undefined } = {
-      name: `plan-${++this.fileCount}`,
-    },
+    number = ++this.fileCount,
+    savedFile?: string,
   ): Promise<void> {
     const { directory, onDefect } = this.options;
     const { failure } = found;
@@ -279,7 +278,7 @@ export class Search {
     }
     const known = this.defectOf(found);
     if (known !== undefined && (known.replays.failures > 0 || replays.failures === 0)) return;
-    const { planFile = join(directory, `${file.name}.json`) } = file;
+    const planFile = savedFile ?? join(directory, `plan-${number}.json`);
     const seconds = (performance.now() - this.startMs) / 1_000;
     const defect = { ...found, replays, caseNumber, seconds, planFile };
     // A defect that needs fewer features replaces the special cases of itself.
@@ -289,7 +288,7 @@ export class Search {
     for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
     this.defects.push(defect);
     this.sightings.set(defect, 1 + sum(special.map((one) => this.sightings.get(one)!)));
-    if (file.planFile === undefined) await writePlan(planFile, found.plan);
+    if (savedFile === undefined) await writePlan(planFile, found.plan);
     onDefect?.(defect);
   }
 }
