@@ -8,8 +8,7 @@ import { differs, unless, type Probe, type Probes } from './probeContext';
 const MIXED = 'b=2 a=3 c=1 a=3 d=0';
 const FUTURE = 99;
 
-const { put, range } = op;
-const keepValue = put('', '', { ignoreValue: true });
+const keepValue = op.put('', '', { ignoreValue: true });
 const compact = (revision: number) => ({ f: 'compact', value: { revision } }) as const;
 
 function sortedBy(sortTarget: NonNullable<RangeInput['sortTarget']>): Probe['run'] {
@@ -18,7 +17,7 @@ function sortedBy(sortTarget: NonNullable<RangeInput['sortTarget']>): Probe['run
 }
 
 export const kvProbes = {
-  'put and get': modelProbe('', put('', 'w'), put('', 'x'), range('')),
+  'put and get': modelProbe('', op.put('', 'w'), op.put('', 'x'), op.range('')),
   'versions, create and mod revisions': async (ctx) => {
     const revisions = [await ctx.write('=x'), await ctx.write('=y')];
     const kv = await ctx.get();
@@ -28,30 +27,30 @@ export const kvProbes = {
     const [first, second] = [await ctx.write('=x'), await ctx.write('=y')];
     return unless(second > first, `the revision is ${second} after ${first}`);
   },
-  'put: the previous value': modelProbe('', put('', 'x'), put('', 'y', { prevKv: true })),
-  'put: ignore_value keeps the value': modelProbe('', put('', 'x'), keepValue, range('')),
+  'put: the previous value': modelProbe('', op.put('', 'x'), op.put('', 'y', { prevKv: true })),
+  'put: ignore_value keeps the value': modelProbe('', op.put('', 'x'), keepValue, op.range('')),
   'put: ignore_value of a missing key is rejected': modelProbe('', keepValue),
   'put: a binary value': async (ctx) => {
     const value = '\0\udcff\udc80\n';
-    await ctx.send(put(ctx.key, value));
+    await ctx.send(op.put(ctx.key, value));
     return differs([...toBuffer((await ctx.get())?.value)], [...toBuffer(value)]);
   },
-  'put: an empty value': modelProbe('', put('', ''), range('')),
+  'put: an empty value': modelProbe('', op.put('', ''), op.range('')),
   'put: a value of 1 MiB': {
     needs: 'ownStore',
     run: async (ctx) => {
-      await ctx.send(put(ctx.key, 'x'.repeat(1_048_576)));
+      await ctx.send(op.put(ctx.key, 'x'.repeat(1_048_576)));
       return differs((await ctx.get())?.value.length, 1_048_576);
     },
   },
   'put: an empty key is rejected': {
     needs: 'ownStore',
-    run: (ctx) => ctx.rejects('key is not provided', ctx.client.send(put('', 'x'), ctx.options)),
+    run: (ctx) => ctx.rejects('key is not provided', ctx.client.send(op.put('', 'x'), ctx.options)),
   },
   'range: a prefix, in key order': modelProbe(MIXED, readAll()),
   'range: everything from a key on': {
     needs: 'ownStore',
-    run: modelProbe(MIXED, range('c', { end: FROM_KEY, limit: 2 })),
+    run: modelProbe(MIXED, op.range('c', { end: FROM_KEY, limit: 2 })),
   },
   'range: limit, more and count': modelProbe(MIXED, readAll({ limit: 2 })),
   'range: count_only': modelProbe(MIXED, readAll({ countOnly: true })),
@@ -69,8 +68,8 @@ export const kvProbes = {
     readAll({ minCreateRevision: 3, maxCreateRevision: 3 }),
   ),
   'range: a past revision': modelProbe('a=1 b=2 a=9 c=3', readAll({ revision: 3 })),
-  'range: a future revision is rejected': modelProbe('a=1', range('', { revision: FUTURE })),
-  'range: serializable': modelProbe('', range('', { serializable: true })),
+  'range: a future revision is rejected': modelProbe('a=1', op.range('', { revision: FUTURE })),
+  'range: serializable': modelProbe('', op.range('', { serializable: true })),
   'RangeStream (since etcd 3.7)': async (ctx) => {
     await ctx.write(MIXED);
     const { value } = await ctx.served(ctx.client.rangeStream(ctx.all, ctx.options));
@@ -96,7 +95,7 @@ export const kvProbes = {
 
 const txn = (...success: readonly TxnOperation[]): TxnOperation => op.txn({ success });
 const create = (key: string, ...failure: readonly TxnOperation[]): TxnOperation =>
-  op.txn({ compare: [op.compare(key, 'mod', 0)], success: [put(key, '1')], failure });
+  op.txn({ compare: [op.compare(key, 'mod', 0)], success: [op.put(key, '1')], failure });
 
 /** Compares a key that was written twice with each operand, in each of these ways. */
 function comparing(
@@ -119,19 +118,19 @@ export const txnProbes = {
   'compare: greater, less, not equal': comparing('version', [1, 2, 3], inequalities),
   'compare: all keys of a range': comparing('version', [2, 1], [{ end: 'b' }]),
   'compare: a missing key has mod revision 0': modelProbe('', create('')),
-  'else: the failure branch reads the current value': modelProbe('a=x', create('a', range('a'))),
+  'else: the failure branch reads the current value': modelProbe('a=x', create('a', op.range('a'))),
   'several writes have one revision': async (ctx) => {
-    await ctx.send(txn(put(`${ctx.key}a`, '1'), put(`${ctx.key}b`, '1')));
+    await ctx.send(txn(op.put(`${ctx.key}a`, '1'), op.put(`${ctx.key}b`, '1')));
     const kvs = await ctx.read(ctx.all);
     return differs([kvs.length, new Set(kvs.map(({ mod }) => mod)).size], [2, 1]);
   },
-  'a read sees the writes before it': modelProbe('', txn(put('a', 'x'), range('a'))),
+  'a read sees the writes before it': modelProbe('', txn(op.put('a', 'x'), op.range('a'))),
   'a range delete together with a put': modelProbe(
     'a=1 b=1',
-    txn(op.delete('', { end: 'b' }), put('c', '1')),
+    txn(op.delete('', { end: 'b' }), op.put('c', '1')),
     readAll(),
   ),
-  'nested transactions': modelProbe('', txn(txn(put('a', '1')), put('b', '1')), readAll()),
-  'two writes of one key are rejected': modelProbe('', txn(put('a', '1'), put('a', '1'))),
+  'nested transactions': modelProbe('', txn(txn(op.put('a', '1')), op.put('b', '1')), readAll()),
+  'two writes of one key are rejected': modelProbe('', txn(op.put('a', '1'), op.put('a', '1'))),
   'an empty transaction': modelProbe('', txn()),
 } satisfies Probes;
