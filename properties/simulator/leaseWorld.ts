@@ -65,16 +65,11 @@ export class LeaseWorld extends SimWorld implements EventHandler {
   private readonly leases: Lease[];
 
   constructor(
-    private readonly plan: SimPlan,
+    plan: SimPlan,
     leases: readonly PlannedLease[],
     private readonly leaseCoverage: LeaseCoverage,
   ) {
-    super({
-      plan,
-      recordFault: () => undefined,
-      memberDown: () => undefined,
-      ask: () => undefined,
-    });
+    super(plan);
     this.leases = leases.map((planned, i) => ({
       ...planned,
       id: BigInt(i + 1),

@@ -15,8 +15,6 @@ export { describeRecord, renderColumns } from './trace/traceTable';
 export { addMarks, allMarks, missedMarks, noMarks } from './nemesis/marks';
 export type { CoverageMark, MarkCounts } from './nemesis/marks';
 export type { JournalledMessage } from './trace/messageJournal';
-export { Stepper } from './trace/stepper';
-export type { TracedMemberState } from './trace/stepper';
 export { TraceKind } from './trace/trace';
 export type { TraceRecord } from './trace/trace';
 export type { SimViolation } from './world';

@@ -6,8 +6,9 @@
  * keep its leader whatever the others send. Then everything is healed, and all members and watchers
  * must reach the same state. Members with damaged logs stay down.
  */
+import type { Driver } from '../reference/member/driver';
 import { PROBE_CLIENT, type SimClients } from './clients/clients';
-import { KvError, type MembershipChange } from '../reference/kv';
+import { KvError } from '../reference/kv';
 import type { NodeId } from '../reference/raft/types';
 import { describeDiskLeak } from './cluster/diskAtRest';
 import { divergentMajority } from './cluster/divergentCore';
@@ -104,18 +105,22 @@ export class LivenessPhase {
 
   /** Heals the faults, then waits for delayed messages, including old votes, to arrive. */
   private heal(outsiders: readonly ResolvedOutsider[]): boolean {
-    const { plan, world, advance } = this.parts;
+    const { plan, world } = this.parts;
     world.nemesis.heal(outsiders);
     const delaysMs = plan.faults.map((fault) => (fault.kind === 'latency' ? fault.delayMs : 0));
-    this.nowMs += Math.max(0, ...delaysMs);
-    return advance(this.nowMs);
+    return this.wait(Math.max(0, ...delaysMs));
+  }
+
+  /** Runs the cluster for `ms`. Returns false if the run has ended. */
+  private wait(ms: number): boolean {
+    this.nowMs += ms;
+    return this.parts.advance(this.nowMs);
   }
 
   /** Waits until requested membership changes are applied or abandoned. */
   private settleMembership(): boolean {
     const { requestTimeoutMs = 0 } = this.parts.plan.options.member;
-    this.nowMs += requestTimeoutMs + SETTLE_MS;
-    if (!this.parts.advance(this.nowMs)) return false;
+    if (!this.wait(requestTimeoutMs + SETTLE_MS)) return false;
     this.setTargets([]);
     return this.converge(() => {
       const { leader } = this.parts.world;
@@ -190,8 +195,7 @@ export class LivenessPhase {
         world.report(livenessInvariant, text);
         return false;
       }
-      this.nowMs += POLL_MS;
-      if (!this.parts.advance(this.nowMs)) return false;
+      if (!this.wait(POLL_MS)) return false;
       this.startProbes();
     }
     return true;
@@ -208,8 +212,7 @@ export class LivenessPhase {
         world.report(diskAtRestInvariant, diskLeak);
         return false;
       }
-      this.nowMs += POLL_MS;
-      if (!this.parts.advance(this.nowMs)) return false;
+      if (!this.wait(POLL_MS)) return false;
     }
   }
 
@@ -219,7 +222,7 @@ export class LivenessPhase {
       if (probe.state !== 'waiting') continue;
       probe.state = 'sent';
       const { member, kind, key, client } = probe;
-      this.parts.clients.probe({ atMs: 0, client, kind, key, member }, (ok) => {
+      this.parts.clients.send({ atMs: 0, client, kind, key, member }, (ok) => {
         probe.state = ok ? 'served' : 'waiting';
       });
     }
@@ -237,7 +240,7 @@ export class LivenessPhase {
 
   private allHaveConverged(plan: SimPlan): boolean {
     const { world, clients, watchers } = this.parts;
-    if (world.leader === undefined || clients.openCount > 0) return false;
+    if (world.leader === undefined || clients.calls.open.size > 0) return false;
     if (this.pendingProbes() !== undefined || this.missingConnection() !== undefined) return false;
     const { lastIndex, revision } = world.leader.now;
     return (
@@ -257,8 +260,7 @@ export class LivenessPhase {
     const { preVote, checkQuorum, electionTicks = 10, tickMs = 100 } = plan.options.member;
     if (checkQuorum === false || (preVote === false && from === 'members')) return true;
     const term = this.coreTerm();
-    this.nowMs += STABLE_ELECTION_TIMEOUTS * 2 * electionTicks * tickMs;
-    if (!this.parts.advance(this.nowMs)) return false;
+    if (!this.wait(STABLE_ELECTION_TIMEOUTS * 2 * electionTicks * tickMs)) return false;
     if (this.coreTerm() === term) return true;
     const text = `the core was in term ${term} and is in term ${this.coreTerm()}`;
     world.report(stableLeaderInvariant, `${text} (${this.describeStates()})`);
@@ -305,18 +307,9 @@ export class LivenessPhase {
 
   /** Transfers leadership to `transferee`, retrying as an operator would. */
   private canLead(transferee: SimMember): boolean {
-    const { world } = this.parts;
-    let requestedMs = -Infinity;
-    return this.converge(
-      () => {
-        const { leader } = world;
-        if (leader === undefined || leader === transferee) return leader === transferee;
-        if (this.nowMs - requestedMs >= RETRY_MS) {
-          requestedMs = this.nowMs;
-          leader.runtime!.enter(() => leader.driver?.node.transferLeader(transferee.id));
-        }
-        return false;
-      },
+    return this.askLeader(
+      (driver) => driver.node.transferLeader(transferee.id),
+      () => this.parts.world.leader === transferee,
       () => `n${transferee.id} is a voter but cannot become leader (${this.describeStates()})`,
     );
   }
@@ -333,8 +326,7 @@ export class LivenessPhase {
     if (!this.canLead(transferee)) return false;
     world.marks.hit('rival asks for an election');
     // Wait until all voters know the new leader; before that, they may legitimately grant a vote.
-    this.nowMs += SETTLE_MS;
-    if (!this.parts.advance(this.nowMs)) return false;
+    if (!this.wait(SETTLE_MS)) return false;
     formerLeader.runtime?.enter(() => formerLeader.driver?.node.campaign());
     return this.keepsLeader();
   }
@@ -349,25 +341,24 @@ export class LivenessPhase {
     if (leader.driver!.machine.membershipRejection(change) !== undefined) return true;
     world.marks.hit('leader removed at the end');
     const isGone = (): boolean => world.leader?.conf.voters.includes(leader.id) === false;
-    return this.requestChange(change, isGone) && this.staysRemoved(leader.id);
+    const remove = (driver: Driver): void => driver.changeMembership(change, () => undefined);
+    return this.askLeader(remove, isGone) && this.staysRemoved(leader.id);
   }
 
   /** Tries to add a removed member again. `MemberRecords` reports it if that is not rejected. */
   private staysRemoved(id: NodeId): boolean {
     let isRejected = false;
     const change = { kind: 'add', member: simMemberRecord(id, false) } as const;
-    return this.requestChange(
-      change,
-      () => isRejected,
-      (outcome) => (isRejected ||= outcome instanceof KvError),
-    );
+    const add = (driver: Driver): void =>
+      driver.changeMembership(change, (outcome) => (isRejected ||= outcome instanceof KvError));
+    return this.askLeader(add, () => isRejected);
   }
 
-  /** Requests a membership change from the leader, and retries until `isDone()`. */
-  private requestChange(
-    change: MembershipChange,
+  /** Makes a request in the leader's process, and retries until `isDone()`. */
+  private askLeader(
+    request: (driver: Driver) => void,
     isDone: () => boolean,
-    onOutcome: (outcome: unknown) => void = () => undefined,
+    missing?: () => string,
   ): boolean {
     let requestedMs = -Infinity;
     return this.converge(() => {
@@ -376,10 +367,10 @@ export class LivenessPhase {
       if (isDone()) return true;
       if (this.nowMs - requestedMs >= RETRY_MS) {
         requestedMs = this.nowMs;
-        leader.runtime!.enter(() => leader.driver?.changeMembership(change, onOutcome));
+        leader.runtime!.enter(() => request(leader.driver!));
       }
       return false;
-    });
+    }, missing);
   }
 
   private coreTerm(): number {

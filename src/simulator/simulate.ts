@@ -5,18 +5,17 @@
  * and the same state everywhere.
  */
 import type { JudgeOptions, RuleResult } from '../../models';
-import { HistoryRecorder, type History } from '../history';
+import type { History } from '../history';
 import { Users } from './access/users';
 import { SimClients } from './clients/clients';
 import { watchedChange } from './clients/commands';
-import { MessageJournal, type JournalledMessage } from './trace/messageJournal';
+import type { JournalledMessage } from './trace/messageJournal';
 import { LivenessPhase } from './livenessPhase';
 import type { MarkCounts } from './nemesis/marks';
-import type { SimFault } from './plan/faults';
 import type { SimPlan } from './plan/plan';
 import type { TraceRecord } from './trace/trace';
 import { Watchers } from './clients/watchers';
-import { SimWorld, type SimViolation } from './world';
+import { SimWorld, type SimViolation, type WorldOptions, type WorldHooks } from './world';
 
 /** The part of a history check's result that the simulator needs. */
 export interface HistoryCheckResult extends Pick<
@@ -26,19 +25,13 @@ export interface HistoryCheckResult extends Pick<
   readonly violation?: { readonly message: string };
 }
 
-export interface SimulateOptions {
+export interface SimulateOptions extends WorldOptions {
   /** Checks the clients' history against models and rules. By default it is not checked. */
   readonly judge?: (history: History) => readonly HistoryCheckResult[];
   /** Stops after the safety phase, without healing or checking the history. Default false. */
   readonly safetyOnly?: boolean;
-  /** Number of most recent trace records to keep. Default 256. */
-  readonly recordsMax?: number;
-  /** Number of most recent messages to keep for a diagram. Default 0. */
-  readonly messagesMax?: number;
   /** Switches all random streams to another seed at `atMs`, keeping the plan. Default: never. */
   readonly reseed?: { readonly atMs: number; readonly seed: string };
-  /** Whether members share the results of applying entries. Default: in 7 of 8 seeds. */
-  readonly sharesApplyCache?: boolean | undefined;
   /** Event limit that stops a livelocked run. Default 3,000,000. */
   readonly eventsMax?: number;
 }
@@ -83,12 +76,9 @@ export function simulate(plan: SimPlan, options: SimulateOptions = {}): SimOutco
 
 class Simulation {
   private readonly world: SimWorld;
-  private readonly recorder: HistoryRecorder;
   private readonly clients: SimClients;
-  private readonly eventsMax: number;
   private readonly watchers: Watchers;
   private readonly users: Users | undefined;
-  private readonly journal: MessageJournal | undefined;
   /** A requested switch to another random seed; cleared once it has happened. */
   private reseed: SimulateOptions['reseed'];
   private convergedMs: number | undefined;
@@ -97,53 +87,20 @@ class Simulation {
     private readonly plan: SimPlan,
     private readonly options: SimulateOptions,
   ) {
-    this.eventsMax = options.eventsMax ?? EVENTS_MAX;
-    const { messagesMax = 0 } = options;
-    if (messagesMax > 0) this.journal = new MessageJournal(messagesMax);
     this.reseed = options.reseed;
-    this.recorder = new HistoryRecorder({
-      clock: () => this.world.scheduler.nowUs * 1000,
-      keepsReferences: true,
-      meta: { name: `simulation ${plan.seed}`, model: 'etcd', judge: judgeOptions },
-    });
-    this.world = new SimWorld(
-      {
-        plan,
-        recordFault: (fault, phase, targets) => this.recordFault(fault, phase, targets),
-        memberDown: (member) => {
-          this.clients.memberDown(member);
-          this.watchers.onMemberDown(member);
-        },
-        ask: (operation) => this.clients.probe(operation, () => undefined),
-        applied: (entry, outcome) => this.users?.applied(entry, outcome),
-        sharesWork: options.sharesApplyCache,
+    const hooks: WorldHooks = {
+      memberDown: (member) => {
+        this.clients.calls.memberDown(member);
+        this.watchers.onMemberDown(member);
       },
-      options.recordsMax,
-      this.journal,
-    );
-    const { scheduler, trace, marks, members, streams } = this.world;
-    const users = plan.userRequests && new Users(this.world);
-    this.users = users;
-    this.clients = new SimClients({
-      scheduler,
-      recorder: this.recorder,
-      trace,
-      marks,
-      members,
-      random: streams.get('clients'),
-      timeoutMs: plan.options.clientTimeoutMs,
-      valueBytes: plan.options.valueBytes,
-      freshReads: this.world.freshReads,
-      withLogin: users && ((member, request) => users.asRoot(member, request)),
-    });
-    this.watchers = new Watchers({
-      scheduler,
-      random: streams.get('watchers'),
-      marks,
-      trace,
-      members,
-      delivery: this.world.watches,
-    });
+      ask: (operation) => this.clients.send(operation),
+      applied: (entry, outcome) => this.users?.applied(entry, outcome),
+    };
+    this.world = new SimWorld(plan, hooks, options);
+    this.world.recorder.addMeta({ model: 'etcd', judge: judgeOptions });
+    this.users = plan.userRequests && new Users(this.world);
+    this.clients = new SimClients(this.world, this.users);
+    this.watchers = new Watchers(this.world);
   }
 
   run(): SimOutcome {
@@ -159,14 +116,15 @@ class Simulation {
       users?.awaitExpiry(plan.options.livenessMs, advance);
     }
     // The store's changes tell the checker which operations with unknown outcomes took effect.
-    this.recorder.watch(world.changes().map(watchedChange));
-    this.recorder.close();
+    world.recorder.watch(world.stateMachines.changes().map(watchedChange));
+    world.recorder.close();
     return this.outcome();
   }
 
   /** Runs events until `untilMs`. Returns false if a violation ended the run. */
   private advance(untilMs: number): boolean {
-    const { world, eventsMax, reseed } = this;
+    const { world, reseed } = this;
+    const { eventsMax = EVENTS_MAX } = this.options;
     if (reseed !== undefined && reseed.atMs <= untilMs) {
       this.reseed = undefined;
       if (!this.advance(reseed.atMs)) return false;
@@ -181,7 +139,7 @@ class Simulation {
 
   private outcome(): SimOutcome {
     const { world } = this;
-    const history = this.recorder.history();
+    const history = world.recorder.history();
     const { judge, safetyOnly } = this.options;
     // The history lacks the requests of users, so it cannot explain the state of their cluster.
     const isComplete = safetyOnly !== true && this.users === undefined;
@@ -205,12 +163,7 @@ class Simulation {
       history,
       marks: world.marks.counts(),
       records: () => world.trace.records(),
-      messages: () => this.journal?.newest() ?? [],
+      messages: () => world.journal?.newest() ?? [],
     };
-  }
-
-  private recordFault(fault: SimFault, phase: 'injected' | 'healed', targets: number[]): void {
-    const names = targets.map((id) => `n${id}`);
-    this.recorder.fault({ fault: fault.kind, phase, targets: names });
   }
 }

@@ -3,40 +3,33 @@
  * events that the plan, nemesis and clients schedule, and passes each member's changes to the
  * invariants. The first violation ends the run, since later ones are only its consequences.
  */
-import type { Applied, KvEvent } from '../reference/kv';
+import { HistoryRecorder } from '../history';
+import { type Applied, SharedApplyCache } from '../reference/kv';
 import type { ConfState, Entry, Index, NodeId } from '../reference/raft/types';
 import type { SnapshotMetadata, Term } from '../reference/raft/types';
 import type { LogWork } from '../reference/storage/logStore';
 import type { PeerMessage } from '../reference/transport/transport';
 import { RemovalNotices } from './cluster/removalNotices';
-import { Hunter } from './nemesis/hunter';
-import { LeaderMarks } from './nemesis/leaderMarks';
+import type { SimCluster } from './cluster/simCluster';
 import { isInjectedDamage, isInjectedDiskError } from './cluster/memberFailures';
 import { noFailureInvariant } from './cluster/memberFailures';
 import { ConfigAgreement, MemberRecords } from './invariants/membership';
 import { ExactlyOnce } from './invariants/logs';
-import { HeldLog } from './invariants/snapshots';
 import { StateMachineSafety } from './invariants/stateMachineSafety';
 import { WatchDelivery } from './invariants/watchDelivery';
-import type { FreshReads } from './invariants/reads';
 import type { Report } from './invariants/invariant';
 import type { RestartView } from './invariants/durableState';
 import { InvariantSet } from './invariants/invariantSet';
 import { Marks } from './nemesis/marks';
-import type { MessageJournal } from './trace/messageJournal';
-import { leaderOf } from './cluster/leaderOf';
+import { MessageJournal } from './trace/messageJournal';
 import { Nemesis } from './nemesis/nemesis';
-import type { SimFault } from './plan/faults';
 import type { SimPlan, SimOperation } from './plan/plan';
-import { newMembers } from './cluster/newMembers';
-import { drawsSharedWork } from './cluster/sharedWork';
 import { Streams } from './plan/prng';
 import { Scheduler } from './devices/scheduler';
-import { coreMessage, type MemberObserver, type SimMember } from './cluster/simMember';
+import { SimMember } from './cluster/simMember';
 import { SimNetwork, type DropReason, type NetworkObserver } from './devices/simNetwork';
 import { ProcessEvent } from './devices/simRuntime';
-import { showSync, showWrite } from './trace/showWrite';
-import { SimTrace, TraceKind } from './trace/trace';
+import { SimTrace, TraceKind, roleNames } from './trace/trace';
 
 /** A violated invariant or history rule, with the details that show the violation. */
 export interface SimViolation {
@@ -47,22 +40,26 @@ export interface SimViolation {
   readonly event: number;
 }
 
-export interface WorldParts {
-  readonly plan: SimPlan;
-  readonly recordFault: (fault: SimFault, phase: 'injected' | 'healed', targets: NodeId[]) => void;
-  /** Called when a member goes down. */
-  readonly memberDown: (member: NodeId) => void;
-  /** Sends an unplanned client operation at once. */
-  readonly ask: (operation: SimOperation) => void;
-  /** Called for each entry that any member applies. */
-  readonly applied?: (entry: Entry, outcome: Applied | undefined) => void;
-  /** Whether members share the results of applying entries. By default the seed decides. */
-  readonly sharesWork?: boolean | undefined;
+/** The options that a caller of `simulate` passes on to the world. */
+export interface WorldOptions {
+  /** Number of most recent trace records to keep. Default 256. */
+  readonly recordsMax?: number;
+  /** Number of most recent messages to keep for a diagram. Default 0. */
+  readonly messagesMax?: number;
+  /** Whether members share the results of applying entries. Default: in 7 of 8 seeds. */
+  readonly sharesApplyCache?: boolean | undefined;
 }
 
-const roleNames = ['follower', 'preCandidate', 'candidate', 'leader'] as const;
+export interface WorldHooks {
+  /** Called when a member goes down. */
+  readonly memberDown?: (member: NodeId) => void;
+  /** Sends an unplanned client operation at once. */
+  readonly ask?: (operation: SimOperation) => void;
+  /** Called for each entry that any member applies. */
+  readonly applied?: (entry: Entry, outcome: Applied | undefined) => void;
+}
 
-export class SimWorld implements MemberObserver, NetworkObserver {
+export class SimWorld implements SimCluster, NetworkObserver {
   readonly scheduler = new Scheduler();
   readonly trace: SimTrace;
   readonly marks = new Marks();
@@ -70,83 +67,59 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   readonly streams: Streams;
   readonly members: readonly SimMember[];
   readonly nemesis: Nemesis;
+  readonly recorder: HistoryRecorder;
+  readonly journal: MessageJournal | undefined;
+  readonly applyCache: SharedApplyCache | undefined;
   violation: SimViolation | undefined;
 
-  private readonly removalNotices: RemovalNotices;
-  private readonly hunter: Hunter;
-  readonly watches: WatchDelivery;
-  private readonly stateMachines: StateMachineSafety;
-  private readonly exactlyOnce: ExactlyOnce;
-  private readonly configs: ConfigAgreement;
-  private readonly memberRecords: MemberRecords;
-  private readonly heldLog: HeldLog;
-  private readonly invariants: InvariantSet;
+  readonly report: Report = ({ name, sentence }, details) => {
+    const { nowUs, events: event } = this.scheduler;
+    this.violation ??= { invariant: name, sentence, details, timeMs: nowUs / 1000, event };
+  };
+
+  readonly stateMachines = new StateMachineSafety(this.report);
+  readonly watches = new WatchDelivery(this.report, (at) => this.stateMachines.changesAt(at));
+  private readonly exactlyOnce = new ExactlyOnce(this.report);
+  private readonly configs = new ConfigAgreement(this.report);
+  private readonly memberRecords = new MemberRecords(this.report);
+  private readonly removalNotices: RemovalNotices = new RemovalNotices(this);
+  readonly invariants: InvariantSet;
   /** Whether the current event wrote or synced the log, which may trigger a fault. */
   private touchedDisk = false;
   /** The `ProcessEvent` that is being handled. */
   private eventKind = 0;
-  private readonly leaderMarks: LeaderMarks;
+  private newestLeader: { readonly member: SimMember; readonly term: Term } | undefined;
 
   constructor(
-    private readonly parts: WorldParts,
-    recordsMax?: number,
-    private readonly journal?: MessageJournal,
+    readonly plan: SimPlan,
+    private readonly hooks: WorldHooks = {},
+    { recordsMax, messagesMax = 0, sharesApplyCache }: WorldOptions = {},
   ) {
-    const { plan } = parts;
-    const { network } = plan.options;
-    this.trace = new SimTrace(this.scheduler, recordsMax);
+    const { scheduler } = this;
+    this.trace = new SimTrace(scheduler, recordsMax);
+    this.journal = messagesMax > 0 ? new MessageJournal(messagesMax) : undefined;
+    this.recorder = new HistoryRecorder({
+      clock: () => scheduler.nowUs * 1000,
+      keepsReferences: true,
+      meta: { name: `simulation ${plan.seed}` },
+    });
     this.streams = new Streams(plan.seed);
-    const { sharesWork = drawsSharedWork(this.streams) } = parts;
-    const memberCount = plan.members + (plan.spares ?? 0);
+    // The run is the same either way, but sharing would hide a member that computes a different
+    // result. So one seed in eight shares nothing, and also encodes its messages to bytes.
+    const shares = sharesApplyCache ?? this.streams.get('shared work').below(8) !== 0;
+    this.applyCache = shares ? new SharedApplyCache() : undefined;
+    const length = plan.members + (plan.spares ?? 0);
     const random = this.streams.get('network');
-    this.network = new SimNetwork(memberCount, network, this.scheduler, random, this, !sharesWork);
-    this.members = newMembers(plan, this, this, sharesWork);
-    const report: Report = (invariant, details) => this.report(invariant, details);
-    this.stateMachines = new StateMachineSafety(report);
-    this.exactlyOnce = new ExactlyOnce(report);
-    this.configs = new ConfigAgreement(report);
-    this.memberRecords = new MemberRecords(report);
-    const { snapshotHoldBytes = Infinity } = plan.options.member;
-    this.heldLog = new HeldLog(report, snapshotHoldBytes, (id) => {
-      return this.members[id - 1]!.log!.firstIndex();
-    });
-    this.watches = new WatchDelivery(report, (revision) => this.stateMachines.changesAt(revision));
-    this.invariants = new InvariantSet(plan, this, report);
-    this.leaderMarks = new LeaderMarks(this.marks, this.members);
-    const roundTripUs = 2 * network.delayUsMax + plan.options.disk.syncUsMax;
-    this.hunter = new Hunter({
-      scheduler: this.scheduler,
-      marks: this.marks,
-      members: this.members,
-      responseUs: Math.round(roundTripUs / 2),
-      injectFault: (target, fault) => this.nemesis.injectTriggered(target, fault),
-      interrupt: (target, fault) => this.nemesis.interrupt(target, fault),
-    });
-    this.removalNotices = new RemovalNotices({
-      scheduler: this.scheduler,
-      network: this.network,
-      members: this.members,
-      removed: (member) => this.removed(member),
-    });
-    this.nemesis = new Nemesis({
-      scheduler: this.scheduler,
-      network: this.network,
-      trace: this.trace,
-      marks: this.marks,
-      members: this.members,
-      initialMemberCount: plan.members,
-      recordFault: parts.recordFault,
-      start: (member) => this.start(member),
-      stop: (member, mode) => this.stop(member, mode),
-      setTrigger: (fault, active) => this.hunter.setArmed(fault, active),
-      ask: parts.ask,
-    });
+    this.network = new SimNetwork(length, plan.options.network, scheduler, random, this, !shares);
+    this.members = Array.from({ length }, (_, i) => new SimMember(i + 1, this));
+    this.invariants = new InvariantSet(this, this.report);
+    this.nemesis = new Nemesis(this, hooks.ask);
   }
 
   /** Starts all members and schedules the faults. */
   begin(): void {
     for (const member of this.members) if (member.canStart) this.start(member);
-    this.nemesis.plan(this.parts.plan.faults);
+    this.nemesis.plan(this.plan.faults);
   }
 
   /** Runs events until `untilMs`, a violation, or a total of `eventsMax` events. */
@@ -158,28 +131,14 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     }
   }
 
-  /** Returns every change to the store since its first revision. */
-  changes(): KvEvent[] {
-    return this.stateMachines.changes();
-  }
-
-  get freshReads(): FreshReads {
-    return this.invariants.freshReads;
-  }
-
+  /** The running leader with the highest term. */
   get leader(): SimMember | undefined {
-    return leaderOf(this.members);
-  }
-
-  report(invariant: { readonly name: string; readonly sentence: string }, details: string): void {
-    if (this.violation !== undefined) return;
-    this.violation = {
-      invariant: invariant.name,
-      sentence: invariant.sentence,
-      details,
-      timeMs: this.scheduler.nowUs / 1000,
-      event: this.scheduler.events,
-    };
+    let leader: SimMember | undefined;
+    for (const member of this.members) {
+      if (!member.isUp || member.now.role !== 'leader') continue;
+      if (leader === undefined || member.now.term > leader.now.term) leader = member;
+    }
+    return leader;
   }
 
   // Implementation of MemberObserver
@@ -195,7 +154,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     const fields = member.refresh();
     this.invariants.handled(member, this.eventKind);
     if (fields === 0) {
-      if (this.touchedDisk) this.hunter.observe(member);
+      if (this.touchedDisk) this.nemesis.hunter.observe(member);
       this.touchedDisk = false;
       return;
     }
@@ -212,13 +171,9 @@ export class SimWorld implements MemberObserver, NetworkObserver {
       now.revision,
     );
     this.invariants.changed(member, fields);
-    if (now.role === 'leader' && before?.role !== 'leader') this.leaderMarks.elected(member);
-    this.hunter.observe(member);
+    if (now.role === 'leader' && before?.role !== 'leader') this.countElection(member);
+    this.nemesis.hunter.observe(member);
     member.markChecked();
-  }
-
-  threw(member: NodeId, error: unknown): void {
-    this.failed(member, error);
   }
 
   appending(member: NodeId, work: LogWork, previousTerm: Term | undefined): void {
@@ -226,7 +181,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     for (const rule of this.invariants.onAppend) rule.onAppend!(member, work, previousTerm);
     const firstEntry = work.entries?.[0];
     const log = this.members[member - 1]!.log;
-    showWrite(this.trace, member, work, log?.hardState);
+    this.trace.logWrite(member, work, log?.hardState);
     if (firstEntry !== undefined && log !== undefined && firstEntry.index <= log.lastIndex()) {
       this.marks.hit('conflicting tail replaced');
     }
@@ -234,7 +189,8 @@ export class SimWorld implements MemberObserver, NetworkObserver {
 
   synced(member: NodeId): void {
     this.trace.note(TraceKind.sync, member);
-    showSync(this.trace, this.members[member - 1]!);
+    const { stableTerm, stableIndex } = this.members[member - 1]!;
+    this.trace.recordUnhashed(TraceKind.synced, member, stableTerm, stableIndex);
     this.touchedDisk = true;
     for (const invariant of this.invariants.onSync) invariant.synced!(member);
   }
@@ -257,7 +213,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
       this.memberRecords.applied(member, entry, this.members[member - 1]!);
     }
     this.stateMachines.applied(member, entry, outcome, hash);
-    this.parts.applied?.(entry, outcome);
+    this.hooks.applied?.(entry, outcome);
   }
 
   installed(member: NodeId, index: Index): void {
@@ -271,7 +227,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     this.checkConfig(member, index, this.members[member - 1]!.conf);
     this.configChanged(member);
     this.memberRecords.changedAt(member, index, this.members[member - 1]!);
-    this.hunter.installed(this.members[member - 1]!);
+    this.nemesis.hunter.trigger('installed', this.members[member - 1]!);
     const hash = this.members[member - 1]!.driver!.machine.hash();
     this.stateMachines.installed(member, index, hash);
   }
@@ -293,7 +249,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   }
 
   private get hasSpares(): boolean {
-    return this.parts.plan.spares !== undefined;
+    return this.plan.spares !== undefined;
   }
 
   /** Checks that a member's configuration at `index` equals that of the other members. */
@@ -309,7 +265,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     for (const member of this.members) {
       const isMember = conf.voters.includes(member.id) || conf.learners.includes(member.id);
       if (isMember && member.isOutsideCluster && member.incarnations === 0)
-        this.nemesis.join(member);
+        this.nemesis.membership.join(member);
     }
   }
 
@@ -336,14 +292,15 @@ export class SimWorld implements MemberObserver, NetworkObserver {
 
   delivered(member: NodeId, message: PeerMessage): void {
     const { trace } = this;
-    const raftMessage = coreMessage(message);
-    if (raftMessage !== undefined) {
+    if (message.kind === 'raft') {
+      const raftMessage = message.message;
       trace.message(TraceKind.deliver, member, raftMessage);
       this.invariants.arriving(member, raftMessage);
-      if (raftMessage.type === 'timeoutNow') this.hunter.timeoutNowReceived(raftMessage.from);
+      if (raftMessage.type === 'timeoutNow')
+        this.nemesis.hunter.trigger('leaving', this.members[raftMessage.from - 1]!);
     } else if (message.kind === 'snapshotChunk') {
       const isLast = message.offset + message.data.length === message.totalBytes;
-      this.hunter.chunkReceived(this.members[member - 1]!, message.from, isLast);
+      this.nemesis.hunter.chunkReceived(this.members[member - 1]!, message.from, isLast);
       trace.record(
         TraceKind.chunk,
         member,
@@ -361,30 +318,21 @@ export class SimWorld implements MemberObserver, NetworkObserver {
   // Implementation of NetworkObserver
 
   sent(from: NodeId, message: PeerMessage): void {
-    const raftMessage = coreMessage(message);
-    if (raftMessage === undefined) {
-      if (message.kind === 'snapshotChunk') {
-        const { index, conf } = message.snapshot;
-        this.heldLog.onChunkSent(from, message.to, index);
-        this.invariants.snapshotSent(message);
-        if (message.offset === 0) this.checkConfig(from, index, conf);
-      }
-      return;
-    }
-    this.invariants.sent(from, raftMessage);
+    if (message.kind === 'raft') this.invariants.sent(from, message.message);
+    if (message.kind !== 'snapshotChunk') return;
+    this.invariants.snapshotSent(message);
+    if (message.offset === 0) this.checkConfig(from, message.snapshot.index, message.snapshot.conf);
   }
 
-  reached(to: NodeId, message: PeerMessage, sentUs: number): void {
-    this.journal?.add(this.scheduler.nowUs, sentUs, to, coreMessage(message), false);
+  reached(message: PeerMessage, sentUs: number): void {
+    if (message.kind === 'raft') this.journal?.add(message.message, sentUs, this.scheduler.nowUs);
   }
 
-  dropped(_from: NodeId, to: NodeId, message: PeerMessage, reason: DropReason): void {
+  dropped(message: PeerMessage, reason: DropReason): void {
     if (reason === 'lost') this.marks.hit('message lost');
-    const raftMessage = coreMessage(message);
-    if (raftMessage === undefined) return;
-    const { scheduler, trace } = this;
-    this.journal?.add(scheduler.nowUs, scheduler.nowUs, to, raftMessage, true);
-    trace.message(TraceKind.drop, to, raftMessage);
+    if (message.kind !== 'raft') return;
+    this.journal?.add(message.message, this.scheduler.nowUs, undefined);
+    this.trace.message(TraceKind.drop, message.message.to, message.message);
   }
 
   doubled(): void {
@@ -399,7 +347,17 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     this.marks.hit('message overtaken');
   }
 
-  private start(member: SimMember): void {
+  private countElection(member: SimMember): void {
+    const { member: previous = member, term = 0 } = this.newestLeader ?? {};
+    this.marks.hit('leader elected');
+    if (previous !== member) {
+      this.marks.hit('leader replaced');
+      if (previous.isUp && previous.now.role === 'leader') this.marks.hit('two leaders at a time');
+    }
+    if (member.now.term > term) this.newestLeader = { member, term: member.now.term };
+  }
+
+  start(member: SimMember): void {
     this.stateMachines.restarted(member.id);
     if (member.incarnations > 0) this.marks.hit('member restarted');
     this.trace.record(TraceKind.restart, member.id);
@@ -412,7 +370,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     this.after(member.id);
   }
 
-  private stop(member: SimMember, mode: 'crash' | 'kill'): void {
+  stop(member: SimMember, mode: 'crash' | 'kill'): void {
     const { trace, marks } = this;
     trace.record(TraceKind.crash, member.id, mode === 'kill' ? 1 : 0);
     if (member.now.role === 'leader') marks.hit('leader crashed');
@@ -422,7 +380,7 @@ export class SimWorld implements MemberObserver, NetworkObserver {
     if ((member.log?.snapshot()?.index ?? 0) > 0) marks.hit('snapshot taken');
     if (mode === 'crash') member.crash();
     else member.kill();
-    this.parts.memberDown(member.id);
+    this.hooks.memberDown?.(member.id);
   }
 
   private endProcess(member: SimMember): void {

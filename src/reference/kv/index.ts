@@ -30,7 +30,7 @@ export type { SnapshotSource } from './snapshot';
 export type { StateAudit } from './stateAudit';
 export { SharedApplyCache } from './sharedApplyCache';
 export { Restorer } from './restorer';
-export { NO_WATCH } from './watch/watch';
+export { defaultWatch, NO_WATCH } from './watch/watch';
 export type { KvWatchRequest, KvWatchResponse } from './watch/watch';
 export { WatchHub } from './watch/watchHub';
 export type { KvWatchStream } from './watch/watchStream';

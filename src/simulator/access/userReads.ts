@@ -1,5 +1,5 @@
 /** Serves and checks the users' requests that do not enter the log: reads, renewals and watches. */
-import type { KvWatchResponse, LeaseId } from '../../reference/kv';
+import { type KvWatchResponse, type LeaseId, defaultWatch } from '../../reference/kv';
 import { localRejection, type LocalRequest } from '../../reference/kv/access/localChecks';
 import type { KvError, Login } from '../../reference/kv/types';
 import { NotServed } from '../../reference/member/notServed';
@@ -119,8 +119,7 @@ export class UserReads {
       }
     };
     const stream = member.watches!.open(() => runtime.defer(takeAll));
-    const flags = { progressNotify: false, noPut: false, noDelete: false, fragment: false };
-    stream.create({ ...flags, key, rangeEnd, startRevision, prevKv, watchId: 0n, refusal });
+    stream.create({ ...defaultWatch, key, rangeEnd, startRevision, prevKv, refusal });
     runtime.after(WATCH_MS, () => {
       if (refusal === undefined && stream.watchers.size > 0) stream.requestProgress();
       runtime.after(PROGRESS_WAIT_MS, () => stream.close());

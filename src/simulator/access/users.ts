@@ -11,7 +11,6 @@ import { isReadOnlyTxn } from '../../reference/kv/validate';
 import type { Entry } from '../../reference/raft/types';
 import { bytesToText, toCommand } from '../clients/commands';
 import type { SimMember } from '../cluster/simMember';
-import { asRareHandler, type EventHandler } from '../devices/scheduler';
 import { SHORT_TTL_SECONDS } from '../plan/userRequests';
 import type { PlannedUserRequest, UserWrite } from '../plan/userRequests';
 import type { SimWorld } from '../world';
@@ -26,8 +25,7 @@ const accessInvariant = {
 /** Interval between checks for a leader, or for the expiry of the last lease. */
 const POLL_MS = 20;
 
-export class Users implements EventHandler {
-  private readonly events = asRareHandler(this);
+export class Users {
   private readonly fail = (details: string): void => this.world.report(accessInvariant, details);
   private readonly oracle = new AccessOracle(this.fail);
   private readonly reads: UserReads;
@@ -40,7 +38,7 @@ export class Users implements EventHandler {
   }
 
   plan(requests: readonly PlannedUserRequest[]): void {
-    for (const request of requests) this.sendAt(request.atMs * 1000, request);
+    for (const request of requests) this.sendAfter(request.atMs, request);
   }
 
   /** Drops the requests that still wait for a leader. */
@@ -84,17 +82,14 @@ export class Users implements EventHandler {
     }
   }
 
-  handle(_kind: number, _value: number, payload: unknown): void {
-    if (this.isStopped) return;
-    const planned = payload as PlannedUserRequest;
-    const { leader, members, scheduler } = this.world;
-    const member = planned.member === 'leader' ? leader : members[planned.member - 1];
-    if (member?.isUp === true) member.runtime!.enter(() => this.serve(member, planned));
-    else if (planned.member === 'leader') this.sendAt(scheduler.nowUs + POLL_MS * 1000, planned);
-  }
-
-  private sendAt(atUs: number, planned: PlannedUserRequest): void {
-    this.world.scheduler.schedule(atUs, this.events, 0, 0, planned);
+  private sendAfter(delayMs: number, planned: PlannedUserRequest): void {
+    this.world.scheduler.after(delayMs * 1000, () => {
+      if (this.isStopped) return;
+      const { leader, members } = this.world;
+      const member = planned.member === 'leader' ? leader : members[planned.member - 1];
+      if (member?.isUp === true) member.runtime!.enter(() => this.serve(member, planned));
+      else if (planned.member === 'leader') this.sendAfter(POLL_MS, planned);
+    });
   }
 
   private serve(member: SimMember, { user, request }: PlannedUserRequest): void {

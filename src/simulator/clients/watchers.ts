@@ -3,25 +3,13 @@
  * fail over when their member crashes. `WatchDelivery` checks their events. A slow watcher takes
  * one response at a time, so it falls behind and must be sent old revisions from the store.
  */
-import type { KvWatchResponse, KvWatchStream } from '../../reference/kv';
-import type { WatchDelivery } from '../invariants/watchDelivery';
+import { type KvWatchResponse, type KvWatchStream, defaultWatch } from '../../reference/kv';
 import type { WatchView } from '../invariants/watchDelivery';
-import type { Marks } from '../nemesis/marks';
 import { keyName } from '../plan/operations';
 import type { PlannedWatcher } from '../plan/plan';
-import type { Prng } from '../plan/prng';
-import { asRareHandler, type EventHandler, type Scheduler } from '../devices/scheduler';
 import type { SimMember } from '../cluster/simMember';
-import { TraceKind, type SimTrace } from '../trace/trace';
-
-export interface WatchersOptions {
-  readonly scheduler: Scheduler;
-  readonly random: Prng;
-  readonly marks: Marks;
-  readonly trace: SimTrace;
-  readonly members: readonly SimMember[];
-  readonly delivery: WatchDelivery;
-}
+import { TraceKind } from '../trace/trace';
+import type { SimWorld } from '../world';
 
 interface Watcher {
   readonly plan: PlannedWatcher;
@@ -34,8 +22,6 @@ interface Watcher {
   takeMs: number;
 }
 
-const WatcherAction = { connect: 1, take: 2, leave: 3, ask: 4 } as const;
-
 const RETRY_MS = 100;
 /** Interval between a watcher's progress requests. */
 const PROGRESS_REQUEST_MS = 150;
@@ -46,22 +32,20 @@ const FUTURE_REVISION_OFFSET = 3;
 /** Range end that covers every key a plan can use. */
 const ALL_KEYS_END = '\0';
 
-export class Watchers implements EventHandler {
-  private readonly events = asRareHandler(this);
+export class Watchers {
   private readonly watchers: Watcher[] = [];
   private isClosing = false;
   private allowedMembers: ReadonlySet<SimMember>;
 
-  constructor(private readonly parts: WatchersOptions) {
-    this.allowedMembers = new Set(parts.members);
+  constructor(private readonly world: SimWorld) {
+    this.allowedMembers = new Set(world.members);
   }
 
   plan(plannedWatchers: readonly PlannedWatcher[]): void {
-    const { scheduler, delivery } = this.parts;
+    const { scheduler, watches } = this.world;
     for (const plan of plannedWatchers) {
       const key = plan.key === undefined ? undefined : keyName(plan.key);
-      const view = delivery.watcher(this.watchers.length, key);
-      const { takeMs: readDelayMs } = plan;
+      const view = watches.watcher(this.watchers.length, key);
       const watcher: Watcher = {
         plan,
         view,
@@ -69,10 +53,10 @@ export class Watchers implements EventHandler {
         stream: undefined,
         connection: 0,
         isTakePending: false,
-        takeMs: readDelayMs,
+        takeMs: plan.takeMs,
       };
       this.watchers.push(watcher);
-      scheduler.schedule(plan.atMs * 1000, this.events, WatcherAction.connect, 0, watcher);
+      scheduler.after(plan.atMs * 1000, () => this.connect(watcher));
     }
   }
 
@@ -99,37 +83,23 @@ export class Watchers implements EventHandler {
     for (const watcher of this.watchers) {
       if (watcher.member?.id !== id) continue;
       this.disconnect(watcher);
-      this.connectAfter(watcher, RETRY_MS);
+      this.connectLater(watcher);
     }
   }
 
-  handle(kind: number, connection: number, payload: unknown): void {
-    const watcher = payload as Watcher;
-    if (kind === WatcherAction.connect) {
-      if (watcher.stream === undefined) this.connect(watcher);
-      return;
-    }
-    if (connection !== watcher.connection || watcher.stream === undefined) return;
-    const { stream, member } = watcher;
-    switch (kind) {
-      case WatcherAction.take:
-        member!.runtime!.enter(() => this.take(watcher, stream, connection));
-        return;
-      case WatcherAction.ask:
-        member!.runtime!.enter(() => stream.requestProgress());
-        this.schedule(watcher, WatcherAction.ask, PROGRESS_REQUEST_MS * 1000);
-        return;
-      case WatcherAction.leave:
-        if (!this.isClosing) this.reconnect(watcher);
-        return;
-    }
+  private pollProgress(watcher: Watcher): void {
+    this.whileConnected(watcher, PROGRESS_REQUEST_MS * 1000, (stream) => {
+      watcher.member!.runtime!.enter(() => stream.requestProgress());
+      this.pollProgress(watcher);
+    });
   }
 
   private connect(watcher: Watcher): void {
+    if (watcher.stream !== undefined) return;
     const member = this.memberFor(watcher);
     const hub = member?.watches;
     if (member === undefined || hub === undefined) {
-      this.connectAfter(watcher, RETRY_MS);
+      this.connectLater(watcher);
       return;
     }
     const { plan, view } = watcher;
@@ -140,25 +110,23 @@ export class Watchers implements EventHandler {
       const stream = hub.open(() => this.scheduleTake(watcher, connection));
       watcher.stream = stream;
       stream.create({
+        ...defaultWatch,
         key: view.key ?? 'k',
         rangeEnd: view.key === undefined ? ALL_KEYS_END : '',
         startRevision: this.startRevisionOf(watcher, hub.revision),
-        progressNotify: false,
-        noPut: false,
-        noDelete: false,
-        prevKv: false,
-        watchId: 0n,
-        fragment: false,
       });
     });
-    this.schedule(watcher, WatcherAction.ask, PROGRESS_REQUEST_MS * 1000);
-    if (plan.reconnectMs > 0) this.schedule(watcher, WatcherAction.leave, plan.reconnectMs * 1000);
+    this.pollProgress(watcher);
+    if (plan.reconnectMs <= 0) return;
+    this.whileConnected(watcher, plan.reconnectMs * 1000, () => {
+      if (!this.isClosing) this.reconnect(watcher);
+    });
   }
 
   private startRevisionOf({ plan, view }: Watcher, revision: number): number {
     if (view.next > 0) {
-      this.parts.marks.hit('watch resumed');
-      if (view.next <= revision) this.parts.marks.hit('watch fell behind');
+      this.world.marks.hit('watch resumed');
+      if (view.next <= revision) this.world.marks.hit('watch fell behind');
       return view.next;
     }
     if (plan.from === 'now') return 0;
@@ -167,7 +135,7 @@ export class Watchers implements EventHandler {
   }
 
   private memberFor({ plan, connection }: Watcher): SimMember | undefined {
-    const { members } = this.parts;
+    const { members } = this.world;
     for (let i = 0; i < members.length; i++) {
       const member = members[(plan.member - 1 + connection + i) % members.length]!;
       if (member.isUp && !member.isPaused && this.allowedMembers.has(member)) return member;
@@ -178,7 +146,9 @@ export class Watchers implements EventHandler {
   private scheduleTake(watcher: Watcher, connection: number): void {
     if (connection !== watcher.connection || watcher.isTakePending) return;
     watcher.isTakePending = true;
-    this.schedule(watcher, WatcherAction.take, watcher.takeMs * 1000 + LATENCY_US);
+    this.whileConnected(watcher, watcher.takeMs * 1000 + LATENCY_US, (stream) =>
+      watcher.member!.runtime!.enter(() => this.take(watcher, stream, connection)),
+    );
   }
 
   private take(watcher: Watcher, stream: KvWatchStream, connection: number): void {
@@ -196,11 +166,11 @@ export class Watchers implements EventHandler {
   }
 
   private received(watcher: Watcher, response: KvWatchResponse): void {
-    const { trace, delivery, marks } = this.parts;
+    const { trace, watches, marks } = this.world;
     const { view, member } = watcher;
     const eventCount = response.events.length;
     trace.record(TraceKind.watch, member!.id, view.id, response.revision, eventCount);
-    delivery.received(view, member!.id, response);
+    watches.received(view, member!.id, response);
     if (!response.canceled) return;
     if (response.compactRevision > 0) marks.hit('watch cancelled by compaction');
     this.reconnect(watcher);
@@ -210,7 +180,7 @@ export class Watchers implements EventHandler {
     const { stream, member } = watcher;
     this.disconnect(watcher);
     if (stream !== undefined) member?.runtime?.enter(() => stream.close());
-    this.connectAfter(watcher, RETRY_MS);
+    this.connectLater(watcher);
   }
 
   private disconnect(watcher: Watcher): void {
@@ -219,13 +189,20 @@ export class Watchers implements EventHandler {
     watcher.member = undefined;
   }
 
-  private connectAfter(watcher: Watcher, ms: number): void {
-    const jitterUs = this.parts.random.below(1000);
-    this.schedule(watcher, WatcherAction.connect, ms * 1000 + jitterUs);
+  private connectLater(watcher: Watcher): void {
+    const jitterUs = this.world.streams.get('watchers').below(1000);
+    this.world.scheduler.after(RETRY_MS * 1000 + jitterUs, () => this.connect(watcher));
   }
 
-  private schedule(watcher: Watcher, kind: number, delayUs: number): void {
-    const { scheduler } = this.parts;
-    scheduler.schedule(scheduler.nowUs + delayUs, this.events, kind, watcher.connection, watcher);
+  /** Calls `run` after the delay, unless the watcher's connection has ended by then. */
+  private whileConnected(
+    watcher: Watcher,
+    delayUs: number,
+    run: (stream: KvWatchStream) => void,
+  ): void {
+    const { connection } = watcher;
+    this.world.scheduler.after(delayUs, () => {
+      if (connection === watcher.connection && watcher.stream !== undefined) run(watcher.stream);
+    });
   }
 }

@@ -4,26 +4,15 @@
  */
 import type { NodeId } from '../../reference/raft/types';
 import { RemovalQuorum } from '../../reference/transport/removalQuorum';
-import { asRareHandler, type EventHandler, type Scheduler } from '../devices/scheduler';
-import type { SimMember } from './simMember';
-import type { SimNetwork } from '../devices/simNetwork';
+import type { SimCluster } from './simCluster';
 
 /** Interval between a removed member's attempts to reach its peers. */
 const REDIAL_MS = 50;
 
-export interface RemovalNoticesParts {
-  readonly scheduler: Scheduler;
-  readonly network: SimNetwork;
-  readonly members: readonly SimMember[];
-  /** Called once a member has learned of its removal. */
-  readonly removed: (member: NodeId) => void;
-}
-
-export class RemovalNotices implements EventHandler {
-  private readonly eventHandler = asRareHandler(this);
+export class RemovalNotices {
   private readonly quorums = new Map<NodeId, RemovalQuorum>();
 
-  constructor(private readonly parts: RemovalNoticesParts) {}
+  constructor(private readonly world: SimCluster) {}
 
   /** Makes a removed member keep dialling its peers until they confirm its removal. */
   awaitConfirmation(member: NodeId): void {
@@ -32,18 +21,15 @@ export class RemovalNotices implements EventHandler {
     this.redial(member);
   }
 
-  handle(_kind: number, id: NodeId): void {
-    if (this.isRemovalConfirmed(id)) this.parts.removed(id);
-    else this.redial(id);
-  }
-
   private redial(member: NodeId): void {
-    const { scheduler } = this.parts;
-    scheduler.schedule(scheduler.nowUs + REDIAL_MS * 1000, this.eventHandler, 0, member, undefined);
+    this.world.scheduler.after(REDIAL_MS * 1000, () => {
+      if (this.isRemovalConfirmed(member)) this.world.removed(member);
+      else this.redial(member);
+    });
   }
 
   private isRemovalConfirmed(id: NodeId): boolean {
-    const { network, members } = this.parts;
+    const { network, members } = this.world;
     const { isUp, isPaused } = members[id - 1]!;
     if (!isUp || isPaused) return false;
     const quorum = this.quorums.get(id)!;

@@ -12,13 +12,13 @@ import type {
   ClusterState,
   MemberRecord,
 } from '../../reference/kv';
+import { membersOf } from '../../reference/raft';
+import { confOf } from '../../reference/raft/confCodec';
 import type {
   ConfState,
   Entry,
   Index,
-  Message,
   NodeId,
-  Role,
   SnapshotMetadata,
   Term,
 } from '../../reference/raft/types';
@@ -30,13 +30,14 @@ import { SnapshotStore } from '../../reference/storage/snapshotStore';
 import type { PeerMessage } from '../../reference/transport/transport';
 import { Field, type SimMemberState, type MemberView } from '../invariants/invariant';
 import type { RestartView } from '../invariants/durableState';
-import { damageDisk, DurabilityTracker, type DamageSpot } from '../devices/durabilityTracker';
-import type { DiskPlan, MemberPlan } from '../plan/plan';
-import type { Prng } from '../plan/prng';
+import { DurabilityTracker } from '../devices/durabilityTracker';
+import type { SimPlan } from '../plan/plan';
+import type { Prng, Streams } from '../plan/prng';
 import type { Scheduler } from '../devices/scheduler';
 import { SimDisk } from '../../reference/storage/simulated/simDisk';
 import { SimTransport, type SimNetwork } from '../devices/simNetwork';
 import { SimClock, SimRuntime, type ProcessObserver } from '../devices/simRuntime';
+import { simMemberRecord } from './membership';
 import { newWatchHub } from './smallWatchHub';
 import { replayRangeOf, StateOnDisk } from './stateOnDisk';
 
@@ -57,27 +58,15 @@ export interface MemberObserver extends ProcessObserver {
   removed(member: NodeId): void;
   /** The member's log is empty after a compaction. */
   logEmptied(member: NodeId): void;
-  /** The driver failed, or could not start. */
-  failed(member: NodeId, error: unknown): void;
 }
 
-export interface SimMemberParts {
-  readonly id: NodeId;
-  /** The initial configuration; undefined for a spare member, which is added later. */
-  readonly conf: ConfState | undefined;
-  /** Member records of the initial cluster; empty unless the membership can change. */
-  readonly founders: readonly MemberRecord[];
-  readonly plan: MemberPlan;
-  readonly disk: DiskPlan;
-  readonly clockRate: number;
+export interface MemberEnvironment extends MemberObserver {
+  readonly plan: SimPlan;
+  readonly streams: Streams;
   readonly scheduler: Scheduler;
   readonly network: SimNetwork;
-  readonly observer: MemberObserver;
-  /** Apply results shared with the other members; undefined if this member computes its own. */
+  /** Apply results that the members share; undefined if each computes its own. */
   readonly applyCache: SharedApplyCache | undefined;
-  /** Random streams for the disk and for the member's processes. */
-  readonly diskRandom: Prng;
-  readonly processRandom: Prng;
 }
 
 /** Default size of a log segment: small, so that a short run crosses segment boundaries. */
@@ -87,17 +76,9 @@ const CACHE_BYTES_MAX = 32 * 1024;
 /** Size of the state's write buffer: small, so that even a short run flushes it. */
 const FLUSH_BYTES = 4 * 1024;
 
-interface MutableState {
-  role: Role;
-  term: Term;
-  commitIndex: Index;
-  lastIndex: Index;
-  appliedIndex: Index;
-  revision: number;
-}
+type MutableState = { -readonly [Name in keyof SimMemberState]: SimMemberState[Name] };
 
 export class SimMember implements MemberView {
-  readonly id: NodeId;
   readonly disk: SimDisk;
   private readonly tables: MemoryTables;
   private readonly stateOnDisk: StateOnDisk;
@@ -129,17 +110,23 @@ export class SimMember implements MemberView {
   private current: MutableState = newState();
   private previous: MutableState = newState();
   private hasPrevious = false;
-  private durability: DurabilityTracker | undefined;
+  private readonly diskRandom: Prng;
+  durability: DurabilityTracker | undefined;
 
-  constructor(private readonly parts: SimMemberParts) {
-    this.id = parts.id;
-    this.isOutsideCluster = parts.conf === undefined;
-    this.clock = new SimClock(parts.scheduler, parts.clockRate);
+  constructor(
+    readonly id: NodeId,
+    private readonly world: MemberEnvironment,
+  ) {
+    const { plan, streams, scheduler } = world;
+    const drift = plan.options.clock.driftPercent / 100;
+    this.isOutsideCluster = id > plan.members;
+    this.clock = new SimClock(scheduler, 1 + drift * (2 * streams.get('clock').unit() - 1));
+    this.diskRandom = streams.get(`disk ${id}`);
     this.disk = new SimDisk({
       schedule: (delayMs, run) => this.afterDisk(delayMs, run),
-      random: (n) => parts.diskRandom.below(n),
-      syncDelayMs: parts.disk.syncUsMin / 1000,
-      writesLate: parts.applyCache !== undefined,
+      random: (n) => this.diskRandom.below(n),
+      syncDelayMs: plan.options.disk.syncUsMin / 1000,
+      writesLate: world.applyCache !== undefined,
       onRemoved: (path) => {
         if (path.endsWith('.snap')) this.relyOnState(`deletes ${path}`);
       },
@@ -192,21 +179,22 @@ export class SimMember implements MemberView {
 
   /** Starts a new process from the contents of the disk. */
   start(): void {
-    const { id, observer, network, processRandom, scheduler } = this.parts;
+    const { id, world } = this;
+    const { network, streams, scheduler } = world;
     this.incarnations++;
     this.hasPrevious = false;
-    const runtime = new SimRuntime(id, scheduler, processRandom, observer, this.clock);
+    const runtime = new SimRuntime(id, scheduler, streams.get(`member ${id}`), world, this.clock);
     this.runtime = runtime;
     try {
       const log = this.openLog();
       const transport = new SimTransport(id, network, runtime, (message) =>
-        observer.delivered(id, message),
+        world.delivered(id, message),
       );
       this.removed = transport.removed;
       const machine = this.openState();
       const watches = newWatchHub(machine, runtime);
       this.driver = new Driver({
-        options: { ...this.parts.plan, id },
+        options: { ...world.plan.options.member, id },
         log,
         snapshots: SnapshotStore.open(this.disk, 'snapshots'),
         machine,
@@ -214,18 +202,18 @@ export class SimMember implements MemberView {
         runtime,
         hooks: {
           applied: (entry, outcome) => {
-            observer.applied(id, entry, outcome);
+            world.applied(id, entry, outcome);
             if (outcome === undefined || outcome.events.length === 0) return;
             watches.publish(outcome.revision, outcome.events);
           },
           installed: (index) => {
-            observer.installed(id, index);
+            world.installed(id, index);
             watches.restored();
           },
           membershipChanged: (cluster) => this.updatePeers(transport, cluster),
-          removalPending: () => observer.removalPending(id),
-          removed: () => observer.removed(id),
-          failed: (error) => observer.failed(id, error),
+          removalPending: () => world.removalPending(id),
+          removed: () => world.removed(id),
+          failed: (error) => world.failed(id, error),
         },
       });
       // Watches start at the revision of the recovered state.
@@ -237,7 +225,7 @@ export class SimMember implements MemberView {
     } catch (error) {
       // The process failed during startup. Kill it, which drops the pages of a failed sync.
       this.kill();
-      observer.failed(id, error);
+      world.failed(id, error);
       return;
     }
     this.refresh();
@@ -254,17 +242,6 @@ export class SimMember implements MemberView {
   kill(): void {
     this.shutDown();
     this.disk.kill();
-  }
-
-  /** Returns a log position that is known to be synced, so damage there must be detected. */
-  damagePosition(fraction: number): DamageSpot | undefined {
-    return this.durability?.damageSpot(fraction);
-  }
-
-  /** Damages the log of a member that is down. */
-  damage(spot: DamageSpot, kind: 'flip' | 'misdirect'): void {
-    this.wasDamaged = true;
-    damageDisk(this.disk, spot, kind);
   }
 
   /** Reads the member's state after an event. Returns the changed fields as `Field` bits. */
@@ -301,13 +278,12 @@ export class SimMember implements MemberView {
   private updatePeers(transport: SimTransport, cluster: ClusterState): void {
     followMembership(transport, cluster, this.id);
     // Also connect to Raft's configuration: static clusters and joint changes lack member records.
-    const { voters, votersOutgoing, learners } = this.conf;
-    for (const id of [...voters, ...votersOutgoing, ...learners]) transport.setPeer({ id });
+    for (const id of membersOf(this.conf)) transport.setPeer({ id });
   }
 
   private shutDown(): void {
     this.runtime?.kill();
-    this.parts.network.connect(this.id, undefined);
+    this.world.network.connect(this.id, undefined);
     this.driver = undefined;
     this.log = undefined;
     this.watches = undefined;
@@ -315,7 +291,7 @@ export class SimMember implements MemberView {
 
   /** Opens an on-disk state for odd ids and an in-memory one for even ids, to mix both kinds. */
   private openState(): StateMachine {
-    const { applyCache } = this.parts;
+    const { applyCache } = this.world;
     if (this.id % 2 === 0) return new StateMachine({ applyCache });
     const options = {
       flushBytes: FLUSH_BYTES,
@@ -330,13 +306,16 @@ export class SimMember implements MemberView {
   }
 
   private openLog(): LogStore {
-    const { id, conf, founders, observer } = this.parts;
+    const { id, world } = this;
+    const { members, spares = 0 } = world.plan;
+    const voters = Array.from({ length: members }, (_, i) => i + 1);
     const log = LogStore.open(this.disk, 'wal', {
-      ...(conf !== undefined && founders.length === 0 && { bootstrap: conf }),
-      segmentBytesMax: this.parts.disk.segmentBytesMax ?? SEGMENT_BYTES_MAX,
+      ...(id <= members && spares === 0 && { bootstrap: confOf([voters, [], [], []], false) }),
+      segmentBytesMax: this.world.plan.options.disk.segmentBytesMax ?? SEGMENT_BYTES_MAX,
       cacheBytesMax: CACHE_BYTES_MAX,
     });
-    if (conf !== undefined && founders.length > 0 && isNewLog(log)) this.bootstrap(log, founders);
+    // Only a cluster whose membership can change has member records.
+    if (id <= members && spares > 0 && isNewLog(log)) this.bootstrap(log, voters);
     const append = log.append.bind(log);
     const setSnapshot = log.setSnapshot.bind(log);
     const compact = log.compact.bind(log);
@@ -346,20 +325,20 @@ export class SimMember implements MemberView {
     log.append = (work) => {
       const first = work.entries?.[0];
       const previousTerm = first === undefined ? undefined : previousTermOf(log, work, first);
-      observer.appending(id, work, previousTerm);
+      world.appending(id, work, previousTerm);
       append(work);
       durability.appended();
       if (work.snapshot !== undefined) this.relyOnState('replaces its log with a snapshot');
     };
     log.setSnapshot = (snapshot) => {
-      observer.recordingSnapshot(id, snapshot);
+      world.recordingSnapshot(id, snapshot);
       setSnapshot(snapshot);
       this.relyOnState('records a snapshot in its log');
     };
     log.compact = (index) => {
       compact(index);
       this.relyOnState('compacts its log');
-      if (log.firstIndex() > log.lastIndex()) observer.logEmptied(id);
+      if (log.firstIndex() > log.lastIndex()) world.logEmptied(id);
     };
     log.sync = (done) => {
       const range = replayRangeOf(log);
@@ -373,7 +352,7 @@ export class SimMember implements MemberView {
           this.stableIndex = Math.min(range.to, log.lastIndex());
           this.stateOnDisk.syncedLog = range;
           this.stableTerm = term;
-          observer.synced(id);
+          world.synced(id);
         }
         done(error);
       });
@@ -387,17 +366,18 @@ export class SimMember implements MemberView {
 
   private relyOnState(step: string): void {
     if (this.log === undefined) return;
-    this.parts.observer.relying(this.id, step, this.stateOnDisk.view(replayRangeOf(this.log)));
+    this.world.relying(this.id, step, this.stateOnDisk.view(replayRangeOf(this.log)));
   }
 
   /** Delays a state database write. The delay is fixed: a random draw would shift later draws. */
   private afterTransaction(run: () => void): void {
-    const { syncUsMax, transactionMs = (3 * syncUsMax) / 1000 } = this.parts.disk;
+    const { syncUsMax, transactionMs = (3 * syncUsMax) / 1000 } = this.world.plan.options.disk;
     this.runtime?.after(transactionMs + this.extraSyncMs, run);
   }
 
   /** Bootstraps the log of a new cluster, and syncs it at once. */
-  private bootstrap(log: LogStore, founders: readonly MemberRecord[]): void {
+  private bootstrap(log: LogStore, voters: readonly NodeId[]): void {
+    const founders = voters.map((id) => simMemberRecord(id, false));
     bootstrapLog(log, founders, () => undefined);
     for (const name of this.disk.list('wal')) {
       const file = this.disk.open(`wal/${name}`);
@@ -407,8 +387,8 @@ export class SimMember implements MemberView {
   }
 
   private afterDisk(delayMs: number, run: () => void): void {
-    const { syncUsMin, syncUsMax } = this.parts.disk;
-    const jitterUs = this.parts.diskRandom.below(syncUsMax - syncUsMin + 1);
+    const { syncUsMin, syncUsMax } = this.world.plan.options.disk;
+    const jitterUs = this.diskRandom.below(syncUsMax - syncUsMin + 1);
     this.runtime?.after(delayMs + jitterUs / 1000 + this.extraSyncMs, run);
   }
 }
@@ -423,9 +403,4 @@ function previousTermOf(log: LogStore, work: LogWork, first: Entry): Term | unde
 
 function newState(): MutableState {
   return { role: 'follower', term: 0, commitIndex: 0, lastIndex: 0, appliedIndex: 0, revision: 0 };
-}
-
-/** Returns the Raft message inside a peer message, if there is one. */
-export function coreMessage(message: PeerMessage): Message | undefined {
-  return message.kind === 'raft' ? message.message : undefined;
 }

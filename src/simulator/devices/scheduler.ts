@@ -1,8 +1,8 @@
 /**
  * Virtual time: an event queue ordered by (time, sequence), and a clock that jumps from one event
  * to the next. Events at the same microsecond run in scheduling order, so a run depends only on its
- * inputs. Events are plain data in typed arrays (handler, kind, number, payload) rather than
- * closures, because the queue processes millions per second.
+ * inputs. The events of processes and of the network are plain data in typed arrays (handler, kind,
+ * number, payload) rather than closures, because the queue processes millions per second.
  */
 
 /** Receives its events one at a time, in order. */
@@ -10,21 +10,8 @@ export interface EventHandler {
   handle(kind: number, value: number, payload: unknown): void;
 }
 
-class RareEventHandler implements EventHandler {
-  constructor(private readonly handler: EventHandler) {}
-
-  handle(kind: number, value: number, payload: unknown): void {
-    this.handler.handle(kind, value, payload);
-  }
-}
-
-/**
- * Wraps a handler of infrequent events so that all such handlers share one class. V8 inlines a call
- * site only up to four classes: here process, network, clients and this wrapper.
- */
-export function asRareHandler(handler: EventHandler): EventHandler {
-  return new RareEventHandler(handler);
-}
+/** All callbacks share one handler, because V8 inlines a call site only up to four classes. */
+const callbackHandler: EventHandler = { handle: (_kind, _value, run) => (run as () => void)() };
 
 /** Identifies a scheduled event, so that it can be cancelled. */
 export type EventId = number;
@@ -69,18 +56,6 @@ export class Scheduler {
     value: number,
     payload: unknown,
   ): EventId {
-    const slot = this.enqueue(atUs, handler, kind, value, payload);
-    return this.generations[slot]! * SLOTS_MAX + slot;
-  }
-
-  /** Queues an event without computing its id, which few callers of `schedule` need. */
-  private enqueue(
-    atUs: number,
-    handler: EventHandler,
-    kind: number,
-    value: number,
-    payload: unknown,
-  ): number {
     const slot = this.freeSlots.length > 0 ? this.freeSlots.pop()! : this.newSlot();
     this.kinds[slot] = kind;
     this.values[slot] = value;
@@ -88,7 +63,12 @@ export class Scheduler {
     this.payloads[slot] = payload;
     if (atUs > this.nowUs) this.push(slot, Math.ceil(atUs), this.sequence++);
     else this.pushImmediate(slot);
-    return slot;
+    return this.generations[slot]! * SLOTS_MAX + slot;
+  }
+
+  /** Calls `run` after `delayUs`; with 0, after the events that are already due. */
+  after(delayUs: number, run: () => void): EventId {
+    return this.schedule(this.nowUs + delayUs, callbackHandler, 0, 0, run);
   }
 
   /** Cancels an event. Does nothing if the event has already run. */

@@ -49,7 +49,7 @@ class TestNetwork implements NetworkObserver {
     return this;
   }
 
-  dropped(_from: number, _to: number, _message: PeerMessage, reason: DropReason) {
+  dropped(_message: PeerMessage, reason: DropReason) {
     this.counts[reason]++;
   }
   doubled(): void {

@@ -10,6 +10,7 @@
  * As on real connections, a member can reach the peers that its transport knows, and can respond to
  * unknown members that know it. Unlike on real ones, messages from removed members still arrive.
  */
+import { ByteWriter } from '../../reference/bytes/byteWriter';
 import type { MemberRecord } from '../../reference/kv';
 import type { MessageType, NodeId } from '../../reference/raft/types';
 import type { PeerList } from '../../reference/member/membership/followMembership';
@@ -23,15 +24,15 @@ import type { SimRuntime } from './simRuntime';
 export type DropReason = 'lost' | 'cut' | 'down' | 'unknown';
 
 export interface NetworkObserver {
-  dropped(from: NodeId, to: NodeId, message: PeerMessage, reason: DropReason): void;
-  doubled(from: NodeId, to: NodeId): void;
+  dropped(message: PeerMessage, reason: DropReason): void;
+  doubled(): void;
   /** Called when a member responds to a member that is not one of its known peers. */
   respondedToStranger(): void;
   /** A message arrived before one that was sent earlier on its link. */
-  overtook(from: NodeId, to: NodeId): void;
+  overtook(): void;
   sent(from: NodeId, message: PeerMessage): void;
   /** A message reached a running member. */
-  reached(to: NodeId, message: PeerMessage, sentUs: number): void;
+  reached(message: PeerMessage, sentUs: number): void;
 }
 
 /** Receives a member's messages on behalf of its process, which may be paused. */
@@ -62,7 +63,6 @@ export interface Catcher {
 }
 
 interface CaughtMessage {
-  readonly catcher: Catcher;
   readonly link: Link;
   readonly flight: InFlightMessage;
 }
@@ -88,8 +88,7 @@ interface Link {
 export class SimNetwork implements EventHandler {
   private readonly links: Link[] = [];
   private readonly mailboxes: (Mailbox | undefined)[] = [];
-  private readonly catchers = new Set<Catcher>();
-  private caughtMessages: CaughtMessage[] = [];
+  private readonly catchers = new Map<Catcher, CaughtMessage[]>();
   /** Extra delay, indexed by receiver. */
   private readonly extraDelaysUs: number[];
   private extraLossPercent = 0;
@@ -140,12 +139,12 @@ export class SimNetwork implements EventHandler {
     } else if (link.peerStatus !== 'peer' && !this.mayRespond(link)) {
       this.drop(link, message, 'unknown');
     } else if (this.withChance(this.options.lossPercent + this.extraLossPercent)) {
-      this.observer.dropped(from, to, message, 'lost');
+      this.observer.dropped(message, 'lost');
     } else {
       this.launch(link, flight);
       const doublePercent = this.options.duplicatePercent + this.extraDuplicatePercent;
       if (mayBeDuplicated(message) && this.withChance(doublePercent)) {
-        this.observer.doubled(from, to);
+        this.observer.doubled();
         this.launch(link, flight);
       }
     }
@@ -174,22 +173,14 @@ export class SimNetwork implements EventHandler {
   }
 
   intercept(catcher: Catcher): void {
-    this.catchers.add(catcher);
+    this.catchers.set(catcher, []);
   }
 
   /** Delivers the messages that `catcher` intercepted, in order, and stops intercepting. */
   releaseCaught(catcher: Catcher): void {
+    const caught = this.catchers.get(catcher) ?? [];
     this.catchers.delete(catcher);
-    const nowUs = this.scheduler.nowUs;
-    const stillCaught: CaughtMessage[] = [];
-    for (const item of this.caughtMessages) {
-      if (item.catcher !== catcher) stillCaught.push(item);
-      else {
-        const index = item.link.index;
-        this.scheduler.schedule(nowUs, this, NetworkEvent.deliver, index, item.flight);
-      }
-    }
-    this.caughtMessages = stillCaught;
+    for (const { link, flight } of caught) this.deliverAt(this.scheduler.nowUs, link, flight);
   }
 
   /** Adds to the loss and duplication percentages; negative values undo that. */
@@ -205,7 +196,7 @@ export class SimNetwork implements EventHandler {
 
   /** Ends every fault: no message is cut, held, lost or duplicated from now on. */
   heal(): void {
-    for (const catcher of [...this.catchers]) this.releaseCaught(catcher);
+    for (const catcher of this.catchers.keys()) this.releaseCaught(catcher);
     for (const link of this.links) {
       link.cuts = 0;
       link.holds = 0;
@@ -247,9 +238,9 @@ export class SimNetwork implements EventHandler {
       this.drop(link, flight.message, 'down');
       return;
     }
-    if (flight.order < link.delivered) this.observer.overtook(link.from, link.to);
+    if (flight.order < link.delivered) this.observer.overtook();
     else link.delivered = flight.order;
-    this.observer.reached(link.to, flight.message, flight.sentUs);
+    this.observer.reached(flight.message, flight.sentUs);
     mailbox.deliver(flight.message);
   }
 
@@ -263,13 +254,13 @@ export class SimNetwork implements EventHandler {
   private catches(link: Link, flight: InFlightMessage): boolean {
     const { message } = flight;
     const type = message.kind === 'raft' ? message.message.type : 'snapshot';
-    for (const catcher of this.catchers) {
+    for (const [catcher, caught] of this.catchers) {
       if (catcher.left === 0 || catcher.to !== link.to || catcher.type !== type) continue;
       if (catcher.copies && !mayBeDuplicated(message)) continue;
       catcher.left--;
-      this.caughtMessages.push({ catcher, link, flight });
+      caught.push({ link, flight });
       if (!catcher.copies) return true;
-      this.observer.doubled(link.from, link.to);
+      this.observer.doubled();
     }
     return false;
   }
@@ -281,6 +272,10 @@ export class SimNetwork implements EventHandler {
     let atUs = this.scheduler.nowUs + delayUs;
     if (ordered) atUs = Math.max(atUs, link.newestDeliveryUs);
     link.newestDeliveryUs = Math.max(atUs, link.newestDeliveryUs);
+    this.deliverAt(atUs, link, flight);
+  }
+
+  private deliverAt(atUs: number, link: Link, flight: InFlightMessage): void {
     this.scheduler.schedule(atUs, this, NetworkEvent.deliver, link.index, flight);
   }
 
@@ -289,16 +284,11 @@ export class SimNetwork implements EventHandler {
   }
 
   private releaseHeld(link: Link): void {
-    const held = link.held;
-    link.held = [];
-    const nowUs = this.scheduler.nowUs;
-    for (const flight of held) {
-      this.scheduler.schedule(nowUs, this, NetworkEvent.deliver, link.index, flight);
-    }
+    for (const flight of link.held.splice(0)) this.deliverAt(this.scheduler.nowUs, link, flight);
   }
 
   private drop(link: Link, message: PeerMessage, reason: DropReason): void {
-    this.observer.dropped(link.from, link.to, message, reason);
+    this.observer.dropped(message, reason);
     if (link.reportPending) return;
     link.reportPending = true;
     const atUs = this.scheduler.nowUs + UNREACHABLE_AFTER_US;
@@ -321,13 +311,9 @@ function mayBeDuplicated(message: PeerMessage): boolean {
 /** Returns the message as the receiver would decode it from a socket. */
 function encodeAndDecode(message: PeerMessage): PeerMessage {
   const parts = encodePeerMessage(message);
-  const bytes = new Uint8Array(bytesOf(parts));
-  let end = 0;
-  for (const part of parts) {
-    bytes.set(part, end);
-    end += part.length;
-  }
-  return decodePeerMessage(bytes);
+  const writer = new ByteWriter(bytesOf(parts));
+  for (const part of parts) writer.raw(part);
+  return decodePeerMessage(writer.release());
 }
 
 /** Copies the plan with a fixed field order, which keeps property access fast on every send. */

@@ -20,8 +20,8 @@ export interface ProcessObserver {
   /** The process is about to run an event of this kind (see ProcessEvent). */
   before(member: number, kind: number): void;
   after(member: number): void;
-  /** The process threw an exception, which counts as a crash caused by a bug. */
-  threw(member: number, error: unknown): void;
+  /** The process threw an exception, or its driver failed or could not start. */
+  failed(member: number, error: unknown): void;
 }
 
 /** The wall clock starts at 2020-01-01, so that timestamps in logs look plausible. */
@@ -29,18 +29,15 @@ const WALL_START_MS = 1_577_836_800_000;
 
 /** A member's clocks, which outlive its processes: a fault may change them at any time. */
 export class SimClock {
-  /** Seconds of the monotonic clock per virtual second, e.g. 1.01 for 1% fast. */
-  private currentRate: number;
   private baseUs = 0;
   private baseMs = 0;
   wallOffsetMs = 0;
 
   constructor(
     private readonly scheduler: Scheduler,
-    rate: number,
-  ) {
-    this.currentRate = rate;
-  }
+    /** Seconds of the monotonic clock per virtual second, e.g. 1.01 for 1% fast. */
+    private currentRate: number,
+  ) {}
 
   get rate(): number {
     return this.currentRate;
@@ -74,12 +71,11 @@ class SimTimer implements Timer {
 
 export class SimRuntime implements Runtime, EventHandler {
   private dead = false;
-  private paused = false;
+  isPaused = false;
   /** Receives the messages that reach the process. */
   onMessage: (message: unknown) => void = () => undefined;
-  /** Kinds and payloads of the events that arrived during a pause, in order. */
-  private queuedKinds: number[] = [];
-  private queued: unknown[] = [];
+  /** The events that arrived during a pause, in order. */
+  private queued: { readonly kind: number; readonly payload: unknown }[] = [];
 
   constructor(
     readonly member: number,
@@ -88,10 +84,6 @@ export class SimRuntime implements Runtime, EventHandler {
     private readonly observer: ProcessObserver,
     private readonly clock: SimClock,
   ) {}
-
-  get isPaused(): boolean {
-    return this.paused;
-  }
 
   nowMs(): number {
     return this.clock.nowMs();
@@ -126,7 +118,7 @@ export class SimRuntime implements Runtime, EventHandler {
   }
 
   pause(): void {
-    this.paused = true;
+    this.isPaused = true;
   }
 
   /**
@@ -135,29 +127,25 @@ export class SimRuntime implements Runtime, EventHandler {
    * state. This exposes stale reads, as when a real pause falls between polling timers and sockets.
    */
   resume(): void {
-    if (!this.paused) return;
-    this.paused = false;
-    const { queued: parked, queuedKinds: parkedKinds, scheduler } = this;
+    if (!this.isPaused) return;
+    this.isPaused = false;
+    const { queued: parked, scheduler } = this;
     this.queued = [];
-    this.queuedKinds = [];
     const delays = parked.length % 2 === 0 ? inOrderDelays : clientsFirstDelays;
-    for (let i = 0; i < parked.length; i++) {
-      const kind = parkedKinds[i]!;
-      scheduler.schedule(scheduler.nowUs + delays[kind]!, this, kind, 0, parked[i]);
+    for (const { kind, payload } of parked) {
+      scheduler.schedule(scheduler.nowUs + delays[kind]!, this, kind, 0, payload);
     }
   }
 
   kill(): void {
     this.dead = true;
     this.queued = [];
-    this.queuedKinds = [];
   }
 
   handle(kind: number, _value: number, payload: unknown): void {
     if (this.dead) return;
-    if (this.paused) {
-      this.queuedKinds.push(kind);
-      this.queued.push(payload);
+    if (this.isPaused) {
+      this.queued.push({ kind, payload });
       return;
     }
     this.observer.before(this.member, kind);
@@ -165,7 +153,7 @@ export class SimRuntime implements Runtime, EventHandler {
       if (kind === ProcessEvent.message) this.onMessage(payload);
       else (payload as () => void)();
     } catch (error) {
-      this.observer.threw(this.member, error);
+      this.observer.failed(this.member, error);
       return;
     }
     if (!this.dead) this.observer.after(this.member);

@@ -43,7 +43,7 @@ describe('durableState', () => {
 
 describe('transferTarget', () => {
   const conf = { ...emptyConf, voters: [1, 2], learners: [3] };
-  const node = { id: 1, role: 'leader', term: 1, lastIndex: 5, transferee: 2, conf };
+  const node = { id: 1, role: 'leader' as const, term: 1, lastIndex: 5, transferee: 2, conf };
 
   it.each([
     ['times out', { transferee: 0, lastIndex: 6 }, 'timer', ''],

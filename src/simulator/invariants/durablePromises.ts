@@ -4,15 +4,11 @@
  */
 import type { HardState, Index, Message, NodeId, Term } from '../../reference/raft/types';
 import { NOBODY } from '../../reference/raft/types';
-import type { LogWork } from '../../reference/storage/logStore';
+import type { LogWork, LogStore } from '../../reference/storage/logStore';
 import { Field, type Invariant, type MemberView, type Report } from './invariant';
 
 /** The log on a member's disk, including unsynced writes. */
-export interface WrittenLog {
-  readonly hardState: HardState;
-  lastIndex(): Index;
-  term(index: Index): Term | undefined;
-}
+export type WrittenLog = Pick<LogStore, 'hardState' | 'lastIndex' | 'term'>;
 
 interface SyncedState {
   /** The synced hard state; `stableIndex` is the last synced log index. */

@@ -1,4 +1,5 @@
 /** Invariants about how a member becomes the leader, and stays it. */
+import type { RaftNode } from '../../reference/raft';
 import type { NodeId, Term, Message, Entry, Index } from '../../reference/raft/types';
 import { Field, isQuorum, type Invariant, type MemberView, type Report } from './invariant';
 
@@ -139,15 +140,10 @@ export class CampaignConfig implements Invariant {
 }
 
 /** Raft state that only a leader has; it must be empty in any other role. */
-interface LeaderOnlyState {
-  /** Number of reads waiting for quorum confirmation. */
-  readonly pendingReads: number;
-  /** Bytes of proposals that are not applied yet. */
-  readonly uncommittedBytes: number;
-  readonly transferee: NodeId;
-  /** Whether a follower needs a snapshot that does not exist yet. */
-  readonly snapshotWanted: boolean;
-}
+type LeaderOnlyState = Pick<
+  RaftNode,
+  'pendingReads' | 'uncommittedBytes' | 'transferee' | 'snapshotWanted'
+>;
 
 /**
  * A leader's volatile state (Raft paper, figure 2) must be reset each term. A leftover read would

@@ -1,7 +1,9 @@
 /** Dispatches member events to the invariants, except applied entries, which `World` handles. */
+import type { RaftNode } from '../../reference/raft';
+import type { SimCluster } from '../cluster/simCluster';
 import { BoundedAppends } from './boundedAppends';
 import { BoundedLog, LogMatching, StoredLog } from './logs';
-import { BoundedSnapshots, NeededSnapshots } from './snapshots';
+import { BoundedSnapshots, NeededSnapshots, HeldLog } from './snapshots';
 import { CampaignConfig, ElectionSafety, LeaderState, LeaderStays, VoteAudit } from './elections';
 import { CommitAgreement, LeaderCommits, LeaderCompleteness, PromptCommit } from './commits';
 import { DurablePromises } from './durablePromises';
@@ -19,10 +21,8 @@ import { messageTypes } from '../../reference/raft/types';
 import type { Entry, Index, Message, MessageType, NodeId, Term } from '../../reference/raft/types';
 import type { SnapshotAck, SnapshotChunk } from '../../reference/transport/transport';
 import type { SimPlan } from '../plan/plan';
-import type { Scheduler } from '../devices/scheduler';
 import type { SimMember } from '../cluster/simMember';
 import { ProcessEvent } from '../devices/simRuntime';
-import type { Marks } from '../nemesis/marks';
 import { nextLeaderOf } from '../../reference/member/membership/successor';
 
 /** Safety margin: the fraction of the quorum check interval left after clock drift and pauses. */
@@ -34,47 +34,43 @@ const COMMAND_BYTES_MIN = 16;
 /** Most bytes of log entries that are read at once. */
 const READ_BYTES = 1024 * 1024;
 
-interface ObservedCluster {
-  readonly members: readonly SimMember[];
-  readonly scheduler: Scheduler;
-  readonly marks: Marks;
-}
-
 export class InvariantSet {
-  private readonly onChange: Invariant[] = [];
+  private readonly onChange: readonly Invariant[];
+  private readonly onSnapshot: readonly Invariant[];
+  private readonly heldLog: HeldLog;
   /** Cache of the invariants to notify for each set of changed fields; usually only a few. */
   private readonly observers = new Array<readonly Invariant[] | undefined>(ANY_FIELD + 1);
-  readonly onAppend: Invariant[] = [];
-  readonly onSync: Invariant[] = [];
+  readonly onAppend: readonly Invariant[];
+  readonly onSync: readonly Invariant[];
   /** The invariants that observe sent and arriving messages, by message type. */
   private readonly onSend: ReadonlyMap<MessageType, readonly Invariant[]>;
   private readonly onArrival: ReadonlyMap<MessageType, readonly Invariant[]>;
-  private readonly onSnapshotBegun: Invariant[] = [];
-  private readonly onSnapshotAcked: Invariant[] = [];
   /** The invariant on linearizable reads, which the simulated clients call directly. */
   readonly freshReads: FreshReads;
   readonly durableState: DurableState;
   private readonly transferTarget: TransferTarget;
 
-  constructor(plan: SimPlan, { members, scheduler, marks }: ObservedCluster, report: Report) {
+  constructor(world: SimCluster, report: Report) {
+    const { plan, members, marks } = world;
+    const { snapshotHoldBytes = Infinity } = plan.options.member;
+    this.heldLog = new HeldLog(report, snapshotHoldBytes, (id) =>
+      members[id - 1]!.log!.firstIndex(),
+    );
     this.durableState = new DurableState(report);
     this.transferTarget = new TransferTarget(report, () => marks.hit('transfer target removed'));
     const ledger = new EntryLedger();
     this.freshReads = new FreshReads(report, ledger);
-    const all = newInvariants(plan, members, scheduler, report, ledger);
+    const all = newInvariants(world, report, ledger);
     this.onSend = byMessage(all, (invariant, type) => {
       return invariant.sent !== undefined && (invariant.sentTypes?.includes(type) ?? true);
     });
     this.onArrival = byMessage(all, (invariant, type) => {
       return invariant.arriving !== undefined && (invariant.arrivingTypes?.includes(type) ?? true);
     });
-    for (const invariant of all) {
-      if (invariant.changed !== undefined) this.onChange.push(invariant);
-      if (invariant.onAppend !== undefined) this.onAppend.push(invariant);
-      if (invariant.synced !== undefined) this.onSync.push(invariant);
-      if (invariant.snapshotBegun !== undefined) this.onSnapshotBegun.push(invariant);
-      if (invariant.snapshotAcknowledged !== undefined) this.onSnapshotAcked.push(invariant);
-    }
+    this.onAppend = all.filter((invariant) => 'onAppend' in invariant);
+    this.onSync = all.filter((invariant) => 'synced' in invariant);
+    this.onChange = all.filter((invariant) => 'changed' in invariant);
+    this.onSnapshot = all.filter((one) => 'snapshotBegun' in one || 'snapshotAcknowledged' in one);
   }
 
   /** Called after every event of a member, even one that changed none of its `Field`s. */
@@ -106,16 +102,16 @@ export class InvariantSet {
 
   /** Called when a snapshot chunk is sent. */
   snapshotSent({ from, to, snapshot, offset }: SnapshotChunk): void {
+    this.heldLog.onChunkSent(from, to, snapshot.index);
     if (offset > 0) return;
-    for (const invariant of this.onSnapshotBegun)
-      invariant.snapshotBegun!(from, to, snapshot.index);
+    for (const invariant of this.onSnapshot) invariant.snapshotBegun?.(from, to, snapshot.index);
   }
 
   /** Called when a member acknowledges a snapshot chunk. */
   snapshotAckReceived({ from, to, index, term, done }: SnapshotAck): void {
     if (!done) return;
-    for (const invariant of this.onSnapshotAcked)
-      invariant.snapshotAcknowledged!(to, from, index, term);
+    for (const invariant of this.onSnapshot)
+      invariant.snapshotAcknowledged?.(to, from, index, term);
   }
 }
 
@@ -129,24 +125,27 @@ function byMessage(
 }
 
 function newInvariants(
-  plan: SimPlan,
-  members: readonly SimMember[],
-  scheduler: Scheduler,
+  { plan, members, scheduler }: SimCluster,
   report: Report,
   ledger: EntryLedger,
 ): readonly Invariant[] {
   const { snapshotEntries = Infinity } = plan.options.member;
-  const { electionTicks = 10, tickMs = 100 } = plan.options.member;
+  const options = resolveDriverOptions({ ...plan.options.member, id: 1 });
+  const { electionTicks, tickMs } = options;
   const { transactionMs = 0 } = plan.options.disk;
   const memberOf = (id: NodeId): SimMember => members[id - 1]!;
   const logOf = (id: NodeId) => memberOf(id).log!;
+  const nodeOf = (id: NodeId): RaftNode => memberOf(id).driver!.node;
+  const requestedChanges = plan.faults.filter(
+    (fault) => fault.kind === 'membership' && ['replace', 'demote'].includes(fault.change),
+  );
   const voteAudit = new VoteAudit(report);
   const durableQuorum = new DurableQuorum(report, members.length);
   const nowMs = (): number => scheduler.nowUs / 1000;
   const leaseMs = LEASE_FRACTION * (electionTicks - 1) * tickMs;
   return [
-    ...(plan.options.member.leaseReads === true
-      ? [new LeasePromise(report, leaseMs, nowMs, (id) => memberOf(id).driver!.node.term)]
+    ...(options.leaseReads
+      ? [new LeasePromise(report, leaseMs, nowMs, (id) => nodeOf(id).term)]
       : []),
     new ElectionSafety(report, (id, term) => voteAudit.votersFor(id, term)),
     voteAudit,
@@ -154,14 +153,10 @@ function newInvariants(
     new LeaderCompleteness(report, ledger),
     new CommitAgreement(report, ledger),
     new LeaderCommits(report),
-    new PromptCommit(report, (id) => memberOf(id).driver!.node.progress),
+    new PromptCommit(report, (id) => nodeOf(id).progress),
     new LeaderStays(report, RESPONSE_FRACTION * electionTicks * tickMs, nowMs),
     durableQuorum,
-    new ReplicationProgress(
-      report,
-      (id) => memberOf(id).driver!.node,
-      (id) => durableQuorum.stableIndex(id),
-    ),
+    new ReplicationProgress(report, nodeOf, (id) => durableQuorum.stableIndex(id)),
     new BoundedLog(
       report,
       { snapshotEntries, catchUpEntries: catchUpEntriesOf(plan), transactionMs, tickMs },
@@ -176,7 +171,7 @@ function newInvariants(
     new StoredLog(report, logOf),
     new OneChange(report, (id) => logViewOf(memberOf(id))),
     new CampaignConfig(report, (id, low) => entriesOf(memberOf(id), low)),
-    new LeaderState(report, (id) => memberOf(id).driver!.node),
+    new LeaderState(report, nodeOf),
     new LeaderLease(report, (term) => {
       const hasOlderLease = ({ driver }: SimMember): boolean =>
         driver !== undefined && driver.node.term < term && driver.node.hasLease;
@@ -184,33 +179,12 @@ function newInvariants(
     }),
     new ServedReads(report, (id) => memberOf(id).driver!.reads.awaitedIndex),
     new Monotonic(report),
-    ...efficiencyInvariants(plan, members, report, nowMs),
-  ];
-}
-
-/** Creates the invariants that limit wasted work. */
-function efficiencyInvariants(
-  plan: SimPlan,
-  members: readonly SimMember[],
-  report: Report,
-  nowMs: () => number,
-): readonly Invariant[] {
-  const { maxMessageBytes, maxInflightMessages, maxInflightBytes, electionTicks, tickMs } =
-    resolveDriverOptions({ ...plan.options.member, id: 1 });
-  const nodeOf = (id: NodeId) => members[id - 1]!.driver!.node;
-  const requestedChanges = plan.faults.filter(
-    (fault) => fault.kind === 'membership' && ['replace', 'demote'].includes(fault.change),
-  );
-  return [
-    new BoundedAppends(report, { maxMessageBytes, maxInflightMessages, maxInflightBytes }),
-    new ShortCatchUp(report, (id) => countTerms(members[id - 1]!)),
+    // The remaining invariants limit wasted work.
+    new BoundedAppends(report, options),
+    new ShortCatchUp(report, (id) => countTerms(memberOf(id))),
     new NeededSnapshots(report, nodeOf, nowMs),
-    new OneTransfer(report, LEASE_FRACTION * (electionTicks - 1) * tickMs, nowMs),
-    new OneProposal(
-      report,
-      (id) => (nodeOf(id).role === 'leader' ? nodeOf(id).term : undefined),
-      requestedChanges.length,
-    ),
+    new OneTransfer(report, leaseMs, nowMs),
+    new OneProposal(report, (id) => ledTermOf(nodeOf(id)), requestedChanges.length),
   ];
 }
 
@@ -237,7 +211,7 @@ function catchUpEntriesOf({ options }: SimPlan): number {
 function logViewOf(member: SimMember) {
   const { node, machine } = member.driver!;
   return {
-    leads: node.role === 'leader' ? node.term : undefined,
+    leads: ledTermOf(node),
     appliedIndex: machine.appliedIndex,
     entriesFrom: (low: Index) => entriesOf(member, low),
   };
@@ -249,4 +223,8 @@ function entriesOf(member: SimMember, low: Index): readonly Entry[] {
   const first = Math.max(low, log.firstIndex());
   const written = log.entries(first, log.lastIndex() + 1, READ_BYTES) ?? [];
   return written.filter(({ index, term }) => member.termAt(index) === term);
+}
+
+function ledTermOf(node: RaftNode): Term | undefined {
+  return node.role === 'leader' ? node.term : undefined;
 }

@@ -2,7 +2,7 @@
 import { decodeCommand, decodeOrigin } from '../../reference/kv';
 import type { Entry, NodeId, Term, Index } from '../../reference/raft/types';
 import { sameBytes } from '../../reference/storage/bytes';
-import type { LogWork } from '../../reference/storage/logStore';
+import type { LogWork, LogStore } from '../../reference/storage/logStore';
 import { Field, type Invariant, type Report, type MemberView } from './invariant';
 import type { EntryLedger } from './ledger';
 
@@ -62,11 +62,7 @@ function sameData(left: Entry, right: Entry): boolean {
 }
 
 /** The log of a running member, including unsynced writes. */
-interface LogOnDisk {
-  firstIndex(): Index;
-  lastIndex(): Index;
-  term(index: Index): Term | undefined;
-}
+type LogOnDisk = Pick<LogStore, 'firstIndex' | 'lastIndex' | 'term'>;
 
 /**
  * The log on disk holds only what Raft wrote: no old entries survive after an installed snapshot,

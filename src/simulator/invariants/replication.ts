@@ -1,12 +1,6 @@
 /** Invariants about how a leader tracks the logs of its followers. */
-import type {
-  Index,
-  Message,
-  NodeId,
-  ProgressStatus,
-  Role,
-  Term,
-} from '../../reference/raft/types';
+import type { RaftNode } from '../../reference/raft';
+import type { Index, Message, NodeId, Term } from '../../reference/raft/types';
 import type { Invariant, MemberView, Report } from './invariant';
 
 /** Checking all followers' progress is costly, so it is done once per this many leader updates. */
@@ -19,12 +13,7 @@ interface MatchIndexes {
 }
 
 /** A leader's role, term and replication progress for each follower. */
-interface LeaderProgress {
-  readonly role: Role;
-  readonly term: Term;
-  readonly progress: readonly ProgressStatus[];
-  matchIndexOf(member: NodeId): Index | undefined;
-}
+type LeaderProgress = Pick<RaftNode, 'role' | 'term' | 'progress' | 'matchIndexOf'>;
 
 /**
  * Checks a leader's follower progress: the next index is after the match index, and the follower

@@ -1,13 +1,11 @@
 /** Invariants about taking and sending snapshots. */
+import type { RaftNode } from '../../reference/raft';
 import type { NodeId, Index, Message, Term } from '../../reference/raft/types';
+import type { SimDisk } from '../../reference/storage/simulated/simDisk';
 import type { Invariant, MemberView, Report } from './invariant';
 
 /** The disk of a member. */
-interface FilesOnDisk {
-  /** Changes whenever a file is created or removed. */
-  readonly generation: number;
-  list(directory: string): readonly string[];
-}
+type FilesOnDisk = Pick<SimDisk, 'generation' | 'list'>;
 
 const inProgressSuffixes = ['.creating', '.receiving'] as const;
 
@@ -60,12 +58,7 @@ interface AcknowledgedTransfer extends Transfer {
 }
 
 /** The leader state that this invariant needs. */
-interface SenderView {
-  readonly term: Term;
-  readonly firstIndex: Index;
-  /** Returns the leader's match index for a member; 0 or undefined if nothing matches. */
-  matchIndexOf(member: NodeId): Index | undefined;
-}
+type SenderView = Pick<RaftNode, 'term' | 'firstIndex' | 'matchIndexOf'>;
 
 /**
  * A snapshot is the whole state, so a leader sends one only if its log lacks an entry that the

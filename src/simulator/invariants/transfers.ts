@@ -1,17 +1,14 @@
 /** Invariants about leadership transfers. */
+import type { RaftNode } from '../../reference/raft';
 import { NOBODY } from '../../reference/raft/types';
-import type { ConfState, Index, NodeId, Term, Message } from '../../reference/raft/types';
+import type { ConfState, NodeId, Term, Message } from '../../reference/raft/types';
 import type { Invariant, Report } from './invariant';
 
 /** The parts of a Raft node that matter to a leadership transfer. */
-interface TransferringNode {
-  readonly id: NodeId;
-  readonly role: string;
-  readonly term: Term;
-  readonly lastIndex: Index;
-  readonly transferee: NodeId;
-  readonly conf: ConfState;
-}
+type TransferringNode = Pick<
+  RaftNode,
+  'id' | 'role' | 'term' | 'lastIndex' | 'transferee' | 'conf'
+>;
 
 /**
  * `timer` may time a transfer out and start another. `request` is a message or a call, which may

@@ -1,20 +1,12 @@
 /** Simulated informers (`src/kubernetes/informer.ts`) that list, watch and record their events. */
-import type { HistoryRecorder, WatchEvent, WatchLog, WatchResponse } from '../../history';
+import type { WatchEvent, WatchLog, WatchResponse } from '../../history';
 import { resourceRange, Informer, resources } from '../../kubernetes';
-import type { KvEvent, KvWatchStream } from '../../reference/kv';
+import { type KvEvent, type KvWatchStream, defaultWatch } from '../../reference/kv';
 import { unpadded } from '../clients/commands';
 import type { SimMember } from '../cluster/simMember';
-import { asRareHandler, type EventHandler, type Scheduler } from '../devices/scheduler';
 import type { Prng } from '../plan/prng';
+import type { SimWorld } from '../world';
 import type { ObjectClients } from './objectClients';
-
-export interface ObjectInformersParts {
-  readonly scheduler: Scheduler;
-  readonly random: Prng;
-  readonly recorder: HistoryRecorder;
-  readonly members: readonly SimMember[];
-  readonly clients: ObjectClients;
-}
 
 interface InformerState {
   readonly index: number;
@@ -27,7 +19,6 @@ interface InformerState {
   process: number;
 }
 
-const InformerEvent = { next: 1, take: 2, ask: 3, leave: 4 } as const;
 const RETRY_MS = 80;
 const PROGRESS_REQUEST_MS = 100;
 /** Maximum duration of a watch. */
@@ -36,19 +27,23 @@ const WATCH_MS_MAX = 3_000;
 const LATENCY_US = 200;
 const pageLimits = [1, 3, 500];
 
-export class ObjectInformers implements EventHandler {
-  private readonly events = asRareHandler(this);
+export class ObjectInformers {
+  private readonly random: Prng;
   private states: readonly InformerState[] = [];
   private watchCount = 0;
   private isClosing = false;
   private allowedMembers: readonly SimMember[];
 
-  constructor(private readonly parts: ObjectInformersParts) {
-    this.allowedMembers = parts.members;
+  constructor(
+    private readonly world: SimWorld,
+    private readonly clients: ObjectClients,
+  ) {
+    this.random = world.streams.get('watchers');
+    this.allowedMembers = world.members;
   }
 
   begin(count: number): void {
-    const { members, clients } = this.parts;
+    const { members } = this.world;
     this.states = Array.from({ length: count }, (_, index) => ({
       index,
       informer: this.newInformer(),
@@ -56,9 +51,9 @@ export class ObjectInformers implements EventHandler {
       stream: undefined,
       log: undefined,
       connection: 0,
-      process: clients.newProcess(),
+      process: this.clients.calls.newProcess(),
     }));
-    for (const state of this.states) this.after(state, InformerEvent.next, state.index * 1_000);
+    for (const state of this.states) this.after(state, state.index * 1_000, () => this.next(state));
   }
 
   /** From now on, informers watch only these members and do not disconnect voluntarily. */
@@ -91,21 +86,17 @@ export class ObjectInformers implements EventHandler {
     }
   }
 
-  handle(kind: number, connection: number, payload: unknown): void {
-    const state = payload as InformerState;
-    if (connection !== state.connection) return;
-    const { stream, member } = state;
-    if (kind === InformerEvent.next) this.next(state);
-    else if (stream === undefined) return;
-    else if (kind === InformerEvent.take) member.runtime?.enter(() => this.take(state, stream));
-    else if (kind === InformerEvent.ask) {
-      member.runtime?.enter(() => stream.requestProgress());
-      this.after(state, InformerEvent.ask, PROGRESS_REQUEST_MS * 1_000);
-    } else if (!this.isClosing) this.endWatch(state);
+  private pollProgress(state: InformerState): void {
+    this.after(state, PROGRESS_REQUEST_MS * 1_000, () => {
+      const { stream, member } = state;
+      if (stream === undefined) return;
+      member.runtime!.enter(() => stream.requestProgress());
+      this.pollProgress(state);
+    });
   }
 
   private newInformer(): Informer {
-    const { random } = this.parts;
+    const { random } = this;
     const interval = resourceRange(random.pick(resources));
     return new Informer({ interval, limit: random.pick(pageLimits), wantsProgress: true });
   }
@@ -116,11 +107,10 @@ export class ObjectInformers implements EventHandler {
       this.connect(state);
       return;
     }
-    const { clients } = this.parts;
-    clients.send(state.process, state.member, request, (completion) => {
+    this.clients.send(state.process, state.member, request, (completion) => {
       state.informer.observe(completion);
-      if (completion.type === 'info') state.process = clients.newProcess();
-      if (completion.type === 'ok') this.after(state, InformerEvent.next, LATENCY_US);
+      if (completion.type === 'info') state.process = this.clients.calls.newProcess();
+      if (completion.type === 'ok') this.after(state, LATENCY_US, () => this.next(state));
       else this.reconnect(state);
     });
   }
@@ -135,28 +125,22 @@ export class ObjectInformers implements EventHandler {
     const request = informer.watch();
     const { key, end = '', revision = 0 } = request;
     const name = `informer ${state.index}.${this.watchCount++}`;
-    const call = this.parts.scheduler.nowUs * 1_000;
+    const call = this.world.scheduler.nowUs * 1_000;
     state.log = { name, member: `n${member.id}`, call, request, responses: [] };
     const connection = ++state.connection;
     member.runtime!.enter(() => {
-      const onReady = (): void => {
-        if (connection === state.connection) this.after(state, InformerEvent.take, LATENCY_US);
-      };
-      state.stream = hub.open(onReady);
-      state.stream.create({
-        key,
-        rangeEnd: end,
-        startRevision: revision,
-        progressNotify: true,
-        prevKv: true,
-        noPut: false,
-        noDelete: false,
-        watchId: 0n,
-        fragment: false,
+      const stream = hub.open(() => {
+        if (connection !== state.connection) return;
+        this.after(state, LATENCY_US, () => member.runtime!.enter(() => this.take(state, stream)));
       });
+      state.stream = stream;
+      const range = { key, rangeEnd: end, startRevision: revision };
+      stream.create({ ...defaultWatch, ...range, progressNotify: true, prevKv: true });
     });
-    this.after(state, InformerEvent.ask, PROGRESS_REQUEST_MS * 1_000);
-    this.after(state, InformerEvent.leave, this.parts.random.below(WATCH_MS_MAX * 1_000));
+    this.pollProgress(state);
+    this.after(state, this.random.below(WATCH_MS_MAX * 1_000), () => {
+      if (state.stream !== undefined && !this.isClosing) this.endWatch(state);
+    });
   }
 
   private take(state: InformerState, stream: KvWatchStream): void {
@@ -165,7 +149,7 @@ export class ObjectInformers implements EventHandler {
     for (let response = stream.take(); response !== undefined; response = stream.take()) {
       const { events, revision, canceled, created, compactRevision } = response;
       if (created && !canceled) continue;
-      const time = this.parts.scheduler.nowUs * 1_000;
+      const time = this.world.scheduler.nowUs * 1_000;
       const watchResponse: WatchResponse = {
         rev: revision,
         time,
@@ -185,25 +169,27 @@ export class ObjectInformers implements EventHandler {
     const { stream, member } = state;
     this.disconnect(state);
     if (stream !== undefined) member.runtime?.enter(() => stream.close());
-    if (this.parts.random.chance(0.5)) state.informer = this.newInformer();
+    if (this.random.chance(0.5)) state.informer = this.newInformer();
     this.reconnect(state);
   }
 
   private disconnect(state: InformerState): void {
-    if (state.log !== undefined) this.parts.recorder.watcher(state.log);
+    if (state.log !== undefined) this.world.recorder.watcher(state.log);
     state.connection += 1;
     state.stream = undefined;
     state.log = undefined;
   }
 
   private reconnect(state: InformerState): void {
-    state.member = this.parts.random.pick(this.allowedMembers);
-    this.after(state, InformerEvent.next, RETRY_MS * 1_000);
+    state.member = this.random.pick(this.allowedMembers);
+    this.after(state, RETRY_MS * 1_000, () => this.next(state));
   }
 
-  private after(state: InformerState, kind: number, delayUs: number): void {
-    const { scheduler } = this.parts;
-    scheduler.schedule(scheduler.nowUs + delayUs, this.events, kind, state.connection, state);
+  private after(state: InformerState, delayUs: number, run: () => void): void {
+    const { connection } = state;
+    this.world.scheduler.after(delayUs, () => {
+      if (connection === state.connection) run();
+    });
   }
 }
 

@@ -3,7 +3,7 @@
  * history for the Kubernetes rules. The invariants are checked throughout. After healing and lease
  * expiry, everything is read again and every informer must catch up.
  */
-import { HistoryRecorder, type History } from '../../history';
+import type { History } from '../../history';
 import {
   Compactor,
   oncePerInterval,
@@ -40,7 +40,6 @@ const SHORT_IDLE_MS = 1_000;
 const SAFETY_MS_DEFAULT = 4_000;
 const FINAL_LIMIT_MS = 30_000;
 const POLL_MS = 200;
-const CLIENT_PAUSE_MS = 20;
 const INFORMER_COUNT = 3;
 const ROUND_MS = 600;
 
@@ -66,42 +65,25 @@ export function simulateKubernetes(plan: SimPlan): KubernetesOutcome {
 
 class KubernetesRun {
   private readonly world: SimWorld;
-  private readonly recorder: HistoryRecorder;
   private readonly clients: ObjectClients;
   private readonly informers: ObjectInformers;
 
   constructor(private readonly plan: SimPlan) {
-    this.recorder = new HistoryRecorder({
-      clock: () => this.world.scheduler.nowUs * 1_000,
-      keepsReferences: true,
-      meta: { name: `simulation ${plan.seed}`, judge: { rules: ['kubernetes'] } },
-    });
-    this.world = new SimWorld({
-      plan,
-      recordFault: ({ kind: fault }, phase, targets) => {
-        this.recorder.fault({ fault, phase, targets: targets.map((id) => `n${id}`) });
-      },
-      memberDown: (member) => this.informers.memberDown(member),
-      ask: () => undefined,
-    });
-    const { scheduler, members, streams } = this.world;
-    const commonParts = { scheduler, members, recorder: this.recorder };
-    const timeoutMs = plan.options.clientTimeoutMs;
-    this.clients = new ObjectClients({ ...commonParts, random: streams.get('clients'), timeoutMs });
-    const random = streams.get('watchers');
-    this.informers = new ObjectInformers({ ...commonParts, random, clients: this.clients });
+    this.world = new SimWorld(plan, { memberDown: (member) => this.informers.memberDown(member) });
+    this.clients = new ObjectClients(this.world);
+    this.informers = new ObjectInformers(this.world, this.clients);
   }
 
   run(): KubernetesOutcome {
     const { world, plan, clients, informers } = this;
     const { safetyMs } = plan.options;
     world.begin();
-    clients.begin(this.newClients(), CLIENT_PAUSE_MS);
+    clients.begin(this.newClients());
     informers.begin(INFORMER_COUNT);
     world.run(safetyMs);
     clients.end();
     world.nemesis.heal();
-    this.recorder.fault({ fault: 'all', phase: 'healed', targets: [] });
+    world.recorder.fault({ fault: 'all', phase: 'healed', targets: [] });
     const isLongIdle = world.streams.get('rest').chance(LONG_IDLE_CHANCE);
     const readMs = safetyMs + (isLongIdle ? LONG_IDLE_MS : SHORT_IDLE_MS);
     world.run(readMs);
@@ -116,12 +98,12 @@ class KubernetesRun {
       ...(isComplete ? { openWatches: informers.openWatchNames(), readUpTo: revision } : {}),
     };
     informers.close();
-    this.recorder.addMeta({ judge });
-    this.recorder.close();
+    world.recorder.addMeta({ judge });
+    world.recorder.close();
     const reason = isComplete ? undefined : 'the final read did not complete in time';
     return {
       violation: world.violation,
-      history: this.recorder.history(),
+      history: world.recorder.history(),
       hash: world.trace.hash,
       reason: world.violation === undefined ? reason : undefined,
     };
@@ -162,7 +144,7 @@ class KubernetesRun {
       const { members } = this.world;
       const member = members[attempt++ % members.length]!;
       const request = { f: 'range', key, value: { end } } as const;
-      this.clients.send(this.clients.newProcess(), member, request, ({ type, rev = 0 }) => {
+      this.clients.send(this.clients.calls.newProcess(), member, request, ({ type, rev = 0 }) => {
         isPending = false;
         if (type === 'ok') revision = rev;
       });

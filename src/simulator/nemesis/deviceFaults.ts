@@ -1,158 +1,112 @@
 /**
- * Faults of one member's disk, clocks and incoming messages. Only a minority of disks is ever
+ * Faults of one member's process, disk, clocks and messages. Only a minority of disks is ever
  * damaged, so lost data can always be recovered from the others, and any failure is a bug.
  */
-import type { NodeId } from '../../reference/raft/types';
-import type {
-  CatchFault,
-  ClockFault,
-  DamageFault,
-  DiskErrorFault,
-  DiskFullFault,
-  LatencyFault,
-  SlowDiskFault,
-} from '../plan/faults';
-import { asRareHandler, type EventHandler } from '../devices/scheduler';
 import type { SimMember } from '../cluster/simMember';
-import type { NemesisParts, InjectedFault, FaultRegistry } from './injectedFaults';
+import { damageDisk } from '../devices/durabilityTracker';
+import {
+  type SimFault,
+  type FaultTarget,
+  type MembershipFault,
+  type TransferFault,
+  durationOf,
+  type DamageFault,
+  type ClockFault,
+} from '../plan/faults';
+import { pairs } from '../plan/partitions';
+import type { InjectedFaults } from './injectedFaults';
 
-export type DeviceFault =
-  | CatchFault
-  | ClockFault
-  | DamageFault
-  | DiskErrorFault
-  | DiskFullFault
-  | LatencyFault
-  | SlowDiskFault;
+type DeviceFault = Exclude<
+  Extract<SimFault, { target: FaultTarget }>,
+  MembershipFault | TransferFault
+>;
 
-export class DeviceFaults implements EventHandler {
-  private readonly eventHandler = asRareHandler(this);
-  /** Members whose disks were damaged. */
-  private readonly damagedIds = new Set<NodeId>();
-
-  constructor(
-    private readonly parts: NemesisParts,
-    private readonly registry: FaultRegistry,
-  ) {}
-
-  inject(fault: DeviceFault): void {
-    switch (fault.kind) {
-      case 'slowDisk':
-        return this.slowDisk(fault);
-      case 'latency':
-        return this.delayMessages(fault);
-      case 'diskError':
-        return this.failDisk(fault);
-      case 'diskFull':
-        return this.fillDisk(fault);
-      case 'damage':
-        return this.damage(fault);
-      case 'clock':
-        return this.skewClock(fault);
-      case 'catch':
-        return this.catchMessages(fault);
+export function injectDeviceFault(faults: InjectedFaults, fault: DeviceFault): void {
+  const member = faults.find(fault.target);
+  if (member === undefined) return;
+  const { network, marks, members } = faults.world;
+  const { id, disk } = member;
+  const undoLater = (undo: () => void): void =>
+    faults.inject(fault, [id], durationOf(fault), () => undo);
+  const repairDisk = (): void => {
+    disk.clearFailures();
+    disk.capacityBytes = Infinity;
+    faults.restart(member);
+  };
+  switch (fault.kind) {
+    case 'crash':
+    case 'kill':
+      if (member.isUp) faults.takeDown(fault, [member]);
+      return;
+    case 'pause':
+      if (member.runtime === undefined || member.isPaused) return;
+      if (member.now.role === 'leader') marks.hit('leader paused');
+      member.runtime.pause();
+      return undoLater(() => member.runtime?.resume());
+    case 'slowDisk':
+      member.extraSyncMs += fault.syncMs;
+      return undoLater(() => (member.extraSyncMs -= fault.syncMs));
+    case 'diskError':
+      if (!member.isUp) return;
+      disk.failNext(fault.operation, 'EIO');
+      return undoLater(repairDisk);
+    case 'diskFull':
+      if (!member.canStart) return;
+      disk.capacityBytes = disk.usedBytes + fault.freeBytes;
+      return undoLater(repairDisk);
+    case 'damage':
+      return damageLog(faults, fault, member);
+    case 'clock':
+      return skewClock(faults, fault, member);
+    case 'latency':
+      if (member.now.role === 'leader') marks.hit('leader hears late');
+      network.slowDown(id, fault.delayMs);
+      return undoLater(() => network.slowDown(id, -fault.delayMs));
+    case 'hold': {
+      const [isFrom, isTo] = [fault.direction !== 'to', fault.direction !== 'from'];
+      const links = pairs(members.length, (a, b) => (isFrom && a === id) || (isTo && b === id));
+      for (const link of links) network.hold(...link);
+      return undoLater(() => links.forEach((link) => network.release(...link)));
+    }
+    case 'catch': {
+      const { message: type, count: left, copy: copies = false } = fault;
+      const catcher = { to: id, type, copies, left };
+      network.intercept(catcher);
+      return undoLater(() => network.releaseCaught(catcher));
     }
   }
+}
 
-  undo({ fault, targets, catcher }: InjectedFault): void {
-    for (const id of targets) {
-      const member = this.member(id);
-      if (fault.kind === 'slowDisk') member.extraSyncMs -= fault.syncMs;
-      else if (fault.kind === 'latency') this.parts.network.slowDown(id, -fault.delayMs);
-      else if (fault.kind === 'clock') {
-        member.clock.rate /= 1 + fault.ratePercent / 100;
-        member.clock.wallOffsetMs = 0;
-      } else if (fault.kind === 'diskError' || fault.kind === 'diskFull') {
-        member.disk.clearFailures();
-        member.disk.capacityBytes = Infinity;
-      }
-    }
-    if (catcher !== undefined) this.parts.network.releaseCaught(catcher);
-    const mayBeDown = ['diskError', 'diskFull', 'damage'].includes(fault.kind);
-    if (mayBeDown) this.registry.restart(targets);
-  }
+function damageLog(faults: InjectedFaults, fault: DamageFault, member: SimMember): void {
+  const { members, marks } = faults.world;
+  const damagedCount = members.filter(({ wasDamaged }) => wasDamaged).length;
+  if (!member.isUp || (!member.wasDamaged && 2 * (damagedCount + 1) >= members.length)) return;
+  // The position is known to be synced, so damage there must be detected.
+  const spot = member.durability?.damageSpot(fault.place);
+  if (spot === undefined) return;
+  marks.hit('log damaged');
+  faults.takeDown(fault, [member]);
+  member.wasDamaged = true;
+  damageDisk(member.disk, spot, fault.how);
+}
 
-  /** Handles the periodic event of a clock fault, which toggles the wall clock jump. */
-  handle(_kind: number, _value: number, payload: unknown): void {
-    this.strobe(payload as InjectedFault);
-  }
-
-  private slowDisk(fault: SlowDiskFault): void {
-    const member = this.registry.find(fault.target);
-    if (member === undefined) return;
-    member.extraSyncMs += fault.syncMs;
-    this.registry.undoAfter(this.registry.begin(fault, [member.id]), fault.forMs);
-  }
-
-  private delayMessages(fault: LatencyFault): void {
-    const member = this.registry.find(fault.target);
-    if (member === undefined) return;
-    if (member.now.role === 'leader') this.parts.marks.hit('leader hears late');
-    this.parts.network.slowDown(member.id, fault.delayMs);
-    this.registry.undoAfter(this.registry.begin(fault, [member.id]), fault.forMs);
-  }
-
-  private fillDisk(fault: DiskFullFault): void {
-    const member = this.registry.find(fault.target);
-    if (member === undefined || !member.canStart) return;
-    member.disk.capacityBytes = member.disk.usedBytes + fault.freeBytes;
-    this.registry.undoAfter(this.registry.begin(fault, [member.id]), fault.forMs);
-  }
-
-  /** Makes the next disk operation of the given type fail. The member exits when it notices. */
-  private failDisk(fault: DiskErrorFault): void {
-    const member = this.registry.find(fault.target);
-    if (member === undefined || !member.isUp) return;
-    member.disk.failNext(fault.operation, 'EIO');
-    this.registry.undoAfter(this.registry.begin(fault, [member.id]), fault.downMs);
-  }
-
-  private damage(fault: DamageFault): void {
-    const member = this.registry.find(fault.target);
-    const { members } = this.parts;
-    if (member === undefined || !member.isUp) return;
-    if (!this.damagedIds.has(member.id) && 2 * (this.damagedIds.size + 1) >= members.length) return;
-    const position = member.damagePosition(fault.place);
-    if (position === undefined) return;
-    this.parts.marks.hit('log damaged');
-    this.damagedIds.add(member.id);
-    const injected = this.registry.takeDown(fault, [member]);
-    member.damage(position, fault.how);
-    this.registry.undoAfter(injected, fault.downMs);
-  }
-
-  private skewClock(fault: ClockFault): void {
-    const member = this.registry.find(fault.target);
-    if (member === undefined) return;
-    member.clock.rate *= 1 + fault.ratePercent / 100;
-    member.clock.wallOffsetMs = fault.jumpMs;
-    this.parts.marks.hit('clock skewed');
-    const injected = this.registry.begin(fault, [member.id]);
-    this.registry.undoAfter(injected, fault.forMs);
-    this.strobe(injected);
-  }
-
-  private strobe(injected: InjectedFault): void {
-    const { fault, targets } = injected;
-    if (injected.isUndone || fault.kind !== 'clock' || fault.strobeMs === 0) return;
-    const { scheduler } = this.parts;
-    const { clock } = this.member(targets[0]!);
+function skewClock(faults: InjectedFaults, fault: ClockFault, { id, clock }: SimMember): void {
+  const { marks, scheduler } = faults.world;
+  let isStrobing = fault.strobeMs !== 0;
+  marks.hit('clock skewed');
+  faults.inject(fault, [id], fault.forMs, () => {
+    clock.rate *= 1 + fault.ratePercent / 100;
+    clock.wallOffsetMs = fault.jumpMs;
+    return () => {
+      isStrobing = false;
+      clock.rate /= 1 + fault.ratePercent / 100;
+      clock.wallOffsetMs = 0;
+    };
+  });
+  const strobe = (): void => {
+    if (!isStrobing) return;
     clock.wallOffsetMs = clock.wallOffsetMs === 0 ? fault.jumpMs : 0;
-    const atUs = scheduler.nowUs + fault.strobeMs * 1000;
-    scheduler.schedule(atUs, this.eventHandler, 0, 0, injected);
-  }
-
-  private catchMessages(fault: CatchFault): void {
-    const member = this.registry.find(fault.target);
-    if (member === undefined) return;
-    const injected = this.registry.begin(fault, [member.id]);
-    const { message: type, count: left, copy: copies = false } = fault;
-    injected.catcher = { to: member.id, type, copies, left };
-    this.parts.network.intercept(injected.catcher);
-    this.registry.undoAfter(injected, fault.forMs);
-  }
-
-  private member(id: NodeId): SimMember {
-    return this.parts.members[id - 1]!;
-  }
+    scheduler.after(fault.strobeMs * 1000, strobe);
+  };
+  strobe();
 }

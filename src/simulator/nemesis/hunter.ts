@@ -4,20 +4,9 @@
  * in thousands of seeds. The trigger states occur in a correct cluster; they are not bug symptoms.
  */
 import type { ConfState, NodeId } from '../../reference/raft/types';
-import type { Marks } from './marks';
+import type { SimCluster } from '../cluster/simCluster';
 import type { AskFault, HuntFault, HuntMoment, InterruptFault } from '../plan/faults';
-import { asRareHandler, type EventHandler, type Scheduler } from '../devices/scheduler';
 import type { SimMember } from '../cluster/simMember';
-
-export interface HunterParts {
-  readonly scheduler: Scheduler;
-  readonly marks: Marks;
-  readonly members: readonly SimMember[];
-  /** How long the responses of a majority may take to reach a leader. */
-  readonly responseUs: number;
-  readonly injectFault: (target: SimMember, fault: HuntFault | AskFault) => void;
-  readonly interrupt: (target: SimMember, fault: InterruptFault) => void;
-}
 
 /** A fault that is injected when a member reaches a given state, not at a fixed time. */
 type TriggeredFault = HuntFault | AskFault;
@@ -25,10 +14,7 @@ type TriggeredFault = HuntFault | AskFault;
 /** Maximum bytes of uncommitted log entries that are searched for a membership change. */
 const TAIL_BYTES_MAX = 64 * 1024;
 
-const HunterEvent = { ambush: 1, interrupt: 2, inject: 3 } as const;
-
-export class Hunter implements EventHandler {
-  private readonly events = asRareHandler(this);
+export class Hunter {
   private readonly armedFaults: TriggeredFault[] = [];
   /** Faults that wait for snapshot chunks, with the number of chunks to let through first. */
   private readonly interrupts = new Map<InterruptFault, number>();
@@ -38,24 +24,33 @@ export class Hunter implements EventHandler {
   /** The `leaderId/term` for which a delayed `oldTail` fault has already been scheduled. */
   private scheduledFor = '';
 
-  constructor(private readonly parts: HunterParts) {}
+  constructor(
+    private readonly world: SimCluster,
+    private readonly fire: (target: SimMember, fault: TriggeredFault | InterruptFault) => void,
+  ) {}
 
-  setArmed(fault: TriggeredFault | InterruptFault, isArmed: boolean): void {
+  /** Waits for the fault's trigger, until the returned function is called. */
+  arm(fault: TriggeredFault | InterruptFault): () => void {
     if (fault.kind === 'interrupt') {
-      if (isArmed) this.interrupts.set(fault, fault.chunks);
-      else this.interrupts.delete(fault);
-    } else if (isArmed) this.armedFaults.push(fault);
-    else {
-      const at = this.armedFaults.indexOf(fault);
-      if (at >= 0) this.armedFaults.splice(at, 1);
+      this.interrupts.set(fault, fault.chunks);
+      return () => this.interrupts.delete(fault);
     }
+    this.armedFaults.push(fault);
+    return () => this.disarm(fault);
+  }
+
+  /** Returns whether the fault was still waiting for its trigger. */
+  private disarm(fault: TriggeredFault): boolean {
+    const at = this.armedFaults.indexOf(fault);
+    if (at >= 0) this.armedFaults.splice(at, 1);
+    return at >= 0;
   }
 
   /** Called when a member has received a snapshot chunk. */
   chunkReceived(member: SimMember, from: NodeId, isLast: boolean): void {
     if (isLast) {
       this.trigger('installing', member);
-      this.trigger('delivered', this.parts.members[from - 1]!);
+      this.trigger('delivered', this.world.members[from - 1]!);
     }
     for (const [fault, remaining] of this.interrupts) {
       if (remaining > 0) {
@@ -64,22 +59,14 @@ export class Hunter implements EventHandler {
       }
       this.interrupts.delete(fault);
       // Defer the crash: a process dies between events, not in the middle of one.
-      const { scheduler } = this.parts;
-      scheduler.schedule(scheduler.nowUs, this.events, HunterEvent.interrupt, 0, { member, fault });
+      this.world.scheduler.after(0, () => {
+        if (member.isUp) this.fire(member, fault);
+      });
     }
   }
 
-  /** Called when a member has received TimeoutNow from the leader `from`. */
-  timeoutNowReceived(from: NodeId): void {
-    this.trigger('leaving', this.parts.members[from - 1]!);
-  }
-
-  installed(member: SimMember): void {
-    this.trigger('installed', member);
-  }
-
   /** Fires the faults whose trigger is the arrival of a message, rather than a member state. */
-  private trigger(moment: HuntMoment, target: SimMember): void {
+  trigger(moment: HuntMoment, target: SimMember): void {
     for (const isRequest of [true, false]) {
       const isMatch = (fault: TriggeredFault): boolean =>
         fault.moment === moment && (fault.kind === 'ask') === isRequest;
@@ -90,8 +77,9 @@ export class Hunter implements EventHandler {
 
   /** Injects the fault after the current event, if the target member is still running then. */
   private injectNext(target: SimMember, fault: TriggeredFault): void {
-    const { scheduler } = this.parts;
-    scheduler.schedule(scheduler.nowUs, this.events, HunterEvent.inject, 0, { target, fault });
+    this.world.scheduler.after(0, () => {
+      if (target.isUp && this.disarm(fault)) this.fire(target, fault);
+    });
   }
 
   /** Called after each change of any member. Injects the faults whose trigger state is reached. */
@@ -126,45 +114,24 @@ export class Hunter implements EventHandler {
 
   /** Injects a crash or partition now; other faults wait until the current event is done. */
   private inject(target: SimMember, fault: TriggeredFault): void {
-    if (!stopsOrIsolates(fault)) {
+    if (fault.kind === 'ask' || fault.action === 'handOver' || fault.action === 'change') {
       this.injectNext(target, fault);
-      return;
-    }
-    this.armedFaults.splice(this.armedFaults.indexOf(fault), 1);
-    this.parts.injectFault(target, fault);
-  }
-
-  handle(kind: number, _value: number, payload: unknown): void {
-    if (kind === HunterEvent.interrupt) {
-      const { member, fault } = payload as { member: SimMember; fault: InterruptFault };
-      if (member.isUp) this.parts.interrupt(member, fault);
-      return;
-    }
-    if (kind === HunterEvent.inject) {
-      const { target, fault } = payload as { target: SimMember; fault: TriggeredFault };
-      const at = this.armedFaults.indexOf(fault);
-      if (at < 0 || !target.isUp) return;
-      this.armedFaults.splice(at, 1);
-      this.parts.injectFault(target, fault);
-      return;
-    }
-    const { target, fault, term } = payload as DelayedFault;
-    const at = this.armedFaults.indexOf(fault);
-    if (at < 0 || !target.isUp || target.now.role !== 'leader' || target.now.term !== term) return;
-    this.armedFaults.splice(at, 1);
-    this.parts.injectFault(target, fault);
+    } else if (this.disarm(fault)) this.fire(target, fault);
   }
 
   /** Injects the fault after a delay, so that the majority's responses reach the leader first. */
   private injectLater(target: SimMember, fault: TriggeredFault): void {
-    const { scheduler, marks, responseUs } = this.parts;
+    const { scheduler, marks, plan } = this.world;
     const { term } = target.now;
     const key = `${target.id}/${term}`;
     if (this.scheduledFor === key) return;
     this.scheduledFor = key;
     marks.hit('old term tail on a majority');
-    const later: DelayedFault = { target, fault, term };
-    scheduler.schedule(scheduler.nowUs + responseUs, this.events, HunterEvent.ambush, 0, later);
+    const roundTripUs = 2 * plan.options.network.delayUsMax + plan.options.disk.syncUsMax;
+    scheduler.after(Math.round(roundTripUs / 2), () => {
+      const stillLeads = target.isUp && target.now.role === 'leader' && target.now.term === term;
+      if (stillLeads && this.disarm(fault)) this.fire(target, fault);
+    });
   }
 
   /** Whether the member is the leader and has just applied a new configuration. */
@@ -190,11 +157,11 @@ export class Hunter implements EventHandler {
           ? changed
           : undefined;
       case 'appended':
-        return this.parts.members.find((member) => this.hasUnreplicatedEntry(member));
+        return this.world.members.find((member) => this.hasUnreplicatedEntry(member));
       case 'unsynced':
         return changed.isUp && changed.log!.lastIndex() > changed.stableIndex ? changed : undefined;
       case 'oldTail':
-        return this.parts.members.find((member) => this.hasOldTail(member));
+        return this.world.members.find((member) => this.hasOldTail(member));
       case 'committed':
         return hasCommitted(changed) ? changed : undefined;
       case 'torn':
@@ -222,7 +189,7 @@ export class Hunter implements EventHandler {
   private hasOldTail(member: SimMember): boolean {
     if (!member.isUp || member.now.role !== 'leader') return false;
     const { lastIndex, commitIndex, term } = member.now;
-    const majority = (this.parts.members.length >> 1) + 1;
+    const majority = (this.world.members.length >> 1) + 1;
     for (let index = commitIndex + 1; index <= lastIndex; index++) {
       const entryTerm = member.termAt(index);
       if (entryTerm === undefined || entryTerm === term) return false;
@@ -239,21 +206,9 @@ export class Hunter implements EventHandler {
 
   private countHolders(index: number, term: number): number {
     let count = 0;
-    for (const member of this.parts.members) if (member.termAt(index) === term) count++;
+    for (const member of this.world.members) if (member.termAt(index) === term) count++;
     return count;
   }
-}
-
-interface DelayedFault {
-  readonly target: SimMember;
-  readonly fault: TriggeredFault;
-  readonly term: number;
-}
-
-/** Whether the fault stops or isolates its target, rather than only sending a request. */
-export function stopsOrIsolates(fault: TriggeredFault | InterruptFault): boolean {
-  if (fault.kind === 'interrupt') return true;
-  return fault.kind === 'hunt' && fault.action !== 'handOver' && fault.action !== 'change';
 }
 
 /** Whether the leader has just advanced its commit index, which it has not announced yet. */

@@ -86,26 +86,24 @@ export class Marks {
   }
 
   counts(): MarkCounts {
-    return Object.fromEntries(allMarks.map((mark) => [mark, this.hitCounts.get(mark)!])) as Record<
-      CoverageMark,
-      number
-    >;
+    return countsOf((mark) => this.hitCounts.get(mark)!);
   }
 }
 
 /** Sums the coverage counters of two runs. */
 export function addMarks(left: MarkCounts, right: MarkCounts): MarkCounts {
-  return Object.fromEntries(allMarks.map((mark) => [mark, left[mark] + right[mark]])) as Record<
-    CoverageMark,
-    number
-  >;
+  return countsOf((mark) => left[mark] + right[mark]);
 }
 
 export function noMarks(): MarkCounts {
-  return new Marks().counts();
+  return countsOf(() => 0);
 }
 
 /** Returns the names of the coverage counters that are still zero. */
 export function missedMarks(counts: MarkCounts): readonly CoverageMark[] {
   return allMarks.filter((mark) => counts[mark] === 0);
+}
+
+function countsOf(count: (mark: CoverageMark) => number): MarkCounts {
+  return Object.fromEntries(allMarks.map((mark) => [mark, count(mark)])) as MarkCounts;
 }

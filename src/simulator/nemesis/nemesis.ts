@@ -4,29 +4,16 @@
  * fault without a target does nothing. Overlapping faults are counted, and heal in any order.
  */
 import type { NodeId } from '../../reference/raft/types';
-import type {
-  AskFault,
-  SimFault,
-  FaultTarget,
-  HoldFault,
-  HuntFault,
-  HuntMoment,
-  InterruptFault,
-  PartitionFault,
-} from '../plan/faults';
-import { faultKinds } from '../plan/faults';
-import { leaderOf } from '../cluster/leaderOf';
-import { DeviceFaults } from './deviceFaults';
+import type { SimCluster } from '../cluster/simCluster';
+import type { AskFault, SimFault, HuntFault, HuntMoment, InterruptFault } from '../plan/faults';
+import { injectDeviceFault } from './deviceFaults';
 import { MembershipFaults } from './membershipFaults';
-import { stopsOrIsolates } from './hunter';
+import { Hunter } from './hunter';
 import type { CoverageMark } from './marks';
 import { cutLinks, pairs, type DirectedLink } from '../plan/partitions';
-import type { Outsider, ResolvedOutsider } from '../plan/plan';
-import { TimedRequests } from './timedRequests';
-import { asRareHandler, type EventHandler } from '../devices/scheduler';
+import type { Outsider, ResolvedOutsider, SimOperation, PlannedKind } from '../plan/plan';
 import type { SimMember } from '../cluster/simMember';
-import type { NemesisParts, InjectedFault, FaultRegistry } from './injectedFaults';
-import { TraceKind } from '../trace/trace';
+import { InjectedFaults } from './injectedFaults';
 
 /** For each member state that can trigger a fault, the coverage counter to increment. */
 const countersByTrigger: Partial<Record<HuntMoment, CoverageMark>> = {
@@ -38,75 +25,80 @@ const countersByTrigger: Partial<Record<HuntMoment, CoverageMark>> = {
   installed: 'struck as a snapshot was installed',
 };
 
-const NemesisEvent = { inject: 1, undo: 2, revive: 9 } as const;
+/** Client number of the first triggered request; each request uses a new client. */
+const FIRST_CLIENT = 500;
 
-export class Nemesis implements EventHandler {
-  private readonly events = asRareHandler(this);
-  private readonly injectedFaults: InjectedFault[] = [];
-  private readonly deviceFaults: DeviceFaults;
-  private readonly membershipFaults: MembershipFaults;
-  private readonly timedRequests: TimedRequests;
-  private isHealed = false;
+export class Nemesis {
+  readonly hunter: Hunter;
+  readonly membership: MembershipFaults;
+  private readonly faults: InjectedFaults;
+  private nextClient = FIRST_CLIENT;
 
-  constructor(private readonly parts: NemesisParts) {
-    const registry: FaultRegistry = {
-      find: (target) => this.find(target),
-      begin: (fault, targets) => this.begin(fault, targets),
-      undoAfter: (injected, forMs) => this.undoAfter(injected, forMs),
-      takeDown: (fault, members) => this.takeDown(fault, members, 'crash'),
-      restart: (targets) => this.restart(targets),
-    };
-    this.deviceFaults = new DeviceFaults(parts, registry);
-    this.membershipFaults = new MembershipFaults(parts, registry);
-    this.timedRequests = new TimedRequests(parts, registry);
-  }
-
-  /** Schedules the first start of a member that was just added to the cluster. */
-  join(member: SimMember): void {
-    this.membershipFaults.join(member);
+  /** `ask` sends an unplanned client operation at once. */
+  constructor(
+    private readonly world: SimCluster,
+    private readonly ask: ((operation: SimOperation) => void) | undefined,
+  ) {
+    this.faults = new InjectedFaults(world);
+    this.membership = new MembershipFaults(world, this.faults);
+    this.hunter = new Hunter(world, (target, fault) => this.injectTriggered(target, fault));
   }
 
   plan(faults: readonly SimFault[]): void {
-    const { scheduler } = this.parts;
-    for (const fault of faults) {
-      scheduler.schedule(fault.atMs * 1000, this.events, NemesisEvent.inject, 0, fault);
-    }
+    for (const fault of faults) this.faults.unlessHealed(fault.atMs, () => this.inject(fault));
   }
 
   /** Injects a fault that was waiting for a member to reach a certain state, such as "elected". */
-  injectTriggered(target: SimMember, fault: HuntFault | AskFault): void {
+  private injectTriggered(target: SimMember, fault: HuntFault | AskFault | InterruptFault): void {
+    if (fault.kind === 'ask') return this.sendRequests(target, fault);
+    if (fault.kind === 'interrupt') {
+      this.world.marks.hit('snapshot interrupted');
+      return this.faults.takeDown(fault, [target]);
+    }
     const mark = countersByTrigger[fault.moment];
-    if (mark !== undefined && fault.kind === 'hunt') this.parts.marks.hit(mark);
-    if (fault.kind === 'ask') this.timedRequests.sendRequests(target, fault);
-    else if (stopsOrIsolates(fault)) this.isolate(target, fault);
-    else if (fault.action === 'handOver') this.timedRequests.handOver(target, fault);
-    else this.timedRequests.change(target, fault);
+    if (mark !== undefined) this.world.marks.hit(mark);
+    if (fault.action === 'handOver') this.membership.handOver(target, fault);
+    else if (fault.action === 'change') this.membership.addOrRemove(target, fault);
+    else this.isolate(target, fault);
   }
 
   /** Cuts a member off from all but `reach` others, and crashes it if the fault says so. */
   private isolate(target: SimMember, fault: HuntFault): void {
-    const injected = this.begin(fault, [target.id]);
-    const size = this.parts.members.length;
-    const { initialMemberCount } = this.parts;
-    const isSplitOff = (id: NodeId): boolean => id === target.id || id > initialMemberCount;
-    injected.links = this.pairs((from, to) => {
+    const { world, faults } = this;
+    const size = world.members.length;
+    const isSplitOff = (id: NodeId): boolean => id === target.id || id > world.plan.members;
+    const links = pairs(size, (from, to) => {
       if (fault.action === 'secede') return isSplitOff(from) !== isSplitOff(to);
       if (from !== target.id && to !== target.id) return false;
       const other = from === target.id ? to : from;
       return (other - target.id + size) % size > fault.reach;
     });
-    for (const [from, to] of injected.links) this.parts.network.cut(from, to);
-    if (fault.action === 'secede') this.parts.marks.hit('seceded at a change');
-    if (fault.action === 'crash') this.parts.stop(target, 'crash');
-    this.undoAfter(injected, fault.downMs);
+    if (fault.action === 'secede') world.marks.hit('seceded at a change');
+    faults.inject(fault, [target.id], fault.downMs, () => {
+      const reconnect = this.cut(links);
+      if (fault.action === 'crash') world.stop(target, 'crash');
+      return () => {
+        reconnect();
+        faults.restart(target);
+      };
+    });
   }
 
-  /** Crashes a member that is receiving a snapshot. */
-  interrupt(target: SimMember, fault: InterruptFault): void {
-    const injected = this.begin(fault, [target.id]);
-    this.parts.marks.hit('snapshot interrupted');
-    this.parts.stop(target, 'crash');
-    this.undoAfter(injected, fault.downMs);
+  /** Writes to the target, and then reads from every member in rounds. */
+  private sendRequests(target: SimMember, fault: AskFault): void {
+    const { key, rounds, everyMs } = fault;
+    const send = (kind: PlannedKind, member: NodeId): void =>
+      this.ask?.({ atMs: 0, client: this.nextClient++, kind, key, member });
+    const readEverywhere = (): void => {
+      for (const { id, isUp } of this.world.members) if (isUp) send('read', id);
+    };
+    this.faults.inject(fault, [target.id], rounds * everyMs);
+    this.world.marks.hit('asked at a rare moment');
+    send('write', target.id);
+    readEverywhere();
+    for (let round = 1; round <= rounds; round++) {
+      this.faults.unlessHealed(round * everyMs, readEverywhere);
+    }
   }
 
   /**
@@ -114,238 +106,71 @@ export class Nemesis implements EventHandler {
    * specifies, and members with damaged logs stay down.
    */
   heal(outsiders: readonly ResolvedOutsider[] = []): void {
-    this.isHealed = true;
-    this.timedRequests.end();
-    for (const injected of this.injectedFaults) this.undo(injected);
-    this.parts.network.heal();
+    this.faults.undoAll();
+    this.world.network.heal();
     const faultyLinks = new Map(outsiders.map((outsider) => [outsider.member, outsider.link]));
-    for (const member of this.parts.members) {
+    for (const member of this.world.members) {
       member.disk.clearFailures();
       member.disk.capacityBytes = Infinity;
       member.extraSyncMs = 0;
       member.runtime?.resume();
       if (faultyLinks.get(member.id) === 'down') {
-        if (member.isUp) this.parts.stop(member, 'kill');
-      } else if (!member.isUp && member.canStart) this.parts.start(member);
+        if (member.isUp) this.world.stop(member, 'kill');
+      } else this.faults.restart(member);
     }
-    const bridge = this.parts.members.find(({ id, isLost }) => !faultyLinks.has(id) && !isLost)?.id;
-    for (const [from, to] of this.pairs((a, b) => faultyLinks.has(a) || faultyLinks.has(b))) {
-      if (isCutOff(faultyLinks, from, to, bridge)) this.parts.network.cut(from, to);
-    }
+    const bridge = this.world.members.find(({ id, isLost }) => !faultyLinks.has(id) && !isLost)?.id;
+    const links = pairs(
+      this.world.members.length,
+      (a, b) => faultyLinks.has(a) || faultyLinks.has(b),
+    );
+    this.cut(links.filter(([from, to]) => isCutOff(faultyLinks, from, to, bridge)));
   }
 
   /** Restarts a member that exits on an injected disk error after all faults were healed. */
   failed(member: SimMember): void {
-    if (!this.isHealed) return;
-    const { scheduler } = this.parts;
-    scheduler.schedule(scheduler.nowUs, this.events, NemesisEvent.revive, member.id, undefined);
-  }
-
-  handle(kind: number, value: number, payload: unknown): void {
-    if (kind === NemesisEvent.revive) this.restart([value]);
-    else if (this.isHealed) return;
-    else if (kind === NemesisEvent.undo) this.undo(payload as InjectedFault);
-    else this.inject(payload as SimFault);
+    if (this.faults.isHealed) this.world.scheduler.after(0, () => this.faults.restart(member));
   }
 
   private inject(fault: SimFault): void {
+    const { faults } = this;
+    const { members, marks, network } = this.world;
     switch (fault.kind) {
-      case 'crash':
-      case 'kill': {
-        const member = this.find(fault.target);
-        if (member?.isUp) this.undoAfter(this.takeDown(fault, [member], fault.kind), fault.downMs);
-        return;
-      }
       case 'powerLoss': {
-        this.parts.marks.hit('all members lost power');
-        const running = this.parts.members.filter((member) => member.isUp);
-        this.undoAfter(this.takeDown(fault, running, 'crash'), fault.downMs);
-        return;
+        marks.hit('all members lost power');
+        const running = members.filter(({ isUp }) => isUp);
+        return faults.takeDown(fault, running);
       }
-      case 'pause':
-        this.pause(fault.target, fault, fault.forMs);
-        return;
-      case 'partition':
-        this.cut(fault);
-        return;
-      case 'hold':
-        this.hold(fault);
-        return;
+      case 'partition': {
+        const ids = fault.group.flatMap((target) => faults.find(target)?.id ?? []);
+        const group = [...new Set(ids)].sort((a, b) => a - b);
+        const links = cutLinks(fault.shape, members.length, group);
+        if (links.length === 0) return;
+        marks.hit('link cut');
+        return faults.inject(fault, group, fault.forMs, () => this.cut(links));
+      }
       case 'disturb':
-        this.parts.network.disturb(fault.lossPercent, fault.duplicatePercent);
-        this.undoAfter(this.begin(fault, []), fault.forMs);
-        return;
-      case 'latency':
-      case 'slowDisk':
-      case 'diskError':
-      case 'diskFull':
-      case 'damage':
-      case 'clock':
-      case 'catch':
-        this.deviceFaults.inject(fault);
-        return;
+        return faults.inject(fault, [], fault.forMs, () => {
+          network.disturb(fault.lossPercent, fault.duplicatePercent);
+          return () => network.disturb(-fault.lossPercent, -fault.duplicatePercent);
+        });
       case 'transfer':
+        return this.membership.transfer(fault);
       case 'membership':
-        this.membershipFaults.inject(fault);
-        return;
+        return this.membership.change(fault);
       case 'interrupt':
       case 'hunt':
       case 'ask':
-        this.parts.setTrigger(fault, true);
-        this.undoAfter(this.begin(fault, []), fault.forMs);
-        return;
+        return faults.inject(fault, [], fault.forMs, () => this.hunter.arm(fault));
+      default:
+        return injectDeviceFault(faults, fault);
     }
   }
 
-  private undo(injected: InjectedFault): void {
-    if (injected.isUndone) return;
-    injected.isUndone = true;
-    const { fault, targets } = injected;
-    const { network } = this.parts;
-    this.trace(TraceKind.heal, fault, targets);
-    switch (fault.kind) {
-      case 'crash':
-      case 'kill':
-      case 'powerLoss':
-        this.restart(targets);
-        break;
-      case 'latency':
-      case 'slowDisk':
-      case 'diskError':
-      case 'diskFull':
-      case 'damage':
-      case 'clock':
-      case 'catch':
-        this.deviceFaults.undo(injected);
-        break;
-      case 'transfer':
-      case 'membership':
-        break;
-      case 'interrupt':
-      case 'hunt':
-      case 'ask':
-        // If the fault has fired, undo it. If it is still waiting for its trigger, cancel it.
-        for (const [from, to] of injected.links) network.healLink(from, to);
-        if (targets.length === 0) this.parts.setTrigger(fault, false);
-        else if (stopsOrIsolates(fault)) this.restart(targets);
-        break;
-      case 'pause':
-        for (const id of targets) this.member(id).runtime?.resume();
-        break;
-      case 'partition':
-        for (const [from, to] of injected.links) network.healLink(from, to);
-        break;
-      case 'hold':
-        for (const [from, to] of injected.links) network.release(from, to);
-        break;
-      case 'disturb':
-        network.disturb(-fault.lossPercent, -fault.duplicatePercent);
-        break;
-    }
-    this.parts.recordFault(fault, 'healed', targets);
-  }
-
-  private restart(targets: readonly NodeId[]): void {
-    for (const id of targets) {
-      const member = this.member(id);
-      if (!member.isUp && member.canStart) this.parts.start(member);
-    }
-  }
-
-  private takeDown(fault: SimFault, members: SimMember[], mode: 'crash' | 'kill'): InjectedFault {
-    const injected = this.begin(
-      fault,
-      members.map((member) => member.id),
-    );
-    for (const member of members) this.parts.stop(member, mode);
-    return injected;
-  }
-
-  private pause(target: FaultTarget, fault: SimFault, forMs: number): void {
-    const member = this.find(target);
-    if (member?.runtime === undefined || member.isPaused) return;
-    if (member.now.role === 'leader') this.parts.marks.hit('leader paused');
-    member.runtime.pause();
-    this.undoAfter(this.begin(fault, [member.id]), forMs);
-  }
-
-  private cut(fault: PartitionFault): void {
-    const group = this.group(fault.group);
-    const links = cutLinks(fault.shape, this.parts.members.length, group);
-    if (links.length === 0) return;
-    this.parts.marks.hit('link cut');
-    const injected = this.begin(fault, group);
-    injected.links = links;
-    for (const [from, to] of links) this.parts.network.cut(from, to);
-    this.undoAfter(injected, fault.forMs);
-  }
-
-  private hold(fault: HoldFault): void {
-    const member = this.find(fault.target);
-    if (member === undefined) return;
-    const from = fault.direction !== 'to';
-    const to = fault.direction !== 'from';
-    const injected = this.begin(fault, [member.id]);
-    injected.links = this.pairs((a, b) => (from && a === member.id) || (to && b === member.id));
-    for (const [a, b] of injected.links) this.parts.network.hold(a, b);
-    this.undoAfter(injected, fault.forMs);
-  }
-
-  private pairs(matches: (from: NodeId, to: NodeId) => boolean): DirectedLink[] {
-    return pairs(this.parts.members.length, matches);
-  }
-
-  private group(targets: readonly FaultTarget[]): NodeId[] {
-    const ids = new Set<NodeId>();
-    for (const target of targets) {
-      const member = this.find(target);
-      if (member !== undefined) ids.add(member.id);
-    }
-    return [...ids].sort((a, b) => a - b);
-  }
-
-  /** Resolves a target. Numbers wrap around, so a plan stays valid when its cluster is shrunk. */
-  private find(target: FaultTarget): SimMember | undefined {
-    const { members } = this.parts;
-    if (typeof target === 'number') return members[(target - 1) % members.length];
-    const leader = leaderOf(members);
-    if (target === 'leader') return leader;
-    if (target === 'next') return leader && members[leader.id % members.length];
-    return members.find((member) => member.isUp && member !== leader);
-  }
-
-  private member(id: NodeId): SimMember {
-    return this.parts.members[id - 1]!;
-  }
-
-  private begin(fault: SimFault, targets: NodeId[]): InjectedFault {
-    const injected: InjectedFault = {
-      fault,
-      targets,
-      links: [],
-      catcher: undefined,
-      isUndone: false,
-    };
-    this.injectedFaults.push(injected);
-    this.trace(TraceKind.fault, fault, targets);
-    this.parts.recordFault(fault, 'injected', targets);
-    return injected;
-  }
-
-  private undoAfter(injected: InjectedFault, forMs: number): void {
-    const { scheduler } = this.parts;
-    scheduler.schedule(scheduler.nowUs + forMs * 1000, this.events, NemesisEvent.undo, 0, injected);
-  }
-
-  private trace(
-    kind: typeof TraceKind.fault | typeof TraceKind.heal,
-    fault: SimFault,
-    targets: readonly NodeId[],
-  ): void {
-    let mask = 0;
-    for (const id of targets) mask |= 1 << id;
-    const code = faultKinds.indexOf(fault.kind);
-    this.parts.trace.record(kind, targets[0] ?? 0, code, mask);
+  /** Cuts the links, and returns the function that heals them. */
+  private cut(links: readonly DirectedLink[]): () => void {
+    const { network } = this.world;
+    for (const link of links) network.cut(...link);
+    return () => links.forEach((link) => network.healLink(...link));
   }
 }
 

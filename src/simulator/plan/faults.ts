@@ -11,35 +11,33 @@ import { allNamesOf } from '../../reference/bytes/allNamesOf';
  */
 export type FaultTarget = number | 'leader' | 'follower' | 'next';
 
-/** The machine loses power. */
-export interface CrashFault {
-  readonly kind: 'crash';
+interface TimedFault<Kind extends string> {
+  readonly kind: Kind;
   readonly atMs: number;
+}
+
+interface TargetedFault<Kind extends string> extends TimedFault<Kind> {
   readonly target: FaultTarget;
+}
+
+/** The machine loses power. */
+export interface CrashFault extends TargetedFault<'crash'> {
   /** Time until the member restarts. Unsynced writes are lost or torn. */
   readonly downMs: number;
 }
 
 /** The process is killed (SIGKILL); written data survives in the operating system's cache. */
-export interface KillFault {
-  readonly kind: 'kill';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface KillFault extends TargetedFault<'kill'> {
   readonly downMs: number;
 }
 
 /** All members lose power at once; only synced data survives. */
-export interface PowerLossFault {
-  readonly kind: 'powerLoss';
-  readonly atMs: number;
+export interface PowerLossFault extends TimedFault<'powerLoss'> {
   readonly downMs: number;
 }
 
 /** The process is paused while its clock keeps running (SIGSTOP). */
-export interface PauseFault {
-  readonly kind: 'pause';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface PauseFault extends TargetedFault<'pause'> {
   readonly forMs: number;
 }
 
@@ -50,46 +48,33 @@ export interface PauseFault {
  */
 export type PartitionShape = 'split' | 'outbound' | 'inbound' | 'bridge' | 'ring';
 
-export interface PartitionFault {
-  readonly kind: 'partition';
-  readonly atMs: number;
+export interface PartitionFault extends TimedFault<'partition'> {
   readonly shape: PartitionShape;
   readonly group: readonly FaultTarget[];
   readonly forMs: number;
 }
 
 /** Messages from the target, to it, or both are held, and all arrive when the fault ends. */
-export interface HoldFault {
-  readonly kind: 'hold';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface HoldFault extends TargetedFault<'hold'> {
   readonly direction: 'from' | 'to' | 'both';
   readonly forMs: number;
 }
 
 /** Every link loses and duplicates this extra percentage of its messages. */
-export interface DisturbFault {
-  readonly kind: 'disturb';
-  readonly atMs: number;
+export interface DisturbFault extends TimedFault<'disturb'> {
   readonly lossPercent: number;
   readonly duplicatePercent: number;
   readonly forMs: number;
 }
 
 /** Messages to the target take `delayMs` longer. */
-export interface LatencyFault {
-  readonly kind: 'latency';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface LatencyFault extends TargetedFault<'latency'> {
   readonly delayMs: number;
   readonly forMs: number;
 }
 
 /** Syncs of the target's disk take longer. */
-export interface SlowDiskFault {
-  readonly kind: 'slowDisk';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface SlowDiskFault extends TargetedFault<'slowDisk'> {
   readonly syncMs: number;
   readonly forMs: number;
 }
@@ -98,9 +83,7 @@ export interface SlowDiskFault {
  * A fault that is triggered by a rare state (`moment`) instead of a fixed time. It waits from
  * `atMs`, for up to `forMs`, and then affects the first member in that state once, for `downMs`.
  */
-export interface HuntFault {
-  readonly kind: 'hunt';
-  readonly atMs: number;
+export interface HuntFault extends TimedFault<'hunt'> {
   readonly moment: HuntMoment;
   /**
    * `crash`: the member loses power. `isolate`: it is partitioned. `secede`: it and all added
@@ -148,9 +131,7 @@ export type HuntMoment =
  * Sends client requests when a member enters the state `moment`, within `forMs` of `atMs`: one
  * write to that member, then repeated reads from every member, including deposed leaders.
  */
-export interface AskFault {
-  readonly kind: 'ask';
-  readonly atMs: number;
+export interface AskFault extends TimedFault<'ask'> {
   readonly moment: HuntMoment;
   readonly key: number;
   /** How many more times every member is read after the first time. */
@@ -163,19 +144,13 @@ export interface AskFault {
  * The next disk operation of the given type fails once with EIO. The target exits, because the
  * contents of its disk are now unknown, and restarts after `downMs`.
  */
-export interface DiskErrorFault {
-  readonly kind: 'diskError';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface DiskErrorFault extends TargetedFault<'diskError'> {
   readonly operation: 'append' | 'sync' | 'create' | 'rename' | 'remove';
   readonly downMs: number;
 }
 
 /** The target's disk has only `freeBytes` left (then ENOSPC) until the fault ends. */
-export interface DiskFullFault {
-  readonly kind: 'diskFull';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface DiskFullFault extends TargetedFault<'diskFull'> {
   readonly freeBytes: number;
   readonly forMs: number;
 }
@@ -185,10 +160,7 @@ export interface DiskFullFault {
  * `misdirect` overwrites a block. It must reject that log and stay down. Only a minority is ever
  * damaged, so the others can always continue, and any failure is a bug.
  */
-export interface DamageFault {
-  readonly kind: 'damage';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface DamageFault extends TargetedFault<'damage'> {
   readonly how: 'flip' | 'misdirect';
   /** Position of the damage, as a fraction of the log bytes that are known to be synced. */
   readonly place: number;
@@ -199,10 +171,7 @@ export interface DamageFault {
  * The target's monotonic clock runs `ratePercent` fast or slow, and its wall clock jumps by
  * `jumpMs` (back and forth every `strobeMs`). No decision may depend on the wall clock.
  */
-export interface ClockFault {
-  readonly kind: 'clock';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface ClockFault extends TargetedFault<'clock'> {
   readonly ratePercent: number;
   readonly jumpMs: number;
   /** Interval between wall clock jumps; 0 for a single jump. */
@@ -214,10 +183,7 @@ export interface ClockFault {
  * Holds the next `count` messages of one type to the target until the fault ends. With `copy`, they
  * are delivered normally and again at the end, as late duplicates.
  */
-export interface CatchFault {
-  readonly kind: 'catch';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface CatchFault extends TargetedFault<'catch'> {
   readonly message:
     | 'append'
     | 'appendResponse'
@@ -233,10 +199,7 @@ export interface CatchFault {
 }
 
 /** The leader is asked to transfer leadership to the target. */
-export interface TransferFault {
-  readonly kind: 'transfer';
-  readonly atMs: number;
-  readonly target: FaultTarget;
+export interface TransferFault extends TargetedFault<'transfer'> {
   /** The member that receives the request, and forwards it to the leader. Default: the leader. */
   readonly asked?: FaultTarget;
   /** If true, the member retries until the request times out, as it does for `MoveLeader`. */
@@ -250,9 +213,7 @@ export interface TransferFault {
  * promotes a learner, `remove` removes the target, `replace` swaps it for a spare member, and
  * `demote` makes it a learner.
  */
-export interface MembershipFault {
-  readonly kind: 'membership';
-  readonly atMs: number;
+export interface MembershipFault extends TimedFault<'membership'> {
   readonly change: 'add' | 'addLearner' | 'promote' | 'remove' | 'replace' | 'demote';
   readonly target: FaultTarget;
   /** The member that receives the request. */
@@ -262,9 +223,7 @@ export interface MembershipFault {
 }
 
 /** A member loses power while it is receiving a snapshot. */
-export interface InterruptFault {
-  readonly kind: 'interrupt';
-  readonly atMs: number;
+export interface InterruptFault extends TimedFault<'interrupt'> {
   /** Number of chunks that the member receives before it loses power. */
   readonly chunks: number;
   readonly downMs: number;
@@ -316,61 +275,57 @@ export const faultKinds = allNamesOf<SimFaultKind>()([
   'latency',
 ]);
 
+/** Returns how long the effect of a fault lasts, in milliseconds. */
+export function durationOf(fault: SimFault): number {
+  return 'downMs' in fault ? fault.downMs : fault.forMs;
+}
+
 /** Describes a fault in one line, for reports and failure output. */
 export function describeFault(fault: SimFault): string {
   const at = `${fault.atMs} ms`;
+  const duration = `for ${durationOf(fault)} ms`;
+  const target = 'target' in fault ? name(fault.target) : '';
   switch (fault.kind) {
     case 'crash':
-      return `${at}: crash ${name(fault.target)} for ${fault.downMs} ms`;
     case 'kill':
-      return `${at}: kill ${name(fault.target)} for ${fault.downMs} ms`;
+      return `${at}: ${fault.kind} ${target} ${duration}`;
     case 'powerLoss':
-      return `${at}: power loss of all members for ${fault.downMs} ms`;
+      return `${at}: power loss of all members ${duration}`;
     case 'pause':
-      return `${at}: pause ${name(fault.target)} for ${fault.forMs} ms`;
+      return `${at}: pause ${target} ${duration}`;
     case 'partition':
-      return (
-        `${at}: partition ${fault.shape} of {${fault.group.map(name).join(', ')}} ` +
-        `for ${fault.forMs} ms`
-      );
+      return `${at}: partition ${fault.shape} of {${fault.group.map(name).join(', ')}} ${duration}`;
     case 'hold':
-      return `${at}: hold messages ${fault.direction} ${name(fault.target)} for ${fault.forMs} ms`;
+      return `${at}: hold messages ${fault.direction} ${target} ${duration}`;
     case 'disturb':
       return (
         `${at}: lose ${fault.lossPercent}% and duplicate ${fault.duplicatePercent}% of messages ` +
-        `for ${fault.forMs} ms`
+        duration
       );
     case 'latency':
-      return (
-        `${at}: messages to ${name(fault.target)} take ${fault.delayMs} ms longer ` +
-        `for ${fault.forMs} ms`
-      );
+      return `${at}: messages to ${target} take ${fault.delayMs} ms longer ${duration}`;
     case 'slowDisk':
-      return `${at}: syncs of ${name(fault.target)} take ${fault.syncMs} ms for ${fault.forMs} ms`;
+      return `${at}: syncs of ${target} take ${fault.syncMs} ms ${duration}`;
     case 'diskError':
-      return `${at}: ${fault.operation} fails on ${name(fault.target)}, down ${fault.downMs} ms`;
+      return `${at}: ${fault.operation} fails on ${target}, down ${fault.downMs} ms`;
     case 'diskFull':
-      return (
-        `${at}: the disk of ${name(fault.target)} has only ${fault.freeBytes} bytes free ` +
-        `for ${fault.forMs} ms`
-      );
+      return `${at}: the disk of ${target} has only ${fault.freeBytes} bytes free ${duration}`;
     case 'damage':
-      return `${at}: damage log of ${name(fault.target)} (${fault.how}), down ${fault.downMs} ms`;
+      return `${at}: damage log of ${target} (${fault.how}), down ${fault.downMs} ms`;
     case 'clock':
       return (
-        `${at}: clock of ${name(fault.target)} ${fault.ratePercent}% off, wall clock jumps ` +
-        `${fault.jumpMs} ms${fault.strobeMs > 0 ? ` each ${fault.strobeMs} ms` : ''} ` +
-        `for ${fault.forMs} ms`
+        `${at}: clock of ${target} ${fault.ratePercent}% off, wall clock jumps ` +
+        `${fault.jumpMs} ms${fault.strobeMs > 0 ? ` each ${fault.strobeMs} ms` : ''} ${duration}`
       );
     case 'catch':
       return (
         `${at}: ${fault.copy === true ? 'repeat' : 'hold'} ${fault.count} ${fault.message} ` +
-        `to ${name(fault.target)} ${fault.copy === true ? 'after' : 'for'} ${fault.forMs} ms`
+        `to ${target} ${fault.copy === true ? 'after' : 'for'} ${fault.forMs} ms`
       );
     case 'transfer':
       return `${at}: ${describeTransfer(fault)}`;
     case 'membership':
-      return `${at}: ${fault.change} (${name(fault.target)}), requested from ${name(fault.asked)}`;
+      return `${at}: ${fault.change} (${target}), requested from ${name(fault.asked)}`;
     case 'interrupt':
       return `from ${at}: crash a member after ${counted(fault.chunks, 'snapshot chunk')}`;
     case 'hunt':

@@ -2,6 +2,7 @@
  * Swarm testing (Groce et al., ISSTA 2012): a seed first draws *which fault kinds are off*, then
  * sizes and rates, then the schedule. Runs with fewer fault kinds explore those more deeply.
  */
+import { MIB } from '../../basics/sizes';
 import { companionPlan } from './companions';
 import { divergencePlan } from './divergencePlan';
 import { triggeredFaultsPlan, splitMembershipPlan, leaderChangePlan } from './directedPlans';
@@ -15,9 +16,8 @@ import {
 } from './randomPlan';
 import type { SwarmOptions, SwarmProfile } from './randomPlan';
 import { snapshotInstallPlan } from './installerPlan';
-import { drawLimits } from './limits';
-import { calmOptions } from '../plan/plan';
-import type { SimFault, SimFaultKind, PartitionShape } from '../plan/faults';
+import { calmOptions, type MemberPlan } from '../plan/plan';
+import { type SimFault, type SimFaultKind, type PartitionShape, durationOf } from '../plan/faults';
 import type { Outsider, SimPlan, PlannedWatcher, SimulationOptions } from '../plan/plan';
 import { powerCutPlan } from './powerCutPlan';
 import { priorityPlan } from './priorityPlan';
@@ -103,14 +103,14 @@ export function swarmPlan(seed: string, options: SwarmOptions = {}): SimPlan {
   if (parentSeed !== undefined) return varyPlan(swarmPlan(parentSeed, options), seed);
   const companion = companionPlan(seed, options);
   if (companion !== undefined) return companion;
-  return withExtraLivenessChecks(withShortLog(drawPlan(seed, options), options));
+  const plan = withWatchersAndOutsiders(drawPlan(seed, options));
+  return withExtraLivenessChecks(withShortLog(plan, options));
 }
 
 function drawPlan(seed: string, options: SwarmOptions): SimPlan {
   const random = prng(seed, 'swarm');
   const profile = options.profile ?? profileOf(random.unit());
-  if (profile !== 'uniform')
-    return withWatchersAndOutsiders(targetedProfiles[profile].plan(seed, options));
+  if (profile !== 'uniform') return targetedProfiles[profile].plan(seed, options);
   const members = options.members ?? random.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5]);
   const randomOptions = drawOptions(random, options.leaseReads);
   const simulation = {
@@ -129,25 +129,20 @@ function drawPlan(seed: string, options: SwarmOptions): SimPlan {
     faults: hasChanges ? faults.filter(({ kind }) => kind !== 'damage') : faults,
     ...(hasChanges && { spares: SPARE_MEMBERS }),
     operations: drawOperations(prng(seed, 'workload'), members, simulation.safetyMs, options),
-    watchers: drawWatchers(prng(seed, 'watching'), members, simulation.safetyMs),
-    ...(hasChanges
-      ? { outsiders: drawLeaderLoss(prng(seed, 'outsiders'), members, faults) }
-      : drawLivenessPhase(prng(seed, 'outsiders'), members, simulation)),
   };
 }
 
-/** Adds random watchers, and members that stay faulty during recovery, to a targeted plan. */
+/** Adds random watchers, and members that stay faulty during recovery. */
 function withWatchersAndOutsiders(plan: SimPlan): SimPlan {
   const { seed, members, options, spares, faults } = plan;
   const watchers = drawWatchers(prng(seed, 'watching'), members, options.safetyMs);
+  const random = prng(seed, 'outsiders');
   if (spares !== undefined) {
-    return {
-      ...plan,
-      watchers,
-      outsiders: drawLeaderLoss(prng(seed, 'outsiders'), members, faults),
-    };
+    return { ...plan, watchers, outsiders: drawLeaderLoss(random, members, faults) };
   }
-  return { ...plan, watchers, ...drawLivenessPhase(prng(seed, 'outsiders'), members, options) };
+  const outsiders = drawOutsiders(random, members, options);
+  const isCutOff = members >= 3 && resistsDisruption(options) && random.chance(CUT_OFF_SHARE);
+  return { ...plan, watchers, outsiders, ...(isCutOff && { estranged: true }) };
 }
 
 /** Adds harder liveness checks. They use their own random stream, to keep the rest of the plan. */
@@ -170,12 +165,6 @@ function profileOf(roll: number): SwarmProfile {
     remainder -= share;
   }
   return 'uniform';
-}
-
-function drawLivenessPhase(random: Prng, members: number, options: SimulationOptions) {
-  const outsiders = drawOutsiders(random, members, options);
-  const mayCutOff = members >= 3 && resistsDisruption(options);
-  return { outsiders, ...(mayCutOff && random.chance(CUT_OFF_SHARE) && { estranged: true }) };
 }
 
 /** Whether PreVote and CheckQuorum are on. Without them, a faulty member may disrupt forever. */
@@ -280,7 +269,7 @@ function drawFaults(
     const atMs = isChained ? endMs : random.between(200, Math.max(200, safetyMs - 200));
     const fault = drawFault(random, random.pick(pool), members, atMs);
     faults.push(fault);
-    endMs = atMs + ('downMs' in fault ? fault.downMs : fault.forMs) + random.between(-20, 40);
+    endMs = atMs + durationOf(fault) + random.between(-20, 40);
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
 }
@@ -394,4 +383,19 @@ function drawOutsiders(random: Prng, members: number, options: SimulationOptions
     if (link === 'bridge' && bridgesLeft-- <= 0) link = 'cut';
     return { member, link };
   });
+}
+
+/**
+ * In half of the seeds, lowers the limits that a short run never reaches: request timeouts, queue
+ * length and bytes in flight. A separate random stream leaves the rest of the plan as is.
+ */
+function drawLimits(random: Prng): Partial<MemberPlan> {
+  if (random.chance(0.5)) return {};
+  return {
+    // Clients time out after 2 s, so pick member timeouts both below and above that.
+    requestTimeoutMs: random.pick([400, 1_000, 3_000]),
+    readRetryMs: random.pick([100, 500]),
+    waitingRequestsMax: random.pick([4, 10_000]),
+    maxInflightBytes: random.pick([100, 4_096, 8 * MIB]),
+  };
 }

@@ -2,7 +2,7 @@
  * Variations of a plan: the same cluster with a similar schedule and other random draws. Seed
  * `17~3` is variation 3 of seed 17, and `17~3~1` is a variation of that; each is reproducible.
  */
-import type { SimFault } from '../plan/faults';
+import { type SimFault, durationOf } from '../plan/faults';
 import type { SimPlan } from '../plan/plan';
 import { prng, type Prng } from '../plan/prng';
 
@@ -52,7 +52,7 @@ export function varyPlan(plan: SimPlan, seed: string): SimPlan {
 function chainTwoFaults(faults: readonly SimFault[], random: Prng): readonly SimFault[] {
   if (faults.length < 2) return faults;
   const [movedIndex, anchor] = [random.below(faults.length), faults[random.below(faults.length)]!];
-  const endMs = anchor.atMs + ('downMs' in anchor ? anchor.downMs : anchor.forMs);
+  const endMs = anchor.atMs + durationOf(anchor);
   const atMs = endMs + random.between(-JITTER_MS, JITTER_MS);
   return faults.map((fault, i) => (i === movedIndex ? { ...fault, atMs } : fault));
 }

@@ -83,7 +83,7 @@ function lamportDiagram(
   members: number,
 ): Markup {
   const arrows = messages
-    .filter(({ type }) => !type.startsWith('heartbeat'))
+    .filter(({ message }) => !message.type.startsWith('heartbeat'))
     .slice(-MESSAGES_MAX)
     .map(arrowOf);
   const startMs = Math.min(...arrows.map(({ sentMs }) => sentMs), Infinity);
@@ -116,15 +116,16 @@ function notesOf(records: readonly TraceRecord[]): DiagramNote[] {
   return notes;
 }
 
-function arrowOf(message: JournalledMessage): DiagramArrow {
-  const { from, to, sentUs, atUs, type, reject, term, index, entries, dropped } = message;
-  const extra = entries > 0 ? ` +${entries}` : '';
+function arrowOf({ message, sentUs, atUs }: JournalledMessage): DiagramArrow {
+  const { from, to, type, reject, term, index, entries } = message;
+  const dropped = atUs === undefined;
+  const extra = entries.length > 0 ? ` +${entries.length}` : '';
   const text = `${type}${reject ? ' REJECTED' : ''} term ${term} index ${index}${extra}`;
   return {
     from: from - 1,
     to: to - 1,
     sentMs: sentUs / US_PER_MS,
-    atMs: atUs / US_PER_MS,
+    atMs: (atUs ?? sentUs) / US_PER_MS,
     label: `${type}${reject ? ' no' : ''} ${index}${extra}`,
     title: `n${from} to n${to}: ${text}${dropped ? ', never arrives' : ''}`,
     colour: colours[type] ?? OTHER_COLOUR,

@@ -1,15 +1,9 @@
 /** Turns a failed simulation into a regression test, which reruns its plan and expects a pass. */
 import type { StoredFailure } from './storedFailure';
 
-/** Generates the test's source. `directory` is its location relative to the package root. */
-export function regressionTest(
-  { plan, violation }: StoredFailure,
-  directory = 'properties/simulator',
-): string {
-  const rootPath = directory
-    .split('/')
-    .map(() => '..')
-    .join('/');
+/** Generates the source of a test that belongs in `properties/simulator`. */
+export function regressionTest({ plan, violation }: StoredFailure): string {
+  const rootPath = '../..';
   const name = `${violation.invariant} holds: ${plan.seed}`;
   return `/**
  * ${violation.sentence}

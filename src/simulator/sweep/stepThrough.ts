@@ -1,5 +1,6 @@
 /** Steps through a failed run with line commands, showing the members' states as a table. */
-import { describeRecord, Stepper, type TracedMemberState, type TraceRecord } from '..';
+import { TraceKind, roleNames } from '../trace/trace';
+import { describeRecord, type TraceRecord } from '..';
 
 const COLUMN_WIDTH = 14;
 const LABEL_WIDTH = 12;
@@ -9,14 +10,18 @@ export const STEP_HELP =
   's: states, q: quit';
 
 export class StepThrough {
-  private readonly stepper: Stepper;
+  private readonly steps: readonly TraceRecord[];
+  /** Each member's latest state or crash; undefined if the trace has shown neither yet. */
+  private readonly states: (TraceRecord | undefined)[];
+  private position = 0;
 
   constructor(records: readonly TraceRecord[], members: number) {
-    this.stepper = new Stepper(records, members);
+    this.steps = records.filter((record) => describeRecord(record) !== undefined);
+    this.states = Array.from({ length: members });
   }
 
   get isOver(): boolean {
-    return this.stepper.position >= this.stepper.length;
+    return this.position >= this.steps.length;
   }
 
   /** Runs a command and returns its output; undefined means quit. */
@@ -29,9 +34,9 @@ export class StepThrough {
     const member = /^m(\d+)$/.exec(input);
     if (member !== null) {
       const id = Number(member[1]);
-      const before = this.stateOf(id);
-      if (before === undefined) return `there is no member ${id}`;
-      return this.advance(Infinity, () => this.stateOf(id) !== before);
+      const before = this.states[id - 1];
+      if (id < 1 || id > this.states.length) return `there is no member ${id}`;
+      return this.advance(Infinity, () => this.states[id - 1] !== before);
     }
     const count = Number(input);
     if (Number.isSafeInteger(count) && count > 0) return this.advance(count, () => false);
@@ -40,9 +45,10 @@ export class StepThrough {
 
   private advance(count: number, shouldStop: () => boolean): string {
     const lines: string[] = [];
-    for (let i = 0; i < count; i++) {
-      const record = this.stepper.next();
-      if (record === undefined) break;
+    for (let i = 0; i < count && !this.isOver; i++) {
+      const record = this.steps[this.position++]!;
+      const { kind, member } = record;
+      if (kind === TraceKind.state || kind === TraceKind.crash) this.states[member - 1] = record;
       lines.push(this.line(record));
       if (shouldStop()) break;
     }
@@ -51,46 +57,25 @@ export class StepThrough {
   }
 
   private line(record: TraceRecord): string {
-    const { position, length } = this.stepper;
+    const step = `${this.position}/${this.steps.length}`;
     const time = (record.timeUs / 1e6).toFixed(6);
-    return `[${position}/${length}] ${time} s  event ${record.event}  ${describeRecord(record)!}`;
+    return `[${step}] ${time} s  event ${record.event}  ${describeRecord(record)!}`;
   }
 
   private table(): string {
-    const states = this.stepper.states();
-    const row = (label: string, cell: (state: TracedMemberState) => string | number): string =>
-      `  ${label.padEnd(LABEL_WIDTH)}${states
-        .map((state) => String(cell(state)).padEnd(COLUMN_WIDTH))
-        .join('')}`.trimEnd();
-    const ifKnown = (read: (state: TracedMemberState) => number) => (state: TracedMemberState) =>
-      state.role === 'down' || state.role === 'unseen' ? '-' : read(state);
-    return [
-      row('', ({ id }) => `n${id}`),
-      row('role', ({ role }) => role),
-      row(
-        'term',
-        ifKnown(({ term }) => term),
-      ),
-      row(
-        'log',
-        ifKnown(({ lastIndex }) => lastIndex),
-      ),
-      row(
-        'committed',
-        ifKnown(({ commitIndex }) => commitIndex),
-      ),
-      row(
-        'applied',
-        ifKnown(({ appliedIndex }) => appliedIndex),
-      ),
-      row(
-        'revision',
-        ifKnown(({ revision }) => revision),
-      ),
-    ].join('\n');
+    const columns = this.states.map((state, i) => [`n${i + 1}`, ...cellsOf(state)]);
+    const rows = rowLabels.map((label, row) => {
+      const cells = columns.map((column) => String(column[row] ?? '-').padEnd(COLUMN_WIDTH));
+      return `  ${label.padEnd(LABEL_WIDTH)}${cells.join('')}`.trimEnd();
+    });
+    return rows.join('\n');
   }
+}
 
-  private stateOf(id: number): TracedMemberState | undefined {
-    return this.stepper.states()[id - 1];
-  }
+const rowLabels = ['', 'role', 'term', 'log', 'committed', 'applied', 'revision'];
+
+function cellsOf(state: TraceRecord | undefined): readonly (string | number)[] {
+  if (state?.kind !== TraceKind.state) return [state === undefined ? 'unseen' : 'down'];
+  const { a: role, b: term, c: committed, d: log, e: applied, f: revision } = state;
+  return [roleNames[role]!, term, log, committed, applied, revision];
 }

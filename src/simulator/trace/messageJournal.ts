@@ -1,18 +1,11 @@
 /** Keeps the most recent messages of a run, for the diagram of a failure. Off by default. */
-import type { Index, Message, MessageType, NodeId, Term } from '../../reference/raft/types';
+import type { Message } from '../../reference/raft/types';
 
 export interface JournalledMessage {
+  readonly message: Message;
   readonly sentUs: number;
-  /** When the message arrived or was dropped. */
-  readonly atUs: number;
-  readonly from: NodeId;
-  readonly to: NodeId;
-  readonly type: MessageType;
-  readonly reject: boolean;
-  readonly term: Term;
-  readonly index: Index;
-  readonly entries: number;
-  readonly dropped: boolean;
+  /** When the message arrived; undefined if it was dropped. */
+  readonly atUs: number | undefined;
 }
 
 export class MessageJournal {
@@ -20,29 +13,8 @@ export class MessageJournal {
 
   constructor(private readonly messagesMax: number) {}
 
-  /** Records a message. Non-Raft messages are passed as undefined and ignored. */
-  add(
-    atUs: number,
-    sentUs: number,
-    to: NodeId,
-    message: Message | undefined,
-    dropped: boolean,
-  ): void {
-    if (message === undefined) return;
-    const { from, type, term, index, reject, entries } = message;
-    const count = entries.length;
-    this.messages.push({
-      sentUs,
-      atUs,
-      from,
-      to,
-      type,
-      reject,
-      term,
-      index,
-      entries: count,
-      dropped,
-    });
+  add(message: Message, sentUs: number, atUs: number | undefined): void {
+    this.messages.push({ message, sentUs, atUs });
     if (this.messages.length > 2 * this.messagesMax) this.messages = this.newest();
   }
 

@@ -3,7 +3,13 @@
  * Two runs of one plan must end with the same hash; otherwise there is nondeterminism. Nothing is
  * rendered during a run; `traceTable.ts` turns the records into text on demand.
  */
-import { messageTypes, type Message, type MessageType } from '../../reference/raft/types';
+import {
+  messageTypes,
+  type Message,
+  type MessageType,
+  type HardState,
+} from '../../reference/raft/types';
+import type { LogWork } from '../../reference/storage/logStore';
 
 /** Kinds of trace record. The kind determines the fields `a` to `g` (see `traceTable.ts`). */
 export const TraceKind = {
@@ -24,6 +30,9 @@ export const TraceKind = {
   write: 15,
   synced: 16,
 } as const;
+
+/** A state record stores a role as its index in this list. */
+export const roleNames = ['follower', 'preCandidate', 'candidate', 'leader'] as const;
 
 export type TraceCode = (typeof TraceKind)[keyof typeof TraceKind];
 
@@ -123,6 +132,24 @@ export class SimTrace {
       message.commit,
       message.entries.length,
       message.logTerm,
+    );
+  }
+
+  /** Traces a log write, unless only the commit index changes. `stored` is the old hard state. */
+  logWrite(member: number, { hard, entries = [], snapshot }: LogWork, stored?: HardState): void {
+    const { length } = entries;
+    const isVoteNew = hard?.term !== stored?.term || hard?.vote !== stored?.vote;
+    const vote = isVoteNew ? hard : undefined;
+    if (length === 0 && snapshot === undefined && vote === undefined) return;
+    this.recordUnhashed(
+      TraceKind.write,
+      member,
+      entries[0]?.index,
+      length,
+      entries[length - 1]?.term,
+      vote?.term,
+      vote?.vote,
+      snapshot?.index,
     );
   }
 

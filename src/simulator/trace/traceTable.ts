@@ -21,7 +21,7 @@ export function renderColumns(
     const text = describeRecord(record);
     updateState(states, record);
     if (i < records.length - linesMax || text === undefined) return;
-    lines.push(line(record, members, states, text));
+    lines.push(line(record, states, text));
   });
   const names = Array.from({ length: members }, (_, i) => `n${i + 1}`.padEnd(COLUMN_WIDTH));
   const header =
@@ -30,17 +30,12 @@ export function renderColumns(
   return [header, ...lines].join('\n');
 }
 
-function line(
-  record: TraceRecord,
-  members: number,
-  states: readonly string[],
-  text: string,
-): string {
+function line(record: TraceRecord, states: readonly string[], text: string): string {
   const cells = states.map((state, i) =>
     (i + 1 === record.member ? `[${state || ' '}]` : ' ·').padEnd(COLUMN_WIDTH),
   );
   const time = (record.timeUs / 1e6).toFixed(6).padStart(11);
-  return `${time} ${String(record.event).padStart(8)}  ${cells.slice(0, members).join('')} ${text}`;
+  return `${time} ${String(record.event).padStart(8)}  ${cells.join('')} ${text}`;
 }
 
 function updateState(states: string[], record: TraceRecord): void {

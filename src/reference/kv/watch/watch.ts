@@ -107,3 +107,15 @@ export function eventsFor(
   }
   return matching;
 }
+
+export const defaultWatch: KvWatchRequest = {
+  key: '',
+  rangeEnd: '',
+  startRevision: 0,
+  watchId: 0n,
+  progressNotify: false,
+  noPut: false,
+  noDelete: false,
+  prevKv: false,
+  fragment: false,
+};

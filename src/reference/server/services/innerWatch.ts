@@ -1,6 +1,6 @@
 /** A member's watch on its own state. Create it synchronously after a read to miss no event. */
 import type { Key } from '../../kv/types';
-import type { KvWatchRequest, KvWatchResponse } from '../../kv/watch/watch';
+import { type KvWatchRequest, type KvWatchResponse, defaultWatch } from '../../kv/watch/watch';
 import type { KvWatchStream } from '../../kv/watch/watchStream';
 import type { WatchBackend } from './backend';
 
@@ -41,15 +41,3 @@ export class InternalWatch {
 
   private readonly onAbort = (): void => this.wake();
 }
-
-const defaultWatch: KvWatchRequest = {
-  key: '',
-  rangeEnd: '',
-  startRevision: 0,
-  watchId: 0n,
-  progressNotify: false,
-  noPut: false,
-  noDelete: false,
-  prevKv: false,
-  fragment: false,
-};
