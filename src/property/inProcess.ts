@@ -7,7 +7,7 @@ import type { Self, FaultTarget } from './memberViews';
 import { responseOfInProcessError, requestSenderOf } from './methods';
 import { TestMistake } from './testMistake';
 import type { Plan } from './plan';
-import type { StoreUnderTest } from './runPlan';
+import type { StoreUnderTest, StartStore } from './runPlan';
 import { randomNumbers } from './randomNumbers';
 import type { ModelOperations } from './vocabulary';
 import type { SimulatedMessage } from './runTrace';
@@ -56,7 +56,7 @@ export type Start<Store> = (environment: Environment) => Store | Promise<Store>;
 export function startInProcess<Store>(
   start: Start<Store>,
   vocabulary: ModelOperations,
-): (world: StoreEnvironment, plan: Plan, run: RunView) => () => StoreUnderTest<Store> | undefined {
+): StartStore<Store> {
   return (world, plan, run) => {
     // The store may await promises that the simulation did not create.
     world.hasPromises = true;

@@ -15,7 +15,7 @@ import type { Plan, PlannedFault, PlannedOperation } from './plan';
 import { attemptsFor, isServed, RETRY_PAUSE_SHARE, stallText, type Progress } from './progress';
 import type { PlanResult } from './runPlan';
 import type { RealInvariants } from './realInvariants';
-import { sleepRealTime } from './settled';
+import { sleepRealTime, withTimeout } from './settled';
 import { formatResponse, formatRequest, type RunTrace } from './runTrace';
 import { onUnhandledRejection } from './strayErrors';
 import type { OperationResponse, Request, ModelOperations } from './vocabulary';
@@ -181,22 +181,12 @@ export class RealTimeStore {
     const own = key === undefined ? request : { ...request, key: `${run}-${key}` };
     const send = async (): Promise<OperationResponse> =>
       vocabulary.answer(request, await callMethod(client, own, vocabulary));
-    const response = send();
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<OperationResponse>((resolve) => {
-      const response: OperationResponse = {
-        outcome: 'info',
-        error: `no response in ${timeoutMs} ms`,
-      };
-      timer = setTimeout(() => resolve(response), timeoutMs);
-    });
+    const timedOut = { outcome: 'info', error: `no response in ${timeoutMs} ms` } as const;
     try {
-      return await Promise.race([response, timeout]);
+      return await withTimeout(send(), timeoutMs, timedOut);
     } catch (error) {
       if (error instanceof TestMistake) throw error;
       return responseOfError(error);
-    } finally {
-      clearTimeout(timer);
     }
   }
 

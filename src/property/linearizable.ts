@@ -23,7 +23,7 @@ import { checkOptionNames } from './optionNames';
 import type { Argument, PlanSizes } from './plan';
 import { PlanArbitrary } from './planArbitrary';
 import { progressOf } from './progress';
-import { runPlan, type PlanRunOptions } from './runPlan';
+import { runPlan, type PlanRunOptions, type StartStore } from './runPlan';
 import type { RaftInvariants } from './raftInvariants';
 import { RealInvariants } from './realInvariants';
 import { startNodes, type SansIoNode } from './sansIo';
@@ -32,7 +32,7 @@ import { defaultOperations, ModelOperations } from './vocabulary';
 
 /** How one kind of store is started, and its default settings. */
 interface StoreKind<Store> {
-  readonly start: PlanRunOptions<Store>['start'];
+  readonly start: StartStore<Store>;
   readonly sizes: PlanSizes;
   readonly timeoutMs: number;
   readonly numRuns: number;

@@ -8,7 +8,7 @@
 import type { RunEvidence } from './evidence';
 import { NoEvidence } from './failure';
 import { isPassing } from './invariants';
-import { sleepRealTime } from './settled';
+import { sleepRealTime, withTimeout } from './settled';
 
 export interface RealInvariantOptions {
   /** Polled while clients run, and once at the end. Return `false` or a message to fail. */
@@ -28,17 +28,11 @@ const EVENTUALLY_MS_DEFAULT = 10_000;
 
 /** Evaluates an invariant with a timeout, since a query to a killed store may hang forever. */
 async function evaluate(invariant: () => unknown, timeoutMs: number): Promise<Evaluation> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<Evaluation>((resolve) => {
-    timer = setTimeout(() => resolve({ error: `no response in ${timeoutMs} ms` }), timeoutMs);
-  });
   const run = async (): Promise<Evaluation> => ({ result: await invariant() });
   try {
-    return await Promise.race([run(), timeout]);
+    return await withTimeout(run(), timeoutMs, { error: `no response in ${timeoutMs} ms` });
   } catch (error) {
     return { error: error instanceof Error ? error.message : String(error) };
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -42,13 +42,15 @@ export interface StoreUnderTest<Store> {
   readonly settle?: (done: (violation?: string) => void) => void;
 }
 
+/** Starts the store. The returned function yields undefined until the store has started. */
+export type StartStore<Store> = (
+  world: StoreEnvironment,
+  plan: Plan,
+  run: RunView,
+) => () => StoreUnderTest<Store> | undefined;
+
 export interface PlanRunOptions<Store> {
-  /** Starts the store. The returned function yields undefined until the store has started. */
-  readonly start: (
-    world: StoreEnvironment,
-    plan: Plan,
-    run: RunView,
-  ) => () => StoreUnderTest<Store> | undefined;
+  readonly start: StartStore<Store>;
   readonly faults: FaultTable<Store>;
   readonly invariants: Invariants<Store>;
   readonly vocabulary: ModelOperations;

@@ -11,11 +11,10 @@ import { startMembers } from './inProcess';
 import type { Member } from './members';
 import type { Self } from './memberViews';
 import { errorText } from './methods';
-import type { RunView } from './invariants';
-import type { Plan, PlannedOperation } from './plan';
+import type { PlannedOperation } from './plan';
 import { changeText, type MemberChange } from './operator';
 import { NodeRequests, type NodeAnswer } from './nodeRequests';
-import type { PendingRequest, StoreUnderTest } from './runPlan';
+import type { PendingRequest, StoreUnderTest, StartStore } from './runPlan';
 import type { OperationResponse, Request, ModelOperations } from './vocabulary';
 import type { StoreEnvironment } from './storeEnvironment';
 
@@ -72,11 +71,7 @@ export type RunningNodes<Node> = readonly Node[];
 export function startNodes<Message, Saved, Node extends SansIoNode<Message, Saved>>(
   options: NodesOptions<Message, Saved, Node>,
   vocabulary: ModelOperations,
-): (
-  world: StoreEnvironment,
-  plan: Plan,
-  run: RunView,
-) => () => StoreUnderTest<RunningNodes<Node>> | undefined {
+): StartStore<RunningNodes<Node>> {
   let runs = 0;
   return (world, { seed }, run) => {
     const guard = runs++ < FROZEN_RUNS || world.trace.isRecording ? deepFreeze : unguarded;

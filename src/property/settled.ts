@@ -54,3 +54,10 @@ export function turnOfEventLoop(): Promise<void> {
 export function sleepRealTime(ms: number): Promise<void> {
   return new Promise((resolve) => realSetTimeout(resolve, ms));
 }
+
+/** Awaits `work`. If that takes `ms` of real time, resolves with `timedOut` instead. */
+export function withTimeout<T>(work: Promise<T>, ms: number, timedOut: T): Promise<T> {
+  let timer: NodeJS.Timeout;
+  const timeout = new Promise<T>((resolve) => (timer = setTimeout(resolve, ms, timedOut)));
+  return Promise.race([work, timeout]).finally(() => clearTimeout(timer));
+}

@@ -7,7 +7,6 @@
 
 import { Backlog } from './backlog';
 import { Leaders } from './leaders';
-import { linkOfLabel, linkOfMembers, Links, type Link } from './links';
 import { TestMistake } from './testMistake';
 import type { MemberChange, Operator } from './operator';
 import { firstRandomNumber, randomNumbers } from './randomNumbers';
@@ -52,6 +51,9 @@ export interface Cut {
   readonly side: number;
   readonly isOneWay: boolean;
 }
+
+/** A pair of members or a message label. An ordered link delivers in FIFO order, like TCP. */
+type Link = string | number;
 
 /** Whether messages arrive in order. `one link` also orders the messages that have no label. */
 export type LinkOrder = 'ordered' | 'unordered' | 'one link';
@@ -103,7 +105,8 @@ export class StoreEnvironment {
   private immediatesInARow = 0;
   private readonly armed: ArmedFault[] = [];
   private readonly partitions: Cut[] = [];
-  private readonly links = new Links();
+  /** The arrival time of each link's latest message, which no later one may overtake. */
+  private readonly lastArrivals = new Map<Link, number>();
   /** Arrival time of the last delayed message. */
   private latestDelayedArrival = 0;
   /** Messages that wait for a partition to heal, by link. */
@@ -265,7 +268,8 @@ export class StoreEnvironment {
   private arrivalInOrder(message: SimulatedMessage, earliest: number): number {
     const link = this.linkOf(message);
     if (link === undefined) return earliest;
-    const arrival = this.links.arrival(link, earliest);
+    const arrival = Math.max(earliest, this.lastArrivals.get(link) ?? 0);
+    this.lastArrivals.set(link, arrival);
     this.latestDelayedArrival = Math.max(this.latestDelayedArrival, arrival);
     return arrival;
   }
@@ -316,9 +320,11 @@ export class StoreEnvironment {
   private linkOf({ from, to, label, isOrderedByLabel }: SimulatedMessage): Link | undefined {
     const { links } = this.options;
     if (links === 'unordered') return undefined;
-    if (from !== undefined && to !== undefined) return linkOfMembers(from, to);
+    // There are at most 30 members.
+    if (from !== undefined && to !== undefined) return from * 32 + to;
     if (isOrderedByLabel === undefined) return undefined;
-    if (isOrderedByLabel) return linkOfLabel(label);
+    // The text before a colon names the link, as in "to the backup: x = 1".
+    if (isOrderedByLabel) return label.includes(':') ? label.slice(0, label.indexOf(':')) : label;
     return links === 'one link' ? '' : undefined;
   }
 

@@ -8,7 +8,7 @@ import type { BuiltInFault, Faults } from '../faults';
 import { check, nodeDefaults } from '../linearizable';
 import { checkGoOptionNames } from '../optionNames';
 import type { GoNodeOptions } from '../options';
-import type { PlanRunOptions } from '../runPlan';
+import type { StartStore } from '../runPlan';
 import { TestMistake } from '../testMistake';
 import { ModelOperations } from '../vocabulary';
 import { GoCluster, type ClusterSetup } from './cluster';
@@ -65,7 +65,7 @@ export async function checkMeasuredNode(
 ): Promise<void> {
   const { profile } = node;
   const { electionMs, startupMs, hasDisk, defect } = profile;
-  const start: PlanRunOptions<GoCluster>['start'] = (world, plan, run) => {
+  const start: StartStore<GoCluster> = (world, plan, run) => {
     const subject = subjectOf(new GoCluster(node, world, plan.seed, run), profile, plan);
     // A fault at time 0 targets the first election. Other plans begin when there is a leader.
     let isStarted = false;
