@@ -68,7 +68,7 @@ class RecordingBackend extends SoloBackend {
     clientUrls: ['http://b:1', 'http://c:1'],
     isLearner: true,
   };
-  readonly membership: MembershipBackend = {
+  override readonly membership: MembershipBackend = {
     add: async (peerURLs, isLearner) => {
       await this.record({ peerURLs, isLearner });
       return { member: this.info, members: [this.info] };

@@ -1,8 +1,6 @@
 /** Health probes must report a member as healthy exactly when it can serve, in every state. */
 import fc from 'fast-check';
-import { endpointSource } from '../../src/reference/server/assembly/memberTelemetry';
 import { checkHealth, probes, runChecks } from '../../src/reference/server/metrics/health';
-import type { MemberMetrics } from '../../src/reference/server/metrics/memberMetrics';
 import type { Backend } from '../../src/reference/server/services';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
@@ -36,12 +34,11 @@ function run({ alarms, excluded, hasLeader, isLearner, reads, serializable }: In
   const backend = {
     hasLeader,
     isLearner,
-    status: () => ({ version: '' }),
     alarmNames: () => alarms,
     linearizableRead: () => respond(hasQuorum),
     view: { range: () => respond(canReadLocally) },
   };
-  const source = endpointSource(backend as unknown as Backend, {} as MemberMetrics);
+  const source = backend as unknown as Backend;
   const exclude = new Set<string>(excluded);
   const hasNoAlarm = alarms.every((alarm) => exclude.has(alarm));
   const serves = serializable ? canReadLocally : hasLeader && canReadLatest;

@@ -113,11 +113,11 @@ class LockHarness {
     // Lease ids are never reused.
     Object.assign(backend.leases, { newId: () => ++this.lastLeaseId });
     const context = contextOf(backend, () => Infinity);
-    const queue = new KeyQueue(context, backend.watches, backend.leases);
+    const queue = new KeyQueue(context);
     const waiting = new WaitingCalls(context, WAITING_MAX);
     this.handlers = {
       ...lockHandlers(context, queue, waiting),
-      ...electionHandlers(context, queue, waiting, backend.watches),
+      ...electionHandlers(context, queue, waiting),
     } as unknown as Readonly<Record<string, Handler>>;
   }
 

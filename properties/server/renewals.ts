@@ -37,10 +37,7 @@ function run({ ids, served }: { readonly ids: readonly bigint[]; readonly served
   const call = new RenewalCall(ids, (position) => {
     backend.injectedError = position < served ? undefined : failure;
   });
-  const { leaseKeepAlive } = leaseHandlers(
-    contextOf(backend, () => Infinity),
-    backend.leases,
-  );
+  const { leaseKeepAlive } = leaseHandlers(contextOf(backend, () => Infinity));
   (leaseKeepAlive as unknown as (call: RenewalCall) => void)(call);
   settlePromises();
   const responses = ids.slice(0, served).map((id) => {

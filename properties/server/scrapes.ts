@@ -1,8 +1,11 @@
 /** Repeated metric scrapes must show the current peers only, as members are added and removed. */
 import fc from 'fast-check';
+import { MemberTelemetry } from '../../src/reference/server/assembly/memberTelemetry';
 import { Distribution } from '../../src/runtime/distribution';
-import { MemberMetrics } from '../../src/reference/server/metrics/memberMetrics';
-import type { MemberReadings } from '../../src/reference/server/metrics/readings';
+import {
+  MemberMetrics,
+  type MetricsSource,
+} from '../../src/reference/server/metrics/memberMetrics';
 import { assertSame } from '../../models/oracle/assertions';
 import { propertyCheck } from '../checks/check';
 
@@ -18,11 +21,7 @@ export const checkScrapes = propertyCheck(claim, inputs, run, RUNS);
 
 function run(list: readonly (readonly number[])[]): void {
   let peers: readonly number[] = [];
-  const metricsNow = (): MemberMetrics =>
-    new MemberMetrics(
-      () => readingsWith(peers),
-      () => 0,
-    );
+  const metricsNow = (): MemberMetrics => new MemberMetrics(memberWith(() => peers));
   const metrics = metricsNow();
   for (const others of list) {
     peers = others;
@@ -36,18 +35,17 @@ function peersIn(metrics: MemberMetrics): readonly string[] {
   return text.split('\n').filter((line) => /(?:To|From|Peer|remote)\w*="/i.test(line));
 }
 
-function readingsWith(peers: readonly number[]): MemberReadings {
-  const emptyHistogram = new Distribution([1]);
-  const memory = { state: {}, log: {}, inflight: {}, watch: {} };
-  const links = { isConnected: true, sentBytes: 1, receivedBytes: 1, sendFailures: 0 };
-  const snapshots = { snapshotsSent: 0, snapshotsFailed: 0, snapshotsSending: 0 };
+function memberWith(peers: () => readonly number[]): MetricsSource {
+  const roundTrips = new Distribution([1]);
+  const link = { isConnected: true, sentBytes: 1, receivedBytes: 1, sendFailures: 0, roundTrips };
+  const snapshots = { sent: 0, failed: 0, sending: false };
   return {
-    id: 1n,
-    version: '3.4.0',
-    calls: [],
-    syncs: emptyHistogram,
-    commits: emptyHistogram,
-    memory,
-    peers: peers.map((id) => ({ id, ...links, ...snapshots, roundTrips: emptyHistogram })),
-  } as unknown as MemberReadings;
+    driver: { node: {}, machine: {}, load: () => ({}), snapshotsTo: () => snapshots },
+    backend: { memberId: 1n, status: () => ({}) },
+    log: { firstIndex: () => 1 },
+    transport: { traffic: () => peers().map((id) => ({ id, ...link })) },
+    watches: {},
+    state: {},
+    telemetry: new MemberTelemetry({ nowMs: () => 0 }),
+  } as unknown as MetricsSource;
 }

@@ -64,14 +64,17 @@ class ServiceHarness {
   private readonly streamHandlers: Readonly<Record<string, unknown>> = {
     ...kvHandlers(this.context),
     ...new WatchService(this.context, this.backend.watches, {}).handlers,
-    ...leaseHandlers(this.context, {
-      ...this.backend.leases,
-      renew: (id) => {
-        this.renewals++;
-        return this.backend.leases.renew(id);
-      },
-    }),
+    ...leaseHandlers(this.context),
   };
+
+  constructor() {
+    const { leases } = this.backend;
+    const renew = leases.renew.bind(leases);
+    leases.renew = (id) => {
+      this.renewals++;
+      return renew(id);
+    };
+  }
 
   send(user: string, request: UserRequest): void {
     const { backend, oracle } = this;

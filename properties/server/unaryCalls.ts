@@ -4,7 +4,7 @@
  */
 import { Metadata, status as Status } from '@grpc/grpc-js';
 import { ClusterService, KVService, LeaseService, MaintenanceService } from '../../src/api';
-import type { Backend, LeaseBackend } from '../../src/reference/server/services';
+import type { Backend } from '../../src/reference/server/services';
 import { CallCounts } from '../../src/reference/server/services/callCounts';
 import { clusterHandlers } from '../../src/reference/server/services/clusterService';
 import type { ServiceContext } from '../../src/reference/server/services/serviceContext';
@@ -74,12 +74,12 @@ export class UnaryCalls {
   private readonly codes: Status[] = [];
   private readonly handlers: Readonly<Record<string, unknown>>;
 
-  constructor(backend: Backend & { readonly leases: LeaseBackend }) {
+  constructor(backend: Backend) {
     const context = contextOf(backend, () => this.requestBytesMax);
     const { counts } = this;
     this.handlers = {
       ...counts.withCallCounts(kvMethods, kvHandlers(context)),
-      ...counts.withCallCounts(LeaseService, leaseHandlers(context, backend.leases)),
+      ...counts.withCallCounts(LeaseService, leaseHandlers(context)),
       ...counts.withCallCounts(ClusterService, clusterHandlers(context)),
       ...counts.withCallCounts(MaintenanceService, maintenanceHandlers(context)),
     };

@@ -7,12 +7,13 @@
  * must reach the same state. Members with damaged logs stay down.
  */
 import type { Driver } from '../reference/member/driver';
+import { isMember } from '../reference/raft/membership';
 import { PROBE_CLIENT, type SimClients } from './clients/clients';
 import { KvError } from '../reference/kv';
 import type { NodeId } from '../reference/raft/types';
 import { describeDiskLeak } from './cluster/diskAtRest';
 import { divergentMajority } from './cluster/divergentCore';
-import { isMember, simMemberRecord } from './cluster/membership';
+import { simMemberRecord } from './cluster/membership';
 import type { SimPlan, PlannedKind, ResolvedOutsider } from './plan/plan';
 import type { SimMember } from './cluster/simMember';
 import type { Watchers } from './clients/watchers';

@@ -3,10 +3,7 @@ import { sliceBytes, stringOfBytes } from './byteStrings';
 
 /** Thrown when encoded data is corrupt. The message says what is wrong and where. */
 export class CorruptData extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'CorruptData';
-  }
+  override readonly name = 'CorruptData';
 }
 
 /** Decodes the output of a `ByteWriter`. Throws CorruptData for malformed input. */

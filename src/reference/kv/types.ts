@@ -287,3 +287,18 @@ export interface Applied {
    */
   readonly events: readonly KvEvent[];
 }
+
+export const rangeDefaults: RangeRequest = {
+  key: '',
+  rangeEnd: '',
+  limit: 0,
+  revision: 0,
+  sortOrder: 'none',
+  sortTarget: 'key',
+  keysOnly: false,
+  countOnly: false,
+  minModRevision: 0,
+  maxModRevision: 0,
+  minCreateRevision: 0,
+  maxCreateRevision: 0,
+};

@@ -15,7 +15,6 @@ import type { PeerMessage, Transport } from '../transport/transport';
 import { ApplyLane } from './applyLane';
 import { coreLog } from './coreLog';
 import { Defragmenter, type DefragmentDone } from './snapshots/defragmenter';
-import { queueSizesOf } from './driverParts';
 import type { DriverHooks, DriverLoad, DriverParts, DriverStatus } from './driverParts';
 import { coreOptions, resolveDriverOptions, type ResolvedDriverOptions } from './driverOptions';
 import { LeaderTransfers } from './membership/leaderTransfers';
@@ -99,7 +98,7 @@ export class Driver {
       node: this.node,
       machine,
       runtime,
-      propose: (command, term, done) => this.submit(command, done, term),
+      propose: (command, term, done) => this.propose(command, done, term),
       readBarrier: (done) => this.readBarrier(done),
       send: (message) => transport.send(message.to, message),
     });
@@ -201,27 +200,25 @@ export class Driver {
     this.calls.stop();
   }
 
-  /** Proposes a command. `done` is called once, when it is applied locally or has failed. */
-  propose(command: Command, done: (outcome: CommandOutcome) => void): void {
-    this.submit(command, done, undefined);
+  /**
+   * Proposes a command. `done` is called once, when it is applied locally or has failed. With
+   * `leaderTerm`, it is proposed only if this member leads in that term.
+   */
+  propose(command: Command, done: (outcome: CommandOutcome) => void, leaderTerm?: Term): void {
+    if (this.stopped) done(stoppedError());
+    else if (this.proposals.add(command, done, leaderTerm)) this.scheduleDrain();
   }
 
   /** Proposes a membership change. `done` is called once. */
   changeMembership(change: MembershipChange, done: (outcome: MembershipOutcome) => void): void {
-    if (this.stopped) {
-      done(new NotServed('stopped', true, 'the member is stopped'));
-      return;
-    }
+    if (this.stopped) return done(stoppedError());
     this.membership.propose(change, done);
     this.scheduleDrain();
   }
 
   /** Transfers leadership to a voter. `done` receives undefined once that voter is the leader. */
   transferLeader(to: NodeId, done: (outcome: BarrierOutcome) => void): void {
-    if (this.stopped) {
-      done(new NotServed('stopped', true, 'the member is stopped'));
-      return;
-    }
+    if (this.stopped) return done(stoppedError());
     this.transfers.start(to, done);
     this.scheduleDrain();
   }
@@ -240,10 +237,7 @@ export class Driver {
 
   /** Calls `done` with undefined once a linearizable read may be served from `machine`. */
   readBarrier(done: (outcome: BarrierOutcome) => void): void {
-    if (this.stopped) {
-      done(new NotServed('stopped', true, 'the member is stopped'));
-      return;
-    }
+    if (this.stopped) return done(stoppedError());
     this.reads.add(done);
     this.scheduleDrain();
   }
@@ -265,7 +259,19 @@ export class Driver {
   }
 
   load(): DriverLoad {
-    return queueSizesOf(this.node, this.proposals, this.sender, this.receiver, this.options);
+    const { node, proposals, options } = this;
+    const { count, bytes } = proposals.waiting;
+    const { waitingBytesMax, maxUncommittedBytes, maxApplyingBytes } = options;
+    const chunkBytes = this.sender.active * options.snapshotChunkBytes;
+    return {
+      proposalsPending: count,
+      proposalsFailed: proposals.failed,
+      // Use the maximum, not the sum: on the leader, waiting proposals are also uncommitted.
+      inflightBytes: Math.max(bytes, node.uncommittedBytes) + node.applyingBytes + chunkBytes,
+      inflightBytesMax:
+        Math.max(waitingBytesMax, maxUncommittedBytes) + maxApplyingBytes + chunkBytes,
+      isInstalling: this.receiver.isInstalling,
+    };
   }
 
   /** Whether a snapshot transfer to a follower is currently delaying log compaction. */
@@ -276,15 +282,6 @@ export class Driver {
   /** Returns the snapshot transfer statistics for one peer. */
   snapshotsTo(id: NodeId): { readonly sent: number; readonly failed: number; sending: boolean } {
     return { ...this.sender.outcomesOf(id), sending: this.sender.isSendingTo(id) };
-  }
-
-  private submit(
-    command: Command,
-    done: (outcome: CommandOutcome) => void,
-    leaderTerm: Term | undefined,
-  ): void {
-    if (this.stopped) done(new NotServed('stopped', true, 'the member is stopped'));
-    else if (this.proposals.add(command, done, leaderTerm)) this.scheduleDrain();
   }
 
   /** Runs a callback. An exception stops this member cleanly without crashing the process. */
@@ -442,4 +439,8 @@ export class Driver {
     this.stop();
     this.hooks.failed?.(error);
   }
+}
+
+function stoppedError(): NotServed {
+  return new NotServed('stopped', true, 'the member is stopped');
 }

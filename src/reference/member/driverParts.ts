@@ -1,15 +1,11 @@
 /** The dependencies, hooks and status types of the Driver, which runs one member. */
 import type { Runtime } from '../../runtime/runtime';
 import type { Applied, ClusterState, StateMachine } from '../kv';
-import type { RaftNode } from '../raft';
 import type { Entry, NodeId, SoftState } from '../raft/types';
 import type { LogStore } from '../storage/logStore';
 import type { SnapshotStore } from '../storage/snapshotStore';
 import type { Transport } from '../transport/transport';
-import type { DriverOptions, ResolvedDriverOptions } from './driverOptions';
-import type { Proposals } from './proposals';
-import type { SnapshotReceiver } from './snapshots/snapshotReceiver';
-import type { SnapshotSender } from './snapshots/snapshotSender';
+import type { DriverOptions } from './driverOptions';
 
 export interface DriverParts {
   readonly options: DriverOptions;
@@ -67,26 +63,4 @@ export interface DriverLoad {
   readonly inflightBytes: number;
   readonly inflightBytesMax: number;
   readonly isInstalling: boolean;
-}
-
-/** Computes the queue sizes of a member for its metrics. */
-export function queueSizesOf(
-  node: RaftNode,
-  proposals: Proposals,
-  sender: SnapshotSender,
-  receiver: SnapshotReceiver,
-  options: ResolvedDriverOptions,
-): DriverLoad {
-  const { waitingBytesMax, maxUncommittedBytes, maxApplyingBytes, snapshotChunkBytes } = options;
-  const chunkBytes = sender.active * snapshotChunkBytes;
-  return {
-    proposalsPending: proposals.waiting.count,
-    proposalsFailed: proposals.failed,
-    // Use the maximum, not the sum: on the leader, waiting proposals are also uncommitted entries.
-    inflightBytes:
-      Math.max(proposals.waiting.bytes, node.uncommittedBytes) + node.applyingBytes + chunkBytes,
-    inflightBytesMax:
-      Math.max(waitingBytesMax, maxUncommittedBytes) + maxApplyingBytes + chunkBytes,
-    isInstalling: receiver.isInstalling,
-  };
 }

@@ -28,22 +28,21 @@ export class Waiters<Result> {
     this.bytesWaiting += bytes;
   }
 
-  /** Completes one request. Returns false if it is not pending. */
-  settle(sequence: number, result: Result): boolean {
+  /** Completes one request, if it is still pending. */
+  settle(sequence: number, result: Result): void {
     const waiter = this.waiting.get(sequence);
-    if (waiter === undefined) return false;
+    if (waiter === undefined) return;
     this.remove(waiter);
     waiter.done(result);
-    return true;
   }
 
   /** Completes every request whose deadline has passed. */
-  expire(nowMs: number, result: (sequence: number) => Result): void {
+  expire(nowMs: number, result: () => Result): void {
     if (this.waiting.size === 0) return;
     for (const waiter of this.waiting.values()) {
       if (waiter.deadlineMs > nowMs) return;
       this.remove(waiter);
-      waiter.done(result(waiter.sequence));
+      waiter.done(result());
     }
   }
 

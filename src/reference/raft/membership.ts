@@ -63,6 +63,11 @@ export function leavesJoint(change: ConfChange): boolean {
   return change.transition === 'auto' && change.changes.length === 0;
 }
 
+/** Whether `id` is a voter or learner, in either half of a joint configuration. */
+export function isMember({ voters, votersOutgoing, learners }: ConfState, id: NodeId): boolean {
+  return voters.includes(id) || votersOutgoing.includes(id) || learners.includes(id);
+}
+
 /** Returns the incoming and outgoing voters, sorted. */
 export function votersOf(conf: ConfState): readonly NodeId[] {
   if (!isJoint(conf)) return conf.voters;

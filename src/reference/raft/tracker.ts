@@ -59,11 +59,6 @@ export class Tracker {
     this.outgoing = conf.votersOutgoing.map((id) => this.byId.get(id)!);
   }
 
-  /** Whether `id` is a voter. In a joint configuration, only the incoming voters count. */
-  isVoter(id: NodeId): boolean {
-    return this.conf.voters.includes(id);
-  }
-
   /** Whether `id` is the only voter, and thus a quorum by itself. */
   isSoleVoter(id: NodeId): boolean {
     return this.incoming.length === 1 && this.incoming[0]!.id === id && this.outgoing.length === 0;

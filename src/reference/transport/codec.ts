@@ -12,18 +12,11 @@ import { ByteReader, CorruptData } from '../bytes/byteReader';
 import { readConf, writeConf } from '../raft/confCodec';
 import { entryTypes, messageTypes } from '../raft/types';
 import type { Entry, Message, SnapshotMetadata } from '../raft/types';
+import { dataViewOf } from '../storage/bytes';
 import { crc32 as portableCrc32 } from '../storage/crc32';
 import { INLINE_BYTES_MAX, MessageWriter } from './messageWriter';
 import { FRAME_HEADER_BYTES } from './frames';
-import type {
-  LeaseResponse,
-  LeaseRequest,
-  PeerResponse,
-  PeerCall,
-  PeerMessage,
-  SnapshotAck,
-  SnapshotChunk,
-} from './transport';
+import type { LeaseResponse, LeaseRequest, PeerMessage } from './transport';
 
 export const WIRE_VERSION = 1;
 
@@ -68,7 +61,7 @@ export function encodePeerMessage(
 export function encodeFrame(message: PeerMessage, checksum: Checksum): Uint8Array[] {
   const parts = encodeParts(message, checksum, FRAME_HEADER_BYTES);
   const length = bytesOf(parts) - FRAME_HEADER_BYTES;
-  viewOf(parts[0]!).setUint32(0, length, true);
+  dataViewOf(parts[0]!).setUint32(0, length, true);
   return parts;
 }
 
@@ -78,10 +71,6 @@ export function bytesOf(parts: readonly Uint8Array[]): number {
   return bytes;
 }
 
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-}
-
 /** Encodes a message as a list of buffers, with `prefixBytes` reserved at the start. */
 function encodeParts(message: PeerMessage, checksum: Checksum, prefixBytes: number): Uint8Array[] {
   const writer = new MessageWriter(capacityFor(message));
@@ -89,32 +78,13 @@ function encodeParts(message: PeerMessage, checksum: Checksum, prefixBytes: numb
   writer.uint32(0);
   writer.byte(WIRE_VERSION);
   writer.byte(messageKinds.indexOf(message.kind));
-  switch (message.kind) {
-    case 'raft':
-      writeMessage(writer, message.message);
-      break;
-    case 'snapshotChunk':
-      writeChunk(writer, message);
-      break;
-    case 'snapshotAck':
-      writeAck(writer, message);
-      break;
-    case 'call':
-    case 'answer':
-      writeCall(writer, message);
-      break;
-    case 'leaseQuestion':
-      writeLeaseRequest(writer, message);
-      break;
-    case 'leaseAnswer':
-      writeLeaseResponse(writer, message);
-      break;
-  }
+  if (message.kind === 'raft') writeMessage(writer, message.message);
+  else writeBody(writer, message);
   const parts = writer.finishParts();
   const [first, ...rest] = parts;
   let crc = checksum(first!.subarray(prefixBytes + 4), 0);
   for (const part of rest) crc = checksum(part, crc);
-  viewOf(first!).setUint32(prefixBytes, crc, true);
+  dataViewOf(first!).setUint32(prefixBytes, crc, true);
   return parts;
 }
 
@@ -142,7 +112,7 @@ export function decodePeerMessage(
     throw new CorruptData(`unsupported wire version ${version}, expected ${WIRE_VERSION}`);
   }
   const kind = reader.oneOf(messageKinds, 'kind');
-  const message = readBody(reader, kind);
+  const message = kind === 'raft' ? { kind, message: readMessage(reader) } : readBody(reader, kind);
   reader.finish();
   return message;
 }
@@ -158,21 +128,72 @@ export function peerMessageBytes(message: PeerMessage): number {
   return bytes;
 }
 
-function readBody(reader: ByteReader, kind: (typeof messageKinds)[number]): PeerMessage {
-  switch (kind) {
-    case 'raft':
-      return { kind, message: readMessage(reader) };
+/** The messages that do not come from the Raft core. Each starts with its sender and receiver. */
+type MemberMessage = Exclude<PeerMessage, { kind: 'raft' }>;
+
+function writeBody(writer: MessageWriter, message: MemberMessage): void {
+  const numbers = (...values: number[]): void => values.forEach((value) => writer.varint(value));
+  numbers(message.from, message.to);
+  switch (message.kind) {
     case 'snapshotChunk':
-      return readChunk(reader);
+      numbers(message.term, message.offset, message.totalBytes);
+      writer.uint32(message.crc);
+      writeMetadata(writer, message.snapshot);
+      numbers(message.data.length);
+      return writer.data(message.data);
     case 'snapshotAck':
-      return readAck(reader);
+      numbers(message.term, message.index, message.offset);
+      return writer.byte(message.done ? 1 : 0);
     case 'call':
     case 'answer':
-      return readCall(reader, kind);
+      numbers(message.id, message.body.length);
+      return writer.data(message.body);
     case 'leaseQuestion':
-      return readLeaseRequest(reader);
+      numbers(message.term, message.sequence);
+      writer.byte(leaseRequestKinds.indexOf(message.ask));
+      // Write the lease id little-endian, like all fixed-size fields on the wire.
+      writer.uint32(Number(BigInt.asUintN(32, message.id)));
+      return writer.uint32(Number(BigInt.asUintN(32, message.id >> 32n)));
     case 'leaseAnswer':
-      return readLeaseResponse(reader);
+      numbers(message.sequence);
+      writer.byte(leaseOutcomes.indexOf(message.outcome));
+      return numbers(message.grantedSeconds, message.remainingSeconds);
+  }
+}
+
+function readBody(reader: ByteReader, kind: MemberMessage['kind']): MemberMessage {
+  const next = (): number => reader.varint();
+  const [from, to] = [next(), next()];
+  switch (kind) {
+    case 'snapshotChunk': {
+      const [term, offset, totalBytes] = [next(), next(), next()];
+      const crc = reader.uint32();
+      const snapshot = readMetadata(reader);
+      const data = reader.view(next());
+      const end = offset + data.length;
+      if (end > totalBytes) {
+        throw new CorruptData(`chunk end ${end} exceeds snapshot size ${totalBytes}`);
+      }
+      return { kind, from, to, term, snapshot, offset, totalBytes, data, crc };
+    }
+    case 'snapshotAck':
+      return { kind, from, to, term: next(), index: next(), offset: next(), done: reader.flag() };
+    case 'call':
+    case 'answer':
+      return { kind, from, to, id: next(), body: reader.view(next()) };
+    case 'leaseQuestion': {
+      const [term, sequence] = [next(), next()];
+      const ask = reader.oneOf(leaseRequestKinds, 'lease request');
+      const low = BigInt(reader.uint32());
+      const id = BigInt.asIntN(64, (BigInt(reader.uint32()) << 32n) | low);
+      return { kind, from, to, term, sequence, ask, id };
+    }
+    case 'leaseAnswer': {
+      const sequence = next();
+      const outcome = reader.oneOf(leaseOutcomes, 'lease response');
+      const ttls = { grantedSeconds: next(), remainingSeconds: next() };
+      return { kind, from, to, sequence, outcome, ...ttls };
+    }
   }
 }
 
@@ -236,103 +257,6 @@ function readEntries(reader: ByteReader): readonly Entry[] {
     const type = reader.oneOf(entryTypes, 'entry type');
     return { term, index, type, data: reader.view(reader.varint()) };
   }, ENTRY_BYTES_MIN);
-}
-
-function writeChunk(writer: MessageWriter, chunk: SnapshotChunk): void {
-  for (const n of [chunk.from, chunk.to, chunk.term, chunk.offset, chunk.totalBytes]) {
-    writer.varint(n);
-  }
-  writer.uint32(chunk.crc);
-  writeMetadata(writer, chunk.snapshot);
-  writer.varint(chunk.data.length);
-  writer.data(chunk.data);
-}
-
-function readChunk(reader: ByteReader): SnapshotChunk {
-  const from = reader.varint();
-  const to = reader.varint();
-  const term = reader.varint();
-  const offset = reader.varint();
-  const totalBytes = reader.varint();
-  const crc = reader.uint32();
-  const snapshot = readMetadata(reader);
-  const data = reader.view(reader.varint());
-  if (offset + data.length > totalBytes) {
-    throw new CorruptData(`chunk end ${offset + data.length} exceeds snapshot size ${totalBytes}`);
-  }
-  return { kind: 'snapshotChunk', from, to, term, snapshot, offset, totalBytes, data, crc };
-}
-
-function writeAck(writer: MessageWriter, ack: SnapshotAck): void {
-  for (const n of [ack.from, ack.to, ack.term, ack.index, ack.offset]) writer.varint(n);
-  writer.byte(ack.done ? 1 : 0);
-}
-
-function readAck(reader: ByteReader): SnapshotAck {
-  const from = reader.varint();
-  const to = reader.varint();
-  const term = reader.varint();
-  const index = reader.varint();
-  const offset = reader.varint();
-  return { kind: 'snapshotAck', from, to, term, index, offset, done: reader.flag() };
-}
-
-function writeCall(writer: MessageWriter, call: PeerCall | PeerResponse): void {
-  for (const n of [call.from, call.to, call.id, call.body.length]) writer.varint(n);
-  writer.data(call.body);
-}
-
-function readCall(reader: ByteReader, kind: 'call' | 'answer'): PeerCall | PeerResponse {
-  const from = reader.varint();
-  const to = reader.varint();
-  const id = reader.varint();
-  return { kind, from, to, id, body: reader.view(reader.varint()) };
-}
-
-function writeLeaseRequest(writer: MessageWriter, request: LeaseRequest): void {
-  const { from, to, term, sequence, ask, id } = request;
-  for (const n of [from, to, term, sequence]) writer.varint(n);
-  writer.byte(leaseRequestKinds.indexOf(ask));
-  // Write the lease id little-endian, like all fixed-size fields on the wire.
-  writer.uint32(Number(BigInt.asUintN(32, id)));
-  writer.uint32(Number(BigInt.asUintN(32, id >> 32n)));
-}
-
-function readLeaseRequest(reader: ByteReader): LeaseRequest {
-  const from = reader.varint();
-  const to = reader.varint();
-  const term = reader.varint();
-  const sequence = reader.varint();
-  const ask = reader.oneOf(leaseRequestKinds, 'lease request');
-  const low = BigInt(reader.uint32());
-  const id = BigInt.asIntN(64, (BigInt(reader.uint32()) << 32n) | low);
-  return { kind: 'leaseQuestion', from, to, term, sequence, ask, id };
-}
-
-function writeLeaseResponse(writer: MessageWriter, response: LeaseResponse): void {
-  const { from, to, sequence, outcome, grantedSeconds, remainingSeconds } = response;
-  for (const n of [from, to, sequence]) writer.varint(n);
-  writer.byte(leaseOutcomes.indexOf(outcome));
-  writer.varint(grantedSeconds);
-  writer.varint(remainingSeconds);
-}
-
-function readLeaseResponse(reader: ByteReader): LeaseResponse {
-  const from = reader.varint();
-  const to = reader.varint();
-  const sequence = reader.varint();
-  const outcome = reader.oneOf(leaseOutcomes, 'lease response');
-  const grantedSeconds = reader.varint();
-  const remainingSeconds = reader.varint();
-  return {
-    kind: 'leaseAnswer',
-    from,
-    to,
-    sequence,
-    outcome,
-    grantedSeconds,
-    remainingSeconds,
-  };
 }
 
 function writeMetadata(writer: MessageWriter, { index, term, conf }: SnapshotMetadata): void {

@@ -44,8 +44,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   writer.uint32(HELLO_MAGIC);
   writer.varint(hello.from);
   writer.varint(hello.to);
-  writer.varint(id.length);
-  writer.raw(id);
+  writer.bytes(id);
   writeEndpoints(writer, hello.endpoints);
   return writer.finish();
 }
@@ -96,8 +95,7 @@ export function encodeHelloReply(rejection: HandshakeRejection | undefined): Uin
   const text = new TextEncoder().encode(reason).subarray(0, REASON_BYTES_MAX);
   const writer = new ByteWriter();
   writer.uint32(HELLO_MAGIC);
-  writer.varint(text.length);
-  writer.raw(text);
+  writer.bytes(text);
   if (rejection !== undefined) writer.varint(voters.length);
   for (const id of voters) writer.varint(id);
   return writer.finish();

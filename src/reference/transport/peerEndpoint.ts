@@ -40,8 +40,7 @@ export function writeEndpoints(writer: ByteWriter, endpoints: readonly PeerEndpo
     .filter(({ name }) => (remaining -= name.length + OVERHEAD_BYTES_MAX) >= 0);
   writer.varint(fitting.length);
   for (const { name, port, tls } of fitting) {
-    writer.varint(name.length);
-    writer.raw(name);
+    writer.bytes(name);
     writer.varint(port);
     writer.byte(tls ? 1 : 0);
   }

@@ -13,7 +13,7 @@ import {
 } from '../../kubernetes';
 import type { Draw, KubernetesClient } from '../../kubernetes';
 import type { JudgeOptions } from '../../../models';
-import { isMember } from '../cluster/membership';
+import { isMember } from '../../reference/raft/membership';
 import type { SimPlan } from '../plan/plan';
 import { swarmPlan } from '../swarm/swarm';
 import type { SwarmOptions } from '../swarm/randomPlan';

@@ -4,10 +4,11 @@
  */
 import { noBytes } from '../../reference/bytes/byteStrings';
 import type { MembershipChange } from '../../reference/kv';
+import { isMember } from '../../reference/raft/membership';
 import type { NodeId } from '../../reference/raft/types';
 import type { SimCluster } from '../cluster/simCluster';
 import type { MembershipFault, TransferFault, HuntFault } from '../plan/faults';
-import { isMember, simMemberRecord } from '../cluster/membership';
+import { simMemberRecord } from '../cluster/membership';
 import type { SimMember } from '../cluster/simMember';
 import type { InjectedFaults } from './injectedFaults';
 

@@ -13,13 +13,14 @@ import type { Driver } from '../../member/driver';
 import { IdleTrim } from '../maintenance/idleTrim';
 import { initialCorruptCheck } from '../maintenance/initialCorruptCheck';
 import type { Logger } from '../config/logger';
+import { MemberMetrics } from '../metrics/memberMetrics';
 import { MemberBackend } from './memberBackend';
 import { assembleMember, type MemberExitReason, type MemberParts } from './memberParts';
 import type { MemberConfig } from './memberConfig';
 import { hashResponse } from '../maintenance/peerHash';
 import { MembershipOperations } from './membershipOperations';
 import { quotaBytes } from '../maintenance/quota';
-import { MetricsListeners } from '../metrics/httpEndpoints';
+import { MetricsListeners, httpEndpoints } from '../metrics/httpEndpoints';
 import { startGrpcServer, type RunningGrpcServer } from '../services';
 import { nextLeaderOf } from '../../member/membership/successor';
 
@@ -107,8 +108,7 @@ export class Member {
   }
 
   private async serve(config: MemberConfig): Promise<void> {
-    const { driver, log, state, transport, watches, telemetry } = this.parts;
-    const { publisher, identity, logger } = this.parts;
+    const { driver, transport, telemetry, publisher, identity, logger } = this.parts;
     const { clusterId, memberId } = identity;
     if (config.initialCorruptCheck === true) {
       const { machine } = driver;
@@ -123,14 +123,8 @@ export class Member {
     const { corruptCheckMs = 0 } = config;
     if (corruptCheckMs > 0) this.corruptionMonitor = this.startCorruptionMonitor(corruptCheckMs);
     const backend = (this.backend = this.makeBackend(config));
-    const httpListener = telemetry.serve({
-      driver,
-      backend,
-      log,
-      transport,
-      watches,
-      commits: state.commits,
-    });
+    const metrics = new MemberMetrics({ ...this.parts, backend });
+    const httpListener = httpEndpoints({ backend, metrics });
     const [firstAddress, ...alsoListen] = config.clientListen.map(({ host, port, tls }) => ({
       host,
       port,

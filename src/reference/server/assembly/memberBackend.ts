@@ -15,7 +15,7 @@ import type {
   WatchHub,
 } from '../../kv';
 import type { AccessState } from '../../kv/access/accessState';
-import type { ConfState } from '../../raft/types';
+import { isMember } from '../../raft/membership';
 import type { SnapshotStore } from '../../storage/snapshotStore';
 import type { Driver } from '../../member/driver';
 import { serviceRejections } from '../errors';
@@ -37,6 +37,7 @@ import type {
   ReadView,
   SnapshotFile,
 } from '../services';
+import { untilResult, untilDone } from './promises';
 
 /**
  * The etcd version reported to clients, which enable features by version. With an older version,
@@ -98,7 +99,7 @@ export class MemberBackend implements Backend {
 
   get isMember(): boolean {
     const { conf, id } = this.driver.node;
-    return isVoter(conf, id) || conf.learners.includes(id);
+    return isMember(conf, id);
   }
 
   get isLearner(): boolean {
@@ -128,22 +129,12 @@ export class MemberBackend implements Backend {
   }
 
   private submit(command: Command): Promise<Applied> {
-    return new Promise((resolve, reject) => {
-      this.driver.propose(command, (outcome) => {
-        if (outcome instanceof NotServed) reject(outcome);
-        else resolve(outcome);
-      });
-    });
+    return untilResult((done) => this.driver.propose(command, done));
   }
 
   linearizableRead(): Promise<void> {
     if (!this.isMember) return Promise.reject(serviceRejections.notJoined());
-    return new Promise((resolve, reject) => {
-      this.driver.readBarrier((outcome) => {
-        if (outcome === undefined) resolve();
-        else reject(outcome);
-      });
-    });
+    return untilDone((done) => this.driver.readBarrier(done));
   }
 
   get access(): AccessState {
@@ -209,12 +200,7 @@ export class MemberBackend implements Backend {
   }
 
   defragment(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.driver.defragment((error) => {
-        if (error === undefined) resolve();
-        else reject(error);
-      });
-    });
+    return untilDone((done) => this.driver.defragment(done));
   }
 
   private get stateBytes(): number {
@@ -225,16 +211,8 @@ export class MemberBackend implements Backend {
   async moveLeader(target: bigint): Promise<void> {
     const { node, machine } = this.driver;
     if (node.role !== 'leader') throw serviceRejections.notLeader();
-    await this.transferLeader(transferee(machine.cluster.members, target));
-  }
-
-  private transferLeader(to: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.driver.transferLeader(to, (outcome) => {
-        if (outcome === undefined) resolve();
-        else reject(outcome);
-      });
-    });
+    const to = transferee(machine.cluster.members, target);
+    await untilDone((done) => this.driver.transferLeader(to, done));
   }
 
   private leaseBackend(): LeaseBackend {
@@ -259,18 +237,8 @@ export class MemberBackend implements Backend {
   }
 
   private queryLease(query: LeaseRequestKind, id: LeaseId): Promise<LeaseLookup> {
-    return new Promise((resolve, reject) => {
-      this.driver.leases.sendRequest(query, id, (outcome) => {
-        if (outcome instanceof NotServed) reject(outcome);
-        else resolve(outcome);
-      });
-    });
+    return untilResult((done) => this.driver.leases.sendRequest(query, id, done));
   }
-}
-
-function isVoter(conf: ConfState, id: number): boolean {
-  // During a joint configuration change, the outgoing voters still vote.
-  return conf.voters.includes(id) || conf.votersOutgoing.includes(id);
 }
 
 function alarmName({ alarm }: AlarmMember): AlarmName {
@@ -294,13 +262,7 @@ class MachineView implements ReadView {
   }
 
   range(request: RangeRequest, reader?: RangeReader): Promise<RangeOutcome> {
-    return new Promise((resolve, reject) => {
-      const done = (outcome: RangeOutcome | Error): void => {
-        if (outcome instanceof Error) reject(outcome);
-        else resolve(outcome);
-      };
-      this.rangeReads.read(request, done, reader);
-    });
+    return untilResult((done) => this.rangeReads.read(request, done, reader));
   }
 
   readTxn(request: TxnRequest): TxnResult {

@@ -27,6 +27,7 @@ import type { Logger } from '../config/logger';
 import type { MemberConfig } from './memberConfig';
 import { openMemberState, type MemberStateStore } from './memberState';
 import { MemberTelemetry } from './memberTelemetry';
+import { untilDone } from './promises';
 
 /** Why a member stopped without being asked to. */
 export type MemberExitReason = 'failed' | 'removed';
@@ -172,12 +173,7 @@ async function initializeLog(
     );
   }
   const members = initialMembers(cluster);
-  await new Promise<void>((resolve, reject) => {
-    bootstrapLog(log, members, (error) => {
-      if (error === undefined) resolve();
-      else reject(error);
-    });
-  });
+  await untilDone((done) => bootstrapLog(log, members, done));
   return members;
 }
 

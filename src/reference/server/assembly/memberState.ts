@@ -18,7 +18,6 @@ export type StateBackend = 'lmdb' | 'memory';
 
 export interface MemberStateStore {
   readonly machine: StateMachine;
-  readonly backend: StateBackend;
   /** Size of the state file in bytes; undefined if there is no state file. */
   readonly diskBytes: () => number | undefined;
   /** Transaction commit durations in seconds; empty for the memory backend. */
@@ -48,7 +47,7 @@ export async function openMemberState(
     }
     const machine = new StateMachine();
     const close = (): Promise<void> => Promise.resolve(machine.close());
-    return { machine, backend: 'memory', diskBytes: () => undefined, commits, close };
+    return { machine, diskBytes: () => undefined, commits, close };
   }
   const runtime = new NodeRuntime();
   const directory = new StateDirectory(lmdb, path, () => {
@@ -63,7 +62,6 @@ export async function openMemberState(
   });
   return {
     machine,
-    backend: 'lmdb',
     diskBytes: () => directory.bytes,
     commits,
     close: async () => {

@@ -184,8 +184,8 @@ describe('the metrics of a member', () => {
 
 describe('leader changes', () => {
   it('increment the metric when a new leader appears, but not when the leader is lost', () => {
-    const telemetry = new MemberTelemetry({ nowMs: () => 0, wallMs: () => 0 });
+    const telemetry = new MemberTelemetry({ nowMs: () => 0 });
     for (const leader of [0, 3, 0, 3, 3, 5, 0]) telemetry.leaderChanged(leader);
-    expect(telemetry.leaderChangeCount).toBe(3);
+    expect(telemetry.leaderChanges).toBe(3);
   });
 });

@@ -3,7 +3,7 @@
  *
  * Only the leader knows whether a learner has caught up, so other members query the leader.
  */
-import { kvErrors, KvError, type MemberRecord, type MembershipChange } from '../../kv';
+import { kvErrors, type KvError, type MemberRecord, type MembershipChange } from '../../kv';
 import type { NodeId } from '../../raft/types';
 import { newMemberId, parseUrl } from '../config/clusterConfig';
 import type { Driver } from '../../member/driver';
@@ -16,6 +16,7 @@ import {
 } from './membershipSafety';
 import { NotServed } from '../../member/notServed';
 import type { MemberAdded, MemberInfo, MembershipBackend } from '../services';
+import { untilResult } from './promises';
 
 export interface MembershipOperationsParts {
   readonly driver: Driver;
@@ -73,13 +74,11 @@ export class MembershipOperations implements MembershipBackend {
     if (rejection !== undefined) throw rejection;
   }
 
-  private change(change: MembershipChange): Promise<readonly MemberInfo[]> {
-    return new Promise((resolve, reject) => {
-      this.parts.driver.changeMembership(change, (outcome) => {
-        if (outcome instanceof KvError || outcome instanceof NotServed) reject(outcome);
-        else resolve(outcome.map(memberInfo));
-      });
-    });
+  private async change(change: MembershipChange): Promise<readonly MemberInfo[]> {
+    const members = await untilResult<readonly MemberRecord[]>((done) =>
+      this.parts.driver.changeMembership(change, done),
+    );
+    return members.map(memberInfo);
   }
 
   private async readiness(id: NodeId): Promise<LearnerReadiness> {

@@ -9,6 +9,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StateMachine } from '../../kv';
+import { emptyConf } from '../../raft';
 import { FileDisk } from '../../storage/fileDisk';
 import { LogStore } from '../../storage/logStore';
 import { SnapshotStore } from '../../storage/snapshotStore';
@@ -20,6 +21,7 @@ import { initialMembers } from './memberParts';
 import { openMemberState } from './memberState';
 import { fillState } from '../../member/snapshots/recovery';
 import { SavedSnapshotFile, type SavedSnapshotHeader } from '../maintenance/savedSnapshot';
+import { untilDone } from './promises';
 
 export interface RestoreResult {
   readonly head: SavedSnapshotHeader;
@@ -75,8 +77,7 @@ async function restoreStores(
     fillState(machine, savedSnapshot);
     machine.resetCluster(initialMembers(cluster));
     const voters = cluster.members.map(({ id }) => id).sort((a, b) => a - b);
-    const emptyConf = { learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
-    const conf = { voters, ...emptyConf };
+    const conf = { ...emptyConf, voters };
     const metadata = { index: machine.appliedIndex, term: FIRST_TERM, conf };
     await storeSnapshot(machine, directory.snapshots, metadata);
     await initializeLog(directory.wal, metadata);
@@ -98,7 +99,7 @@ async function storeSnapshot(
   try {
     const writer = store.create(metadata);
     for (const chunk of source.chunks(CHUNK_BYTES)) writer.append(chunk);
-    await toPromise((done) => writer.commit(done));
+    await untilDone((done) => writer.commit(done));
   } finally {
     source.release();
     store.close();
@@ -109,17 +110,8 @@ async function initializeLog(path: string, snapshot: SnapshotMetadata): Promise<
   const log = LogStore.open(new FileDisk(), path);
   try {
     log.append({ hard: { term: FIRST_TERM, vote: 0, commit: snapshot.index }, snapshot });
-    await toPromise((done) => log.sync(done));
+    await untilDone((done) => log.sync(done));
   } finally {
     log.close();
   }
-}
-
-function toPromise(start: (done: (error: Error | undefined) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => {
-      if (error === undefined) resolve();
-      else reject(error);
-    });
-  });
 }

@@ -27,10 +27,7 @@ export interface ClusterConfig {
 
 /** An invalid configuration. The message says which setting is wrong and why. */
 export class ConfigError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'ConfigError';
-  }
+  override readonly name = 'ConfigError';
 }
 
 export interface HostPort {

@@ -15,10 +15,7 @@ import { peerHashOf, type PeerHash } from './peerHash';
 
 /** This member's state is corrupt, so the member must not start. */
 export class CorruptStateError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'CorruptStateError';
-  }
+  override readonly name = 'CorruptStateError';
 }
 
 export interface InitialCheckParts {

@@ -6,15 +6,16 @@
  * clients be sent here?) requires no corruption and a linearizable read. The checks of `/livez` and
  * `/readyz` can be requested or excluded individually.
  */
-import type { AlarmName } from '../services/backend';
+import { rangeDefaults } from '../../kv/types';
+import type { Backend } from '../services/backend';
 
-export interface HealthSource {
-  /** Returns the active alarms of all members. */
-  alarms(): readonly AlarmName[];
-  hasLeader(): boolean;
-  isLearner(): boolean;
-  /** Reads one key; rejects if the read fails. */
-  read(serializable: boolean): Promise<void>;
+/** The range that health checks read. The key need not exist. */
+const healthCheckRange = { ...rangeDefaults, key: 'health', limit: 1, keysOnly: true };
+
+/** Reads one key; rejects if the read fails. */
+async function read(backend: Backend, serializable: boolean): Promise<void> {
+  if (!serializable) await backend.linearizableRead();
+  await backend.view.range(healthCheckRange);
 }
 
 export interface Health {
@@ -29,14 +30,14 @@ export interface HealthQuery {
   readonly serializable: boolean;
 }
 
-export async function checkHealth(source: HealthSource, query: HealthQuery): Promise<Health> {
-  const alarm = source.alarms().find((name) => !query.exclude.has(name));
+export async function checkHealth(backend: Backend, query: HealthQuery): Promise<Health> {
+  const alarm = backend.alarmNames().find((name) => !query.exclude.has(name));
   if (alarm !== undefined) return { health: 'false', reason: `ALARM ${alarm}` };
-  if (!query.serializable && !source.hasLeader()) {
+  if (!query.serializable && !backend.hasLeader) {
     return { health: 'false', reason: 'RAFT NO LEADER' };
   }
   try {
-    await source.read(query.serializable);
+    await read(backend, query.serializable);
     return { health: 'true', reason: '' };
   } catch (error) {
     return { health: 'false', reason: `RANGE ERROR:${messageOf(error)}` };
@@ -44,16 +45,16 @@ export async function checkHealth(source: HealthSource, query: HealthQuery): Pro
 }
 
 /** A health check, which throws or rejects if it fails. */
-type HealthCheck = (source: HealthSource) => Promise<void> | void;
+type HealthCheck = (backend: Backend) => Promise<void> | void;
 
 const healthChecks: Readonly<Record<string, HealthCheck>> = {
-  data_corruption: (source) => {
-    if (source.alarms().includes('CORRUPT')) throw new Error('alarm activated: CORRUPT');
+  data_corruption: (backend) => {
+    if (backend.alarmNames().includes('CORRUPT')) throw new Error('alarm activated: CORRUPT');
   },
-  serializable_read: (source) => source.read(true),
-  linearizable_read: (source) => source.read(false),
-  non_learner: (source) => {
-    if (source.isLearner()) throw new Error('not supported for learner');
+  serializable_read: (backend) => read(backend, true),
+  linearizable_read: (backend) => read(backend, false),
+  non_learner: (backend) => {
+    if (backend.isLearner) throw new Error('not supported for learner');
   },
 };
 
@@ -70,7 +71,7 @@ export interface HealthCheckResult {
 
 /** Runs all the checks in sequence, so that the response names every failed check. */
 export async function runChecks(
-  source: HealthSource,
+  backend: Backend,
   names: readonly string[],
   exclude: ReadonlySet<string>,
 ): Promise<readonly HealthCheckResult[]> {
@@ -81,7 +82,7 @@ export async function runChecks(
       continue;
     }
     try {
-      await healthChecks[name]!(source);
+      await healthChecks[name]!(backend);
       results.push({ name, ok: true, line: `[+]${name} ok` });
     } catch (error) {
       results.push({ name, ok: false, line: `[-]${name} failed: ${messageOf(error)}` });

@@ -5,7 +5,6 @@ import { EtcdClient } from '../../../client';
 import { NotServed } from '../../member/notServed';
 import { startGrpcServer, type RunningGrpcServer } from '../services';
 import { SoloBackend } from '../services/testing/soloBackend';
-import { endpointSource } from '../assembly/memberTelemetry';
 import { httpEndpoints } from './httpEndpoints';
 import { parseExposition } from './testing/exposition';
 
@@ -22,15 +21,15 @@ let healthResults: boolean[];
 beforeEach(async () => {
   backend = new SoloBackend();
   healthResults = [];
-  const source = endpointSource(backend, {
+  const metrics = {
     contentType: 'text/plain; version=0.0.4',
     text: () => '# TYPE up gauge\nup 1\n',
-    recordHealthCheck: (isHealthy) => healthResults.push(isHealthy),
-  });
+    recordHealthCheck: (isHealthy: boolean) => healthResults.push(isHealthy),
+  };
   server = await startGrpcServer(backend, {
     host: '127.0.0.1',
     port: 0,
-    http: httpEndpoints(source),
+    http: httpEndpoints({ backend, metrics }),
   });
 });
 

@@ -8,13 +8,13 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, ServerResponse, Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 
-import { listenOn, type ListenAddress, type ClientTls } from '../services';
-import { checkHealth, probes, runChecks, type HealthSource } from './health';
+import { listenOn, type ListenAddress, type ClientTls, type Backend } from '../services';
+import { checkHealth, probes, runChecks } from './health';
+import type { MemberMetrics } from './memberMetrics';
 
-export interface EndpointSource extends HealthSource {
-  readonly version: string;
-  metrics(): { readonly contentType: string; readonly text: string };
-  recordHealthCheck(isHealthy: boolean): void;
+interface EndpointSource {
+  readonly backend: Backend;
+  readonly metrics: Pick<MemberMetrics, 'contentType' | 'text' | 'recordHealthCheck'>;
 }
 
 interface Reply {
@@ -99,22 +99,22 @@ function routeOf(
 }
 
 function metrics(source: EndpointSource): Reply {
-  const { contentType, text: body } = source.metrics();
-  return { status: 200, contentType, body };
+  return { status: 200, contentType: source.metrics.contentType, body: source.metrics.text() };
 }
 
-function version({ version: etcdVersion }: EndpointSource): Reply {
+function version({ backend }: EndpointSource): Reply {
+  const etcdVersion = backend.status().version;
   const body = JSON.stringify({ etcdserver: etcdVersion, etcdcluster: etcdVersion });
   return { status: 200, contentType: JSON_TYPE, body };
 }
 
 async function health(source: EndpointSource, query: URLSearchParams): Promise<Reply> {
-  const result = await checkHealth(source, {
+  const result = await checkHealth(source.backend, {
     exclude: new Set(query.getAll('exclude').filter((name) => name !== '')),
     serializable: query.get('serializable') === 'true',
   });
   const isHealthy = result.health === 'true';
-  source.recordHealthCheck(isHealthy);
+  source.metrics.recordHealthCheck(isHealthy);
   const body = JSON.stringify(result);
   if (isHealthy) return { status: 200, contentType: JSON_TYPE, body };
   return textReply(503, `${body}\n`);
@@ -127,7 +127,7 @@ async function probe(
   query: URLSearchParams,
 ): Promise<Reply> {
   const exclude = new Set(query.getAll('exclude'));
-  const results = await runChecks(source, names, exclude);
+  const results = await runChecks(source.backend, names, exclude);
   const lines = results.map(({ line }) => `${line}\n`).join('');
   if (results.every(({ ok }) => ok))
     return textReply(200, query.has('verbose') ? `${lines}ok\n` : 'ok\n');

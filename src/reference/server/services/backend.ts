@@ -132,24 +132,21 @@ export interface Backend {
   propose(command: Command): Promise<Applied>;
   /** Resolves once `view` has all entries committed before the call. May reject with NotServed. */
   linearizableRead(): Promise<void>;
-  /** Users, roles and permissions known to this member; absent if there are none. */
-  readonly access?: AccessState;
+  /** Users, roles and permissions known to this member. */
+  readonly access: AccessState;
   status(): MemberStatus;
   members(): readonly MemberInfo[];
-  /** Membership changes; absent if the membership is fixed. */
-  readonly membership?: MembershipBackend;
-  /** Returns etcd's names for the active alarms. Absent if the backend has no alarms. */
-  alarmNames?(): readonly AlarmName[];
-  /** Returns the active alarms. Absent if the backend has no alarms. */
-  raisedAlarms?(): readonly AlarmMember[];
-  /** Transfers leadership; absent if unsupported. May reject with NotServed or KvError. */
-  moveLeader?(target: bigint): Promise<void>;
-  /** Returns the applied state as a file; absent if unsupported. May reject with NotServed. */
-  snapshotFile?(): Promise<SnapshotFile>;
-  /** Reclaims unused disk space; absent if unsupported. */
-  defragment?(): Promise<void>;
-  /** Absent if there is no Watch service. */
-  readonly watches?: WatchBackend;
-  /** Absent if there is no Lease service. */
-  readonly leases?: LeaseBackend;
+  readonly membership: MembershipBackend;
+  /** Returns etcd's names for the active alarms. */
+  alarmNames(): readonly AlarmName[];
+  /** Returns the active alarms. */
+  raisedAlarms(): readonly AlarmMember[];
+  /** Transfers leadership. May reject with NotServed or KvError. */
+  moveLeader(target: bigint): Promise<void>;
+  /** Returns the applied state as a file. May reject with NotServed. */
+  snapshotFile(): Promise<SnapshotFile>;
+  /** Reclaims unused disk space. */
+  defragment(): Promise<void>;
+  readonly watches: WatchBackend;
+  readonly leases: LeaseBackend;
 }

@@ -14,7 +14,6 @@ import type {
 import { kvErrors } from '../../kv/kvErrors';
 import type { Key, KeyValue, Login, RequestOp, Revision, TxnRequest } from '../../kv/types';
 import { checkTxn } from '../../kv/validate';
-import type { WatchBackend } from './backend';
 import { toKey, toNumber } from './fromWire';
 import { headerAt, unaryHandler } from './handler';
 import type { ServiceContext } from './serviceContext';
@@ -32,23 +31,14 @@ export function electionHandlers(
   context: ServiceContext,
   queue: KeyQueue,
   waiting: WaitingCalls,
-  watches: WatchBackend,
 ): UntypedServiceImplementation {
-  const election = new ElectionCalls(context, queue, watches);
+  const election = new ElectionCalls(context, queue);
   return {
-    campaign: waiting.unary((request: CampaignRequest, caller) =>
-      election.campaign(request, caller),
-    ),
-    proclaim: unaryHandler(context, (request: ProclaimRequest, _, login) =>
-      election.proclaim(request, login),
-    ),
-    leader: unaryHandler(context, (request: LeaderRequest, _, login) =>
-      election.leader(request, login),
-    ),
-    observe: waiting.streaming((call: ObserveStream, caller) => election.observe(call, caller)),
-    resign: unaryHandler(context, (request: ResignRequest, _, login) =>
-      election.resign(request, login),
-    ),
+    campaign: waiting.unary(election.campaign.bind(election)),
+    proclaim: unaryHandler(context, election.proclaim.bind(election)),
+    leader: unaryHandler(context, election.leader.bind(election)),
+    observe: waiting.streaming(election.observe.bind(election)),
+    resign: unaryHandler(context, election.resign.bind(election)),
   };
 }
 
@@ -56,7 +46,6 @@ class ElectionCalls {
   constructor(
     private readonly context: ServiceContext,
     private readonly queue: KeyQueue,
-    private readonly watches: WatchBackend,
   ) {}
 
   async campaign(request: CampaignRequest, caller: Caller): Promise<CampaignResponse> {
@@ -115,7 +104,7 @@ class ElectionCalls {
       const leader = this.queue.first(name, caller.login);
       const { revision } = backend.view;
       const range = leader === undefined ? rangeOfQueue(name) : { key: leader.key, rangeEnd: '' };
-      const watch = new InternalWatch(this.watches, [range], caller.signal);
+      const watch = new InternalWatch(backend.watches, [range], caller.signal);
       try {
         if (leader === undefined) {
           await watch.next();

@@ -1,6 +1,6 @@
 /**
  * A member's gRPC server with all its services. grpc-js returns `unimplemented` for missing
- * methods. Every limit is an option, and is enforced before a request is decoded or proposed.
+ * methods. Every limit is enforced before a request is decoded or proposed.
  */
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
@@ -53,8 +53,6 @@ export interface GrpcServerOptions extends WatchTiming {
   /** Maximum operations, or comparisons, in one transaction. Default 128, as in etcd. */
   readonly maxTxnOps?: number;
   readonly hashCost?: number | undefined;
-  /** Maximum concurrent streams (requests) per connection. Default 4,096. */
-  readonly maxConcurrentStreams?: number;
   /** Maximum blocked lock and election calls across all connections. Default 10,000. */
   readonly maxWaitingCalls?: number;
   /** Idle time before a connection is pinged. Default 2 hours, as in etcd. */
@@ -122,17 +120,13 @@ export async function startGrpcServer(
   addService(AuthService, authHandlers(context));
   addService(ClusterService, clusterHandlers(context));
   addService(MaintenanceService, maintenanceHandlers(context));
-  if (backend.leases !== undefined)
-    addService(LeaseService, leaseHandlers(context, backend.leases));
-  const watch =
-    backend.watches === undefined ? undefined : new WatchService(context, backend.watches, options);
-  if (watch !== undefined) addService(watchMethods, watch.handlers);
+  addService(LeaseService, leaseHandlers(context));
+  const watch = new WatchService(context, backend.watches, options);
+  addService(watchMethods, watch.handlers);
   const waiting = new WaitingCalls(context, options.maxWaitingCalls);
-  if (backend.watches !== undefined && backend.leases !== undefined) {
-    const queue = new KeyQueue(context, backend.watches, backend.leases);
-    addService(LockService, lockHandlers(context, queue, waiting));
-    addService(ElectionService, electionHandlers(context, queue, waiting, backend.watches));
-  }
+  const queue = new KeyQueue(context);
+  addService(LockService, lockHandlers(context, queue, waiting));
+  addService(ElectionService, electionHandlers(context, queue, waiting));
   try {
     const http = plainHttp(options.http ?? notFound);
     const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -150,7 +144,7 @@ export async function startGrpcServer(
       options.firstBytesMs,
     );
     const stop = (): Promise<void> => {
-      watch?.close();
+      watch.close();
       waiting.close();
       for (const port of ports) port.close();
       http.close();
@@ -159,7 +153,7 @@ export async function startGrpcServer(
     const portNumbers = ports.map(({ port }) => port);
     return { port: portNumbers[0]!, ports: portNumbers, close: stop };
   } catch (error) {
-    watch?.close();
+    watch.close();
     server.forceShutdown();
     throw error;
   }
@@ -204,7 +198,7 @@ const notFound: RequestListener = (_, response) => {
 function channelOptions(options: GrpcServerOptions, requestBytesMax: number): ServerOptions {
   return {
     'grpc.max_receive_message_length': requestBytesMax + MESSAGE_OVERHEAD_BYTES,
-    'grpc.max_concurrent_streams': options.maxConcurrentStreams ?? 4096,
+    'grpc.max_concurrent_streams': 4096,
     // Pings detect clients that disappeared without closing the connection.
     'grpc.keepalive_time_ms': options.keepAliveMs ?? 2 * 60 * 60 * 1000,
     'grpc.keepalive_timeout_ms': options.keepAliveTimeoutMs ?? 20_000,

@@ -3,10 +3,15 @@
  * Invariant: no client input can make an exception escape a handler. An unexpected error is
  * reported to `onDefect` and returned as `unknown`.
  */
-import type { handleBidiStreamingCall, handleUnaryCall, Metadata } from '@grpc/grpc-js';
+import type {
+  handleBidiStreamingCall,
+  handleUnaryCall,
+  Metadata,
+  UntypedServiceImplementation,
+} from '@grpc/grpc-js';
 import type { ResponseHeader } from '../../../api';
 import type { Login, Revision } from '../../kv/types';
-import { isExpected, serviceRejections, toGrpcStatus } from '../errors';
+import { isExpected, serviceRejections, toGrpcStatus, type GrpcStatus } from '../errors';
 import { checkAudience, loginOf, type Audience } from './logins';
 import type { ServiceContext } from './serviceContext';
 
@@ -30,7 +35,10 @@ export interface CallConditions {
   readonly withoutLogin?: boolean;
 }
 
-export function headerAt({ backend }: ServiceContext, revision: Revision): ResponseHeader {
+export function headerAt(
+  { backend }: ServiceContext,
+  revision: Revision = backend.view.revision,
+): ResponseHeader {
   return {
     clusterId: backend.clusterId,
     memberId: backend.memberId,
@@ -43,24 +51,54 @@ export function encodedHeaderAt({ backend, headers }: ServiceContext, revision: 
   return headers.encodeAt(revision, backend.raftTerm);
 }
 
+type Decoded<Method> = Method extends { requestDeserialize(bytes: Buffer): infer T } ? T : never;
+type Encodable<Method> = Method extends { responseSerialize(value: infer T): Buffer } ? T : never;
+
+/** Unary methods of a service. Their requests and responses are typed by its definition. */
+export type UnaryMethods<Service> = {
+  readonly [Name in keyof Service]?: (
+    context: ServiceContext,
+    request: Decoded<Service[Name]>,
+    login: Login | undefined,
+    isWanted: () => boolean,
+  ) => Encodable<Service[Name]> | Promise<Encodable<Service[Name]>>;
+};
+
+/** Wraps methods as gRPC handlers. `conditionsOf` receives the name of each method. */
+export function unaryHandlers<Service>(
+  context: ServiceContext,
+  methods: UnaryMethods<Service>,
+  conditionsOf?: (name: keyof Service) => CallConditions,
+): UntypedServiceImplementation {
+  const handlers: UntypedServiceImplementation = {};
+  for (const name in methods) {
+    const method = methods[name] as (context: ServiceContext, ...rest: unknown[]) => unknown;
+    handlers[name] = unaryHandler(context, method.bind(undefined, context), conditionsOf?.(name));
+  }
+  return handlers;
+}
+
+/** Returns the status for an error, and reports the error if it is a bug. */
+export function statusOf(context: ServiceContext, error: unknown): GrpcStatus {
+  if (!isExpected(error)) context.onDefect(error);
+  return toGrpcStatus(error);
+}
+
 /** Wraps a function as a unary gRPC handler. */
 export function unaryHandler<Request, Response>(
   context: ServiceContext,
   respond: (
     request: Request,
-    isWanted: () => boolean,
     login: Login | undefined,
+    isWanted: () => boolean,
   ) => Promise<Response> | Response,
   conditions: CallConditions = {},
 ): handleUnaryCall<Request, Response> {
   return (call, callback) => {
-    const fail = (error: unknown): void => {
-      if (!isExpected(error)) context.onDefect(error);
-      callback(toGrpcStatus(error));
-    };
+    const fail = (error: unknown): void => callback(statusOf(context, error));
     try {
       const login = admitCall(context, call.metadata, conditions);
-      const response = respond(call.request, () => !call.cancelled, login);
+      const response = respond(call.request, login, () => !call.cancelled);
       if (response instanceof Promise) response.then((value) => callback(null, value), fail);
       else callback(null, response);
     } catch (error) {
@@ -75,10 +113,7 @@ export function bidiHandler<Request, Response>(
   respond: (request: Request, login: Login | undefined) => Promise<Response>,
 ): handleBidiStreamingCall<Request, Response> {
   return (call) => {
-    const fail = (error: unknown): void => {
-      if (!isExpected(error)) context.onDefect(error);
-      call.emit('error', toGrpcStatus(error));
-    };
+    const fail = (error: unknown): void => void call.emit('error', statusOf(context, error));
     const serve = async (): Promise<void> => {
       // Leaving the loop must not destroy the stream, because its status has not been sent yet.
       const requests = call.iterator({ destroyOnReturn: false }) as AsyncIterable<Request>;

@@ -17,9 +17,9 @@ import {
   type RangeRequest,
   type RequestOp,
   type Revision,
+  rangeDefaults,
 } from '../../kv/types';
 import { NotServed } from '../../member/notServed';
-import type { LeaseBackend, WatchBackend } from './backend';
 import type { ServiceContext } from './serviceContext';
 import { InternalWatch, type WatchedRange } from './innerWatch';
 import { checkKeys, renewedLogin } from './logins';
@@ -51,11 +51,7 @@ export interface LeaseSession {
 }
 
 export class KeyQueue {
-  constructor(
-    private readonly context: ServiceContext,
-    private readonly watches: WatchBackend,
-    private readonly leases: LeaseBackend,
-  ) {}
+  constructor(private readonly context: ServiceContext) {}
 
   /** Adds the lease's key to the queue unless it exists. Throws KvError or NotServed. */
   async enter(
@@ -128,8 +124,9 @@ export class KeyQueue {
   /** Returns the request's lease, or grants a new one if `lease` is 0. */
   async session(lease: LeaseId, login: Login | undefined): Promise<LeaseSession> {
     if (lease !== NO_LEASE) return { lease, ownsLease: false };
-    const ttlSeconds = Math.max(SESSION_TTL_SECONDS, this.leases.ttlSecondsMin);
-    const command = { kind: 'leaseGrant', id: this.leases.newId(), ttlSeconds } as const;
+    const { leases } = this.context.backend;
+    const ttlSeconds = Math.max(SESSION_TTL_SECONDS, leases.ttlSecondsMin);
+    const command = { kind: 'leaseGrant', id: leases.newId(), ttlSeconds } as const;
     const { result } = await proposeCommand(this.context, command, 0, login);
     return { lease: result.id, ownsLease: true };
   }
@@ -180,7 +177,7 @@ export class KeyQueue {
 
   private async untilDeleted(keys: readonly Key[], signal: AbortSignal): Promise<void> {
     const ranges = keys.map((key) => ({ key, rangeEnd: '' }));
-    const watch = new InternalWatch(this.watches, ranges, signal, { noPut: true });
+    const watch = new InternalWatch(this.context.backend.watches, ranges, signal, { noPut: true });
     try {
       await watch.next();
     } finally {
@@ -223,20 +220,6 @@ function firstOf(result: OpResult): KeyValue | undefined {
   return result.kind === 'range' ? result.kvs[0] : undefined;
 }
 
-const rangeDefaults: RangeRequest = {
-  key: '',
-  rangeEnd: '',
-  limit: 0,
-  revision: 0,
-  sortOrder: 'none',
-  sortTarget: 'key',
-  keysOnly: false,
-  countOnly: false,
-  minModRevision: 0,
-  maxModRevision: 0,
-  minCreateRevision: 0,
-  maxCreateRevision: 0,
-};
 const oldestKey = {
   ...rangeDefaults,
   limit: 1,

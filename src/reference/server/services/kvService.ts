@@ -6,19 +6,7 @@
  * proposed, so an invalid request costs no log entry.
  */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-import {
-  KVService,
-  type CompactionRequest,
-  type CompactionResponse,
-  type DeleteRangeRequest,
-  type DeleteRangeResponse,
-  type PutRequest,
-  type RangeRequest,
-  type RangeStreamResponse,
-  type TxnRequest,
-  type TxnResponse,
-} from '../../../api';
-import type { Login } from '../../kv/types';
+import { KVService, type RangeRequest, type RangeStreamResponse } from '../../../api';
 import { checkDeleteRange, checkPut, checkRange, checkTxn, isReadOnlyTxn } from '../../kv/validate';
 import { serviceRejections } from '../errors';
 import {
@@ -34,8 +22,8 @@ import {
   encodedHeaderAt,
   headerAt,
   sized,
-  unaryHandler,
-  type Sized,
+  unaryHandlers,
+  type UnaryMethods,
 } from './handler';
 import type { ServiceContext } from './serviceContext';
 import { checkKeys } from './logins';
@@ -59,89 +47,65 @@ export const kvMethods = {
 } as const;
 
 export function kvHandlers(context: ServiceContext): UntypedServiceImplementation {
-  const kv = new KvCalls(context);
   return {
-    range: unaryHandler(
-      context,
-      (request: RangeRequest, isWanted, login) => kv.range(request, isWanted, login),
-      {
-        onLearner: true,
-      },
-    ),
+    ...unaryHandlers(context, methods, (name) => ({ onLearner: name === 'range' })),
     rangeStream: serverStreaming<RangeRequest, RangeStreamResponse>(context, (call, login) =>
       sendRange(context, call, login),
-    ),
-    put: unaryHandler(context, (request: Sized<PutRequest>, _, login) => kv.put(request, login)),
-    deleteRange: unaryHandler(context, (request: Sized<DeleteRangeRequest>, _, login) =>
-      kv.deleteRange(request, login),
-    ),
-    txn: unaryHandler(context, (request: Sized<TxnRequest>, _, login) => kv.txn(request, login)),
-    compact: unaryHandler(context, (request: CompactionRequest, _, login) =>
-      kv.compact(request, login),
     ),
   };
 }
 
-class KvCalls {
-  private readonly bufferPool = new ResponseBufferPool();
+const bufferPool = new ResponseBufferPool();
 
-  constructor(private readonly context: ServiceContext) {}
-
-  async range(
-    wire: RangeRequest,
-    isWanted: () => boolean,
-    login: Login | undefined,
-  ): Promise<RangeWriter> {
-    const { backend } = this.context;
+const methods: UnaryMethods<typeof kvMethods> = {
+  async range(context, wire, login, isWanted) {
+    const { backend } = context;
     if (!wire.serializable && backend.isLearner) throw serviceRejections.learner();
     const request = rangeFromWire(wire);
     checkRange(request);
     if (!wire.serializable) await backend.linearizableRead();
-    checkKeys(this.context, login, { kind: 'range', key: request.key, rangeEnd: request.rangeEnd });
-    const writer = new RangeWriter(request.rangeEnd === '' ? undefined : this.bufferPool);
+    checkKeys(context, login, { kind: 'range', key: request.key, rangeEnd: request.rangeEnd });
+    const writer = new RangeWriter(request.rangeEnd === '' ? undefined : bufferPool);
     const { revision, result } = await backend.view.range(request, { isWanted, sink: writer });
-    writer.finish(encodedHeaderAt(this.context, revision), result);
+    writer.finish(encodedHeaderAt(context, revision), result);
     return writer;
-  }
+  },
 
-  async put({ message, bytes }: Sized<PutRequest>, login: Login | undefined): Promise<Buffer> {
+  async put(context, { message, bytes }, login) {
     const request = putFromWire(message);
     checkPut(request);
     const command = { kind: 'put', request } as const;
-    const { result, revision } = await proposeCommand(this.context, command, bytes, login);
-    return encodePutResponse(encodedHeaderAt(this.context, revision), result);
-  }
+    const { result, revision } = await proposeCommand(context, command, bytes, login);
+    return encodePutResponse(encodedHeaderAt(context, revision), result);
+  },
 
-  async deleteRange(
-    { message, bytes }: Sized<DeleteRangeRequest>,
-    login: Login | undefined,
-  ): Promise<DeleteRangeResponse> {
+  async deleteRange(context, { message, bytes }, login) {
     const request = deleteRangeFromWire(message);
     checkDeleteRange(request);
     const command = { kind: 'deleteRange', request } as const;
-    const { result, revision } = await proposeCommand(this.context, command, bytes, login);
-    return deleteRangeToWire(headerAt(this.context, revision), result);
-  }
+    const { result, revision } = await proposeCommand(context, command, bytes, login);
+    return deleteRangeToWire(headerAt(context, revision), result);
+  },
 
-  async txn({ message, bytes }: Sized<TxnRequest>, login: Login | undefined): Promise<TxnResponse> {
-    const { backend, limits } = this.context;
+  async txn(context, { message, bytes }, login) {
+    const { backend, limits } = context;
     const request = txnFromWire(message);
     checkTxn(request, limits.txnOpsMax);
     if (isReadOnlyTxn(request)) {
       if (!isSerializableTxn(message)) await backend.linearizableRead();
-      checkKeys(this.context, login, { kind: 'readTxn', request });
+      checkKeys(context, login, { kind: 'readTxn', request });
       const { view } = backend;
       const { revision } = view;
-      return txnToWire(headerAt(this.context, revision), view.readTxn(request), revision);
+      return txnToWire(headerAt(context, revision), view.readTxn(request), revision);
     }
     const command = { kind: 'txn', request } as const;
-    const { result, revision, before } = await proposeCommand(this.context, command, bytes, login);
-    return txnToWire(headerAt(this.context, revision), result, before);
-  }
+    const { result, revision, before } = await proposeCommand(context, command, bytes, login);
+    return txnToWire(headerAt(context, revision), result, before);
+  },
 
-  async compact(wire: CompactionRequest, login: Login | undefined): Promise<CompactionResponse> {
+  async compact(context, wire, login) {
     const request = { revision: toNumber(wire.revision), physical: wire.physical };
-    const { revision } = await proposeCommand(this.context, { kind: 'compact', request }, 0, login);
-    return { header: headerAt(this.context, revision) };
-  }
-}
+    const { revision } = await proposeCommand(context, { kind: 'compact', request }, 0, login);
+    return { header: headerAt(context, revision) };
+  },
+};

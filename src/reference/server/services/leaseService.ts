@@ -4,95 +4,54 @@
  * one at which the lease was still alive.
  */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
-import type {
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseLeasesResponse,
-  LeaseRevokeRequest,
-  LeaseRevokeResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
-} from '../../../api';
-import { NO_LEASE, type Login } from '../../kv/types';
-import type { LeaseBackend } from './backend';
+import type { LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseService } from '../../../api';
+import { NO_LEASE } from '../../kv/types';
 import { toNumber } from './fromWire';
-import { bidiHandler, headerAt, unaryHandler } from './handler';
+import { bidiHandler, headerAt, unaryHandlers, type UnaryMethods } from './handler';
 import type { ServiceContext } from './serviceContext';
 import { checkKeys } from './logins';
 import { proposeCommand } from './proposing';
 
-export function leaseHandlers(
-  context: ServiceContext,
-  leases: LeaseBackend,
-): UntypedServiceImplementation {
-  const calls = new LeaseCalls(context, leases);
+export function leaseHandlers(context: ServiceContext): UntypedServiceImplementation {
   return {
-    leaseGrant: unaryHandler(context, (request: LeaseGrantRequest, _, login) =>
-      calls.grant(request, login),
-    ),
-    leaseRevoke: unaryHandler(context, (request: LeaseRevokeRequest, _, login) =>
-      calls.revoke(request, login),
-    ),
-    leaseKeepAlive: bidiHandler(context, (request: LeaseKeepAliveRequest, login) =>
-      calls.keepAlive(request, login),
-    ),
-    leaseTimeToLive: unaryHandler(context, (request: LeaseTimeToLiveRequest, _, login) =>
-      calls.timeToLive(request, login),
-    ),
-    leaseLeases: unaryHandler(context, (_request, _, login) => calls.leases(login)),
+    ...unaryHandlers(context, methods),
+    leaseKeepAlive: bidiHandler(context, async ({ ID }: LeaseKeepAliveRequest, login) => {
+      const { leases } = context.backend;
+      checkKeys(context, login, { kind: 'keepAlive', id: ID, leases });
+      const header = headerAt(context);
+      const ttlSeconds = await leases.renew(ID);
+      return { header, ID, TTL: BigInt(ttlSeconds ?? 0) } satisfies LeaseKeepAliveResponse;
+    }),
   };
 }
 
-class LeaseCalls {
-  constructor(
-    private readonly context: ServiceContext,
-    private readonly backend: LeaseBackend,
-  ) {}
-
-  async grant(request: LeaseGrantRequest, login: Login | undefined): Promise<LeaseGrantResponse> {
+const methods: UnaryMethods<typeof LeaseService> = {
+  async leaseGrant(context, request, login) {
     const requestedTtl = toNumber(request.TTL);
     // An excessive TTL is not rejected until apply, so that alarm errors take priority, as in etcd.
-    const id = request.ID === NO_LEASE ? this.backend.newId() : request.ID;
-    const ttlSeconds = Math.max(requestedTtl, this.backend.ttlSecondsMin);
+    const id = request.ID === NO_LEASE ? context.backend.leases.newId() : request.ID;
+    const ttlSeconds = Math.max(requestedTtl, context.backend.leases.ttlSecondsMin);
     const command = { kind: 'leaseGrant', id, ttlSeconds } as const;
-    const { result, revision } = await proposeCommand(this.context, command, 0, login);
-    const header = headerAt(this.context, revision);
+    const { result, revision } = await proposeCommand(context, command, 0, login);
+    const header = headerAt(context, revision);
     return { header, ID: result.id, TTL: BigInt(result.ttlSeconds), error: '' };
-  }
+  },
 
-  async revoke(
-    request: LeaseRevokeRequest,
-    login: Login | undefined,
-  ): Promise<LeaseRevokeResponse> {
+  async leaseRevoke(context, request, login) {
     const command = { kind: 'leaseRevoke', id: request.ID } as const;
-    const { revision } = await proposeCommand(this.context, command, 0, login);
-    const header = headerAt(this.context, revision);
+    const { revision } = await proposeCommand(context, command, 0, login);
+    const header = headerAt(context, revision);
     return { header };
-  }
+  },
 
-  async keepAlive(
-    request: LeaseKeepAliveRequest,
-    login: Login | undefined,
-  ): Promise<LeaseKeepAliveResponse> {
-    checkKeys(this.context, login, { kind: 'keepAlive', id: request.ID, leases: this.backend });
-    const header = this.header();
-    const ttlSeconds = await this.backend.renew(request.ID);
-    return { header, ID: request.ID, TTL: BigInt(ttlSeconds ?? 0) };
-  }
-
-  async timeToLive(
-    request: LeaseTimeToLiveRequest,
-    login: Login | undefined,
-  ): Promise<LeaseTimeToLiveResponse> {
+  async leaseTimeToLive(context, request, login) {
     const { ID } = request;
-    checkKeys(this.context, login, { kind: 'timeToLive', shownKeys: [] });
-    const leaseTime = await this.backend.timeToLive(ID);
-    const header = this.header();
+    checkKeys(context, login, { kind: 'timeToLive', shownKeys: [] });
+    const leaseTime = await context.backend.leases.timeToLive(ID);
+    const header = headerAt(context);
     if (leaseTime === undefined) return { header, ID, TTL: -1n, grantedTTL: 0n, keys: [] };
-    const keys = request.keys ? this.backend.keys(ID) : [];
-    checkKeys(this.context, login, { kind: 'timeToLive', shownKeys: keys });
+    const keys = request.keys ? context.backend.leases.keys(ID) : [];
+    checkKeys(context, login, { kind: 'timeToLive', shownKeys: keys });
     return {
       header,
       ID,
@@ -100,15 +59,11 @@ class LeaseCalls {
       grantedTTL: BigInt(leaseTime.grantedSeconds),
       keys: keys.map((key) => Buffer.from(key, 'latin1')),
     };
-  }
+  },
 
-  leases(login: Login | undefined): LeaseLeasesResponse {
-    const ids = this.backend.all();
-    checkKeys(this.context, login, { kind: 'leases', ids, leases: this.backend });
-    return { header: this.header(), leases: ids.map((ID) => ({ ID })) };
-  }
-
-  private header() {
-    return headerAt(this.context, this.context.backend.view.revision);
-  }
-}
+  leaseLeases(context, _, login) {
+    const ids = context.backend.leases.all();
+    checkKeys(context, login, { kind: 'leases', ids, leases: context.backend.leases });
+    return { header: headerAt(context), leases: ids.map((ID) => ({ ID })) };
+  },
+};

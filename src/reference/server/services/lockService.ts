@@ -5,7 +5,6 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import type { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from '../../../api';
 import { kvErrors } from '../../kv/kvErrors';
-import type { Login } from '../../kv/types';
 import { checkDeleteRange } from '../../kv/validate';
 import { toKey } from './fromWire';
 import { headerAt, unaryHandler } from './handler';
@@ -27,19 +26,12 @@ export function lockHandlers(
       const revision = await queue.untilFirst(entry, caller, kvErrors.lockLost);
       return { header: headerAt(context, revision), key: Buffer.from(entry.key, 'latin1') };
     }),
-    unlock: unaryHandler(context, (request: UnlockRequest, _, login) =>
-      unlock(context, request, login),
-    ),
+    unlock: unaryHandler(context, async ({ key }: UnlockRequest, login) => {
+      const request = { key: toKey(key), rangeEnd: '', prevKv: false };
+      checkDeleteRange(request);
+      const command = { kind: 'deleteRange', request } as const;
+      const { revision } = await proposeCommand(context, command, 0, login);
+      return { header: headerAt(context, revision) } satisfies UnlockResponse;
+    }),
   };
-}
-
-async function unlock(
-  context: ServiceContext,
-  { key }: UnlockRequest,
-  login: Login | undefined,
-): Promise<UnlockResponse> {
-  const request = { key: toKey(key), rangeEnd: '', prevKv: false };
-  checkDeleteRange(request);
-  const { revision } = await proposeCommand(context, { kind: 'deleteRange', request }, 0, login);
-  return { header: headerAt(context, revision) };
 }

@@ -6,7 +6,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Metadata } from '@grpc/grpc-js';
 import { keyAccessRejection, rootRejection } from '../../kv/access/accessChecks';
-import { noAccessControl, type AccessState, type UserRecord } from '../../kv/access/accessState';
+import type { AccessState, UserRecord } from '../../kv/access/accessState';
 import { localRejection, type LocalRequest } from '../../kv/access/localChecks';
 import { kvErrors } from '../../kv/kvErrors';
 import type { Login } from '../../kv/types';
@@ -18,10 +18,6 @@ const TTL_MS = 300_000;
 /** Who may call a method: any authenticated user, or only root. */
 export type Audience = 'users' | 'root';
 
-export function accessStateOf({ backend }: ServiceContext): AccessState {
-  return backend.access ?? noAccessControl;
-}
-
 export function makeToken(state: AccessState, { name, since }: UserRecord, nowMs: number): string {
   const claim = `${Buffer.from(name, 'latin1').toString('base64url')}.${since}.${nowMs + TTL_MS}`;
   return `${claim}.${signatureOf(state, claim)}`;
@@ -29,7 +25,7 @@ export function makeToken(state: AccessState, { name, since }: UserRecord, nowMs
 
 /** Returns the caller's login; undefined if auth is off. Throws KvError for an invalid token. */
 export function loginOf(context: ServiceContext, metadata: Metadata): Login | undefined {
-  const state = accessStateOf(context);
+  const state = context.backend.access;
   if (!state.isEnabled) return undefined;
   const { revision } = state;
   const token = metadata.get('token')[0] ?? metadata.get('authorization')[0];
@@ -39,7 +35,7 @@ export function loginOf(context: ServiceContext, metadata: Metadata): Login | un
 
 /** Returns the login at the current auth revision, which may change during a long call. */
 export function renewedLogin(context: ServiceContext, login: Login | undefined): Login | undefined {
-  return login && { ...login, revision: accessStateOf(context).revision };
+  return login && { ...login, revision: context.backend.access.revision };
 }
 
 function userOfToken(state: AccessState, token: string): string {
@@ -67,7 +63,7 @@ export function checkAudience(
   login: Login | undefined,
   audience: Audience,
 ): void {
-  const state = accessStateOf(context);
+  const state = context.backend.access;
   const rejection =
     audience === 'root' ? rootRejection(state, login) : keyAccessRejection(state, login, []);
   if (rejection !== undefined) throw rejection;
@@ -79,6 +75,6 @@ export function checkKeys(
   login: Login | undefined,
   request: LocalRequest,
 ): void {
-  const rejection = localRejection(accessStateOf(context), login, request);
+  const rejection = localRejection(context.backend.access, login, request);
   if (rejection !== undefined) throw rejection;
 }

@@ -1,24 +1,21 @@
-/** The Maintenance service: local, non-linearizable operations, if the backend supports them. */
+/** The Maintenance service: local, non-linearizable operations. */
 import type { ServerWritableStream, UntypedServiceImplementation } from '@grpc/grpc-js';
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
   type AlarmRequest,
   type AlarmResponse,
-  type DefragmentResponse,
   type HashKVRequest,
   type HashKVResponse,
-  type HashResponse,
-  type MoveLeaderRequest,
-  type MoveLeaderResponse,
   type SnapshotResponse,
   type StatusResponse,
+  type MaintenanceService,
 } from '../../../api';
 import { kvErrors } from '../../kv/kvErrors';
 import type { AlarmMember, Login } from '../../kv/types';
 import { Unimplemented } from '../errors';
 import { toNumber } from './fromWire';
-import { headerAt, unaryHandler } from './handler';
+import { headerAt, unaryHandlers, type UnaryMethods } from './handler';
 import type { ServiceContext } from './serviceContext';
 import { checkAudience } from './logins';
 import { proposeCommand } from './proposing';
@@ -27,29 +24,31 @@ import { serverStreaming, writeAndFlush } from './serverStreaming';
 export function maintenanceHandlers(context: ServiceContext): UntypedServiceImplementation {
   const rootOnly = { audience: 'root' } as const;
   return {
-    alarm: unaryHandler(context, (request: AlarmRequest, _, login) =>
-      alarm(context, request, login),
-    ),
-    status: unaryHandler(context, () => status(context), {
-      onLearner: true,
-      beforeJoining: true,
-      audience: 'users',
+    ...unaryHandlers(context, methods, (name) => {
+      if (name === 'status') return { onLearner: true, beforeJoining: true, audience: 'users' };
+      return name === 'alarm' ? {} : rootOnly;
     }),
-    defragment: unaryHandler(context, () => defragment(context), rootOnly),
-    hash: unaryHandler(context, () => hash(context), rootOnly),
-    hashKv: unaryHandler(context, (request: HashKVRequest) => hashKv(context, request), rootOnly),
-    snapshot: serverStreaming<object, SnapshotResponse>(
-      context,
-      (call) => sendSnapshot(context, call),
-      rootOnly,
-    ),
-    moveLeader: unaryHandler(
-      context,
-      (request: MoveLeaderRequest) => moveLeader(context, request),
-      rootOnly,
-    ),
+    snapshot: serverStreaming(context, sendSnapshot.bind(undefined, context), rootOnly),
   };
 }
+
+const methods: UnaryMethods<typeof MaintenanceService> = {
+  alarm,
+  status,
+  async defragment(context) {
+    await context.backend.defragment();
+    return { header: headerAt(context, 0) };
+  },
+  /** Returns the hash of the latest state; etcd hashes its database file. */
+  hash(context) {
+    return { header: headerAt(context), hash: toUint32(context.backend.view.hashKv(0).hash) };
+  },
+  hashKv,
+  async moveLeader(context, { targetID }) {
+    await context.backend.moveLeader(targetID);
+    return { header: headerAt(context, 0) };
+  },
+};
 
 /** Serves the Alarm RPC. Alarms are replicated, and any member can raise any alarm. */
 async function alarm(
@@ -64,18 +63,17 @@ async function alarm(
   checkAudience(context, login, isRead ? 'users' : 'root');
   if (isRead) {
     await backend.linearizableRead();
-    const alarms = (backend.raisedAlarms?.() ?? []).filter(
-      (raised) => !requestedType || raised.alarm === requestedType,
-    );
-    return { header: headerAt(context, backend.view.revision), alarms: alarms.map(alarmToWire) };
+    const alarms = backend
+      .raisedAlarms()
+      .filter((raised) => !requestedType || raised.alarm === requestedType);
+    return { header: headerAt(context), alarms: alarms.map(alarmToWire) };
   }
   const raised = action === AlarmRequest_AlarmAction.ACTIVATE;
   if (!raised && action !== AlarmRequest_AlarmAction.DEACTIVATE) {
     throw new Unimplemented(`alarm action ${action}`);
   }
   // Raising or disarming the alarm type NONE has no effect.
-  if (requestedType === undefined)
-    return { header: headerAt(context, backend.view.revision), alarms: [] };
+  if (requestedType === undefined) return { header: headerAt(context), alarms: [] };
   const command = { kind: 'alarm', raised, alarm: { memberId, alarm: requestedType } } as const;
   const { result, revision } = await proposeCommand(context, command, 0, login);
   return { header: headerAt(context, revision), alarms: result.alarms.map(alarmToWire) };
@@ -104,9 +102,7 @@ async function sendSnapshot(
   context: ServiceContext,
   call: ServerWritableStream<object, SnapshotResponse>,
 ): Promise<void> {
-  const { backend } = context;
-  if (backend.snapshotFile === undefined) throw new Unimplemented('saving a snapshot');
-  const file = await backend.snapshotFile();
+  const file = await context.backend.snapshotFile();
   try {
     for (let chunk = file.next(); chunk !== undefined && !call.cancelled; chunk = file.next()) {
       const { blob, remaining } = chunk;
@@ -122,7 +118,7 @@ function status(context: ServiceContext): StatusResponse {
   const { backend } = context;
   const memberStatus = backend.status();
   return {
-    header: headerAt(context, backend.view.revision),
+    header: headerAt(context),
     version: memberStatus.version,
     dbSize: BigInt(memberStatus.dbSize),
     leader: memberStatus.leader,
@@ -138,19 +134,6 @@ function status(context: ServiceContext): StatusResponse {
   };
 }
 
-async function defragment(context: ServiceContext): Promise<DefragmentResponse> {
-  const { backend } = context;
-  if (backend.defragment === undefined) throw new Unimplemented('defragment');
-  await backend.defragment();
-  return { header: headerAt(context, 0) };
-}
-
-/** Serves the Hash RPC with the hash of the latest state; etcd hashes its database file. */
-function hash(context: ServiceContext): HashResponse {
-  const { view } = context.backend;
-  return { header: headerAt(context, view.revision), hash: toUint32(view.hashKv(0).hash) };
-}
-
 function hashKv(context: ServiceContext, request: HashKVRequest): HashKVResponse {
   const { view } = context.backend;
   const revision = toNumber(request.revision);
@@ -158,21 +141,11 @@ function hashKv(context: ServiceContext, request: HashKVRequest): HashKVResponse
   // etcd hashes only revisions after the compaction, so it rejects the compact revision too.
   if (revision > 0 && revision <= hashResult.compactRevision) throw kvErrors.compacted();
   return {
-    header: headerAt(context, view.revision),
+    header: headerAt(context),
     hash: toUint32(hashResult.hash),
     compactRevision: BigInt(hashResult.compactRevision),
     hashRevision: BigInt(hashResult.revision),
   };
-}
-
-async function moveLeader(
-  context: ServiceContext,
-  request: MoveLeaderRequest,
-): Promise<MoveLeaderResponse> {
-  const { backend } = context;
-  if (backend.moveLeader === undefined) throw new Unimplemented('moving the leader');
-  await backend.moveLeader(request.targetID);
-  return { header: headerAt(context, 0) };
 }
 
 function toUint32(hash: number): number {

@@ -11,7 +11,6 @@ import {
 } from '../../kv/types';
 import { serviceRejections } from '../errors';
 import type { ServiceContext } from './serviceContext';
-import { accessStateOf } from './logins';
 
 type ResultOf<C extends UserCommand> = C['kind'] extends CommandResult['kind']
   ? Extract<CommandResult, { readonly kind: C['kind'] }>
@@ -34,7 +33,7 @@ export async function proposeCommand<C extends UserCommand>(
 ): Promise<ProposalResult<C>> {
   const { backend, limits } = context;
   if (bytes > limits.requestBytesMax) throw serviceRejections.requestTooLarge();
-  const applied = await backend.propose(withLogin(accessStateOf(context), command, login));
+  const applied = await backend.propose(withLogin(backend.access, command, login));
   return {
     result: resultOf(applied, command),
     revision: applied.revision,

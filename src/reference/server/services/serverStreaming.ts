@@ -1,8 +1,7 @@
 /** Helpers for server-streaming calls: error statuses and backpressure. */
 import type { handleServerStreamingCall, ServerWritableStream } from '@grpc/grpc-js';
 import type { Login } from '../../kv/types';
-import { isExpected, toGrpcStatus } from '../errors';
-import { admitCall, type CallConditions } from './handler';
+import { admitCall, type CallConditions, statusOf } from './handler';
 import type { ServiceContext } from './serviceContext';
 
 /** Wraps a function as a server-streaming gRPC handler. By default learners serve it too. */
@@ -12,10 +11,7 @@ export function serverStreaming<Request, Response>(
   traits: CallConditions = {},
 ): handleServerStreamingCall<Request, Response> {
   return (call) => {
-    const fail = (error: unknown): void => {
-      if (!isExpected(error)) context.onDefect(error);
-      call.emit('error', toGrpcStatus(error));
-    };
+    const fail = (error: unknown): void => void call.emit('error', statusOf(context, error));
     const serve = async (): Promise<void> => {
       const login = admitCall(context, call.metadata, { onLearner: true, ...traits });
       await send(call, login);

@@ -122,6 +122,6 @@ function innerHeader({ before, changed }: TxnProgress): ResponseHeader {
 }
 
 /** Wraps the bytes in a Buffer without copying them. */
-function bufferOf(bytes: Uint8Array): Buffer {
+export function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

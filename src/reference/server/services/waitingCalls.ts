@@ -36,15 +36,11 @@ export class WaitingCalls {
     private readonly callsMax: number = WAITING_CALLS_MAX,
   ) {}
 
-  get count(): number {
-    return this.openCalls.size;
-  }
-
   unary<Request, Response>(
     respond: (request: Request, caller: Caller) => Promise<Response>,
   ): handleUnaryCall<Request, Response> {
     return (call, callback) => {
-      const handler = unaryHandler<Request, Response>(this.context, (request, _, login) =>
+      const handler = unaryHandler<Request, Response>(this.context, (request, login) =>
         this.track(call, (signal) => respond(request, { login, signal })),
       );
       handler(call, callback);

@@ -5,6 +5,7 @@
  */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { PutRequest } from '../../../api';
+import { bufferOf } from './toWire';
 
 /** Protobuf tags (field number and wire type) of the PutRequest fields. */
 const Tag = {
@@ -24,10 +25,10 @@ export function decodePutRequest(message: Uint8Array): PutRequest {
     const tag = reader.uint32();
     switch (tag) {
       case Tag.key:
-        request.key = viewOf(reader.bytes());
+        request.key = bufferOf(reader.bytes());
         break;
       case Tag.value:
-        request.value = viewOf(reader.bytes());
+        request.value = bufferOf(reader.bytes());
         break;
       case Tag.lease:
         request.lease = reader.int64() as bigint;
@@ -47,8 +48,4 @@ export function decodePutRequest(message: Uint8Array): PutRequest {
     }
   }
   return request;
-}
-
-function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }

@@ -3,6 +3,7 @@
  * needs a bigint for every 64-bit number, which dominates the cost of a 1,000-key range. A property
  * test checks that the output matches the generated encoder byte for byte.
  */
+import { varintLength } from '../../bytes/byteWriter';
 import type { KeyValue, KvEvent, PutResult, Revision } from '../../kv/types';
 
 /** Protobuf tags: wire type 0 is a varint, and 2 is length-delimited. */
@@ -101,18 +102,12 @@ export class WireWriter {
   }
 }
 
-function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 128)) bytes++;
-  return bytes;
-}
-
 function numberBytes(value: number): number {
-  return value === 0 ? 0 : 1 + varintBytes(value);
+  return value === 0 ? 0 : 1 + varintLength(value);
 }
 
 function blobBytes(length: number): number {
-  return length === 0 ? 0 : 1 + varintBytes(length) + length;
+  return length === 0 ? 0 : 1 + varintLength(length) + length;
 }
 
 function bigintBytes(value: bigint): number {

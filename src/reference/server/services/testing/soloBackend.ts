@@ -3,6 +3,7 @@ import type { AccessState } from '../../../kv/access/accessState';
 import { type AlarmMember, StateMachine, type Applied, type Command } from '../../../kv';
 import { WatchHub } from '../../../kv/watch/watchHub';
 import type { NotServed } from '../../../member/notServed';
+import { Unimplemented } from '../../errors';
 import type {
   AlarmName,
   Backend,
@@ -10,6 +11,8 @@ import type {
   MemberInfo,
   MemberStatus,
   ReadView,
+  MembershipBackend,
+  SnapshotFile,
 } from '../backend';
 
 const noScanLimit = { entries: Infinity, bytes: Infinity };
@@ -135,6 +138,21 @@ export class SoloBackend implements Backend {
     ];
   }
 
+  readonly membership: MembershipBackend = {
+    add: unsupported,
+    promote: unsupported,
+    remove: unsupported,
+    update: unsupported,
+  };
+
+  snapshotFile(): Promise<SnapshotFile> {
+    return unsupported();
+  }
+
+  defragment(): Promise<void> {
+    return unsupported();
+  }
+
   moveLeader(target: bigint): Promise<void> {
     this.moveLeaderTargets.push(target);
     return Promise.resolve();
@@ -149,4 +167,8 @@ export class SoloBackend implements Backend {
       ? Promise.resolve()
       : Promise.reject(this.injectedError);
   }
+}
+
+function unsupported(): Promise<never> {
+  return Promise.reject(new Unimplemented('this call'));
 }
