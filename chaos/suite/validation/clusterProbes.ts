@@ -3,8 +3,8 @@ import { AuthService, ClusterService, MaintenanceService } from '../../../src/ap
 import { allAlarms } from '../explore/run/sender';
 import { differs, unless, type Probes } from './probeContext';
 
-/** Peer URL of a member that never starts; no machine has this address (RFC 5737). */
-const UNUSED_URL = 'http://192.0.2.1:2380';
+/** Peer URL of a member that never starts. The store dials it, so it must be on loopback. */
+const UNUSED_URL = 'http://127.0.0.1:1';
 const user = { name: 'crucible-probe', password: 'x', options: undefined, hashedPassword: '' };
 
 export const clusterProbes: Probes = {
