@@ -41,7 +41,7 @@ export default class Environment extends TestEnvironment {
   async setup() {
     await super.setup();
     // Jest enables an `AsyncLocalStorage` for each file, and never disables it. Before Node 24, a
-    // promise copies the store of each enabled one, so after 100 files `await` is nine times slower.
+    // promise copies the store of each enabled one, so 100 files make `await` nine times slower.
     const storages = this.#storages;
     AsyncLocalStorage.prototype.run = function (...given) {
       storages.add(this);

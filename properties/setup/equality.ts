@@ -1,17 +1,17 @@
-/** Two additions to Jest's `toEqual`. A tester that returns `undefined` leaves the verdict to Jest. */
+/** Two additions to Jest's `toEqual`. A tester that returns `undefined` lets Jest decide. */
 type Tester = (a: unknown, b: unknown) => boolean | undefined;
 
 /** Deeper values may be circular. */
 const DEPTH_MAX = 24;
 
 /**
- * Jest takes `[undefined]` for `[]`, so a test that expects no failures would pass on a failure that
- * lacks the field which it lists.
+ * Jest takes `[undefined]` for `[]`, so a test that expects no failures would pass on a failure
+ * that lacks the field which it lists.
  */
 const differInLength: Tester = (a, b) =>
   Array.isArray(a) && Array.isArray(b) && a.length !== b.length ? false : undefined;
 
-/** Properties compare large plain values, for which Jest needs far longer than the code under test. */
+/** Properties compare large plain values, at which Jest is slow. */
 function isSameData(a: unknown, b: unknown, depth: number): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || !a || !b) return Object.is(a, b);
   const prototype: unknown = Object.getPrototypeOf(a);
