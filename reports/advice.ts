@@ -6,9 +6,9 @@ import type { KeyWrites, StoreAdvice, WriteSummary } from '../src/advice';
 import { escapeChat } from '../src/basics/escapes';
 import { COLUMNS_DEFAULT, fitLines, hanging } from '../src/basics/wrap';
 import { adviceHeadline } from './adviceVerdict';
-import { html } from './writers/markup';
-import { plainPage } from './writers/plainPage';
-import { table } from './writers/table';
+import { html, pill, tags, tag, section } from './writers/markup';
+import { table, numeric } from './writers/table';
+import { plainPage } from './page/assets';
 
 /** Memory components smaller than this are left out of the breakdown. */
 const SHOWN_BYTES_MIN = 2 ** 20;
@@ -195,10 +195,7 @@ export function adviceText(store: StoreAdvice, width = COLUMNS_DEFAULT): string 
 }
 
 function columns(rows: readonly Row[]): readonly string[] {
-  const widths = rows.reduce<readonly number[]>(
-    (widest, row) => row.map((cell, i) => Math.max(cell.length, widest[i] ?? 0)),
-    [],
-  );
+  const widths = rows[0]!.map((_, i) => Math.max(...rows.map((row) => row[i]!.length)));
   return rows.map((row) => {
     const cells = row.map((cell, i) =>
       i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!),
@@ -207,58 +204,25 @@ function columns(rows: readonly Row[]): readonly string[] {
   });
 }
 
-function remedyList({ remedies, inOrder }: SharedAdvice) {
-  const items = remedies.map((remedy) => html`<li>${remedyText(remedy)}</li>`);
-  return inOrder === true
-    ? html`<ol>
-        ${items}
-      </ol>`
-    : html`<ul>
-        ${items}
-      </ul>`;
-}
-
 /** Renders the advice as a self-contained HTML page. */
 export function advicePage(store: StoreAdvice): string {
   const pillClasses = { limit: 'fail', warning: 'unknown', known: 'skipped' } as const;
-  const advice = sharedAdvice(store).map(
-    (advice) =>
-      html`<p>
-          <span class="pill ${pillClasses[levelOf(advice)]}">${levelOf(advice)}</span>
-          ${adviceLine(advice, store)}
-        </p>
-        ${(advice.details ?? []).map((detail) => html`<p class="muted">${detail}</p>`)}
-        ${remedyList(advice)}`,
+  const advice = sharedAdvice(store).map((item) => [
+    html`<p>${pill(pillClasses[levelOf(item)], levelOf(item))} ${adviceLine(item, store)}</p>`,
+    tags('p.muted', item.details ?? []),
+    tag(item.inOrder === true ? 'ol' : 'ul', tags('li', item.remedies.map(remedyText))),
+  ]);
+  const figures = ([first, ...rest]: Row, rows: readonly Row[]) =>
+    table([first!, ...numeric(...rest)], rows);
+  const keys = keyRows(store);
+  const notes = tags('p.muted', [...coverageNotes(store), ...defectsNotes(store)]);
+  const title = tag('h1', 'Recommendations for this etcd cluster');
+  return plainPage(
+    `Advice for ${store.name ?? 'etcd'}`,
+    tag('header', [title, tag('p', adviceHeadline(store)), tag('p.muted', store.at)]),
+    tag('section', [advice.length === 0 ? tag('p', 'No recommendations.') : advice, notes]),
+    tag('section', figures(memberColumns, store.members.map(memberRow))),
+    store.members.map((one) => section(memberTitle(one), figures(memoryColumns, memoryRows(one)))),
+    keys.length > 0 && section(writesTitle(store.writes!), figures(keyColumns, keys)),
   );
-  const numericColumns = (titles: readonly string[]) =>
-    titles.map((title, i) => (i === 0 ? { title } : { title, look: 'number' }));
-  const members = store.members.map(
-    (member) =>
-      html`<section>
-        <h2>${memberTitle(member)}</h2>
-        ${table(numericColumns(memoryColumns), memoryRows(member))}
-      </section>`,
-  );
-  const rows = keyRows(store);
-  const notes = [...coverageNotes(store), ...defectsNotes(store)];
-  const body = html`<header>
-      <h1>Recommendations for this etcd cluster</h1>
-      <p>${adviceHeadline(store)}</p>
-      <p class="muted">${store.at}</p>
-    </header>
-    <section>
-      ${advice.length === 0 ? html`<p>No recommendations.</p>` : advice}
-      ${notes.map((note) => html`<p class="muted">${note}</p>`)}
-    </section>
-    <section>${table(numericColumns(memberColumns), store.members.map(memberRow))}</section>
-    ${members}
-    ${
-      rows.length === 0
-        ? undefined
-        : html`<section>
-            <h2>${writesTitle(store.writes!)}</h2>
-            ${table(numericColumns(keyColumns), rows)}
-          </section>`
-    }`;
-  return plainPage(`Advice for ${store.name ?? 'etcd'}`, body);
 }

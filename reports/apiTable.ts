@@ -3,9 +3,10 @@
  */
 import { COLUMNS_DEFAULT, hanging, wrap } from '../src/basics/wrap';
 import { printable } from './terminal';
-import { html } from './writers/markup';
-import { plainPage } from './writers/plainPage';
+import { pill, tag, section } from './writers/markup';
 import { table } from './writers/table';
+import { plainPage } from './page/assets';
+import { groupBy } from '../src/basics/lists';
 
 /** How a response compares with etcd's. `other`: different or missing. `notAsked`: not sent. */
 export type ApiOutcome = 'etcd' | 'refused' | 'other' | 'notAsked';
@@ -52,15 +53,10 @@ export function apiSummary({ findings, target, version }: ApiTable): string {
   return `${name}: ${[`${count('etcd')} of ${findings.length} same as etcd`, ...tally].join(', ')}`;
 }
 
-function byArea({ findings }: ApiTable): readonly (readonly [string, readonly ApiTableRow[]])[] {
-  const areas = [...new Set(findings.map(({ area }) => area))];
-  return areas.map((area) => [area, findings.filter((row) => row.area === area)]);
-}
-
 /** Renders the API compatibility table for a terminal or a text file. It ends with the summary. */
 export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
   const width = Math.max(...Object.values(outcomeLabels).map((label) => label.length));
-  const lines = byArea(api).flatMap(([area, findings]) => [
+  const lines = [...groupBy(api.findings, ({ area }) => area)].flatMap(([area, findings]) => [
     area,
     ...findings.flatMap(({ title, answer, how }) => [
       ...hanging(`  ${outcomeLabels[answer].padEnd(width)}  `, title, columns),
@@ -73,22 +69,15 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
 
 /** Renders the API compatibility table as a self-contained HTML page. */
 export function apiPage(api: ApiTable): string {
-  const sections = byArea(api).map(([area, findings]) => {
-    const rows = findings.map(({ title, answer, how }) => [
-      title,
-      html`<span class="pill ${pillClasses[answer]}">${outcomeLabels[answer]}</span>`,
-      how,
-    ]);
-    const columns = [{ title: 'request' }, { title: 'result' }, { title: 'note', look: 'muted' }];
-    return html`<section>
-      <h2>${area}</h2>
-      ${table(columns, rows)}
-    </section>`;
-  });
-  const body = html`<header>
-      <h1>The etcd API on ${api.target} ${api.version}</h1>
-      <p>${apiSummary(api)}</p>
-    </header>
-    ${sections}`;
-  return plainPage(`etcd API · ${api.target}`, body);
+  const columns = ['request', 'result', { title: 'note', look: 'muted' }];
+  const rowOf = ({ title, answer, how }: ApiTableRow) => {
+    return [title, pill(pillClasses[answer], outcomeLabels[answer]), how];
+  };
+  const areas = [...groupBy(api.findings, ({ area }) => area)];
+  const title = `The etcd API on ${api.target} ${api.version}`;
+  return plainPage(
+    `etcd API · ${api.target}`,
+    tag('header', [tag('h1', title), tag('p', apiSummary(api))]),
+    areas.map(([area, rows]) => section(area, table(columns, rows.map(rowOf)))),
+  );
 }

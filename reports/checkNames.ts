@@ -5,14 +5,15 @@
  * differ: a single-scenario report omits that prefix, and a merged report prepends the target.
  */
 import { optionValue, type CliInvocation } from './invocation';
-import { targetOptionsIn } from './legacy/commands';
 import {
+  targetOptionsIn,
   describesContainers,
   nameOfLabel,
   withoutPrefixes,
   workloadOfHistory,
 } from './legacy/labels';
-import type { PropertyResult, TargetReport } from './runReport';
+import { type PropertyResult, type TargetReport, checkStates, stateOf } from './runReport';
+import { groupBy } from '../src/basics/lists';
 
 /** Returns the name of the check, which is stable across runs. */
 export function checkNameOf({ promise, id }: Pick<PropertyResult, 'promise' | 'id'>): string {
@@ -53,16 +54,9 @@ export function plainTitle(property: PropertyResult): string {
   );
 }
 
-/** Ranks a check result by its verdict; the worst verdict gets the lowest number. */
-function rankOf({ verdict, known }: Pick<PropertyResult, 'verdict' | 'known'>): number {
-  if (verdict === 'fail') return known === undefined ? 0 : 2;
-  return { unknown: 1, ok: 3, skipped: 4 }[verdict];
-}
-
 /** Returns the worst of several results for one check; the first wins a tie. */
-export function worstOf<T extends Pick<PropertyResult, 'verdict' | 'known'>>(
-  results: readonly T[],
-): T {
+export function worstOf(results: readonly PropertyResult[]): PropertyResult {
+  const rankOf = (result: PropertyResult): number => checkStates.indexOf(stateOf(result));
   return results.reduce((worst, result) => (rankOf(result) < rankOf(worst) ? result : worst));
 }
 
@@ -116,15 +110,11 @@ function targetKey({ command, invocation, target }: LabelledRun): string {
 
 /** Labels each run with its target. A run that lacks a version copies another run's label. */
 export function targetLabels(runs: readonly LabelledRun[]): readonly string[] {
-  const labelsByTarget = new Map<string, string>();
-  for (const run of runs) {
-    if (run.target.version === undefined || labelsByTarget.has(targetKey(run))) continue;
-    labelsByTarget.set(targetKey(run), targetLabel(run.target));
-  }
+  const started = runs.filter(({ target }) => target.version !== undefined);
+  const byTarget = groupBy(started, targetKey);
   return runs.map((run) => {
-    const copiedLabel =
-      run.target.version === undefined ? labelsByTarget.get(targetKey(run)) : undefined;
-    return copiedLabel ?? targetLabel(run.target);
+    const twin = run.target.version === undefined ? byTarget.get(targetKey(run))?.[0] : undefined;
+    return targetLabel((twin ?? run).target);
   });
 }
 

@@ -15,7 +15,7 @@ import { timeScaleOf } from './clock';
 import { encodeColumns } from './columns';
 import { contradictionOf } from './contradictions';
 import { faultWindows, nemesisWindows } from './faultWindows';
-import { pageFiles } from './page/assets';
+import { pageFiles, pageScript } from './page/assets';
 import { verdictLabels, type Contradiction, type Verdict } from './runReport';
 import {
   contradictionProof,
@@ -23,8 +23,10 @@ import {
   contradictionTitle,
   operationRow,
 } from './writers/contradictionCard';
-import { html, htmlDocument, withScripts, type Markup } from './writers/markup';
+import { html, htmlDocument, tag, tags, section, pill, withScript } from './writers/markup';
+import type { Markup, Content } from './writers/markup';
 import { table } from './writers/table';
+import { zoomButtons, barLegend } from './writers/pictureControls';
 
 export interface CheckPage {
   readonly title: string;
@@ -33,7 +35,6 @@ export interface CheckPage {
   readonly rules: readonly RuleResult[];
 }
 
-const scripts = ['data.js', 'view.js', 'picture.js', 'linearization.js', 'checkPage.js'];
 const styles = ['page.css', 'steps.css', 'checkPage.css'];
 
 const PARTS_LISTED_MAX = 500;
@@ -50,14 +51,11 @@ function partData(part: PartitionPicture, indexes: ReadonlyMap<number, number>):
     verdict,
     states,
     order: order.map((id) => indexes.get(id)!),
-    ...(counterexample === undefined
-      ? {}
-      : {
-          message: counterexample.message,
-          culprit: indexOf(counterexample.culprit),
-          core: counterexample.operations.map(indexOf),
-          context: counterexample.context.map(indexOf),
-        }),
+    ...(counterexample && {
+      culprit: indexOf(counterexample.culprit),
+      core: counterexample.operations.map(indexOf),
+      context: counterexample.context.map(indexOf),
+    }),
   };
 }
 
@@ -116,23 +114,12 @@ function summaryOf({ picture, rules }: CheckPage): { verdict: Verdict; text: str
 }
 
 /** Renders a section for each failed check, with its explanation. */
-function failedCheckSections(rules: readonly RuleResult[]): readonly Markup[] {
-  return rules.flatMap(({ verdict, promise, violation }) => {
-    if (verdict !== 'fail' || violation === undefined) return [];
-    const lines = (violation.lines ?? []).map((line) => html`<li>${line}</li>`);
-    return [
-      html`<section class="broken">
-        <h2>Check failed: "${promise}"</h2>
-        <p>${violation.message}</p>
-        ${
-          lines.length === 0
-            ? undefined
-            : html`<ul class="small">
-                ${lines}
-              </ul>`
-        }
-      </section>`,
-    ];
+function failedCheckSections(rules: readonly RuleResult[]): Content {
+  return rules.map(({ verdict, promise, violation }) => {
+    if (verdict !== 'fail' || violation === undefined) return undefined;
+    const { message, lines = [] } = violation;
+    const content = [tag('p', message), lines.length > 0 && tag('ul.small', tags('li', lines))];
+    return section(html`Check failed: "${promise}"`, content, { class: 'broken' });
   });
 }
 
@@ -169,60 +156,34 @@ function contradictionCard(
   </section>`;
 }
 
-function ruleSection(rules: readonly RuleResult[]): Markup | undefined {
-  if (rules.length === 0) return undefined;
+function ruleSection(rules: readonly RuleResult[]): Content {
   const rows = rules.map(({ promise, verdict, looked, violation, reason }) => [
-    html`${promise}
-      <div class="muted small">${violation?.message ?? reason}</div>`,
-    html`<span class="pill ${verdict}">${verdictLabels[verdict]}</span>`,
+    [promise, tag('div.muted.small', violation?.message ?? reason)],
+    pill(verdict, verdictLabels[verdict]),
     looked,
   ]);
-  return html`<section>
-    <h2>Other checks</h2>
-    ${table([{}, {}, { look: 'number' }], rows)}
-  </section>`;
+  return rows.length > 0 && section('Other checks', table([{}, {}, { look: 'number' }], rows));
 }
 
-function partitionSelector({ parts, hasOrder }: Picture): Markup | undefined {
-  if (parts.length < 2) return undefined;
-  const options = worstFirst(parts)
-    .slice(0, PARTS_LISTED_MAX)
-    .map(
-      ({ key = '', verdict }, i) =>
-        html`<option value="${i}">${key} (${verdictLabel({ verdict, hasOrder })})</option>`,
-    );
-  return html`<label class="small">
-    key
-    <select id="part">
-      ${options}
-    </select>
-  </label>`;
+function partitionSelector({ parts, hasOrder }: Picture): Content {
+  const optionOf = ({ key = '', verdict }: PartitionPicture, value: number): Markup =>
+    tag('option', `${key} (${verdictLabel({ verdict, hasOrder })})`, { value });
+  const options = worstFirst(parts).slice(0, PARTS_LISTED_MAX).map(optionOf);
+  return parts.length > 1 && tag('label.small', ['key ', tag('select', options, { id: 'part' })]);
 }
 
 function pictureSection(picture: Picture): Markup {
-  const legend = [
-    ['read', 'read'],
-    ['write', 'write'],
-    ['fail', 'failed'],
-    ['info', 'unknown outcome'],
-    ['bad', 'in the counterexample'],
-  ].map(
-    ([name, text]) =>
-      html`<span><span class="swatch" style="background:var(--op-${name})"></span>${text}</span>`,
-  );
   return html`<section>
     <div class="bar">
       <h2>Operations${picture.hasOrder ? ' and their linearization points' : ''}</h2>
       ${partitionSelector(picture)}
       <span class="right"></span>
-      <button data-do="error" title="jump to the error (e)">Jump to the error</button>
-      <button data-do="previous" title="previous in the order (p)">‹</button>
-      <button data-do="next" title="next in the order (n)">›</button>
-      <button data-do="in" title="zoom in (+)">+</button>
-      <button data-do="out" title="zoom out (-)">−</button>
-      <button data-do="all" title="show all (0)">Show all</button>
+      <button data-key="e" title="jump to the error (e)">Jump to the error</button>
+      <button data-key="p" title="previous in the order (p)">‹</button>
+      <button data-key="n" title="next in the order (n)">›</button>
+      ${zoomButtons}
     </div>
-    <div class="legend">${legend}</div>
+    ${barLegend}
     <div id="linearization"></div>
     <div id="details" class="details muted" aria-live="polite">
       Click an operation. Keys: arrows move, + and − zoom, 0 shows all, n and p step through the
@@ -245,6 +206,6 @@ export function writeCheckPage(page: CheckPage): string {
   });
   const body = html`${header(page)} ${failedCheckSections(rules)} ${cards}
   ${pictureSection(picture)} ${ruleSection(rules)}
-  ${withScripts(pageData(page), pageFiles(...scripts))}`;
+  ${withScript(pageData(page), pageScript('checkPage.js'))}`;
   return htmlDocument(`${summaryOf(page).text} · ${title}`, pageFiles(...styles), body);
 }

@@ -38,18 +38,9 @@ const U32_MAX = 0xffff_ffff;
 const U16_MAX = 0xffff;
 
 /** Assigns numbers to strings in the order of their first appearance. */
-class Interner {
-  readonly names: string[] = [];
-  private readonly numbers = new Map<string, number>();
-
-  number(name: string): number {
-    const existingNumber = this.numbers.get(name);
-    if (existingNumber !== undefined) return existingNumber;
-    const number = this.names.length;
-    this.names.push(name);
-    this.numbers.set(name, number);
-    return number;
-  }
+function numberOf(numbers: Map<string, number>, name: string): number {
+  if (!numbers.has(name)) numbers.set(name, numbers.size);
+  return numbers.get(name)!;
 }
 
 /**
@@ -78,8 +69,8 @@ export function lanesOf(operations: readonly Operation[]): readonly number[] {
 export function encodeColumns(operations: readonly Operation[]): Columns {
   const n = operations.length;
   const lanes = lanesOf(operations);
-  const functions = new Interner();
-  const members = new Interner();
+  const functions = new Map<string, number>();
+  const members = new Map<string, number>();
   const uint32Columns = new Uint32Array(4 * n);
   const uint16Columns = new Uint16Array(2 * n);
   const uint8Columns = new Uint8Array(2 * n);
@@ -92,21 +83,19 @@ export function encodeColumns(operations: readonly Operation[]): Columns {
     uint32Columns[n + i] = Math.min(durationUs, U32_MAX);
     uint32Columns[2 * n + i] = operation.id;
     uint32Columns[3 * n + i] = operation.process;
-    uint16Columns[i] = Math.min(members.number(operation.member ?? ''), U16_MAX);
+    uint16Columns[i] = Math.min(numberOf(members, operation.member ?? ''), U16_MAX);
     uint16Columns[n + i] = Math.min(lanes[i]!, U16_MAX);
-    uint8Columns[i] = functions.number(operation.f);
+    uint8Columns[i] = numberOf(functions, operation.f);
     uint8Columns[n + i] = outcomes[operation.outcome];
     texts.push(oneLine(describeInvocation(operation)), oneLine(describeCompletion(operation)));
     previousUs = startUs;
   });
-  const parts = [uint32Columns, uint16Columns, uint8Columns].map(
-    ({ buffer, byteOffset, byteLength }) => new Uint8Array(buffer, byteOffset, byteLength),
-  );
+  const parts = [uint32Columns, uint16Columns, uint8Columns].map((one) => Buffer.from(one.buffer));
   return {
     count: n,
     laneCount: lanes.reduce((count, lane) => Math.max(count, lane + 1), 0),
-    functions: functions.names,
-    members: members.names,
+    functions: [...functions.keys()],
+    members: [...members.keys()],
     numbers: deflateSync(Buffer.concat(parts)).toString('base64'),
     texts: deflateSync(Buffer.from(texts.join('\n'))).toString('base64'),
   };

@@ -12,11 +12,23 @@ const STEPS_SHOWN_MAX = 8;
 
 export const marks = { culprit: '!', core: '-', context: '·' } as const;
 
+export function plainOperation(
+  { id, process, member, line, call, return: end }: Operation,
+  role: ContradictingOperation['role'],
+  text: string,
+  secondsOf = (time: number): number => time / 1e9,
+): ContradictingOperation {
+  const place = { ...(member !== undefined && { member }), ...(line !== undefined && { line }) };
+  // An operation that never returned gets `null`, because JSON has no Infinity.
+  const span = { call: secondsOf(call), end: end === Infinity ? null : secondsOf(end) };
+  return { id, role, text, process, ...place, ...span };
+}
+
 /** Converts a counterexample to plain data. By default, `secondsOf` expects nanoseconds. */
 export function contradictionOf(
   counterexample: Found,
   describe: (operation: Operation) => string,
-  secondsOf: (time: number) => number = (time) => time / 1e9,
+  secondsOf?: (time: number) => number,
 ): Contradiction {
   const { key, message, isMinimal, operations, context, culprit, orders } = counterexample;
   const roleOf = (operation: Operation): ContradictingOperation['role'] => {
@@ -29,17 +41,7 @@ export function contradictionOf(
     isMinimal,
     operations: [...operations, ...context]
       .sort((a, b) => a.call - b.call)
-      .map((operation) => ({
-        id: operation.id,
-        role: roleOf(operation),
-        text: describe(operation),
-        process: operation.process,
-        ...(operation.member === undefined ? {} : { member: operation.member }),
-        ...(operation.line === undefined ? {} : { line: operation.line }),
-        call: secondsOf(operation.call),
-        // An operation that never returned gets `null`, because JSON has no Infinity.
-        end: operation.return === Infinity ? null : secondsOf(operation.return),
-      })),
+      .map((one) => plainOperation(one, roleOf(one), describe(one), secondsOf)),
     order: (orders[0]?.steps ?? []).map(({ operation, state }) => ({
       text: describe(operation),
       state,

@@ -82,13 +82,9 @@ export function nemesisWindows(records: readonly FaultRecord[]): readonly FaultW
 /** Counts the operations that overlap a fault window. */
 export function countDuringFaults(
   operations: readonly Operation[],
-  windows: readonly FaultWindow[],
+  windows: readonly Pick<FaultWindow, 'start' | 'end'>[],
 ): number {
-  let count = 0;
-  for (const operation of operations) {
-    if (windows.some(({ start, end }) => operation.call <= end && operation.return >= start)) {
-      count += 1;
-    }
-  }
-  return count;
+  const overlaps = (operation: Operation): boolean =>
+    windows.some(({ start, end }) => operation.call <= end && operation.return >= start);
+  return operations.filter(overlaps).length;
 }

@@ -2,6 +2,7 @@
 import { groupBy } from '../src/basics/lists';
 import { worstOf } from './checkNames';
 import { withSteps } from './checkResults';
+import { faultCountOf } from './runReport';
 import type { Evidence, FaultKind, PropertyResult, RunReport } from './runReport';
 
 type CombinedRun = Pick<
@@ -137,10 +138,6 @@ function sumCounts(
 }
 
 function sumFaults(faults: readonly FaultKind[]): readonly FaultKind[] {
-  const kinds = new Map<string, FaultKind>();
-  for (const kind of faults) {
-    const existing = kinds.get(kind.name);
-    kinds.set(kind.name, existing ? { ...existing, count: existing.count + kind.count } : kind);
-  }
-  return [...kinds.values()];
+  const kinds = [...groupBy(faults, ({ name }) => name).values()];
+  return kinds.map((same) => ({ ...same[0]!, count: faultCountOf({ faults: same }) }));
 }

@@ -12,26 +12,25 @@ import { counted } from '../src/basics/words';
 import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
 import { foldRuns, type NamedRun } from './foldRuns';
 import { placeOf, plainTitle, checkNameOf, slugOf, targetLabels, targetNameOf } from './checkNames';
-import {
-  hasNoVerdict,
-  type MissingRun,
-  type NamedHistory,
-  type PropertyResult,
-  type RunReport,
-  type TargetReport,
-} from './runReport';
-import { missingShards, shardName } from './shards';
+import { hasNoVerdict } from './runReport';
+import type { MissingRun, PropertyResult, RunReport, TargetReport } from './runReport';
+import { missingShards, missingRun } from './shards';
 import { readRun } from './writeReports';
 
-interface MergeInput {
+interface ReadRun {
   /** The name of the run's directory, made unique among the merged runs. */
   readonly name: string;
   readonly directory: string;
-  readonly label: string;
   readonly report: RunReport;
+}
+
+interface MergeInput extends ReadRun {
+  readonly label: string;
   /** Maps the run's history names to their names in the merged report. */
   readonly renamed: ReadonlyMap<string, string>;
 }
+
+type UnreadableRun = Omit<ReadRun, 'report'> & { readonly error: Error };
 
 function joinUnique(values: readonly string[]): string {
   return [...new Set(values)].join(', ');
@@ -42,13 +41,7 @@ function inconclusiveResult(id: string, title: string, reason: string): Property
 }
 
 /** Labels the runs. With several targets, history names are prefixed with the target. */
-function mergeInputsOf(
-  runs: readonly {
-    readonly name: string;
-    readonly directory: string;
-    readonly report: RunReport;
-  }[],
-): readonly MergeInput[] {
+function mergeInputsOf(runs: readonly ReadRun[]): readonly MergeInput[] {
   const labels = targetLabels(runs.map(({ report }) => report));
   const hasTargets = new Set(labels).size > 1;
   const usedNames = new Set<string>();
@@ -123,11 +116,9 @@ function mergedTarget(inputs: readonly MergeInput[]): TargetReport {
   );
   const { target } = first!.report;
   const isSingleTarget = labels === first!.label;
-  const { version, clusterId } =
-    inputs.find(({ report }) => report.target.version)?.report.target ?? {};
-  const { clusterName } = target;
-  const { isInContainers } =
-    inputs.find(({ report }) => report.target.version)?.report.target ?? target;
+  const started = inputs.find(({ report }) => report.target.version)?.report.target;
+  const { version, clusterId } = started ?? {};
+  const [{ clusterName }, { isInContainers }] = [target, started ?? target];
   return {
     name: isSingleTarget ? target.name : labels,
     how: joinUnique(inputs.map(({ report }) => report.target.how)),
@@ -140,65 +131,35 @@ function mergedTarget(inputs: readonly MergeInput[]): TargetReport {
   };
 }
 
-interface ReadRuns {
-  readonly read: readonly {
-    readonly name: string;
-    readonly directory: string;
-    readonly report: RunReport;
-  }[];
-  /** The runs without a result, each with its error. */
-  readonly unreadable: readonly { readonly name: string; readonly error: Error }[];
-}
-
-async function readRuns(runs: readonly string[]): Promise<ReadRuns> {
-  const names = uniqueNames(runs);
-  const read: ReadRuns['read'][number][] = [];
-  const unreadable: ReadRuns['unreadable'][number][] = [];
-  for (const [i, run] of runs.entries()) {
-    const name = names[i]!;
-    try {
-      const report = await readRun(run, { skipsBadHistories: true });
-      read.push({ name, directory: resolve(run), report });
-    } catch (error) {
-      unreadable.push({ name, error: error as Error });
-    }
-  }
-  return { read, unreadable };
-}
-
 /** Lists the runs without a verdict, both as inconclusive results and as `MissingRun` records. */
 function missingRunsOf(
-  runs: readonly string[],
-  unreadable: ReadRuns['unreadable'],
+  unreadable: readonly UnreadableRun[],
   inputs: readonly MergeInput[],
 ): { readonly properties: readonly PropertyResult[]; readonly missing: readonly MissingRun[] } {
   const shards = missingShards(inputs.map(({ label, report }) => ({ label, shard: report.shard })));
   const withoutVerdict = inputs.filter(({ report }) => hasNoVerdict(report.properties));
-  const runNames = uniqueNames(runs);
-  const runResults = unreadable.map(({ name, error }) => {
-    const exists = existsSync(runs[runNames.indexOf(name)]!);
+  const runResults = unreadable.map(({ name, directory, error }) => {
+    const exists = existsSync(directory);
     const reason = exists ? `it produced no result: ${error.message}` : 'its directory is missing';
     return inconclusiveResult(`runs/${slugOf(name)}`, `The run ${name} has a result`, reason);
   });
   // A directory without a result is probably a missing shard, so do not report it twice.
   const unreportedShards = shards.length > unreadable.length ? shards : [];
-  const shardResults = unreportedShards.map(({ label, index, count }) =>
+  const shardResults = unreportedShards.map(({ name, target }) =>
     inconclusiveResult(
-      `${slugOf(label)}/part-${index}-of-${count}`,
-      `${label}: part ${index} of ${count} has a result`,
+      `${slugOf(target)}/${slugOf(name)}`,
+      `${target}: ${name} has a result`,
       'this shard is not among the merged runs',
     ),
   );
   return {
     properties: [...runResults, ...shardResults],
     missing: [
-      ...shards.map((shard) => ({ name: shardName(shard), target: shard.label })),
+      ...shards,
       // An unreadable directory is probably a missing shard, so list them only if there are more.
       ...(unreadable.length > shards.length ? unreadable.map(({ name }) => ({ name })) : []),
       ...inputs.flatMap(({ report }) => report.missing ?? []),
-      ...withoutVerdict.map(({ name, label, report: { shard } }) => {
-        return { name: shard === undefined ? name : shardName(shard), target: label };
-      }),
+      ...withoutVerdict.map(({ name, label, report }) => missingRun({ ...report, label }, name)),
     ],
   };
 }
@@ -209,12 +170,20 @@ function missingRunsOf(
  * @throws Error if none of the paths is a stored run.
  */
 export async function mergeRuns(runs: readonly string[], directory: string): Promise<RunReport> {
-  const { read, unreadable } = await readRuns(runs);
+  const read: ReadRun[] = [];
+  const unreadable: UnreadableRun[] = [];
+  for (const [i, name] of uniqueNames(runs).entries()) {
+    const place = { name, directory: runs[i]! };
+    await readRun(place.directory, { skipsBadHistories: true }).then(
+      (report) => read.push({ ...place, report }),
+      (error: Error) => unreadable.push({ ...place, error }),
+    );
+  }
   if (read.length === 0) throw unreadable.at(-1)?.error ?? new Error('there is no run to merge');
   mkdirSync(directory, { recursive: true });
   const inputs = mergeInputsOf(read);
   const reports = inputs.map(({ report }) => report);
-  const { properties, missing } = missingRunsOf(runs, unreadable, inputs);
+  const { properties, missing } = missingRunsOf(unreadable, inputs);
   const hasTargets = new Set(inputs.map(({ label }) => label)).size > 1;
   const caveats = joinUnique(reports.flatMap(({ caveat }) => caveat ?? []));
   const combined = foldRuns(
@@ -250,16 +219,12 @@ function runOf(input: MergeInput, hasTargets: boolean, directory: string): Named
       const history = series.history && renamed.get(series.history);
       return history === undefined ? series : { ...series, history };
     }),
-    histories: historiesOf(input, directory),
+    histories: report.histories.map((history) => ({
+      ...history,
+      name: renamed.get(history.name)!,
+      ...(history.file && { file: copyIntoMerged(input, history.file, directory) }),
+    })),
   };
-}
-
-function historiesOf(input: MergeInput, directory: string): readonly NamedHistory[] {
-  return input.report.histories.map((history) => {
-    const renamed = { ...history, name: input.renamed.get(history.name)! };
-    if (history.file === undefined) return renamed;
-    return { ...renamed, file: copyIntoMerged(input, history.file, directory) };
-  });
 }
 
 /** Returns the directory names, with a number appended to duplicates. */

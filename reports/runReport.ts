@@ -8,7 +8,8 @@ import { counted, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
 import type { CliInvocation } from './invocation';
-import { sum } from '../src/basics/lists';
+import { sum, groupBy } from '../src/basics/lists';
+import type { Shard } from '../src/basics/shard';
 
 /** The outcome of a check. `skipped` never counts as a pass, and always comes with a reason. */
 export type Verdict = 'ok' | 'fail' | 'unknown' | 'skipped';
@@ -146,12 +147,6 @@ export interface Origin extends Pick<RunReport, 'target' | 'command' | 'invocati
   readonly place?: string;
 }
 
-/** Identifies the shard that a run executed, when several machines share a job. */
-export interface ShardReport {
-  readonly index: number;
-  readonly count: number;
-}
-
 /** A run or shard that produced no verdict, so the outcome of its checks is unknown. */
 export interface MissingRun {
   /** The name of the run's directory, or `part 2 of 4`. */
@@ -248,7 +243,7 @@ export interface RunReport {
   /** Remarks for the reader, e.g. that the run was aborted. */
   readonly notes: readonly string[];
   /** Set if the run was one shard of a job. */
-  readonly shard?: ShardReport;
+  readonly shard?: Shard;
   /** In a merged report: the runs that produced no verdict. */
   readonly missing?: readonly MissingRun[];
   /** A limitation that weakens the verdict, e.g. `processes in place of containers`. */
@@ -257,8 +252,9 @@ export interface RunReport {
   readonly isInterrupted?: true;
 }
 
-/** How a result is shown and counted: a known failure is no failure. */
-export type CheckState = Verdict | 'known';
+/** How a result is shown and counted, the worst first. A known failure is no failure. */
+export const checkStates = ['fail', 'unknown', 'known', 'ok', 'skipped'] as const;
+export type CheckState = (typeof checkStates)[number];
 
 export function stateOf({ verdict, known }: Pick<PropertyResult, 'verdict' | 'known'>): CheckState {
   return known === undefined ? verdict : 'known';
@@ -266,6 +262,12 @@ export function stateOf({ verdict, known }: Pick<PropertyResult, 'verdict' | 'kn
 
 export function faultCountOf({ faults }: Pick<RunReport, 'faults'>): number {
   return sum(faults.map(({ count }) => count));
+}
+
+/** Returns the peak memory of any member; 0 if it was not measured. */
+export function peakMemoryMiB(series: readonly Series[]): number {
+  const lines = series.flatMap((chart) => (chart.unit === 'MiB' ? chart.lines : []));
+  return lines.flatMap(({ values }) => values).reduce<number>((a, b) => Math.max(a, b ?? 0), 0);
 }
 
 /**
@@ -369,9 +371,8 @@ export function formatSeconds(seconds: number): string {
 
 /** Lists the versions of upgraded members, one line per history: `kv: m1 3.5.36 > 3.6.17`. */
 export function memberLines({ members = [] }: TargetReport): readonly string[] {
-  const runs = new Map<string, string[]>();
-  for (const { history = '', name, versions } of members) {
-    runs.set(history, [...(runs.get(history) ?? []), `${name} ${versions.join(' > ')}`]);
-  }
-  return [...runs].map(([run, all]) => `${run === '' ? '' : `${run}: `}${all.join(', ')}`);
+  return [...groupBy(members, ({ history = '' }) => history)].map(([run, group]) => {
+    const texts = group.map(({ name, versions }) => `${name} ${versions.join(' > ')}`);
+    return `${run && `${run}: `}${texts.join(', ')}`;
+  });
 }

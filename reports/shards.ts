@@ -1,33 +1,25 @@
-/** Finds the shards of a job that produced no result, so that a report does not look complete. */
-import type { ShardReport } from './runReport';
+/** Finds the runs of a job that produced no verdict, so that a report does not look complete. */
+import type { Shard } from '../src/basics/shard';
+import type { MissingRun } from './runReport';
+import { groupBy } from '../src/basics/lists';
 
-export interface ShardedRun {
+interface ShardedRun {
   readonly label: string;
-  readonly shard?: ShardReport | undefined;
+  readonly shard?: Shard | undefined;
 }
 
-export interface MissingShard extends ShardReport {
-  readonly label: string;
-}
-
-export function shardName({ index, count }: ShardReport): string {
-  return `part ${index} of ${count}`;
+/** Describes a run without a verdict: by its shard, or else by `name`. */
+export function missingRun({ label, shard }: ShardedRun, name = ''): Required<MissingRun> {
+  return { name: shard ? `part ${shard.index} of ${shard.count}` : name, target: label };
 }
 
 /** Returns the missing shards of every job that has at least one shard among the runs. */
-export function missingShards(runs: readonly ShardedRun[]): readonly MissingShard[] {
-  const jobs = new Map<string, { label: string; count: number; presentIndexes: Set<number> }>();
-  for (const { label, shard } of runs) {
-    if (shard === undefined) continue;
-    const { index, count } = shard;
-    const key = `${label} ${count}`;
-    const job = jobs.get(key) ?? { label, count, presentIndexes: new Set<number>() };
-    jobs.set(key, job);
-    job.presentIndexes.add(index);
-  }
-  return [...jobs.values()].flatMap(({ label, count, presentIndexes }) =>
-    Array.from({ length: count }, (_, i) => i + 1)
-      .filter((index) => !presentIndexes.has(index))
-      .map((index) => ({ label, index, count })),
-  );
+export function missingShards(runs: readonly ShardedRun[]): readonly Required<MissingRun>[] {
+  const jobs = groupBy(runs, ({ label, shard }) => `${label} ${shard?.count}`);
+  return [...jobs.values()].flatMap((job) => {
+    const [label, count] = [job[0]!.label, job[0]!.shard?.count ?? 0];
+    return Array.from({ length: count }, (_, i) => i + 1)
+      .filter((index) => !job.some(({ shard }) => shard?.index === index))
+      .map((index) => missingRun({ label, shard: { index, count } }));
+  });
 }

@@ -45,14 +45,8 @@ export function failuresOf(run: DiagnosisInput): readonly CheckFailure[] {
   });
   const legacyResults = failedResults.filter(({ finding }) => finding === undefined);
   const upgraded = [...upgrade(legacyResults, run)].map(([property, { issues, ...rest }]) => {
-    return {
-      property,
-      ...rest,
-      upstream: upstreamFor(
-        property,
-        issues.map((id) => ({ id })),
-      ),
-    };
+    const candidates = issues.map((id) => ({ id }));
+    return { property, ...rest, upstream: upstreamFor(property, candidates) };
   });
   return [...withFindings, ...upgraded];
 }

@@ -4,7 +4,7 @@ import { reportHeadline, type PropertyResult, type RunReport, type Script } from
 import type { RootCause } from './diagnose';
 import { upstreamDetails, type TestedStore } from './upstream';
 import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
-import { describeVulnerability } from './vulnerability';
+import { describeVulnerability, publicTitle } from './vulnerability';
 
 /** Returns the one-line headline of a finding. */
 export function causeTitle({ title, target, upstream, vulnerability }: RootCause): string {
@@ -118,4 +118,35 @@ export function causeRecord({ witness, properties, symptoms, ...rest }: RootCaus
     properties: properties.map(({ id }) => id),
     symptoms: symptoms.map(({ id }) => id),
   };
+}
+
+// Summaries for CI and chat are shared, so they hide requests that may exploit a vulnerability.
+
+const REDACTION_NOTICE =
+  'The details are omitted from this summary. See index.html or result.json.';
+
+function redactResult({ counterexample: _, ...rest }: PropertyResult): PropertyResult {
+  return { ...rest, reason: REDACTION_NOTICE };
+}
+
+/** Returns the finding without the details of a possible vulnerability. */
+export function redactCause(cause: RootCause): RootCause {
+  if (cause.vulnerability === undefined) return cause;
+  const { witness } = cause;
+  return {
+    ...cause,
+    title: publicTitle(witness),
+    seen: REDACTION_NOTICE,
+    witness: redactResult(witness),
+  };
+}
+
+/** Returns the redacted results. They are for display only and must not be diagnosed again. */
+export function redactResults(
+  { properties }: Pick<RunReport, 'properties'>,
+  causes: readonly RootCause[],
+): readonly PropertyResult[] {
+  const marked = causes.filter(({ vulnerability }) => vulnerability !== undefined);
+  const hidden = new Set(marked.flatMap((cause) => [...cause.properties, ...cause.symptoms]));
+  return properties.map((result) => (hidden.has(result) ? redactResult(result) : result));
 }

@@ -1,10 +1,10 @@
 /** The command that reproduces a finding. */
 import type { Attempt } from '../../models/check';
 import { commandLineOf, withOptions, type CliInvocation } from '../invocation';
-import { narrowedText } from '../legacy/commands';
 import { splitCheckName, placeOf, checkNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
 import type { DiagnosisInput } from './failures';
+import { narrowedText } from '../legacy/labels';
 
 /** Minimum `--situation-seconds` in a suggested command; enough for all but the longest tests. */
 const SITUATION_SECONDS_MIN = 90;

@@ -4,11 +4,10 @@
  * Invariants: a headline is wrapped and never shortened. A line that is meant for copying is
  * neither wrapped nor shortened. Every reason for an inconclusive check is shown.
  */
-import { sum } from '../../src/basics/lists';
 import { counted, plural } from '../../src/basics/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/basics/wrap';
 import { pastable } from '../invocation';
-import { groupDigits, overallVerdict, type RunReport } from '../runReport';
+import { groupDigits, overallVerdict, type RunReport, faultCountOf } from '../runReport';
 import { closingLines, colourize, noteLines, printable, printableLines } from '../terminal';
 import type { TerminalOptions } from '../terminal';
 import { diagnose, type RootCause } from './diagnose';
@@ -158,7 +157,7 @@ function scriptLines(causes: readonly RootCause[], { columns }: Screen): readonl
 function evidenceLines({ properties, faults }: RunReport): readonly string[] {
   const operations = operationsOf(properties);
   if (overallVerdict(properties) !== 'ok' || operations === 0) return [];
-  const faultCount = sum(faults.map(({ count }) => count));
+  const faultCount = faultCountOf({ faults });
   const work = `${groupDigits(operations)} ${plural(operations, 'operation')}`;
   const faultText = faultCount === 0 ? 'without faults' : `under ${counted(faultCount, 'fault')}`;
   return [`Checked ${work} ${faultText}.`];

@@ -1,9 +1,10 @@
-/** The headline of the nightly report, and the list of missing results. */
+/** What the nightly report says first: its headline, missing results, and changed versions. */
 import { counted, listed } from '../../src/basics/words';
 import { splitCheckName } from '../checkNames';
 import { missingReasonsIn } from './missing';
 import { countOf, nightlyFindings, isConclusive, nightStateOf, wasConclusive } from './nights';
-import type { Nights, TargetNights } from './nights';
+import type { Nights, TargetNights, Night } from './nights';
+import { groupBy } from '../../src/basics/lists';
 
 export interface NightHeadline {
   /** The verdict that determines the headline's colour. */
@@ -103,4 +104,24 @@ export function nightHeadline(nightly: Nights): NightHeadline {
   const targetCount = counted(ranTargets.length, 'target');
   const sentence = `No new findings: ${counted(passed, 'check')} passed on ${targetCount}.`;
   return { tone: 'ok', sentence, details: otherLines };
+}
+
+/** Returns the store versions (by target) and machine properties (by name) of a nightly run. */
+function environmentOf({ runs }: Night): ReadonlyMap<string, string> {
+  const all = runs.flatMap(({ label, target, environment = {} }) => [
+    ...(target.version === undefined ? [] : [[label, target.version] as const]),
+    ...Object.entries(environment),
+  ]);
+  const textOf = (pairs: typeof all): string =>
+    [...new Set(pairs.map(([, value]) => value))].sort().join(', ');
+  return new Map([...groupBy(all, ([name]) => name)].map(([name, pairs]) => [name, textOf(pairs)]));
+}
+
+/** Lists differences between the last two nightly runs, such as `etcd 3.6: 3.6.16 → 3.6.17`. */
+export function environmentChanges({ nights }: Nights): readonly string[] {
+  const [previousNight, lastNight] = nights.slice(-2).map(environmentOf);
+  return [...(lastNight ?? [])].flatMap(([name, value]) => {
+    const oldValue = previousNight?.get(name) ?? value;
+    return oldValue === value ? [] : [`${name}: ${oldValue} → ${value}`];
+  });
 }

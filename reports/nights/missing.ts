@@ -1,6 +1,6 @@
 /** Finds nightly runs that have no verdict, so that incomplete results do not look like a pass. */
 import { hasNoVerdict, type MissingRun } from '../runReport';
-import { missingShards, shardName } from '../shards';
+import { missingShards, missingRun } from '../shards';
 import type { StoredRun } from './storedRuns';
 
 /** The start of a reason names the cause; the logs of all members may follow it. */
@@ -28,11 +28,9 @@ export function missingReasonsIn(runs: readonly StoredRun[]): readonly string[] 
 /** Returns the runs that ended without a verdict, and the shards that never ran. */
 export function missingRunsIn(runs: readonly StoredRun[]): readonly MissingRun[] {
   return [
-    ...missingShards(runs).map((shard) => ({ name: shardName(shard), target: shard.label })),
+    ...missingShards(runs),
     ...runs.flatMap(({ missing = [] }) => missing),
-    ...runsWithoutVerdict(runs).map(({ title, label, shard }) => {
-      return { name: shard === undefined ? title : shardName(shard), target: label };
-    }),
+    ...runsWithoutVerdict(runs).map((run) => missingRun(run, run.title)),
   ];
 }
 

@@ -10,7 +10,7 @@ import { rankOf } from '../../models/check';
 import { splitCheckName, plainTitle, checkNameOf, worstOf } from '../checkNames';
 import type { MissingRun, PropertyResult } from '../runReport';
 import { missingRunsIn } from './missing';
-import { targetOfResult, type StoredRun, type UnreadableRun } from './storedRuns';
+import type { StoredRun, UnreadableRun } from './storedRuns';
 
 /** Nightly results of a check, worst first. `new` is a first failure, `broken` a repeated one. */
 export const nightStates = ['new', 'broken', 'unknown', 'known', 'ok', 'skipped'] as const;
@@ -77,11 +77,6 @@ function groupByNight(
   });
 }
 
-interface Result {
-  readonly property: PropertyResult;
-  readonly run: StoredRun;
-}
-
 /** Returns a run's results, omitting the placeholders that stand for runs without a result. */
 function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
   const targets = new Set(run.properties.flatMap(({ target }) => target ?? []));
@@ -89,24 +84,17 @@ function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
   return run.properties.filter(({ target }) => target !== undefined);
 }
 
-/** Returns the results of a nightly run by target and check; of duplicates, the worst is kept. */
-function resultsOf({ runs }: Night): ReadonlyMap<string, ReadonlyMap<string, Result>> {
-  const targets = new Map<string, Map<string, Result>>();
-  for (const run of runs) {
-    for (const property of resultsWithTarget(run)) {
-      const target = targetOfResult(run, property);
-      const checks = targets.get(target) ?? new Map<string, Result>();
-      targets.set(target, checks);
-      const promise = checkNameOf(property);
-      const existing = checks.get(promise);
-      const isWorse = existing === undefined || worstOf([existing.property, property]) === property;
-      if (isWorse) checks.set(promise, { property, run });
-    }
-  }
-  return targets;
+/** Returns the results of a nightly run, each with its target and the name of its check. */
+function resultsOf({ runs }: Night, night: number) {
+  return runs.flatMap((run) =>
+    resultsWithTarget(run).map((property) => {
+      const { target = run.label } = property;
+      return { night, run, property, target, promise: checkNameOf(property) };
+    }),
+  );
 }
 
-function stateOf(
+function nextState(
   { verdict, known }: PropertyResult,
   earlierStates: readonly (NightState | undefined)[],
 ): NightState {
@@ -132,18 +120,19 @@ export function nightsOf(
 ): Nights {
   const nights = groupByNight(runs, unreadable);
   const results = nights.map(resultsOf);
-  const names = new Set([...results].reverse().flatMap((targets) => [...targets.keys()].sort()));
-  const targets = [...names].map((target): TargetNights => {
-    const checks = new Set(results.flatMap((night) => [...(night.get(target)?.keys() ?? [])]));
-    const tracks = [...checks].map((promise): CheckTrack => {
-      const states: (NightState | undefined)[] = [];
-      let newest: Result | undefined;
-      for (const night of results) {
-        const result = night.get(target)?.get(promise);
-        states.push(result === undefined ? undefined : stateOf(result.property, states));
-        newest = result ?? newest;
+  const names = results.toReversed().flatMap((night) => night.map(({ target }) => target).sort());
+  const byTarget = groupBy(results.flat(), ({ target }) => target);
+  const targets = [...new Set(names)].map((target): TargetNights => {
+    const byCheck = groupBy(byTarget.get(target)!, ({ promise }) => promise);
+    const tracks = [...byCheck].map(([promise, all]): CheckTrack => {
+      const states = nights.map((): NightState | undefined => undefined);
+      let newest = all[0]!;
+      for (const [night, duplicates] of groupBy(all, (result) => result.night)) {
+        const worst = worstOf(duplicates.map(({ property }) => property));
+        states[night] = nextState(worst, states);
+        newest = duplicates.findLast(({ property }) => property === worst)!;
       }
-      return { target, promise, states, ...newest! };
+      return { target, promise, states, property: newest.property, run: newest.run };
     });
     const isIncomplete = nights.map(({ missing }) => missing.some((run) => run.target === target));
     return { target, tracks, isIncomplete };

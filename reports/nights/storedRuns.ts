@@ -8,25 +8,17 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { targetLabels } from '../checkNames';
-import type { PropertyResult, RunReport } from '../runReport';
-import { RESULT_FORMAT_VERSION, type StoredResult } from '../writers/json';
+import { type RunReport, peakMemoryMiB } from '../runReport';
+import { type StoredResult, reportIn } from '../writers/json';
+import { sum } from '../../src/basics/lists';
 
-export interface StoredRun extends Pick<
-  RunReport,
-  'title' | 'startedAt' | 'seconds' | 'seed' | 'command' | 'target' | 'properties' | 'notes'
-> {
+export interface StoredRun extends Omit<RunReport, 'histories' | 'series'> {
   /** The run's directory relative to the folder of all runs, with `/` as the separator. */
   readonly path: string;
   /** A short description of the run's target. */
   readonly label: string;
   readonly operations: number;
-  readonly faults: number;
-  /** Peak memory of any member, if it was measured. */
-  readonly memoryMiB?: number;
-  readonly environment?: RunReport['environment'];
-  readonly invocation?: RunReport['invocation'];
-  readonly shard?: RunReport['shard'];
-  readonly missing?: RunReport['missing'];
+  readonly memoryMiB: number;
 }
 
 /** A directory whose result.json is corrupt or has another format version. */
@@ -59,16 +51,6 @@ function runDirectories(root: string, subfolder = '', depth = 0): readonly strin
     });
 }
 
-function peakMemoryOf({ series }: StoredResult): number | undefined {
-  let peak: number | undefined;
-  for (const { lines } of series.filter(({ unit }) => unit === 'MiB')) {
-    for (const value of lines.flatMap(({ values }) => values)) {
-      if (value !== null && value > (peak ?? 0)) peak = value;
-    }
-  }
-  return peak;
-}
-
 /** Returns when a run was written. Prefers the directory name, since copying changes file times. */
 function timeOf(root: string, path: string): string {
   const [, day, clock] = /(\d{4}-\d\d-\d\d)(?:T(\d\d-\d\d-\d\d))?/.exec(path) ?? [];
@@ -82,28 +64,10 @@ function readStored(root: string, path: string): Omit<StoredRun, 'label'> | 'dam
     const text = readFileSync(join(root, path, 'result.json'), 'utf8');
     const stored = JSON.parse(text) as StoredResult;
     if (typeof stored?.formatVersion !== 'number') return undefined;
-    if (stored.formatVersion !== RESULT_FORMAT_VERSION) return 'damaged';
-    const { title, startedAt, seconds, seed, command, target, properties, notes } = stored;
-    const { shard, missing } = stored;
-    const memoryMiB = peakMemoryOf(stored);
-    return {
-      path,
-      title,
-      startedAt,
-      seconds,
-      seed,
-      command,
-      target,
-      properties,
-      notes,
-      environment: stored.environment,
-      invocation: stored.invocation,
-      operations: stored.histories.reduce((sum, { operations }) => sum + operations, 0),
-      faults: stored.faults.reduce((sum, { count }) => sum + count, 0),
-      ...(memoryMiB === undefined ? {} : { memoryMiB }),
-      ...(shard === undefined ? {} : { shard }),
-      ...(missing === undefined ? {} : { missing }),
-    };
+    const { series, histories, ...run } = reportIn(stored);
+    const operations = sum(histories.map((history) => history.operations));
+    if (!Array.isArray(run.faults)) return 'damaged';
+    return { ...run, path, operations, memoryMiB: peakMemoryMiB(series) };
   } catch {
     return 'damaged';
   }
@@ -123,9 +87,4 @@ export function storedRuns(root: string): StoredRuns {
   runs.sort((a, b) => (a.startedAt < b.startedAt ? 1 : a.startedAt > b.startedAt ? -1 : 0));
   const labels = targetLabels(runs);
   return { runs: runs.map((run, i) => ({ ...run, label: labels[i]! })), unreadable };
-}
-
-/** Returns the target of a result: the one named by a merged report, or else the run's. */
-export function targetOfResult(run: StoredRun, property: PropertyResult): string {
-  return property.target ?? run.label;
 }

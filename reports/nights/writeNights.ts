@@ -3,15 +3,13 @@ import { mkdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 
 import { escapeChat } from '../../src/basics/escapes';
-import { redactCause } from '../diagnosis/redact';
-import { causeTitle } from '../diagnosis/findingText';
+import { redactCause, causeTitle } from '../diagnosis/findingText';
 import { overallVerdict, type Verdict } from '../runReport';
 import { writeAtomically } from '../writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
-import { environmentChanges } from './changes';
 import { nightlyFindings, nightsOf, wasConclusive, type Nights } from './nights';
-import { missingResultLines, nightHeadline } from './headline';
+import { environmentChanges, missingResultLines, nightHeadline } from './headline';
 import { storedRuns, type StoredRun } from './storedRuns';
 
 export interface NightsDocuments {
@@ -74,7 +72,7 @@ export function writeNights(
     'index.html': join(directory, 'index.html'),
     'summary.md': join(directory, 'summary.md'),
   };
-  writeAtomically(paths['index.html'], writeNightsPage(all, runs, { base }));
+  writeAtomically(paths['index.html'], writeNightsPage(all, runs, base));
   writeAtomically(paths['summary.md'], writeNightsSummary(all));
   const lastVerdict = overallVerdict(
     all.nights.at(-1)?.runs.flatMap(({ properties }) => properties) ?? [],

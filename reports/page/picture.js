@@ -1,192 +1,289 @@
 /**
- * Shared by the run timeline and the linearization view: the time axis, the extent and colour of
- * bars, hit testing, panning and zooming. The plain mouse wheel still scrolls the page.
+ * Draws operations as bars in one row per client, for a run's timeline and for a linearization.
+ * It also handles selecting, panning and zooming. The plain mouse wheel still scrolls the page.
+ *
+ * The canvas covers only the viewport. Hidden rows and bars that fall into an already drawn pixel
+ * are skipped, so a redraw costs about the same for 10 and for 100,000 operations.
  */
-(() => {
-  const crucible = (globalThis.crucible ??= {});
+import { axisOf, darkTheme, element, fitCanvas, formatTime, onceAFrame } from './view.js';
+import { shadeFaults, themeColour, ticksOf, tickSpace } from './view.js';
 
-  /** Converts between times and canvas x coordinates. */
-  crucible.axisOf = (container, view) => {
-    const edges = () => [crucible.gutterLeft, container.clientWidth - crucible.gutterRight];
-    return {
-      edges,
-      place: (seconds) => {
-        const [left, right] = edges();
-        return left + ((seconds - view.min) / (view.max - view.min)) * (right - left);
-      },
-      timeAt: (x) => {
-        const [left, right] = edges();
-        return view.min + ((x - left) / (right - left)) * (view.max - view.min);
-      },
-    };
-  };
+const outcomes = [
+  ['ok', 'ok'],
+  ['failed', 'skipped'],
+  ['unknown', 'unknown'],
+];
+/** The kinds of bars, in the order in which they are painted. */
+const barKinds = ['read', 'write', 'fail', 'info', 'bad'];
+const readFunctions = /^(read|r|range|get|contains|leaseTimeToLive|memberList)$/;
+/** A click selects the nearest operation within this many pixels. */
+const reach = 6;
+
+/** Counts the leading items that match, by binary search. */
+export function countWhile(items, matches) {
+  let [low, high] = [0, items.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (matches(items[middle])) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Renders the details of an operation into a tooltip or the panel below the timeline. */
+export function fillDetails(box, { outcome = 0, isBad, role, title, line, facts }) {
+  const [word, look] = outcomes[outcome];
+  const heading = element('div', 'mono');
+  heading.append(element('span', `pill ${isBad ? 'fail' : look}`, role || word), ` ${title}`);
+  const footer = element('div', 'muted small', facts.filter(Boolean).join(' · '));
+  box.classList.remove('muted');
+  box.replaceChildren(heading, line ? element('div', 'mono', line) : '', footer);
+}
+
+function clipped(context, rectangle, draw) {
+  context.save();
+  context.beginPath();
+  context.rect(...rectangle);
+  context.clip();
+  draw();
+  context.restore();
+}
+
+function textColourOn(kind) {
+  if (kind === 'read' || kind === 'fail') return themeColour('text');
+  return kind === 'info' || darkTheme.matches ? '#10202b' : '#ffffff';
+}
+
+/**
+ * Creates the picture. `page` has what differs between the pages: the sizes, the `details` panel,
+ * further `keys`, the hooks `drawOver` and `drawBelow`, and functions of an operation's index.
+ * `roleOf` returns `bad`, `context`, `dim` or nothing.
+ */
+export function createPicture(container, operations, view, page) {
+  const { start, end, lanes, outcome } = operations;
+  const { laneHeight, barHeight, axisHeight, heightMax = Infinity, roleOf } = page;
+  const rowsHeight = Math.min(lanes.length * laneHeight, heightMax - axisHeight);
+  const canvas = container.appendChild(element('canvas'));
+  const spacer = container.appendChild(element('div'));
+  spacer.style.height = `${lanes.length * laneHeight - rowsHeight}px`;
+  container.tabIndex = 0;
+  const redraw = onceAFrame(draw);
+  const isRead = operations.functions.map((name) => readFunctions.test(name));
+  const startedBefore = (indexes, time) => countWhile(indexes, (i) => start[i] < time);
+  const describe = (i) => ({
+    outcome: outcome[i],
+    isBad: roleOf(i) === 'bad',
+    ...page.describe(i),
+  });
+
+  function kindOf(i) {
+    if (roleOf(i) === 'bad') return 'bad';
+    if (outcome[i] !== 0) return outcome[i] === 1 ? 'fail' : 'info';
+    return isRead[operations.kind[i]] ? 'read' : 'write';
+  }
 
   /** Returns where a bar ends. An indeterminate operation ends at its client's next call. */
-  crucible.shownEndOf =
-    ({ start, end }, view) =>
-    (indexes, k) => {
+  function shownEnd(indexes, k) {
+    return end[indexes[k]] === Infinity ? (start[indexes[k + 1]] ?? view.seconds) : end[indexes[k]];
+  }
+
+  /** Draws the background and the name of a row, and returns its visible bars. */
+  function drawRow(context, { left, right, place }, row, top) {
+    const indexes = lanes[row];
+    const first = Math.max(0, startedBefore(indexes, view.min) - 1);
+    const after = countWhile(indexes, (i) => start[i] <= view.max);
+    context.fillStyle = themeColour('lane');
+    if (row % 2 === 0) context.fillRect(left, top, right - left, laneHeight);
+    Object.assign(context, { fillStyle: themeColour('muted'), textAlign: 'right' });
+    const name = page.rowName(indexes[first], indexes[Math.max(first, after - 1)]);
+    context.fillText(name, left - 8, top + laneHeight / 2 + 0.5);
+    const bars = [];
+    const drawnUpTo = {};
+    for (let k = first; k < after; k += 1) {
       const i = indexes[k];
-      if (end[i] !== Infinity) return end[i];
-      return k + 1 < indexes.length ? start[indexes[k + 1]] : view.seconds;
-    };
-
-  /** First position in `indexes` whose operation starts at or after `time`. */
-  crucible.firstFrom = (indexes, start, time) => {
-    let low = 0;
-    let high = indexes.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (start[indexes[middle]] < time) low = middle + 1;
-      else high = middle;
+      const kind = kindOf(i);
+      const x = Math.max(left, place(start[i]));
+      const to = Math.min(right, place(shownEnd(indexes, k)));
+      const isOutlined = i === picture.selected || roleOf(i) === 'context';
+      if (to < left || (to <= drawnUpTo[kind] && !isOutlined)) continue;
+      const width = Math.max(1.2, to - x - (to - x > 4 ? 1 : 0));
+      drawnUpTo[kind] = Math.ceil(x + width);
+      bars.push({ i, kind, x, y: top + (laneHeight - barHeight) / 2, width, isOutlined });
     }
-    return low;
-  };
+    return bars;
+  }
 
-  /** Finds a row's operation at `x`, or the nearest within `reach` pixels; -1 if there is none. */
-  crucible.nearestOf =
-    ({ start }, { place, timeAt }, shownEnd, reach) =>
-    (indexes, x) => {
-      const next = crucible.firstFrom(indexes, start, timeAt(x));
-      let best = -1;
-      let distance = reach;
-      for (const k of [next - 1, next]) {
-        if (k < 0 || k >= indexes.length) continue;
-        const from = place(start[indexes[k]]);
-        const to = place(shownEnd(indexes, k));
-        const gap = x < from ? from - x : x > to ? x - to : 0;
-        if (gap < distance) {
-          distance = gap;
-          best = indexes[k];
-        }
-      }
-      return best;
-    };
-
-  crucible.barColours = ['op-read', 'op-write', 'op-fail', 'op-info', 'op-bad'];
-  const readFunctions = /^(read|r|range|get|contains|leaseTimeToLive|memberList)$/;
-
-  /** Returns a function that maps an operation to its index in `barColours`. */
-  crucible.barColourOf = ({ outcome, kind, functions }, isBad) => {
-    const isRead = functions.map((name) => readFunctions.test(name));
-    return (i) => {
-      if (isBad(i)) return 4;
-      if (outcome[i] === 1) return 2;
-      if (outcome[i] === 2) return 3;
-      return isRead[kind[i]] ? 0 : 1;
-    };
-  };
-
-  /** Coalesces redraw requests into one draw on the next animation frame. */
-  crucible.onceAFrame = (draw) => {
-    let isScheduled = false;
-    return () => {
-      if (isScheduled) return;
-      isScheduled = true;
-      globalThis.requestAnimationFrame(() => {
-        isScheduled = false;
-        draw();
-      });
-    };
-  };
-
-  /** Zooms so that these operations fill the middle of the view. */
-  crucible.zoomTo = (view, { start, end }, indexes, marginMin) => {
-    let from = Infinity;
-    let to = -Infinity;
-    for (const i of indexes) {
-      from = Math.min(from, start[i]);
-      to = Math.max(to, end[i] === Infinity ? start[i] : end[i]);
-    }
-    const margin = Math.max((to - from) * 0.4, marginMin);
-    view.set(from - margin, to + margin);
-  };
-
-  crucible.positionIn = (container, event) => {
-    const box = container.getBoundingClientRect();
-    return [event.clientX - box.left, event.clientY - box.top];
-  };
-
-  function listenToDrag(container, { view, operationAt, describe, fill, select }) {
-    const tip = crucible.element('div', 'tip');
-    tip.hidden = true;
-    container.append(tip);
-    /** Shows the tooltip next to the pointer, on the side where it fits. */
-    const showTip = (event) => {
-      const [x, y] = crucible.positionIn(container, event);
-      const i = operationAt(x, y);
-      tip.hidden = i < 0;
-      if (i < 0) return;
-      fill(tip, describe(i));
-      const overflowsRight = x + 14 + tip.offsetWidth > container.clientWidth;
-      tip.style.left = `${Math.max(0, overflowsRight ? x - tip.offsetWidth - 10 : x + 14)}px`;
-      tip.style.top = `${y + container.scrollTop + 14}px`;
-    };
-    let drag;
-    container.addEventListener('pointerdown', (event) => {
-      drag = { x: event.clientX, min: view.min, max: view.max, moved: false };
-      container.setPointerCapture(event.pointerId);
-    });
-    container.addEventListener('pointermove', (event) => {
-      if (!drag) {
-        showTip(event);
-        return;
-      }
-      const delta = event.clientX - drag.x;
-      if (Math.abs(delta) > 3) drag.moved = true;
-      if (!drag.moved) return;
-      tip.hidden = true;
-      container.classList.add('dragging');
-      const width = container.clientWidth - crucible.gutterLeft - crucible.gutterRight;
-      const shift = (-delta / width) * (drag.max - drag.min);
-      view.set(drag.min + shift, drag.max + shift);
-    });
-    const release = (event) => {
-      if (drag && !drag.moved && event.type === 'pointerup') {
-        select(operationAt(...crucible.positionIn(container, event)));
-      }
-      drag = undefined;
-      container.classList.remove('dragging');
-    };
-    container.addEventListener('pointerup', release);
-    container.addEventListener('pointercancel', release);
-    container.addEventListener('pointerleave', () => {
-      tip.hidden = true;
+  function drawBar(context, { i, kind, x, y, width }) {
+    context.globalAlpha = roleOf(i) === 'dim' ? 0.28 : kind === 'info' ? 0.75 : 1;
+    // Counterexample operations must be visible even when they are shorter than a pixel.
+    const grow = kind === 'bad' ? 3 : 0;
+    context.fillRect(x, y - grow, Math.max(width, grow), barHeight + 2 * grow);
+    if (roleOf(i) !== 'dim') context.globalAlpha = 1;
+    if (width <= 46) return;
+    clipped(context, [x, y, width - 3, barHeight], () => {
+      context.fillStyle = textColourOn(kind);
+      context.fillText(page.barText(i) ?? '', x + 4, y + barHeight / 2 + 0.5);
     });
   }
 
-  /** Registers pointer, wheel and keyboard handlers; `extraKeys` adds view-specific shortcuts. */
-  crucible.listenToPicture = (container, picture, extraKeys = {}) => {
-    const { view, timeAt } = picture;
-    const timeOf = (event) => timeAt(crucible.positionIn(container, event)[0]);
-    listenToDrag(container, picture);
-    container.addEventListener('dblclick', (event) => view.zoom(0.25, timeOf(event)));
-    const onWheel = (event) => {
-      const sideways = event.shiftKey ? event.deltaY || event.deltaX : event.deltaX;
-      const isSideways = event.shiftKey || Math.abs(sideways) > Math.abs(event.deltaY);
-      if (event.ctrlKey || event.metaKey) {
-        const delta = Math.max(-60, Math.min(60, event.deltaY)) * 0.012;
-        view.zoom(Math.exp(delta), timeOf(event));
-      } else if (sideways !== 0 && isSideways) {
-        view.pan(sideways / 900);
-      } else {
-        return;
-      }
-      event.preventDefault();
-    };
-    container.addEventListener('wheel', onWheel, { passive: false });
-    const actions = {
-      ...extraKeys,
-      ArrowLeft: () => view.pan(-0.15),
-      ArrowRight: () => view.pan(0.15),
-      '+': () => view.zoom(0.5),
-      '-': () => view.zoom(2),
-      0: () => view.reset(),
-    };
-    container.addEventListener('keydown', (event) => {
-      const action = event.ctrlKey || event.metaKey ? undefined : actions[event.key];
-      if (!action) return;
-      action();
-      event.preventDefault();
+  function drawBars(context, bars) {
+    Object.assign(context, { font: '11px ui-monospace, Menlo, monospace', textAlign: 'left' });
+    for (const kind of barKinds) {
+      context.fillStyle = themeColour(`op-${kind}`);
+      for (const bar of bars) if (bar.kind === kind) drawBar(context, bar);
+    }
+    Object.assign(context, { globalAlpha: 1, lineWidth: 1.5 });
+    for (const { i, x, y, width } of bars.filter(({ isOutlined }) => isOutlined)) {
+      context.strokeStyle = themeColour(i === picture.selected ? 'text' : 'accent');
+      context.setLineDash(i === picture.selected ? [] : [4, 3]);
+      context.strokeRect(x - 1, y - 1, width + 2, barHeight + 2);
+    }
+  }
+
+  function drawTicks(context, { left, right, place }) {
+    const { step, ticks } = ticksOf(view, right - left, tickSpace(container));
+    for (const tick of ticks) {
+      const x = Math.round(place(tick)) + 0.5;
+      context.fillStyle = themeColour('line');
+      context.fillRect(x, 0, 1, rowsHeight + 4);
+      Object.assign(context, { fillStyle: themeColour('muted'), textAlign: 'center' });
+      context.fillText((page.tickText ?? formatTime)(tick, step), x, rowsHeight + axisHeight - 11);
+    }
+  }
+
+  function draw() {
+    const { clientWidth, scrollTop } = container;
+    const context = fitCanvas(canvas, clientWidth, rowsHeight + axisHeight);
+    const area = axisOf(container, view);
+    const bars = lanes.flatMap((_, row) => {
+      const top = row * laneHeight - scrollTop;
+      return top > -laneHeight && top < rowsHeight ? drawRow(context, area, row, top) : [];
     });
+    context.clearRect(0, rowsHeight, clientWidth, axisHeight);
+    drawTicks(context, area);
+    shadeFaults(context, page.faults, area, [0, rowsHeight]);
+    clipped(context, [0, 0, clientWidth, rowsHeight], () => drawBars(context, bars));
+    const plot = [area.left, 0, area.right - area.left, rowsHeight];
+    clipped(context, plot, () => page.drawOver(context, area));
+    page.drawBelow?.(context, area);
+  }
+
+  /** The operation under a point, or the nearest within reach; -1 when there is none. */
+  function operationAt(x, y) {
+    const indexes = lanes[Math.floor((y + container.scrollTop) / laneHeight)];
+    if (!indexes || y > rowsHeight) return -1;
+    const { place, timeAt } = axisOf(container, view);
+    const next = startedBefore(indexes, timeAt(x));
+    const gapTo = (k) => Math.max(0, place(start[indexes[k]]) - x, x - place(shownEnd(indexes, k)));
+    const near = [next - 1, next].filter((k) => k in indexes && gapTo(k) < reach);
+    return indexes[near.sort((a, b) => gapTo(a) - gapTo(b))[0]] ?? -1;
+  }
+
+  function select(i) {
+    picture.selected = i;
+    if (i >= 0) fillDetails(page.details, describe(i));
+    redraw();
+  }
+
+  /** Zooms so that these operations fill the middle of the view. */
+  function zoomTo(indexes, marginMin) {
+    const times = indexes.flatMap((i) => [start[i], end[i]]).filter(Number.isFinite);
+    const [from, to] = [times.sort((a, b) => a - b)[0], times.at(-1)];
+    const margin = Math.max((to - from) * 0.4, marginMin);
+    view.set(from - margin, to + margin);
+  }
+
+  const picture = { selected: -1, rowsHeight, draw, redraw, select, zoomTo };
+  listenToDrag(container, { view, operationAt, describe, select });
+  listenToZoom(container, view, page.keys);
+  container.addEventListener('scroll', redraw);
+  view.follow(redraw);
+  return picture;
+}
+
+function positionIn(container, event) {
+  const box = container.getBoundingClientRect();
+  return [event.clientX - box.left, event.clientY - box.top];
+}
+
+function listenToDrag(container, { view, operationAt, describe, select }) {
+  const tip = element('div', 'tip');
+  tip.hidden = true;
+  container.append(tip);
+  /** Shows the tooltip next to the pointer, on the side where it fits. */
+  const showTip = (event) => {
+    const [x, y] = positionIn(container, event);
+    const i = operationAt(x, y);
+    tip.hidden = i < 0;
+    if (i < 0) return;
+    fillDetails(tip, describe(i));
+    const overflowsRight = x + 14 + tip.offsetWidth > container.clientWidth;
+    tip.style.left = `${Math.max(0, overflowsRight ? x - tip.offsetWidth - 10 : x + 14)}px`;
+    tip.style.top = `${y + container.scrollTop + 14}px`;
   };
-})();
+  let drag;
+  container.addEventListener('pointerdown', (event) => {
+    drag = { x: event.clientX, min: view.min, max: view.max, moved: false };
+    container.setPointerCapture(event.pointerId);
+  });
+  container.addEventListener('pointermove', (event) => {
+    if (!drag) {
+      showTip(event);
+      return;
+    }
+    const delta = event.clientX - drag.x;
+    if (Math.abs(delta) > 3) drag.moved = true;
+    if (!drag.moved) return;
+    tip.hidden = true;
+    container.classList.add('dragging');
+    const { left, right } = axisOf(container, view);
+    const shift = (-delta / (right - left)) * (drag.max - drag.min);
+    view.set(drag.min + shift, drag.max + shift);
+  });
+  const release = (event) => {
+    if (drag && !drag.moved && event.type === 'pointerup') {
+      select(operationAt(...positionIn(container, event)));
+    }
+    drag = undefined;
+    container.classList.remove('dragging');
+  };
+  container.addEventListener('pointerup', release);
+  container.addEventListener('pointercancel', release);
+  container.addEventListener('pointerleave', () => {
+    tip.hidden = true;
+  });
+}
+
+/** Registers the wheel and keyboard handlers; `extraKeys` adds the shortcuts of a page. */
+function listenToZoom(container, view, extraKeys) {
+  const timeOf = (event) => axisOf(container, view).timeAt(positionIn(container, event)[0]);
+  container.addEventListener('dblclick', (event) => view.zoom(0.25, timeOf(event)));
+  const onWheel = (event) => {
+    const sideways = event.shiftKey ? event.deltaY || event.deltaX : event.deltaX;
+    const isSideways = event.shiftKey || Math.abs(sideways) > Math.abs(event.deltaY);
+    if (event.ctrlKey || event.metaKey) {
+      const delta = Math.max(-60, Math.min(60, event.deltaY)) * 0.012;
+      view.zoom(Math.exp(delta), timeOf(event));
+    } else if (sideways !== 0 && isSideways) {
+      view.pan(sideways / 900);
+    } else {
+      return;
+    }
+    event.preventDefault();
+  };
+  container.addEventListener('wheel', onWheel, { passive: false });
+  const actions = {
+    ...extraKeys,
+    ArrowLeft: () => view.pan(-0.15),
+    ArrowRight: () => view.pan(0.15),
+    '+': view.in,
+    '-': view.out,
+    0: view.reset,
+  };
+  container.addEventListener('keydown', (event) => {
+    const action = event.ctrlKey || event.metaKey ? undefined : actions[event.key];
+    if (!action) return;
+    action();
+    event.preventDefault();
+  });
+}

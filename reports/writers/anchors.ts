@@ -6,11 +6,6 @@ export function anchorOf({ id, counterexample }: PropertyResult): string {
   return `${counterexample === undefined ? 'property' : 'counterexample'}-${id}`;
 }
 
-/** Returns the id of a finding's card. Findings are numbered from 1, as in the terminal. */
-export function findingAnchor(number: number): string {
-  return `finding-${number}`;
-}
-
 export function linkTo(anchor: string): string {
   return `#${encodeURIComponent(anchor)}`;
 }

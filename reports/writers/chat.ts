@@ -1,8 +1,13 @@
 /** Formats the summary of a run as a chat message. */
 import { escapeChat } from '../../src/basics/escapes';
 import { diagnose } from '../diagnosis/diagnose';
-import { redactCause } from '../diagnosis/redact';
-import { causeTitle, findingDetails, verdictSummary, upgradeLines } from '../diagnosis/findingText';
+import {
+  redactCause,
+  causeTitle,
+  findingDetails,
+  verdictSummary,
+  upgradeLines,
+} from '../diagnosis/findingText';
 import { targetText } from '../checkNames';
 import type { RunReport } from '../runReport';
 

@@ -1,14 +1,70 @@
 /** Renders the counterexample of a check, with links to its places on the timeline. */
 import { pastable } from '../invocation';
 import { legacySteps } from '../legacy/steps';
-import type { NamedHistory, PropertyResult } from '../runReport';
+import type { NamedHistory, PropertyResult, CounterexampleStep } from '../runReport';
 import { anchorOf, linkTo } from './anchors';
-import { contradictionProof, contradictionSteps, contradictionTitle } from './contradictionCard';
-import { contradictionRows, stepRows } from './counterexampleRows';
+import {
+  contradictionProof,
+  contradictionSteps,
+  contradictionTitle,
+  stepList,
+  extentOf,
+  operationRow,
+} from './contradictionCard';
+import type { StepRow } from './contradictionCard';
 import { copyable } from './findingDetails';
-import { collapsible, html, type Markup } from './markup';
-import { stepList } from './stepList';
+import { collapsible, html, type Markup, tag } from './markup';
 import { historyOf, placesOf, type TimelinePlace } from './timelinePlaces';
+import type { History } from '../../src/history';
+import { faultWindows } from '../faultWindows';
+import { timeSpanText, plainOperation } from '../contradictions';
+import type { Finding } from '../../models/check';
+import { describeInvocation, describeCompletion } from '../describe';
+
+/** With more faults than this between the operations, the faults are left to the timeline. */
+const FAULT_ROWS_MAX = 10;
+
+/** Inserts a row for each fault that was active between the first and the last operation. */
+function withFaults(rows: readonly StepRow[], history: History | undefined): readonly StepRow[] {
+  const extent = extentOf(rows);
+  if (history === undefined || extent === undefined) return rows;
+  const windows = faultWindows(history.faults).filter(
+    ({ start, end }) => start / 1e9 <= extent[1] && end / 1e9 >= extent[0],
+  );
+  if (windows.length > FAULT_ROWS_MAX) return rows;
+  const all = [...rows];
+  for (const { fault, targets, start, end } of windows) {
+    const span = [start / 1e9, end / 1e9] as const;
+    const time = timeSpanText({ call: span[0], end: end === Infinity ? null : span[1] });
+    const note = ['fault', targets.join(', '), time].filter(Boolean).join(' · ');
+    const next = all.findIndex((row) => row.span !== undefined && row.span[0] > span[0]);
+    const afterLast = all.findLastIndex((row) => row.span !== undefined) + 1;
+    all.splice(next < 0 ? afterLast : next, 0, { role: 'fault', text: fault, note, span });
+  }
+  return all;
+}
+
+/** Returns a row for each step. One that describes an operation of `history` gets a span. */
+export function stepRows(
+  steps: readonly CounterexampleStep[],
+  finding: Finding | undefined,
+  history: History | undefined,
+): readonly StepRow[] {
+  const rows = steps.map(({ text, role: own, operationId }): StepRow => {
+    const role = own === 'offending' ? 'culprit' : 'core';
+    const operation =
+      operationId !== undefined && history?.operations.find(({ id }) => id === operationId);
+    if (!operation) return { role, text };
+    const exchange = `${describeInvocation(operation)} -> ${describeCompletion(operation)}`;
+    const { line: _, ...plain } = plainOperation(operation, role, exchange);
+    return operationRow(plain, true);
+  });
+  if (finding?.step !== undefined && !steps.some(({ role }) => role === 'offending')) {
+    const end = steps.findIndex(({ role }) => role === 'comparison');
+    rows.splice(end < 0 ? rows.length : end, 0, { role: 'culprit', text: finding.step.text });
+  }
+  return withFaults(rows, history);
+}
 
 /** Whether the counterexample's actual and expected values say all that the observation says. */
 export function repeatsObservation(check: PropertyResult): boolean {
@@ -24,23 +80,6 @@ function links(place: TimelinePlace | undefined, pageHref?: string): Markup | un
   </div>`;
 }
 
-/** Renders one block per key. The first has no heading, because the check's reason is about it. */
-function contradictionBlocks(
-  check: PropertyResult,
-  histories: readonly NamedHistory[],
-  shownText: string,
-): readonly Markup[] {
-  const history = historyOf(check, histories)?.history;
-  const places = placesOf(check, histories);
-  const { contradictions = [], page } = check.counterexample!;
-  return contradictions.map((contradiction, i) => {
-    const pageHref = page && `${page}#key=${encodeURIComponent(contradiction.key ?? '')}`;
-    return html`${i === 0 ? undefined : html`<h4>${contradictionTitle(contradiction)}</h4>`}
-    ${contradictionSteps(contradiction, contradictionRows(contradiction, history))}
-    ${links(places[i], pageHref)} ${contradictionProof(contradiction, shownText)}`;
-  });
-}
-
 /** Renders a counterexample. `shownText` is the sentence above it, which is not repeated. */
 export function counterexampleBody(
   check: PropertyResult,
@@ -51,25 +90,31 @@ export function counterexampleBody(
   if (counterexample === undefined) return undefined;
   const history = historyOf(check, histories)?.history;
   const { page, replay, steps = legacySteps(counterexample, finding, history) } = counterexample;
-  const [first, ...others] = contradictionBlocks(check, histories, shownText);
+  const places = placesOf(check, histories);
+  // One block per key. The first has no heading, because the check's reason is about it.
+  const [first, ...others] = (counterexample.contradictions ?? []).map((contradiction, i) => {
+    const rows = contradiction.operations.map((operation) => operationRow(operation, true));
+    return [
+      i > 0 && tag('h4', contradictionTitle(contradiction)),
+      contradictionSteps(contradiction, withFaults(rows, history)),
+      links(places[i], page && `${page}#key=${encodeURIComponent(contradiction.key ?? '')}`),
+      contradictionProof(contradiction, shownText),
+    ];
+  });
+  const command = replay && copyable(pastable(replay), 'the replay command');
   const parts = [
-    first ?? stepList(stepRows(steps, finding, history)),
-    first ? undefined : links(placesOf(check, histories)[0], page),
-    others.length === 0 ? undefined : collapsible(`Other keys (${others.length})`, html`${others}`),
-    replay === undefined
-      ? undefined
-      : collapsible('Check this history again', copyable(pastable(replay), 'the replay command')),
-  ].filter((part) => part !== undefined);
-  return parts.length === 0 ? undefined : html`${parts}`;
+    ...(first ?? [stepList(stepRows(steps, finding, history)), links(places[0], page)]),
+    others.length > 0 && collapsible(`Other keys (${others.length})`, others),
+    command && collapsible('Check this history again', command),
+  ];
+  return parts.some(Boolean) ? html`${parts}` : undefined;
 }
 
 /** Renders a check as a collapsed entry, with its reason and its counterexample. */
 export function checkEntry(check: PropertyResult, histories: readonly NamedHistory[]): Markup {
   const { title, counterexample, reason = counterexample?.title } = check;
   const shownReason = repeatsObservation(check) ? undefined : reason;
-  return html`<details class="check" id="${anchorOf(check)}">
-    <summary>${title}</summary>
-    ${shownReason && html`<p>${shownReason}</p>`}
-    ${counterexampleBody(check, histories, shownReason)}
-  </details>`;
+  const body = counterexampleBody(check, histories, shownReason);
+  const attributes = { class: 'check', id: anchorOf(check) };
+  return collapsible(title, [shownReason && tag('p', shownReason), body], attributes);
 }

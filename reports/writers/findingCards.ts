@@ -3,11 +3,11 @@ import type { Category } from '../../models/check';
 import type { RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, scripted } from '../diagnosis/findingText';
 import type { NamedHistory, PropertyResult } from '../runReport';
-import { anchorOf, findingAnchor, linkTo } from './anchors';
+import { anchorOf, linkTo } from './anchors';
 import { bugReportPaths } from './bugReport';
 import { checkEntry, counterexampleBody, repeatsObservation } from './counterexampleBody';
-import { detailRow, findingMarkup } from './findingDetails';
-import { collapsible, html, type Markup } from './markup';
+import { findingMarkup } from './findingDetails';
+import { collapsible, html, type Markup, tag, type Content, section } from './markup';
 import { checksOf, placesOf } from './timelinePlaces';
 
 /** The CSS class of each category. The three classes differ in their fill as well as in colour. */
@@ -23,15 +23,6 @@ const severities: Readonly<Record<Category, 'high' | 'medium' | 'low'>> = {
   api: 'low',
 };
 
-function severityOf({ harm, known }: RootCause): string {
-  return `severity-${known === undefined ? severities[harm] : 'known'}`;
-}
-
-function label({ number, cause: { harm, known } }: Card): Markup {
-  return html`<span class="ordinal">${number}</span>
-    <span class="pill">${known === undefined ? harm : 'known'}</span>`;
-}
-
 /** Renders the title. The id of the upstream issue is not broken at its hyphen. */
 function titleMarkup(cause: RootCause): Markup {
   const title = causeTitle(cause);
@@ -42,66 +33,45 @@ function titleMarkup(cause: RootCause): Markup {
   return html`${before}<span class="issue">${issue}</span>${after}`;
 }
 
-function traceAnchor({ number }: Card): string {
-  return `trace-${number}`;
-}
-
-/** A finding with its rendered counterexample, which is undefined if there is nothing to show. */
-interface Card {
-  /** The position in the list, starting at 1. The terminal prints the same number. */
-  readonly number: number;
-  readonly cause: RootCause;
-  readonly evidence: Markup | undefined;
-}
-
-function listEntry(card: Card, histories: readonly NamedHistory[]): Markup {
-  const { number, cause, evidence } = card;
+/** Renders a finding as a list entry and as a card. The terminal prints the same number. */
+function findingViews(cause: RootCause, number: number, histories: readonly NamedHistory[]) {
+  const { harm, known, witness, properties, symptoms } = cause;
+  const severity = `severity-${known === undefined ? severities[harm] : 'known'}`;
+  const label = html`<span class="ordinal">${number}</span>
+    <span class="pill">${known === undefined ? harm : 'known'}</span>`;
+  const [id, traceId] = [`finding-${number}`, `trace-${number}`];
+  const evidence = counterexampleBody(checksOf(cause)[0], histories, cause.seen);
   const [place] = placesOf(checksOf(cause)[0], histories);
-  const [anchor, text] = place ? [place.anchor, 'timeline'] : [traceAnchor(card), 'trace'];
-  const name = `${text} of finding ${number}`;
-  const link = html`<a class="small" href="${linkTo(anchor)}" aria-label="${name}">${text}</a>`;
-  return html`<li class="${severityOf(cause)}">
-    ${label(card)}
-    <a class="title" href="${linkTo(findingAnchor(number))}">${titleMarkup(cause)}</a>
-    ${evidence && link}
+  const [anchor, text] = place ? [place.anchor, 'timeline'] : [traceId, 'trace'];
+  const shortcut = { href: linkTo(anchor), 'aria-label': `${text} of finding ${number}` };
+  const entry = html`<li class="${severity}">
+    ${label} <a class="title" href="#${id}">${titleMarkup(cause)}</a>
+    ${evidence && tag('a.small', text, shortcut)}
   </li>`;
-}
-
-function bugReportRows({ cause, number }: Card): Markup {
   const paths = bugReportPaths(cause, number);
   const script = scripted(cause).counterexample?.script;
-  const link = (path: string): Markup => html`<a href="${path}">${path}</a>`;
-  return html`${detailRow('bug report', link(paths.report))}
-  ${detailRow('script', html`${script?.text && link(paths.script)} ${describeScript(script)}`)}`;
-}
-
-function cardMarkup(card: Card, histories: readonly NamedHistory[]): Markup {
-  const { number, cause, evidence } = card;
-  const { title, id } = cause.witness;
-  const relatedChecks = (
-    heading: string,
-    checks: readonly PropertyResult[],
-  ): Markup | undefined => {
-    const entries = checks.map((check) => checkEntry(check, histories));
-    return checks[0] && collapsible(`${heading} (${checks.length})`, html`${entries}`);
+  const link = (href: string): Markup => tag('a', href, { href });
+  const rows = {
+    counterexample: evidence && tag('div', evidence, { id: traceId }),
+    'failed check': html`${witness.title} <code class="muted">${witness.id}</code>`,
+    'bug report': link(paths.report),
+    script: html`${script?.text && link(paths.script)} ${describeScript(script)}`,
   };
-  const trace = evidence && html`<div id="${traceAnchor(card)}">${evidence}</div>`;
-  const rows = html`${trace && detailRow('counterexample', trace)}
-  ${detailRow('failed check', html`${title} <code class="muted">${id}</code>`)}
-  ${bugReportRows(card)}`;
-  return html`<article class="cause ${severityOf(cause)}" id="${findingAnchor(number)}">
-    <details id="${anchorOf(cause.witness)}" ${number === 1 ? 'open' : ''}>
-      <summary>
-        ${label(card)}
-        <h3 class="title">${titleMarkup(cause)}</h3>
-      </summary>
+  const related = (heading: string, checks: readonly PropertyResult[]): Content => {
+    const entries = checks.map((check) => checkEntry(check, histories));
+    return checks[0] && collapsible(`${heading} (${checks.length})`, entries);
+  };
+  const card = html`<article class="cause ${severity}" id="${id}">
+    <details id="${anchorOf(witness)}" ${number === 1 ? 'open' : ''}>
+      <summary>${label} ${tag('h3.title', titleMarkup(cause))}</summary>
       <div class="content">
-        ${findingMarkup(repeatsObservation(cause.witness) ? { ...cause, seen: '' } : cause, rows)}
-        ${relatedChecks('Other checks with this finding', cause.properties.slice(1))}
-        ${relatedChecks('Checks that probably failed for the same reason', cause.symptoms)}
+        ${findingMarkup(repeatsObservation(witness) ? { ...cause, seen: '' } : cause, rows)}
+        ${related('Other checks with this finding', properties.slice(1))}
+        ${related('Checks that probably failed for the same reason', symptoms)}
       </div>
     </details>
   </article>`;
+  return { entry, card };
 }
 
 export function findingsSection(
@@ -109,18 +79,10 @@ export function findingsSection(
   histories: readonly NamedHistory[],
 ): Markup | undefined {
   if (causes.length === 0) return undefined;
-  const cards = causes.map((cause, i): Card => {
-    const evidence = counterexampleBody(checksOf(cause)[0], histories, cause.seen);
-    return { number: i + 1, cause, evidence };
-  });
+  const views = causes.map((cause, i) => findingViews(cause, i + 1, histories));
+  const [entries, cards] = [views.map(({ entry }) => entry), views.map(({ card }) => card)];
+  const title = html`Findings <span class="muted small">most severe first</span>`;
   // The card of a single finding is numbered and open, so a list would only repeat its title.
-  const list = html`<section>
-    <h2>Findings <span class="muted small">most severe first</span></h2>
-    <ol class="causes">
-      ${cards.map((card) => listEntry(card, histories))}
-    </ol>
-  </section>`;
-  return html`<div id="findings">
-    ${cards.length > 1 ? list : undefined} ${cards.map((card) => cardMarkup(card, histories))}
-  </div>`;
+  const list = cards.length > 1 && section(title, tag('ol.causes', entries));
+  return tag('div', [list, cards], { id: 'findings' });
 }

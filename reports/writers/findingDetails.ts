@@ -3,7 +3,7 @@ import type { RootCause } from '../diagnosis/diagnose';
 import { upstreamDetails } from '../diagnosis/upstream';
 import { findingDetails } from '../diagnosis/findingText';
 import { pastable } from '../invocation';
-import { html, type Markup } from './markup';
+import { html, type Markup, type Content, tag } from './markup';
 
 /** Text with a button that copies it (`page/copy.js`). */
 export function copyable(text: string, description: string): Markup {
@@ -13,31 +13,19 @@ export function copyable(text: string, description: string): Markup {
   </div>`;
 }
 
-export function detailRow(label: string, content: Markup | string): Markup {
-  return html`<dt>${label}</dt>
-    <dd>${content}</dd>`;
-}
-
-function linkedDetail({ upstream, vulnerability }: RootCause, label: string, text: string) {
-  if (label === 'upstream' && upstream !== undefined) {
-    return html`<a href="${upstream.url}">${upstream.id}</a>, ${upstreamDetails(upstream)}`;
-  }
-  const url = label === 'security' ? vulnerability?.policyUrl : undefined;
-  return url === undefined ? undefined : html`<a href="${url}">${text}</a>`;
-}
-
-/** Renders a finding as HTML: its details, then `counterexampleRows`, then the next steps. */
-export function findingMarkup(cause: RootCause, counterexampleRows?: Markup): Markup {
-  const { again, knownYaml } = cause;
-  const details = findingDetails(cause).map(([label, text]) =>
-    detailRow(label, linkedDetail(cause, label, text) ?? text),
-  );
-  const yaml = copyable(`${knownYaml.join('\n')}\n`, 'the lines for known.yaml');
-  const nextSteps = [
-    ...(again === undefined
-      ? []
-      : [detailRow('reproduce', copyable(pastable(again), 'the command'))]),
-    ...(knownYaml.length === 0 ? [] : [detailRow('known.yaml', yaml)]),
-  ];
-  return html`<dl class="diagnosis">${details} ${counterexampleRows} ${nextSteps}</dl>`;
+/** Renders a finding as HTML: its details, then `rows` by label, then the next steps. */
+export function findingMarkup(cause: RootCause, rows?: Readonly<Record<string, Content>>): Markup {
+  const { again, knownYaml, upstream, vulnerability } = cause;
+  const details: Record<string, Content> = Object.fromEntries(findingDetails(cause));
+  const [issue, href] = [tag('a', upstream?.id, { href: upstream?.url }), vulnerability?.policyUrl];
+  const all = Object.entries({
+    ...details,
+    ...(upstream && { upstream: html`${issue}, ${upstreamDetails(upstream)}` }),
+    ...(href && { security: tag('a', details['security'], { href }) }),
+    ...rows,
+    reproduce: again && copyable(pastable(again), 'the command'),
+    'known.yaml': knownYaml[0] && copyable(`${knownYaml.join('\n')}\n`, 'the lines for known.yaml'),
+  });
+  const items = all.map(([label, content]) => content && [tag('dt', label), tag('dd', content)]);
+  return tag('dl.diagnosis', items);
 }

@@ -6,42 +6,16 @@
  * which the scripts in `reports/page` draw from compact data (`columns.ts`).
  */
 import { diagnose } from '../diagnosis/diagnose';
-import { pageFiles, pageStyle, uPlotFiles } from '../page/assets';
+import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
 import type { RunReport } from '../runReport';
 import { checksSection, reasonsSection } from './checksSection';
 import { findingsSection } from './findingCards';
-import { html, htmlDocument, withScripts, type Markup } from './markup';
+import { htmlDocument, tag, verbatim, withScript } from './markup';
 import { notesSection, runSection } from './runDetails';
 import { runHeader, runHeadline } from './runHeader';
 import { checksOf } from './timelinePlaces';
 import { timelineData, timelineSection } from './timelineSection';
-
-const scripts = [
-  'data.js',
-  'view.js',
-  'picture.js',
-  'charts.js',
-  'marker.js',
-  'timeline.js',
-  'navigation.js',
-  'page.js',
-  'copy.js',
-];
-
-interface Section {
-  readonly id: string;
-  /** The text of the section's link in the navigation bar. */
-  readonly link: string;
-  /** Undefined if the run has nothing to show in this section. */
-  readonly content: Markup | undefined;
-}
-
-function navigation(sections: readonly Section[]): Markup {
-  const links = sections.flatMap(({ id, link, content }) =>
-    content === undefined ? [] : html`<a href="#${id}">${link}</a>`,
-  );
-  return html`<nav aria-label="Sections">${links}</nav>`;
-}
+import { capitalized } from '../../src/basics/words';
 
 export function writeHtml(report: RunReport): string {
   const { properties, histories } = report;
@@ -49,19 +23,26 @@ export function writeHtml(report: RunReport): string {
   const unconfirmed = properties.filter(
     ({ verdict, counterexample }) => verdict !== 'fail' && counterexample !== undefined,
   );
-  const sections: readonly Section[] = [
-    { id: 'reasons', link: 'Reasons', content: reasonsSection(properties) },
-    { id: 'findings', link: 'Findings', content: findingsSection(causes, histories) },
-    { id: 'notes', link: 'Notes', content: notesSection(report) },
-    { id: 'timeline', link: 'Timeline', content: timelineSection(report, causes, unconfirmed) },
-    { id: 'checks', link: 'Checks', content: checksSection(report, causes, unconfirmed) },
-    { id: 'run', link: 'Run', content: runSection(report) },
-  ];
-  const uPlot = uPlotFiles();
+  // By element id. A section is undefined if the run has nothing to show in it.
+  const sections = {
+    reasons: reasonsSection(properties),
+    findings: findingsSection(causes, histories),
+    notes: notesSection(report),
+    timeline: timelineSection(report, causes, unconfirmed),
+    checks: checksSection(report, causes),
+    run: runSection(report),
+  };
+  const links = Object.entries(sections).map(
+    ([id, content]) => content && tag('a', capitalized(id), { href: `#${id}` }),
+  );
   const data = timelineData(report, [...causes.flatMap(checksOf), ...unconfirmed]);
-  const body = html`${runHeader(report, causes)} ${navigation(sections)}
-  ${sections.flatMap(({ content }) => content ?? [])}
-  ${withScripts(data, uPlot.script, pageFiles(...scripts))}`;
-  const style = [uPlot.style, pageStyle(), pageFiles('steps.css', 'run.css')].join('\n');
-  return htmlDocument(`${runHeadline(report, causes)} · ${report.title}`, style, body);
+  const body = [
+    runHeader(report, causes),
+    tag('nav', links, { 'aria-label': 'Sections' }),
+    Object.values(sections),
+    tag('script', verbatim(uPlotFile('uPlot.iife.min.js'))),
+    withScript(data, pageScript('page.js', 'copy.js')),
+  ];
+  const style = [uPlotFile('uPlot.min.css'), pageStyle(), pageFiles('steps.css', 'run.css')];
+  return htmlDocument(`${runHeadline(report, causes)} · ${report.title}`, style.join('\n'), body);
 }

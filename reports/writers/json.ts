@@ -65,44 +65,27 @@ export function writeJson(report: RunReport): string {
   return `${JSON.stringify(stored, null, 2)}\n`;
 }
 
+/** Returns a stored result without the fields that are computed again when it is written. */
+export function reportIn(stored: StoredResult) {
+  const { formatVersion, verdict: _v, headline: _h, causes: _c, upgrades: _u, ...report } = stored;
+  if (formatVersion === RESULT_FORMAT_VERSION && Array.isArray(stored.properties)) return report;
+  throw new Error(
+    `expected a result in format version ${RESULT_FORMAT_VERSION}, ` +
+      `but it has version ${formatVersion}`,
+  );
+}
+
 /**
  * Combines a stored result with its histories.
  * @param contents histories by file name; a missing history keeps only its counts.
  * @throws Error if the text is not a result in a supported format version.
  */
 export function parseResultJson(text: string, contents: ReadonlyMap<string, History>): RunReport {
-  const stored = JSON.parse(text) as Partial<StoredResult>;
-  if (stored.formatVersion !== RESULT_FORMAT_VERSION || !Array.isArray(stored.properties)) {
-    throw new Error(
-      `expected a result in format version ${RESULT_FORMAT_VERSION}, ` +
-        `but it has version ${stored.formatVersion}`,
-    );
-  }
-  const result = stored as StoredResult;
-  const { title, startedAt, seconds, environment, command, target, seed } = result;
-  const { properties, faults, series, notes, shard, missing, caveat, invocation } = result;
+  const result = reportIn(JSON.parse(text) as StoredResult);
   const histories = result.histories.map(({ name, file, ...counts }): NamedHistory => {
     const history = file === undefined ? undefined : contents.get(file);
     if (file !== undefined && history !== undefined) return { name, file, history };
     return { name, history: { meta: {}, operations: [], faults: [] }, counts };
   });
-  return {
-    title,
-    startedAt,
-    seconds,
-    environment,
-    command,
-    target,
-    seed,
-    properties,
-    faults,
-    series,
-    notes,
-    histories,
-    ...(invocation === undefined ? {} : { invocation }),
-    ...(shard === undefined ? {} : { shard }),
-    ...(missing === undefined ? {} : { missing }),
-    ...(caveat === undefined ? {} : { caveat }),
-    ...(result.isInterrupted && { isInterrupted: true }),
-  };
+  return { ...result, histories };
 }

@@ -5,7 +5,6 @@
  * the run must not look like a pass. A skipped check is skipped with its reason.
  */
 import { diagnose } from '../diagnosis/diagnose';
-import { redactResults } from '../diagnosis/redact';
 import { plainTitle, checkNameOf, slugOf, targetLabel } from '../checkNames';
 import {
   evidencePhrases,
@@ -14,21 +13,18 @@ import {
   type RunReport,
   type Verdict,
 } from '../runReport';
+import { redactResults } from '../diagnosis/findingText';
+import { escapeHtml } from './markup';
+
+const NOT_XML = /[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu;
 
 /** Escapes text for XML 1.0, and replaces characters that XML cannot represent. */
 export function escapeXml(text: string): string {
-  return (
-    text
-      // Lone surrogates and most control characters are not allowed, not even as references.
-      .replaceAll(/[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu, '\ufffd')
-      .replaceAll('&', '&amp;')
-      .replaceAll('<', '&lt;')
-      .replaceAll('>', '&gt;')
-      .replaceAll('"', '&quot;')
-      .replaceAll('\n', '&#10;')
-      .replaceAll('\r', '&#13;')
-      .replaceAll('\t', '&#9;')
-  );
+  // Lone surrogates and most control characters are not allowed, not even as references.
+  const valid = text.replaceAll(NOT_XML, '\ufffd');
+  return valid
+    .replaceAll(/[&<>"]/g, escapeHtml)
+    .replaceAll(/[\t\n\r]/g, (space) => `&#${space.charCodeAt(0)};`);
 }
 
 function element(name: string, attributes: Readonly<Record<string, string>>, body = ''): string {
@@ -82,21 +78,13 @@ export function writeJunit(report: RunReport): string {
   });
   const suite = { name: title, timestamp: startedAt.replace(/\.\d+Z$|Z$/, '') };
   const time = seconds.toFixed(3);
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites name="raft-crucible" ${attributesOf({ ...counts, time })}>`,
-    `  <testsuite ${attributesOf({ ...suite, ...counts, time })}>`,
-    `    <properties>${tags.join('')}</properties>`,
-    ...cases.map((line) => `    ${line}`),
-    `    ${element('system-out', {}, escapeXml(reportHeadline(report)))}`,
-    '  </testsuite>',
-    '</testsuites>',
-    '',
-  ].join('\n');
-}
-
-function attributesOf(attributes: Readonly<Record<string, string>>): string {
-  return Object.entries(attributes)
-    .map(([key, value]) => `${key}="${escapeXml(value)}"`)
-    .join(' ');
+  const children = [
+    `<properties>${tags.join('')}</properties>`,
+    ...cases,
+    element('system-out', {}, escapeXml(reportHeadline(report))),
+  ];
+  const body = `\n    ${children.join('\n    ')}\n  `;
+  const inner = element('testsuite', { ...suite, ...counts, time }, body);
+  const outer = element('testsuites', { name: 'raft-crucible', ...counts, time }, `\n  ${inner}\n`);
+  return `<?xml version="1.0" encoding="UTF-8"?>\n${outer}\n`;
 }

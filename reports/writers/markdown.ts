@@ -4,27 +4,20 @@ import { counted } from '../../src/basics/words';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { partTable, reasonsOf } from '../diagnosis/overview';
 import { upstreamDetails } from '../diagnosis/upstream';
-import { redactCause, redactResults } from '../diagnosis/redact';
 import {
+  redactCause,
+  redactResults,
   causeTitle,
   findingDetails,
   reportTitle,
   verdictSummary,
   upgradeLines,
-  type Detail,
 } from '../diagnosis/findingText';
+import type { Detail } from '../diagnosis/findingText';
 import { targetText } from '../checkNames';
 import { pastable } from '../invocation';
-import {
-  evidencePhrases,
-  formatSeconds,
-  memberLines,
-  overallVerdict,
-  type NamedHistory,
-  type PropertyResult,
-  type RunReport,
-  type Verdict,
-} from '../runReport';
+import { evidencePhrases, formatSeconds, memberLines, overallVerdict, stateOf } from '../runReport';
+import type { NamedHistory, PropertyResult, RunReport, Verdict } from '../runReport';
 import { truncate, firstLines, fitToSize, type Piece } from './fit';
 import { summarizeHistory } from './json';
 import { escapeHtml } from './markup';
@@ -54,7 +47,7 @@ export function codeBlock(lines: readonly string[]): string {
 /** The priority of each kind of content. If the summary is too long, high ranks are cut first. */
 const ranks = {
   cause: { rank: 0, names: ['finding', 'findings'] },
-  failure: { rank: 1, names: ['failure', 'failures'] },
+  fail: { rank: 1, names: ['failure', 'failures'] },
   unknown: { rank: 2, names: ['inconclusive check', 'inconclusive checks'] },
   known: { rank: 3, names: ['known failure', 'known failures'] },
   note: { rank: 4, names: ['note', 'notes'] },
@@ -71,11 +64,8 @@ function checkRow(property: PropertyResult): Piece {
       : `<br>${escapeMarkdown(truncate(reason, REASON_LENGTH_MAX))}`;
   const phrases = escapeMarkdown(evidencePhrases(evidence).join(', '));
   const mark = known === undefined ? verdictMarks[verdict] : `🔕 known: ${escapeMarkdown(known)}`;
-  const kind = known !== undefined ? 'known' : verdict === 'fail' ? 'failure' : verdict;
-  return {
-    ...ranks[kind],
-    text: `| ${escapeMarkdown(title)}${reasonNote} | ${mark} | ${phrases} |`,
-  };
+  const text = `| ${escapeMarkdown(title)}${reasonNote} | ${mark} | ${phrases} |`;
+  return { ...ranks[stateOf(property)], text };
 }
 
 export function detailLine({ upstream }: RootCause, [label, text]: Detail): string {
@@ -111,18 +101,12 @@ function causeSection(cause: RootCause, i: number): Piece {
   const escaped = escapeHtml(withoutMentions(causeTitle(cause)));
   const title = `${i + 1}. <b>${label}</b>: ${escaped}`;
   const text = details(title, causeMarkdown(cause, example), i === 0 && cause.known === undefined);
-  return { ...ranks.cause, text: text.join('\n') };
+  return { ...ranks.cause, text };
 }
 
-function details(title: string, lines: readonly string[], isOpen = false): readonly string[] {
-  return [
-    '',
-    `<details${isOpen ? ' open' : ''}><summary>${title}</summary>`,
-    '',
-    ...lines,
-    '',
-    '</details>',
-  ];
+function details(title: string, lines: readonly string[], isOpen = false): string {
+  const start = `<details${isOpen ? ' open' : ''}><summary>${title}</summary>`;
+  return ['', start, '', ...lines, '', '</details>'].join('\n');
 }
 
 function overviewLines(properties: readonly PropertyResult[]): readonly string[] {
@@ -147,7 +131,7 @@ function historyLine(named: NamedHistory): Piece {
 
 export function writeMarkdown(report: RunReport): string {
   const { properties, target, seed, seconds, startedAt, faults, histories, notes } = report;
-  const injected = faults.filter(({ count }) => count > 0);
+  const injected = faults.flatMap(({ name, count }) => (count > 0 ? `${name} ×${count}` : []));
   const causes = diagnose(report).map(redactCause);
   const rows = redactResults(report, causes)
     .map(checkRow)
@@ -171,7 +155,7 @@ export function writeMarkdown(report: RunReport): string {
     ...includedText(examples),
     '',
     ...overviewLines(properties),
-    ...details('All checks', [
+    details('All checks', [
       '| check | verdict | evidence |',
       '| --- | --- | --- |',
       ...includedText(rows),
@@ -180,12 +164,7 @@ export function writeMarkdown(report: RunReport): string {
     '## Run details',
     '',
     ...includedText(historyPieces),
-    ...(injected.length === 0
-      ? ['- no faults']
-      : [
-          `- faults: ` +
-            `${injected.map(({ name, count }) => `${escapeMarkdown(name)} ×${count}`).join(', ')}`,
-        ]),
+    injected.length === 0 ? '- no faults' : `- faults: ${escapeMarkdown(injected.join(', '))}`,
     ...includedText(notePieces),
     '',
     '## Reproduce',

@@ -15,24 +15,49 @@ export interface Markup {
   readonly markup: string;
 }
 
-type TemplateValue = string | number | Markup | readonly Markup[] | undefined;
+/** What a page can show. `undefined` and `false` show nothing. */
+export type Content = string | number | Markup | undefined | false | readonly Content[];
 
-function render(part: TemplateValue): string {
-  if (part === undefined) return '';
+function render(part: Content): string {
+  if (part === undefined || part === false) return '';
   if (typeof part === 'string' || typeof part === 'number') return escapeHtml(String(part));
-  if ('markup' in part) return part.markup;
-  return part.map(({ markup }) => markup).join('');
+  return 'markup' in part ? part.markup : part.map(render).join('');
 }
 
 /** A template whose values are escaped unless they are markup themselves. */
-export function html(strings: TemplateStringsArray, ...parts: readonly TemplateValue[]): Markup {
+export function html(strings: TemplateStringsArray, ...parts: readonly Content[]): Markup {
   const pieces = strings.map((text, i) => (i < parts.length ? text + render(parts[i]) : text));
   return { markup: pieces.join('') };
 }
 
 /** Serializes JSON for a script element, so that it cannot close the element or open a comment. */
-export function jsonForScript(value: unknown): Markup {
-  return { markup: JSON.stringify(value).replaceAll('<', String.raw`\u003c`) };
+type Attributes = Readonly<Record<string, string | number | undefined>>;
+
+/** Renders an element. `selector` is its name with any classes, as in `p.muted.small`. */
+export function tag(selector: string, content: Content, attributes: Attributes = {}): Markup {
+  const [name, ...classes] = selector.split('.');
+  const pairs = Object.entries({ class: classes.join(' ') || undefined, ...attributes });
+  const list = pairs.map(([key, value]) =>
+    value === undefined ? '' : ` ${key}="${render(value)}"`,
+  );
+  return { markup: `<${name}${list.join('')}>${render(content)}</${name}>` };
+}
+
+/** Renders one element for each item. */
+export function tags(selector: string, items: readonly Content[]): readonly Markup[] {
+  return items.map((item) => tag(selector, item));
+}
+
+export function section(title: Content, content: Content, attributes?: Attributes): Markup {
+  return tag('section', [tag('h2', title), content], attributes);
+}
+
+export function collapsible(title: Content, content: Content, attributes?: Attributes): Markup {
+  return tag('details', [tag('summary', title), content], attributes);
+}
+
+export function pill(look: string, text: Content): Markup {
+  return tag(`span.pill.${look}`, text);
 }
 
 /** Inlines our own script or style, escaping closing tags that would end the element early. */
@@ -40,21 +65,16 @@ export function verbatim(source: string): Markup {
   return { markup: source.replaceAll(/<\/(script|style)/gi, String.raw`<\/$1`) };
 }
 
-/** Renders the data of a page, followed by the scripts that draw it. */
-export function withScripts(data: unknown, ...scripts: readonly string[]): Markup {
-  return html`<script type="application/json" id="run-data">
-      ${jsonForScript(data)}
-    </script>
-    ${scripts.map(
-      (source) =>
-        html`<script>
-          ${verbatim(source)};
-        </script>`,
-    )}`;
+/** Renders the data of a page, followed by the module that draws it. */
+export function withScript(data: unknown, source: string): Content {
+  // The data must not be able to close its element, or to open a comment.
+  const markup = JSON.stringify(data).replaceAll('<', String.raw`\u003c`);
+  const json = tag('script', { markup }, { type: 'application/json', id: 'run-data' });
+  return [json, tag('script', verbatim(source), { type: 'module' })];
 }
 
 /** Renders a self-contained HTML document. A string `head` is used as the style sheet. */
-export function htmlDocument(title: string, head: Markup | string, body: Markup): string {
+export function htmlDocument(title: string, head: Markup | string, body: Content): string {
   const headContent = typeof head === 'string' ? html`<style>${verbatim(head)}</style>` : head;
   const policy =
     "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:";
@@ -73,11 +93,4 @@ export function htmlDocument(title: string, head: Markup | string, body: Markup)
         </body>
       </html>`.markup
   }\n`;
-}
-
-export function collapsible(title: string, content: Markup): Markup {
-  return html`<details>
-    <summary>${title}</summary>
-    ${content}
-  </details>`;
 }

@@ -1,7 +1,8 @@
 /** Renders a matrix of checks by workload. Checks that only one workload has are listed below. */
 import { splitCheckName, plainTitle, checkNameOf } from '../checkNames';
 import { evidencePhrases, type PropertyResult } from '../runReport';
-import { html, type Markup } from './markup';
+import { html, type Markup, tag } from './markup';
+import { table } from './table';
 
 export interface MatrixEntry {
   readonly property: PropertyResult;
@@ -48,11 +49,10 @@ function dot(entry: MatrixEntry | undefined, column: string): Markup | undefined
   const evidence = evidencePhrases(property.evidence).join(', ');
   const description = `${column}: ${plainTitle(property)}: ${label}${reasonSuffix}`.slice(0, 400);
   const tooltip = evidence === '' ? description : `${description} (${evidence})`;
+  const image = { role: 'img', 'aria-label': label };
   return state === 'ok' || state === 'skipped'
-    ? html`<i class="${state}" title="${tooltip}" role="img" aria-label="${label}"></i>`
-    : html`<a href="${href}" title="${tooltip}"
-        ><i class="${state}" role="img" aria-label="${label}"></i
-      ></a>`;
+    ? tag(`i.${state}`, '', { title: tooltip, ...image })
+    : tag('a', tag(`i.${state}`, '', image), { href, title: tooltip });
 }
 
 /** Whether there is more than one workload, so that a matrix is shorter than a list. */
@@ -73,10 +73,7 @@ export function checkMatrix(entries: readonly MatrixEntry[]): Markup {
     const items = singleWorkloadRows
       .filter(({ cells }) => cells.has(part))
       .map(({ title, cells }) => html`<li><span>${dot(cells.get(part), part)}</span>${title}</li>`);
-    return html`<h3>${part}</h3>
-      <ul class="promises">
-        ${items}
-      </ul>`;
+    return [tag('h3', part), tag('ul.promises', items)];
   });
   const legend = [...new Map(entries.map(({ state, label }) => [state, label]))].map(
     ([state, label]) => html`<span><i class="${state}"></i>${label}</span>`,
@@ -87,24 +84,10 @@ export function checkMatrix(entries: readonly MatrixEntry[]): Markup {
 
 function sharedTable(rows: readonly Row[]): Markup | undefined {
   if (rows.length === 0) return undefined;
-  const columns = columnsOf(rows);
-  return html`<div class="scroll">
-    <table class="matrix">
-      <thead>
-        <tr>
-          <th></th>
-          ${columns.map((column) => html`<th><span>${column}</span></th>`)}
-        </tr>
-      </thead>
-      <tbody>
-        ${rows.map(
-          ({ title, cells }) =>
-            html`<tr>
-              <th>${title}</th>
-              ${columns.map((column) => html`<td>${dot(cells.get(column), column)}</td>`)}
-            </tr>`,
-        )}
-      </tbody>
-    </table>
-  </div>`;
+  const parts = columnsOf(rows);
+  return table(
+    [{ isHeader: true }, ...parts.map((part) => ({ title: tag('span', part) }))],
+    rows.map(({ title, cells }) => [title, ...parts.map((part) => dot(cells.get(part), part))]),
+    { look: 'matrix' },
+  );
 }

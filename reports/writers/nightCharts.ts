@@ -1,8 +1,10 @@
 /** Draws sparklines of the test volume per night, which reveal a pass with little testing. */
 import type { Nights } from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';
-import { groupDigits } from '../runReport';
-import { html, type Markup } from './markup';
+import { groupDigits, faultCountOf } from '../runReport';
+import { html, type Markup, type Content, tag, section } from './markup';
+import { sum } from '../../src/basics/lists';
+import { table } from './table';
 
 interface Measure {
   readonly title: string;
@@ -10,28 +12,21 @@ interface Measure {
   readonly format: (value: number) => string;
 }
 
-function sum(runs: readonly StoredRun[], compute: (run: StoredRun) => number): number | undefined {
-  return runs.length === 0 ? undefined : runs.reduce((total, run) => total + compute(run), 0);
-}
-
 const measures: readonly Measure[] = [
   {
     title: 'operations',
-    compute: (runs) => sum(runs, ({ operations }) => operations),
-    format: (value) => groupDigits(value),
+    compute: (runs) => sum(runs.map((r) => r.operations)),
+    format: groupDigits,
   },
-  { title: 'faults', compute: (runs) => sum(runs, ({ faults }) => faults), format: groupDigits },
+  { title: 'faults', compute: (runs) => sum(runs.map(faultCountOf)), format: groupDigits },
   {
     title: 'minutes',
-    compute: (runs) => sum(runs, ({ seconds }) => seconds / 60),
+    compute: (runs) => sum(runs.map(({ seconds }) => seconds / 60)),
     format: (value) => (value < 10 ? value.toFixed(1) : String(Math.round(value))),
   },
   {
     title: 'peak member memory',
-    compute: (runs) => {
-      const peaks = runs.flatMap(({ memoryMiB }) => memoryMiB ?? []);
-      return peaks.length === 0 ? undefined : Math.max(...peaks);
-    },
+    compute: (runs) => Math.max(...runs.map(({ memoryMiB }) => memoryMiB)) || undefined,
     format: (value) => `${groupDigits(Math.round(value))} MiB`,
   },
 ];
@@ -40,8 +35,8 @@ const WIDTH = 160;
 const HEIGHT = 32;
 const MARGIN = 3;
 
-/** Draws a line with a dot at its end. Nightly runs without a value leave a gap. */
-function sparkline(values: readonly (number | undefined)[]): Markup {
+/** Draws a line with a dot at its end. A missing value leaves a gap. */
+export function sparkline(values: readonly (number | undefined)[]): Markup {
   const peak = Math.max(...values.map((value) => value ?? 0), 1e-9);
   const step = (WIDTH - 2 * MARGIN) / Math.max(1, values.length - 1);
   const pointOf = (value: number, i: number): string => {
@@ -64,43 +59,18 @@ function sparkline(values: readonly (number | undefined)[]): Markup {
   </svg>`;
 }
 
-export function nightCharts({ nights, targets }: Nights): Markup {
-  const runsOf = (target: string, night: number): readonly StoredRun[] =>
-    nights[night]!.runs.filter(({ label }) => label === target);
+export function nightCharts({ nights, targets }: Nights): Content {
   const rows = targets.flatMap(({ target }) => {
-    const cells = measures.map(({ title, compute, format }) => {
-      const values = nights.map((_, night) => compute(runsOf(target, night)));
+    const runsByNight = nights.map(({ runs }) => runs.filter(({ label }) => label === target));
+    const cells = measures.map(({ compute, format }) => {
+      const values = runsByNight.map((runs) => (runs.length === 0 ? undefined : compute(runs)));
       const last = values.at(-1);
-      if (values.every((value) => value === undefined)) return html`<td></td>`;
-      return html`<td data-title="${title}">
-        ${sparkline(values)}<b>${last === undefined ? '–' : format(last)}</b>
-      </td>`;
+      if (values.every((value) => value === undefined)) return undefined;
+      return [sparkline(values), tag('b', last === undefined ? '–' : format(last))];
     });
-    const isMeasured = nights.some((_, night) => runsOf(target, night).length > 0);
-    return isMeasured
-      ? [
-          html`<tr>
-            <th>${target}</th>
-            ${cells}
-          </tr>`,
-        ]
-      : [];
+    return cells.some(Boolean) ? [[target, ...cells]] : [];
   });
-  if (rows.length === 0) return html``;
-  return html`<section class="open figures">
-    <h2>Test volume</h2>
-    <div class="scroll">
-      <table class="sparklines">
-        <thead>
-          <tr>
-            <th></th>
-            ${measures.map(({ title }) => html`<th>${title}</th>`)}
-          </tr>
-        </thead>
-        <tbody>
-          ${rows}
-        </tbody>
-      </table>
-    </div>
-  </section>`;
+  const columns = measures.map(({ title }) => ({ title, label: title }));
+  const charts = table([{ isHeader: true }, ...columns], rows, { look: 'sparklines' });
+  return rows.length > 0 && section('Test volume', charts, { class: 'open figures' });
 }

@@ -6,31 +6,35 @@
  */
 import { counted } from '../../src/basics/words';
 import { causeTitle } from '../diagnosis/findingText';
-import { environmentChanges } from '../nights/changes';
-import { nightHeadline } from '../nights/headline';
-import {
-  countOf,
-  nightlyFindings,
-  nightStateOf,
-  nightStates,
-  streakOf,
-  type NightlyFinding,
-  type NightState,
-  type Nights,
-  type TargetNights,
-  type CheckTrack,
+import { environmentChanges, nightHeadline } from '../nights/headline';
+import { countOf, nightlyFindings, nightStateOf, nightStates, streakOf } from '../nights/nights';
+import type {
+  NightlyFinding,
+  NightState,
+  Nights,
+  TargetNights,
+  CheckTrack,
+  Night,
 } from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';
 import { pageFiles, pageStyle } from '../page/assets';
-import { formatSeconds, groupDigits, headline, overallVerdict } from '../runReport';
+import {
+  formatSeconds,
+  groupDigits,
+  headline,
+  overallVerdict,
+  stateOf,
+  faultCountOf,
+} from '../runReport';
 import { anchorOf } from './anchors';
 import { formatDay, formatWeekday, formatTime } from './dates';
 import { findingMarkup } from './findingDetails';
 import { truncate } from './fit';
-import { collapsible, html, htmlDocument, verbatim, type Markup } from './markup';
+import { collapsible, html, htmlDocument, verbatim, tag, tags, section } from './markup';
+import type { Markup, Content } from './markup';
 import { checkMatrix, type MatrixEntry } from './matrix';
 import { nightCharts } from './nightCharts';
-import { table } from './table';
+import { table, numeric } from './table';
 
 /** The legend label of each state. */
 export const stateLabels: Readonly<Record<NightState, string>> = {
@@ -46,11 +50,6 @@ export const stateLabels: Readonly<Record<NightState, string>> = {
 const REASON_LENGTH_MAX = 260;
 const OBSERVATION_LENGTH_MAX = 600;
 
-export interface NightsPageOptions {
-  /** Relative path from the page to the folder of the runs. Default: the same folder. */
-  readonly base?: string;
-}
-
 function hrefOf(base: string, run: StoredRun, anchor = ''): string {
   const path = [...(base === '' ? [] : base.split('/')), ...run.path.split('/'), 'index.html'];
   return `${path.map(encodeURIComponent).join('/')}${anchor && `#${encodeURIComponent(anchor)}`}`;
@@ -60,72 +59,55 @@ function detailsHref(base: string, { run, property }: CheckTrack): string {
   return hrefOf(base, run, anchorOf(property));
 }
 
+/** Counts a target's checks in one nightly run: `1 newly failing, 70 passed`. */
+export function countsText(target: TargetNights, night: number): string {
+  const counts = nightStates.map((state) => [countOf(target, night, state), stateLabels[state]]);
+  return counts.flatMap(([count, label]) => (count === 0 ? [] : `${count} ${label}`)).join(', ');
+}
+
 function cell(nightly: Nights, target: TargetNights, night: number, base: string): Markup {
   const state = nightStateOf(target, night);
   const day = formatDay(nightly.nights[night]!.startedAt);
   if (state === undefined) return html`<li class="none" title="${day}: did not run"></li>`;
-  const counts = nightStates.flatMap((checkState) => {
-    const count = countOf(target, night, checkState);
-    return count === 0 ? [] : [`${count} ${stateLabels[checkState]}`];
-  });
   const worst = target.tracks.find(({ states }) => states[night] === state)!;
   const failures = countOf(target, night, 'new') + countOf(target, night, 'broken');
-  const title = `${target.target}, ${day}: ${counts.join(', ')}`;
-  const number = failures === 0 ? '' : String(failures);
-  const run = worstRun(nightly, target, night) ?? worst.run;
-  return html`<li class="${state}">
-    <a href="${hrefOf(base, run)}" title="${title}" aria-label="${title}">${number}</a>
-  </li>`;
+  const title = `${target.target}, ${day}: ${countsText(target, night)}`;
+  const href = hrefOf(base, worstRun(nightly.nights[night]!, target.target) ?? worst.run);
+  return tag(`li.${state}`, tag('a', failures || '', { href, title, 'aria-label': title }));
 }
 
 /** Returns the target's run with the most failures on one date; the newest wins a tie. */
-function worstRun(
-  { nights }: Nights,
-  { target }: TargetNights,
-  night: number,
-): StoredRun | undefined {
+function worstRun({ runs }: Night, target: string): StoredRun | undefined {
   const failures = ({ properties }: StoredRun): number =>
-    properties.filter(({ verdict, known }) => verdict === 'fail' && known === undefined).length;
-  return nights[night]!.runs.filter(({ label, properties }) => {
-    return label === target || properties.some((result) => result.target === target);
-  }).reduce<StoredRun | undefined>(
-    (worst, run) => (worst === undefined || failures(run) >= failures(worst) ? run : worst),
-    undefined,
-  );
+    properties.filter((result) => stateOf(result) === 'fail').length;
+  return runs
+    .filter((run) => run.label === target || run.properties.some((one) => one.target === target))
+    .sort((a, b) => failures(a) - failures(b))
+    .at(-1);
 }
 
 /** Renders a grid with one row per target and one column per nightly run. */
 function nightGrid(nightly: Nights, base: string): Markup {
   const { nights, targets } = nightly;
   const last = nights.length - 1;
-  const rows = targets.map(
-    (target) =>
-      html`<div class="target">
-        <h3>${target.target}</h3>
-        <ol class="nights">
-          ${nights.map((_, night) => cell(nightly, target, night, base))}
-        </ol>
-      </div>`,
-  );
+  const row = (name: string, cellOf: (night: number) => Markup): Content => {
+    const cells = nights.map((_, night) => cellOf(night));
+    return [tag('h3', name), tag('ol.nights', cells)];
+  };
+  const rows = targets.map((one) => row(one.target, (night) => cell(nightly, one, night, base)));
   // Show a date label once a week, counting back from the latest nightly run.
-  const dates = nights.map(({ startedAt }, i) =>
-    (last - i) % 7 === 0 ? html`<li><span>${formatDay(startedAt)}</span></li>` : html`<li></li>`,
+  const dates = row('', (i) =>
+    tag('li', (last - i) % 7 === 0 && tag('span', formatDay(nights[i]!.startedAt))),
   );
   const usedStates = nightStates.filter((state) =>
     targets.some((target) => nights.some((_, night) => nightStateOf(target, night) === state)),
   );
-  return html`<section class="picture">
-    ${rows}
-    <div class="target dates" aria-hidden="true">
-      <h3></h3>
-      <ol class="nights">
-        ${dates}
-      </ol>
-    </div>
-    <p class="key">
-      ${usedStates.map((state) => html`<span><i class="${state}"></i>${stateLabels[state]}</span>`)}
-    </p>
-  </section>`;
+  const legend = usedStates.map((state) => [tag(`i.${state}`, ''), stateLabels[state]]);
+  return tag('section.picture', [
+    tags('div.target', rows),
+    tag('div.target.dates', dates, { 'aria-hidden': 'true' }),
+    tag('p.key', tags('span', legend)),
+  ]);
 }
 
 /** Summarizes a finding's nightly results: `since 12 Dec, in 9 of 14 nights`. */
@@ -155,15 +137,8 @@ function nightBars({ states }: NightlyFinding): Markup {
 function findingCard(nightly: Nights, finding: NightlyFinding, base: string): Markup {
   const { target, title, parts, tracks, symptoms, state, cause } = finding;
   const { reason = '' } = tracks[0]!.property;
-  const symptomList =
-    symptoms.length === 0
-      ? undefined
-      : html`<details>
-          <summary>${counted(symptoms.length, 'more check')} probably failed as a result</summary>
-          <ul>
-            ${symptoms.map(({ property }) => html`<li>${property.title}</li>`)}
-          </ul>
-        </details>`;
+  const titles = symptoms.map(({ property }) => tag('li', property.title));
+  const aftermath = `${counted(titles.length, 'more check')} probably failed as a result`;
   const links = tracks.map((track) => {
     const text = tracks.length > 1 ? track.promise : 'details';
     return html`<a href="${detailsHref(base, track)}">${text}</a> `;
@@ -181,37 +156,22 @@ function findingCard(nightly: Nights, finding: NightlyFinding, base: string): Ma
       <h3>${cause === undefined ? title : causeTitle(cause)}</h3>
       <p class="facts">${subtitle} <span class="why">${links}</span></p>
       ${state === 'broken' ? collapsible('Details and next steps', details) : details}
-      ${symptomList}
+      ${titles.length > 0 && collapsible(aftermath, tag('ul', titles))}
     </div>
     ${nightBars(finding)}
   </li>`;
 }
 
-function findingList(nightly: Nights, state: NightState, title: string, base: string): Markup {
-  const findings = nightlyFindings(nightly, state);
-  if (findings.length === 0) return html``;
-  const cards = html`<ul class="findings ${state}">
-    ${findings.map((finding) => findingCard(nightly, finding, base))}
-  </ul>`;
-  if (state === 'new' || state === 'broken') {
-    return html`<section class="open">
-      <h2>${title}</h2>
-      ${cards}
-    </section>`;
-  }
-  return html`<details class="open">
-    <summary>${title} <span class="muted">${findings.length}</span></summary>
-    ${cards}
-  </details>`;
+function folded(title: string, count: Content, content: Content, look = 'open'): Markup {
+  return collapsible([title, ' ', tag('span.muted', count)], content, { class: look });
 }
 
-function changeList(nightly: Nights): Markup | undefined {
-  const changes = environmentChanges(nightly);
-  if (changes.length === 0) return undefined;
-  return html`<section class="open">
-    <h2>Changed since the night before</h2>
-    ${changes.map((change) => html`<p>${change}</p>`)}
-  </section>`;
+function findingList(nightly: Nights, state: NightState, title: string, base: string): Content {
+  const cards = nightlyFindings(nightly, state).map((one) => findingCard(nightly, one, base));
+  if (cards.length === 0) return undefined;
+  const list = tag(`ul.findings.${state}`, cards);
+  const isOpen = state === 'new' || state === 'broken';
+  return isOpen ? section(title, list, { class: 'open' }) : folded(title, cards.length, list);
 }
 
 /** Renders the checks of the latest nightly run by workload, with one table per target. */
@@ -227,73 +187,53 @@ function tablesOf({ nights, targets }: Nights, base: string): Markup {
       href: detailsHref(base, track),
     }));
     const passed = current.filter(({ states }) => states[last] === 'ok').length;
-    return html`<details class="open">
-      <summary>${target} <span class="muted">${passed} of ${current.length} passed</span></summary>
-      ${checkMatrix(entries)}
-    </details>`;
+    return folded(target, `${passed} of ${current.length} passed`, checkMatrix(entries));
   });
-  return html`<section class="open">
-    <h2>All checks of the last night</h2>
-    ${tables}
-  </section>`;
+  return section('All checks of the last night', tables, { class: 'open' });
 }
 
-export function writeNightsPage(
-  all: Nights,
-  runs: readonly StoredRun[],
-  { base = '' }: NightsPageOptions = {},
-): string {
+/** `base` is the relative path from the page to the folder of the runs. */
+export function writeNightsPage(all: Nights, runs: readonly StoredRun[], base = ''): string {
   const style = `${pageStyle()}\n${pageFiles('nights.css')}`;
   const newest = all.nights.at(-1);
   if (newest === undefined) {
-    const emptyBody = html`<header>
-      <h1>Runs</h1>
-      <p class="muted">No run has finished yet.</p>
-    </header>`;
-    return htmlDocument('Runs', style, emptyBody);
+    const header = tag('header', [tag('h1', 'Runs'), tag('p.muted', 'No run has finished yet.')]);
+    return htmlDocument('Runs', style, header);
   }
   const { sentence, details, tone } = nightHeadline(all);
-  const body = html`<header class="morning ${tone}">
-      <p class="date">${formatWeekday(newest.startedAt)}</p>
-      <h1>${sentence}</h1>
-      ${details.length === 0 ? undefined : html`<p class="rest">${details.join(' · ')}</p>`}
-    </header>
-    ${nightGrid(all, base)} ${changeList(all)} ${findingList(all, 'new', 'New', base)}
-    ${findingList(all, 'broken', 'Still failing', base)}
-    ${findingList(all, 'unknown', 'Inconclusive', base)}
-    ${findingList(all, 'known', 'Known failures', base)} ${nightCharts(all)} ${tablesOf(all, base)}
-    <details class="open figures">
-      <summary>All runs <span class="muted">${runs.length}</span></summary>
-      ${runTable(runs, (run) => hrefOf(base, run))}
-    </details>
-    <script>
-      ${verbatim(pageFiles('copy.js'))};
-    </script>`;
+  const changes = tags('p', environmentChanges(all));
+  const body = [
+    tag(`header.morning.${tone}`, [
+      tag('p.date', formatWeekday(newest.startedAt)),
+      tag('h1', sentence),
+      details.length > 0 && tag('p.rest', details.join(' · ')),
+    ]),
+    nightGrid(all, base),
+    changes.length > 0 && section('Changed since the night before', changes, { class: 'open' }),
+    findingList(all, 'new', 'New', base),
+    findingList(all, 'broken', 'Still failing', base),
+    findingList(all, 'unknown', 'Inconclusive', base),
+    findingList(all, 'known', 'Known failures', base),
+    nightCharts(all),
+    tablesOf(all, base),
+    folded('All runs', runs.length, runTable(runs, base), 'open figures'),
+    tag('script', verbatim(pageFiles('copy.js'))),
+  ];
   return htmlDocument(`${sentence} ${formatDay(newest.startedAt)}`, style, body);
 }
 
-const columns = [
-  { title: 'started' },
-  { title: 'verdict' },
-  { title: 'run' },
-  { title: 'target' },
-  { title: 'operations', look: 'number' },
-  { title: 'faults', look: 'number' },
-  { title: 'duration', look: 'number' },
-  { title: 'seed', look: 'mono' },
-];
-
 /** The table of stored runs, newest first. */
-function runTable(runs: readonly StoredRun[], hrefOf: (run: StoredRun) => string): Markup {
+function runTable(runs: readonly StoredRun[], base: string): Markup {
   const rows = runs.map((run) => [
-    html`<a href="${hrefOf(run)}">${formatTime(run.startedAt)}</a>`,
+    html`<a href="${hrefOf(base, run)}">${formatTime(run.startedAt)}</a>`,
     html`<span class="pill ${overallVerdict(run.properties)}">${headline(run.properties)}</span>`,
     run.title,
     run.label,
     groupDigits(run.operations),
-    run.faults,
+    faultCountOf(run),
     formatSeconds(run.seconds),
     run.seed,
   ]);
-  return table(columns, rows);
+  const figures = [...numeric('operations', 'faults', 'duration'), { title: 'seed', look: 'mono' }];
+  return table(['started', 'verdict', 'run', 'target', ...figures], rows);
 }

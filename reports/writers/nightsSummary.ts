@@ -1,22 +1,13 @@
 /** Renders the latest nightly run as Markdown: headline, one row per target, and findings. */
 import { escapeMarkdown } from '../../src/basics/escapes';
-import { redactCause } from '../diagnosis/redact';
-import { causeTitle } from '../diagnosis/findingText';
-import { environmentChanges } from '../nights/changes';
-import {
-  countOf,
-  nightlyFindings,
-  nightStateOf,
-  nightStates,
-  streakOf,
-  type NightlyFinding,
-  type Nights,
-} from '../nights/nights';
-import { nightHeadline } from '../nights/headline';
+import { redactCause, causeTitle } from '../diagnosis/findingText';
+import { nightlyFindings, nightStateOf, streakOf } from '../nights/nights';
+import type { NightlyFinding, Nights } from '../nights/nights';
+import { environmentChanges, nightHeadline } from '../nights/headline';
 import { formatDay } from './dates';
 import { fitToSize, type Piece } from './fit';
 import { causeMarkdown, omissionNotice } from './markdown';
-import { stateLabels } from './nightsPage';
+import { countsText } from './nightsPage';
 
 const stateIcons = { new: '🟥', broken: '🟧', unknown: '🟨', known: '⬜', ok: '🟩', skipped: '▫️' };
 /** The sections below the table, most severe first. */
@@ -40,14 +31,8 @@ export function writeNightsSummary(nightly: Nights): string {
       const state = nightStateOf(row, firstNight + i);
       return state === undefined ? '·' : stateIcons[state];
     });
-    const counts = nightStates.flatMap((state) => {
-      const count = countOf(row, last, state);
-      return count === 0 ? [] : [`${count} ${stateLabels[state]}`];
-    });
-    return (
-      `| ${escapeMarkdown(row.target)} | ${icons.join('')} ` +
-      `| ${counts.join(', ') || 'did not run'} |`
-    );
+    const counts = countsText(row, last) || 'did not run';
+    return `| ${escapeMarkdown(row.target)} | ${icons.join('')} | ${counts} |`;
   });
   const findings = states.map((state) =>
     nightlyFindings(nightly, state).map((finding) => findingLine(nightly, finding)),

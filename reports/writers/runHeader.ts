@@ -3,7 +3,13 @@ import { counted, plural } from '../../src/basics/words';
 import { targetText } from '../checkNames';
 import type { RootCause } from '../diagnosis/diagnose';
 import { upgradeLines } from '../diagnosis/findingText';
-import { formatSeconds, groupDigits, overallVerdict, reportHeadline } from '../runReport';
+import {
+  formatSeconds,
+  groupDigits,
+  overallVerdict,
+  reportHeadline,
+  faultCountOf,
+} from '../runReport';
 import type { RunReport, Verdict } from '../runReport';
 import { formatTime } from './dates';
 import { summarizeHistory } from './json';
@@ -54,9 +60,8 @@ function countFact(count: number, noun: string): Markup | undefined {
 }
 
 export function runHeader(report: RunReport, causes: readonly RootCause[]): Markup {
-  const { title, target, seed, seconds, startedAt, histories, faults } = report;
+  const { title, target, seed, seconds, startedAt, histories } = report;
   const operations = histories.reduce((sum, one) => sum + summarizeHistory(one).operations, 0);
-  const faultCount = faults.reduce((sum, { count }) => sum + count, 0);
   const { verdict, text } = resultOf(report, causes);
   const subject = subjectOf(report);
   // Without a history, the run had only searches and scripts, whose clusters have many sizes.
@@ -68,7 +73,7 @@ export function runHeader(report: RunReport, causes: readonly RootCause[]): Mark
     <div class="facts">
       <span><b>${subject === targetText(target) ? title : targetText(target)}</b></span>
       ${countFact(memberCount, 'member')} ${countFact(operations, 'operation')}
-      ${countFact(faultCount, 'fault')}
+      ${countFact(faultCountOf(report), 'fault')}
       <span><b>${formatSeconds(seconds)}</b></span>
       <span>seed <b class="mono">${seed}</b></span>
       <span>${formatTime(startedAt)} UTC</span>

@@ -1,63 +1,40 @@
 /** Renders HTML tables whose titles and CSS classes are declared once per column. */
-import { html, type Markup } from './markup';
+import { type Content, type Markup, tag } from './markup';
 
-export interface TableColumn {
+interface TableColumn {
   /** The column header. A table without any titles has no header row. */
-  readonly title?: string;
+  readonly title?: Content;
   /** CSS classes of the cells, e.g. `muted small`. `number` also applies to the header. */
   readonly look?: string;
+  /** Labels each cell on phones, which hide the header row. */
+  readonly label?: string;
+  /** Whether the cells are the headers of their rows. */
+  readonly isHeader?: true;
 }
 
-export type Cell = string | number | Markup | undefined;
-
-export interface TableOptions {
-  /** An element id for each row, to use as a link target. Default none. */
-  readonly ids?: readonly string[];
-  /** Whether to use a small font. Default false. */
-  readonly isSmall?: boolean;
+export function numeric(...titles: readonly string[]): readonly TableColumn[] {
+  return titles.map((title) => ({ title, label: title, look: 'number' }));
 }
 
-/** A table that scrolls sideways where the page is too narrow for it. */
+/**
+ * A table that scrolls sideways where the page is too narrow for it. A column may be only a title.
+ * `look` is the table's CSS class, and `ids` make its rows link targets.
+ */
 export function table(
-  columns: readonly TableColumn[],
-  rows: readonly (readonly Cell[])[],
-  { ids = [], isSmall = false }: TableOptions = {},
+  declared: readonly (TableColumn | string)[],
+  rows: readonly (readonly Content[])[],
+  { ids = [], look }: { readonly ids?: readonly string[]; readonly look?: string } = {},
 ): Markup {
-  const body = rows.map((cells, i) => {
-    const cellsMarkup = cells.map((cell, column) => td(cell, columns[column]));
-    const id = ids[i];
-    return id === undefined
-      ? html`<tr>
-          ${cellsMarkup}
-        </tr>`
-      : html`<tr id="${id}">
-          ${cellsMarkup}
-        </tr>`;
-  });
-  return html`<div class="scroll">
-    <table class="${isSmall ? 'small' : ''}">
-      ${head(columns)}
-      <tbody>
-        ${body}
-      </tbody>
-    </table>
-  </div>`;
-}
-
-function head(columns: readonly TableColumn[]): Markup | undefined {
-  if (columns.every(({ title }) => title === undefined)) return undefined;
-  const titles = columns.map(({ title, look }) =>
-    look === 'number' ? html`<th class="number">${title}</th>` : html`<th>${title}</th>`,
+  const columns = declared.map((one): TableColumn =>
+    typeof one === 'string' ? { title: one } : one,
   );
-  return html`<thead>
-    <tr>
-      ${titles}
-    </tr>
-  </thead>`;
-}
-
-/** Renders a cell. Numeric cells carry their column title, since phones hide the header row. */
-function td(cell: Cell, { look = '', title = '' }: TableColumn = {}): Markup {
-  if (look === 'number') return html`<td class="number" data-title="${title}">${cell}</td>`;
-  return look === '' ? html`<td>${cell}</td>` : html`<td class="${look}">${cell}</td>`;
+  const titles = columns.map((one) => tag(one.look === 'number' ? 'th.number' : 'th', one.title));
+  const head = columns.some(({ title }) => title) && tag('thead', tag('tr', titles));
+  const cell = (content: Content, i: number): Markup => {
+    const { isHeader, label, look: classes } = columns[i] ?? {};
+    const attributes = { class: classes, 'data-title': content === undefined ? undefined : label };
+    return tag(isHeader ? 'th' : 'td', content, attributes);
+  };
+  const body = rows.map((cells, i) => tag('tr', cells.map(cell), { id: ids[i] }));
+  return tag('div.scroll', tag('table', [head, tag('tbody', body)], { class: look }));
 }

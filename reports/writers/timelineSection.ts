@@ -5,8 +5,9 @@ import type { RootCause } from '../diagnosis/diagnose';
 import { faultWindows, type FaultWindow } from '../faultWindows';
 import type { FaultKind, NamedHistory, RunReport, PropertyResult } from '../runReport';
 import { anchorOf, linkTo } from './anchors';
-import { html, type Markup } from './markup';
+import { html, type Markup, type Content, tag } from './markup';
 import { checksOf, placesOf, timelineHistories } from './timelinePlaces';
+import { zoomButtons, barLegend } from './pictureControls';
 
 const COLOUR_DEFAULT = '#7a8790';
 
@@ -17,11 +18,8 @@ export function labelledFaults(
 ): readonly (FaultWindow & Pick<FaultKind, 'label' | 'colour'>)[] {
   return faultWindows(history.faults).map((window) => {
     const kind = kinds.find(({ name }) => name === window.fault);
-    return {
-      ...window,
-      label: kind?.label ?? window.fault,
-      colour: kind?.colour ?? COLOUR_DEFAULT,
-    };
+    const { label = window.fault, colour = COLOUR_DEFAULT } = kind ?? {};
+    return { ...window, label, colour };
   });
 }
 
@@ -49,9 +47,8 @@ export function timelineData(report: RunReport, checks: readonly PropertyResult[
     return {
       name,
       seconds,
-      hasNoOperations: history.operations.length === 0,
       badIds: ownPlaces.flatMap(({ ids, offendingId }) => [
-        ...new Set([...ids, offendingId ?? []].flat()),
+        ...new Set(ids.concat(offendingId ?? [])),
       ]),
       faults: labelledFaults(named, report.faults).map((fault) => {
         const { label, colour, targets, start, end, failure } = fault;
@@ -67,24 +64,6 @@ export function timelineData(report: RunReport, checks: readonly PropertyResult[
   return { histories, places };
 }
 
-/** Renders the target of each link to a place. It is shown while the timeline is at that place. */
-function captions(
-  { histories }: RunReport,
-  check: PropertyResult,
-  name: string,
-  title: string,
-): Markup[] {
-  return placesOf(check, histories)
-    .filter((place) => place !== undefined)
-    .map(
-      ({ anchor, history }) =>
-        html`<p class="place" id="${anchor}">
-          <a href="${linkTo(anchorOf(check))}">${name}</a>: ${title}
-          <span class="muted">(${history})</span>
-        </p>`,
-    );
-}
-
 export function timelineSection(
   report: RunReport,
   causes: readonly RootCause[],
@@ -95,8 +74,15 @@ export function timelineSection(
   const tabs = histories.map(
     ({ name }) => html`<button data-history="${name}" aria-pressed="false">${name}</button>`,
   );
+  // The target of each link to a place. It is shown while the timeline is at that place.
+  const captions = (check: PropertyResult, name: string, title: string): Content => {
+    const text = html`<a href="${linkTo(anchorOf(check))}">${name}</a>: ${title} `;
+    return placesOf(check, histories).map(
+      (at) => at && tag('p.place', [text, tag('span.muted', `(${at.history})`)], { id: at.anchor }),
+    );
+  };
   const findingCaptions = causes.flatMap((cause, i) =>
-    checksOf(cause).flatMap((check) => captions(report, check, `Finding ${i + 1}`, cause.title)),
+    checksOf(cause).map((check) => captions(check, `Finding ${i + 1}`, cause.title)),
   );
   return html`<section id="timeline">
     <div class="bar">
@@ -104,14 +90,23 @@ export function timelineSection(
       ${tabs.length > 1 ? tabs : undefined}
     </div>
     ${findingCaptions}
-    ${unconfirmed.flatMap((check) => captions(report, check, 'Inconclusive check', check.title))}
+    ${unconfirmed.map((check) => captions(check, 'Inconclusive check', check.title))}
     <div class="bar">
       <span id="range" class="muted small"></span>
-      <button class="right" data-zoom="in" title="Zoom in (+)" aria-label="Zoom in">+</button>
-      <button data-zoom="out" title="Zoom out (-)" aria-label="Zoom out">−</button>
-      <button data-zoom="reset" title="Show all (0)">Show all</button>
+      <span class="right"></span>${zoomButtons}
     </div>
     <div id="pictures"></div>
+    <template id="picture">
+      <div class="plot"></div>
+      <div class="timeline"></div>
+      ${barLegend}
+      <div class="details muted">Click an operation to show its details here.</div>
+      <p class="help muted small">
+        Drag the timeline to move it. To zoom, double-click, pinch, use Ctrl + wheel, or drag over a
+        chart. The arrow keys, +, − and 0 work too.
+      </p>
+      <div></div>
+    </template>
     <noscript><p>The timeline and the charts need JavaScript.</p></noscript>
   </section>`;
 }

@@ -1,12 +1,22 @@
 /** Renders a fleet's self-contained status page, whose size does not grow with the job count. */
 import { pageStyle } from '../../reports/page/assets';
 import { groupDigits } from '../../reports/runReport';
-import { html, htmlDocument, verbatim, type Markup } from '../../reports/writers/markup';
-import { table, type Cell } from '../../reports/writers/table';
+import {
+  html,
+  htmlDocument,
+  verbatim,
+  tag,
+  section,
+  tags,
+  pill,
+} from '../../reports/writers/markup';
+import type { Markup } from '../../reports/writers/markup';
+import { table, numeric } from '../../reports/writers/table';
 import type { FailureGroup } from './failures';
-import type { Measures } from './record';
 import { deadWorkers, isRed, isSilent } from './summary';
 import type { Canary, Day, Summary, Trend, WorkerState } from './summary';
+import { counted } from '../basics/words';
+import { sparkline } from '../../reports/writers/nightCharts';
 
 const FAILURES_MAX = 200;
 const DAYS_MAX = 60;
@@ -14,8 +24,9 @@ const WORKERS_MAX = 200;
 const YEAR_SECONDS = 365.25 * 86_400;
 
 const STYLE = `
-.spark { width: 120px; height: 24px; vertical-align: middle; }
-.spark polyline { fill: none; stroke: var(--accent); stroke-width: 1.5; }
+svg { width: 120px; height: 24px; vertical-align: middle; }
+circle { fill: var(--accent); }
+polyline { fill: none; stroke: var(--accent); stroke-width: 1.5; }
 .share { display: block; height: 4px; min-width: 1px; background: var(--accent); }
 code { overflow-wrap: anywhere; }
 h1 { flex-wrap: wrap; }
@@ -47,41 +58,23 @@ export function fleetPage(summary: Summary): string {
   const { at, failures, days, trends, workers, undecided, problem } = summary;
   const head = html`<meta http-equiv="refresh" content="60" />
     <link rel="alternate" type="application/atom+xml" href="feed.xml" title="failures" />
-    <style>
-      ${verbatim(pageStyle() + STYLE)}
-    </style>`;
-  const body = html`<header>
+    ${tag('style', verbatim(pageStyle() + STYLE))}`;
+  const totals = html`${describeTotals(summary).join(' · ')} · written ${time(at)}`;
+  const reasons = undecided.map(({ reason, count }) => [reason, groupDigits(count)]);
+  const body = [
+    html`<header>
       <h1>Fleet ${statePill(summary)}</h1>
-      <p class="muted">
-        ${describeTotals(summary).join(' · ')} · written ${time(at)} · <a href="feed.xml">feed</a>
-      </p>
-      ${problem === undefined ? undefined : html`<p class="pill fail">${problem}</p>`}
-    </header>
-    ${section(`Failures (${failures.length})`, failureTable(failures))}
-    ${section('Days', dayTable(days.slice(-DAYS_MAX)))}
-    ${section('Scenarios', trendTable(trends), trends.length)}
-    ${section(`Workers (${workers.length})`, workerTable(workers.slice(0, WORKERS_MAX), at))}
-    ${section(
-      'Inconclusive',
-      table(
-        [{ title: 'reason' }, { title: 'jobs', look: 'number' }],
-        undecided.map(({ reason, count }) => [reason, groupDigits(count)]),
-      ),
-      undecided.length,
-    )}
-    <script>
-      ${verbatim(SCRIPT)};
-    </script>`;
+      <p class="muted">${totals} · <a href="feed.xml">feed</a></p>
+      ${problem && tag('p.pill.fail', problem)}
+    </header>`,
+    section(`Failures (${failures.length})`, failureTable(failures)),
+    section('Days', dayTable(days.slice(-DAYS_MAX))),
+    trends.length > 0 && section('Scenarios', trendTable(trends)),
+    section(`Workers (${workers.length})`, workerTable(workers.slice(0, WORKERS_MAX), at)),
+    reasons.length > 0 && section('Inconclusive', table(['reason', ...numeric('jobs')], reasons)),
+    tag('script', verbatim(SCRIPT)),
+  ];
   return htmlDocument('Fleet', head, body);
-}
-
-function section(title: string, content: Markup, count = 1): Markup {
-  return count === 0
-    ? html``
-    : html`<section>
-        <h2>${title}</h2>
-        ${content}
-      </section>`;
 }
 
 function statePill(summary: Summary): Markup {
@@ -89,7 +82,7 @@ function statePill(summary: Summary): Markup {
   const deadCount = deadWorkers(summary);
   const parts = [
     ...(newCount === 0 ? [] : [`${newCount} to investigate`]),
-    ...(deadCount === 0 ? [] : [`${deadCount} ${deadCount === 1 ? 'worker' : 'workers'} silent`]),
+    ...(deadCount === 0 ? [] : [`${counted(deadCount, 'worker')} silent`]),
     canaryLabels[summary.canary.state],
   ];
   return html`<span class="pill ${isRed(summary) ? 'fail' : 'ok'}">${parts.join(', ')}</span>`;
@@ -120,54 +113,39 @@ export function describeTotals({
 
 function failureTable(failures: readonly FailureGroup[]): Markup {
   if (failures.length === 0) return html`<p class="muted">None so far.</p>`;
-  const columns = [
-    { title: 'first seen' },
-    { title: 'failed check' },
-    { title: 'times', look: 'number' },
-    { title: 'since build', look: 'since' },
-    { title: 'reproduce' },
-  ];
-  const rows = failures.slice(0, FAILURES_MAX).map((row): Cell[] => [
-    time(row.firstAt),
-    html`<b>${row.signatures?.[0] ?? row.promise}</b> on ${row.target}
-      ${row.known === undefined ? undefined : html`<span class="pill skipped">${row.known}</span>`}
-      <div class="muted small">${row.title}</div>
-      <div class="muted small">${describeConditions(row)}</div>`,
-    row.repeated === 0
-      ? groupDigits(row.times)
-      : html`${groupDigits(row.times)}
-          <div class="muted small">+ ${row.repeated} when repeated</div>`,
-    row.isSearched ? row.since : html`<span class="muted">${row.since} or before</span>`,
-    html`<code>npx ${row.repeat}</code>${
-        row.run === undefined
-          ? undefined
-          : html`<div><a href="${row.run}/${pageOf(row)}">plan, log and history</a></div>`
-      }`,
-  ]);
+  const build = { title: 'since build', look: 'since' };
+  const columns = ['first seen', 'failed check', ...numeric('times'), build, 'reproduce'];
+  const rows = failures.slice(0, FAILURES_MAX).map((row) => {
+    const { signatures, promise, target, known, times, repeated, since, run } = row;
+    const name = html`<b>${signatures?.[0] ?? promise}</b> on ${target} `;
+    const notes = tags('div.muted.small', [row.title, describeConditions(row)]);
+    const href = `${run}/${target === 'simulator' ? 'failure.html' : 'index.html'}`;
+    const files = run && html`<div><a href="${href}">plan, log and history</a></div>`;
+    return [
+      time(row.firstAt),
+      [name, known && pill('skipped', known), notes],
+      [groupDigits(times), repeated > 0 && tag('div.muted.small', `+ ${repeated} when repeated`)],
+      row.isSearched ? since : tag('span.muted', `${since} or before`),
+      [tag('code', `npx ${row.repeat}`), files],
+    ];
+  });
   const omittedCount = failures.length - rows.length;
   return html`<div class="failures">${table(columns, rows)}</div>
     ${omittedCount > 0 ? html`<p class="muted">and ${omittedCount} newer ones</p>` : undefined}`;
 }
 
-/** Returns the file name of a failure's page, which differs for the simulator and real clusters. */
-function pageOf({ target }: FailureGroup): string {
-  return target === 'simulator' ? 'failure.html' : 'index.html';
-}
-
 /** Describes the faults and operations of a failure, and on how many machines it occurred. */
 function describeConditions({ target, traits, hosts }: FailureGroup): string {
-  const seenText = `seen on ${hosts.length} ${hosts.length === 1 ? 'machine' : 'machines'}`;
+  const seenText = `seen on ${counted(hosts.length, 'machine')}`;
   if (traits.length === 0) return seenText;
   return `${target === 'simulator' ? 'needs' : 'in a run with'} ${traits.join(', ')}; ${seenText}`;
 }
 
 function dayTable(days: readonly Day[]): Markup {
   const max = Math.max(1, ...days.map(({ simulatedSeconds }) => simulatedSeconds));
-  const numeric = (title: string) => ({ title, look: 'number' });
-  const columns = [{ title: 'day' }, ...['jobs', 'failed', 'inconclusive', 'seeds'].map(numeric)];
-  const rows = [...days]
-    .reverse()
-    .map(({ day, jobs, seeds, simulatedSeconds }): Cell[] => [
+  const rows = days
+    .toReversed()
+    .map(({ day, jobs, seeds, simulatedSeconds }) => [
       day,
       groupDigits(jobs.passed + jobs.failed + jobs.unknown),
       jobs.failed,
@@ -176,55 +154,30 @@ function dayTable(days: readonly Day[]): Markup {
       html`${duration(simulatedSeconds)}
         <span class="share" style="width:${Math.round((simulatedSeconds / max) * 100)}%"></span>`,
     ]);
-  return table([...columns, { title: 'simulated' }], rows);
+  return table(['day', ...numeric('jobs', 'failed', 'inconclusive', 'seeds'), 'simulated'], rows);
 }
 
 function trendTable(trends: readonly Trend[]): Markup {
-  const columns = [
-    { title: 'scenario' },
-    { title: 'target' },
-    { title: 'runs', look: 'number' },
-    { title: 'failed', look: 'number' },
-    { title: 'memory, MiB' },
-    { title: 'longest pause, s' },
-    { title: 'operations/s' },
-  ];
-  const rows = trends.map(({ scenario, target, runs, failed, measures }): Cell[] => [
-    scenario,
-    target,
-    groupDigits(runs),
-    failed,
-    ...(['memoryMiB', 'pauseSeconds', 'operationsPerSecond'] as const).map((name) =>
-      sparkline(measures, name),
-    ),
-  ]);
-  return table(columns, rows);
-}
-
-/** Renders the newest value with a sparkline of its history. */
-function sparkline(measures: readonly Measures[], name: keyof Measures): Markup {
-  const values = measures.flatMap((sample) => sample[name] ?? []);
-  const latest = values.at(-1);
-  if (latest === undefined) return html``;
-  const max = Math.max(...values, 1e-9);
-  const step = 120 / Math.max(values.length - 1, 1);
-  const points = values.map((value, i) => `${(i * step).toFixed(1)},${22 - (value / max) * 20}`);
-  return html`${latest}
-    <svg class="spark" viewBox="0 0 120 24"><polyline points="${points.join(' ')}" /></svg>`;
+  const titles = ['memory, MiB', 'longest pause, s', 'operations/s'];
+  const rows = trends.map(({ scenario, target, runs, failed, measures }) => {
+    const charts = (['memoryMiB', 'pauseSeconds', 'operationsPerSecond'] as const).map((name) => {
+      const values = measures.flatMap((sample) => sample[name] ?? []);
+      return values.length > 0 && html`${values.at(-1)} ${sparkline(values)}`;
+    });
+    return [scenario, target, groupDigits(runs), failed, ...charts];
+  });
+  return table(['scenario', 'target', ...numeric('runs', 'failed'), ...titles], rows);
 }
 
 function workerTable(workers: readonly WorkerState[], now: string): Markup {
   if (workers.length === 0) return html`<p class="muted">No worker is running.</p>`;
-  const columns = ['worker', 'last heard', 'current job', 'build'].map((title) => ({ title }));
-  const rows = workers.map((state): Cell[] => [
+  const rows = workers.map((state) => [
     state.worker,
-    isSilent(state, now)
-      ? html`<span class="pill fail">silent</span> ${time(state.at)}`
-      : time(state.at),
+    [isSilent(state, now) && [pill('fail', 'silent'), ' '], time(state.at)],
     state.job ?? 'waiting for a job',
     state.build,
   ]);
-  return table(columns, rows);
+  return table(['worker', 'last heard', 'current job', 'build'], rows);
 }
 
 function duration(seconds: number): string {

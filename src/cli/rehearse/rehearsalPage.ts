@@ -1,8 +1,7 @@
 /** Renders an upgrade rehearsal (steps, environment, result) as an HTML page for reviewers. */
 import { describeEnvironment, type RehearsalPlan } from '../../../chaos';
-import { html } from '../../../reports/writers/markup';
-import { plainPage } from '../../../reports/writers/plainPage';
-import { table } from '../../../reports/writers/table';
+import { pill, tag, tags, section } from '../../../reports/writers/markup';
+import { table, numeric } from '../../../reports/writers/table';
 import { bytesText } from '../../advice';
 import {
   findingsText,
@@ -12,6 +11,7 @@ import {
   type RehearsalOutcome,
 } from './rehearsalText';
 import { verdictLabels } from '../../../reports/runReport';
+import { plainPage } from '../../../reports/page/assets';
 
 export interface RehearsalContext {
   readonly name: string | undefined;
@@ -28,24 +28,19 @@ export function rehearsalPage(
 ): string {
   const title = `Rehearsal: ${planTitle(plan, context.name)}`;
   const verdict = verdictOf(outcome);
-  const sentences = verdictText(verdict, outcome).trim().split('\n');
-  const warnings = plan.warnings.map(
-    ({ what, remedy }) =>
-      html`<p>
-        <span class="pill unknown">warning</span> ${what}. Before the real upgrade: ${remedy}.
-      </p>`,
-  );
+  const [first, ...sentences] = verdictText(verdict, outcome).trim().split('\n');
+  const result = [pill(verdict, verdictLabels[verdict]), ` ${first}`];
+  const warnings = plan.warnings.map(({ what, remedy }) => [
+    pill('unknown', 'warning'),
+    ` ${what}. Before the real upgrade: ${remedy}.`,
+  ]);
   const seconds = (count: number | undefined) => count?.toFixed(1).concat(' s');
   const steps = outcome.steps.map((step) => [
     step.what,
     seconds(step.seconds),
     seconds(step.pauseSeconds),
   ]);
-  const columns = [
-    { title: 'step' },
-    { title: 'duration', look: 'number' },
-    { title: 'longest write pause', look: 'number' },
-  ];
+  const columns = ['step', ...numeric('duration', 'longest write pause')];
   const findings = outcome.steps.map(findingsText).join('');
   const details = {
     when: context.startedAt.toISOString(),
@@ -56,18 +51,9 @@ export function rehearsalPage(
   };
   return plainPage(
     title,
-    html`<header><h1>${title}</h1></header>
-      <section>
-        <p><span class="pill ${verdict}">${verdictLabels[verdict]}</span> ${sentences[0]}</p>
-        ${sentences.slice(1).map((text) => html`<p>${text}</p>`)} ${warnings}
-      </section>
-      <section>
-        <h2>Steps</h2>
-        ${table(columns, steps)} ${findings === '' ? undefined : html`<pre>${findings}</pre>`}
-      </section>
-      <section>
-        <h2>Environment</h2>
-        ${table([{}, {}], Object.entries(details))}
-      </section>`,
+    tag('header', tag('h1', title)),
+    tag('section', tags('p', [result, ...sentences, ...warnings])),
+    section('Steps', [table(columns, steps), findings && tag('pre', findings)]),
+    section('Environment', table([], Object.entries(details))),
   );
 }
