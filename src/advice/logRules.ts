@@ -4,7 +4,7 @@ import { entriesInMemory } from './logWindow';
 import { fullLogOf } from './memory';
 import { twoRestarts, logRemedies, smallerWrites, type LogForecast } from './remedies';
 import { LARGE_ENTRY_BYTES, LARGE_VALUE_BYTES, RETAINED_BYTES_MIN } from './retention';
-import { culpritText, limitShareText, liveDataText, severityOf } from './ruleInput';
+import { culpritText, limitShareText, liveDataText, severityOf, warning } from './ruleInput';
 import type { AdviceInput, Rule } from './ruleInput';
 import { numberIn } from './scrape';
 import { amountText, bytesText, countText, durationText, keyText } from './text';
@@ -133,7 +133,7 @@ export const largeEntries: Rule = (input) => {
     ...(largeKey === undefined ? [] : [`the most written key is ${keyText(largeKey.key)}`]),
     'etcd keeps a fixed number of entries in memory, whatever their size',
   ];
-  return { level: 'warning', what: clauses.join('; '), remedies: [smallerWrites(largeKey?.key)] };
+  return warning(clauses.join('; '), smallerWrites(largeKey?.key));
 };
 
 export const busyKey: Rule = (input) => {
@@ -146,6 +146,5 @@ export const busyKey: Rule = (input) => {
   if (perMinute <= 10 * MIB) return undefined;
   const times = amountText((60 * writes) / seconds, 'time');
   const rateText = `${keyText(key)} is written ${times} a minute with ${bytesText(bytes / writes)}`;
-  const what = `${rateText}: ${bytesText(perMinute)} a minute`;
-  return { level: 'warning', what, remedies: [smallerWrites(key)] };
+  return warning(`${rateText}: ${bytesText(perMinute)} a minute`, smallerWrites(key));
 };

@@ -47,11 +47,15 @@ export interface AdviceInput extends Reach {
 
 export type Rule = (input: AdviceInput) => Omit<Advice, 'rule'> | undefined;
 
+export function warning(what: string, ...remedies: readonly Remedy[]): Omit<Advice, 'rule'> {
+  return { level: 'warning', what, remedies };
+}
+
 export const share = (part: number, whole: number): string =>
   `${Math.round((100 * part) / whole)}%`;
 
-export function severityOf(value: number, warning: number, limit: number): AdviceLevel | undefined {
-  return value > limit ? 'limit' : value > warning ? 'warning' : undefined;
+export function severityOf(value: number, warnAt: number, limit: number): AdviceLevel | undefined {
+  return value > limit ? 'limit' : value > warnAt ? 'warning' : undefined;
 }
 
 export function limitShareText(bytes: number, input: AdviceInput): string {

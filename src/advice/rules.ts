@@ -6,7 +6,7 @@ import { isBefore } from './logWindow';
 import { watchBytes } from './memory';
 import { smallerWrites, VIA_RESTART } from './remedies';
 import { REQUEST_BYTES_MAX } from './retention';
-import { limitShareText, severityOf } from './ruleInput';
+import { limitShareText, severityOf, warning } from './ruleInput';
 import type { Advice, AdviceInput, Rule } from './ruleInput';
 import { numberIn } from './scrape';
 import { amountText, bytesText, countText } from './text';
@@ -16,15 +16,8 @@ const raisedLimits: Rule = ({ writes }) => {
   if (bytes <= REQUEST_BYTES_MAX && writeCount <= 128) return undefined;
   const largest = `a transaction had ${amountText(writeCount, 'write')} and ${bytesText(bytes)}`;
   const what = `${largest}: the request limits were raised above 128 writes or 1.5 MiB`;
-  return {
-    level: 'warning',
-    what,
-    remedies: [
-      smallerWrites(),
-      { what: 'remove --max-request-bytes and --max-txn-ops', how: VIA_RESTART },
-    ],
-    inOrder: true,
-  };
+  const removal = { what: 'remove --max-request-bytes and --max-txn-ops', how: VIA_RESTART };
+  return { ...warning(what, smallerWrites(), removal), inOrder: true };
 };
 
 const watchers: Rule = ({ first, last, memoryLimitBytes: limit }) => {
@@ -37,12 +30,12 @@ const watchers: Rule = ({ first, last, memoryLimitBytes: limit }) => {
   if (bytes > limit / 10) {
     const watchesText = `${countText(count)} watches on ${amountText(streams, 'stream')}`;
     const what = `${watchesText} take ${bytesText(bytes)}`;
-    return { level: 'warning', what, remedies: [{ what: 'share one stream among many watches' }] };
+    return warning(what, { what: 'share one stream among many watches' });
   }
   if (slowCount === 0) return undefined;
   const lagText = `${countText(slowCount)} watches lag behind`;
   const what = `${lagText}; while they catch up, a member holds their events in memory`;
-  return { level: 'warning', what, remedies: [{ what: 'find clients that read too slowly' }] };
+  return warning(what, { what: 'find clients that read too slowly' });
 };
 
 const lag: Rule = ({ last, memory, newestApplied }) => {
@@ -51,7 +44,7 @@ const lag: Rule = ({ last, memory, newestApplied }) => {
   if (lagging <= memory.window.leastEntries / 2) return undefined;
   const most = countText(memory.window.leastEntries);
   const what = `${countText(lagging)} entries behind its peers; beyond ${most} it needs a snapshot`;
-  return { level: 'warning', what, remedies: [{ what: 'check its disk and network' }] };
+  return warning(what, { what: 'check its disk and network' });
 };
 
 const snapshotUnderWay: Rule = ({ first, last }) => {
@@ -59,7 +52,7 @@ const snapshotUnderWay: Rule = ({ first, last }) => {
   const count = Math.min(numberIn(first, name) ?? 0, numberIn(last, name) ?? 0);
   if (count === 0) return undefined;
   const what = 'a snapshot is being sent; until it arrives, the in-memory Raft log keeps growing';
-  return { level: 'warning', what, remedies: [{ what: 'check the receiving member' }] };
+  return warning(what, { what: 'check the receiving member' });
 };
 
 const MANY_KEYS = 50_000;
@@ -72,20 +65,12 @@ const oldVersion: Rule = ({ last }) => {
   if (keepsFreedMemory) {
     const buildText = `this etcd was built with ${goVersion}`;
     const what = `${buildText}, which releases memory only under memory pressure`;
-    return {
-      level: 'warning',
-      what,
-      remedies: [{ what: 'upgrade etcd, or set GODEBUG=madvdontneed=1', how: VIA_RESTART }],
-    };
+    return warning(what, { what: 'upgrade etcd, or set GODEBUG=madvdontneed=1', how: VIA_RESTART });
   }
   const keys = numberIn(last, 'etcd_debugging_mvcc_keys_total') ?? 0;
   if (!isBefore(version, 3, 4, 24) || keys < MANY_KEYS) return undefined;
   const what = `etcd ${version} scans all ${amountText(keys, 'key')} for each page of a list`;
-  return {
-    level: 'warning',
-    what,
-    remedies: [{ what: 'upgrade to the newest 3.4 release; 3.4.24 has the fix' }],
-  };
+  return warning(what, { what: 'upgrade to the newest 3.4 release; 3.4.24 has the fix' });
 };
 
 /** etcd 3.6.0 to 3.6.8 retain the events that they last read for a lagging watch (#21355). */
@@ -100,11 +85,7 @@ const retainedEvents: Rule = ({ last, memory }) => {
   const problem = `etcd ${version} keeps the events of lagging watches in memory`;
   // The log may still hold earlier entries that were larger than the current ones.
   const what = `${problem}: up to ${bytesText(excess)}, unless its log holds larger, older entries`;
-  return {
-    level: 'warning',
-    what,
-    remedies: [{ what: 'upgrade to the newest 3.6 release; 3.6.9 has the fix' }],
-  };
+  return warning(what, { what: 'upgrade to the newest 3.6 release; 3.6.9 has the fix' });
 };
 
 /** Go reports at least this value when GOMEMLIMIT is not set. */
@@ -119,7 +100,7 @@ const goLimit: Rule = (input) => {
   const setting = isLimitAssumed
     ? "set GOMEMLIMIT to 80% of the member's memory"
     : `set GOMEMLIMIT=${Math.round((0.8 * limit) / MIB)}MiB`;
-  return { level: 'warning', what, remedies: [{ what: setting, how: VIA_RESTART }] };
+  return warning(what, { what: setting, how: VIA_RESTART });
 };
 
 /** Checks the memory that the OS cannot reclaim, which excludes mapped database pages. */

@@ -52,8 +52,7 @@ export function scrapeOf(text: string, atMs: number, serverSeconds?: number): Sc
   };
 }
 
-/** Returns the value of the first of these metrics that the store has, or undefined. */
-export function numberIn({ numbers }: Scrape, ...names: readonly string[]): number | undefined {
-  const name = names.find((metric) => numbers.has(metric));
-  return name === undefined ? undefined : numbers.get(name);
+/** Returns the value of a metric; undefined if the store does not have it. */
+export function numberIn({ numbers }: Scrape, name: string): number | undefined {
+  return numbers.get(name);
 }

@@ -40,7 +40,7 @@ export const rowsFlags = {
 } satisfies Flags;
 
 /** Returns a random seed of up to 48 bits, which is short enough to type. */
-export function drawSeed(): string {
+function drawSeed(): string {
   return Array.from({ length: 4 }, () => Math.floor(Math.random() * 4096).toString(16)).join('');
 }
 

@@ -8,6 +8,7 @@
  * one bug can show in unrelated plans. The order of the results does not matter.
  */
 import type { FoundFailure, JobRecord } from './record';
+import { addTo } from '../basics/lists';
 
 export interface FailureGroup {
   /** Id of the group. It is stable, unless an older failure of the same group arrives later. */
@@ -58,9 +59,7 @@ export function groupFailures(records: readonly JobRecord[]): readonly FailureGr
     for (const [i, failure] of record.failures.entries()) {
       const name = failure.signatures?.[0] ?? `check ${failure.promise}`;
       const key = `${nameOf(record.target)}\n${name}`;
-      const failures = byCheck.get(key) ?? [];
-      failures.push({ ...failure, record, number: i + 1 });
-      byCheck.set(key, failures);
+      addTo(byCheck, key, { ...failure, record, number: i + 1 });
     }
   }
   return [...byCheck.values()]

@@ -99,33 +99,18 @@ const CANARY_SEEDS = 20;
  */
 export function jobArguments(job: Job, out: string, threads: number): readonly string[] {
   const { kind, name, target, isContained, from, seeds = SEEDS_PER_JOB, minutes, againOf } = job;
-  const simulate = (count: number, workers: number, shrinkSeconds: number): readonly string[] => [
-    'simulate',
-    '--from',
-    String(from),
-    '--seeds',
-    String(count),
-    '--workers',
-    String(workers),
-    '--minutes',
-    String(minutes),
-    '--shrink-seconds',
-    String(shrinkSeconds),
-    '--out',
-    out,
-    '--json',
-  ];
-  const clusterArgs = [
-    '--seed',
-    String(from),
-    '--minutes',
-    String(minutes),
-    '--out',
-    out,
-    '--json',
-    ...(target === undefined ? [] : ['--target', target]),
-    ...(isContained === true ? ['--runtime', 'container'] : []),
-  ];
+  const command = (
+    words: readonly string[],
+    flags: Record<string, string | number | undefined>,
+  ) => {
+    const given = Object.entries({ ...flags, minutes, out }).filter(
+      ([, value]) => value !== undefined,
+    );
+    return [...words, ...given.flatMap(([flag, value]) => [`--${flag}`, String(value)]), '--json'];
+  };
+  const simulate = (count: number, workers: number, shrinkSeconds: number): readonly string[] =>
+    command(['simulate'], { from, seeds: count, workers, 'shrink-seconds': shrinkSeconds });
+  const cluster = { seed: from, target, runtime: isContained ? 'container' : undefined };
   switch (kind) {
     case 'seeds':
       return againOf === undefined
@@ -134,9 +119,9 @@ export function jobArguments(job: Job, out: string, threads: number): readonly s
     case 'canary':
       return simulate(CANARY_SEEDS, 1, 1);
     case 'verify':
-      return ['verify', ...clusterArgs];
+      return command(['verify'], cluster);
     case 'chaos':
-      return ['chaos', name ?? '--all', ...clusterArgs];
+      return command(['chaos', name ?? '--all'], cluster);
     case 'mutants':
       return ['mutants', '--only', name ?? '', '--workers', String(threads), '--json'];
     case 'bisect':

@@ -75,14 +75,9 @@ export function mergeRecords(a: JobRecord, b: JobRecord): JobRecord {
 /** Parses the records of a file, skipping lines that a killed worker left half written. */
 export function parseRecords(text: string): readonly JobRecord[] {
   return text.split('\n').flatMap((line) => {
-    if (line === '') return [];
-    try {
-      const value = JSON.parse(line) as Partial<JobRecord> | null;
-      const isComplete = typeof value?.job === 'string' && typeof value.at === 'string';
-      return isComplete && value.verdict! in verdictWeights ? [value as JobRecord] : [];
-    } catch {
-      return [];
-    }
+    const value = parseLine<JobRecord | null>(line);
+    const isComplete = typeof value?.job === 'string' && typeof value.at === 'string';
+    return isComplete && value.verdict in verdictWeights ? [value] : [];
   });
 }
 
@@ -110,3 +105,12 @@ export class JobRecords {
 
 /** A `canary` job plants a known bug as a self-test. `bisect` finds a failure's first build. */
 export type JobKind = 'seeds' | 'verify' | 'chaos' | 'mutants' | 'canary' | 'bisect';
+
+/** Parses a line as JSON; undefined if it is not JSON. */
+export function parseLine<T>(line: string): T | undefined {
+  try {
+    return JSON.parse(line) as T;
+  } catch {
+    return undefined;
+  }
+}

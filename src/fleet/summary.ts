@@ -1,6 +1,7 @@
 /** Summarizes a fleet's results for its page, its feed and `crucible fleet status`. */
 import { groupFailures, isFollowUp, type FailureGroup } from './failures';
 import type { JobRecord, JobVerdict, Measures } from './record';
+import { groupBy } from '../basics/lists';
 
 export interface Day {
   /** The UTC date, such as `2030-01-31`. */
@@ -73,20 +74,13 @@ export function summarizeFleet(
   workers: readonly WorkerState[],
   now: Date,
 ): Summary {
-  const days = new Map<string, JobRecord[]>();
-  const scenarios = new Map<string, JobRecord[]>();
-  const reasons = new Map<string, number>();
   const nonCanaryJobs = records.filter((record) => record.kind !== 'canary');
   const originals = nonCanaryJobs.filter((record) => !isFollowUp(record));
-  for (const record of originals) {
-    listAt(days, record.at.slice(0, 10)).push(record);
-    if (record.kind === 'chaos' || record.kind === 'verify') {
-      listAt(scenarios, `${record.name ?? record.kind}\n${record.target}`).push(record);
-    }
-  }
-  for (const { verdict, reason = 'no reason' } of records) {
-    if (verdict === 'unknown') reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
-  }
+  const days = groupBy(originals, ({ at }) => at.slice(0, 10));
+  const onClusters = originals.filter(({ kind }) => kind === 'chaos' || kind === 'verify');
+  const scenarios = groupBy(onClusters, ({ name, kind, target }) => `${name ?? kind}\n${target}`);
+  const inconclusive = records.filter(({ verdict }) => verdict === 'unknown');
+  const reasons = groupBy(inconclusive, ({ reason = 'no reason' }) => reason);
   const allFailures = records.flatMap(({ failures = [] }) => failures);
   return {
     at: now.toISOString(),
@@ -98,17 +92,11 @@ export function summarizeFleet(
     days: [...days].map(([day, group]) => ({ day, ...totalsOf(group) })),
     trends: [...scenarios].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => trendOf(group)),
     undecided: [...reasons]
-      .map(([reason, count]) => ({ reason, count }))
+      .map(([reason, group]) => ({ reason, count: group.length }))
       .sort((a, b) => b.count - a.count)
       .slice(0, REASONS_MAX),
     workers,
   };
-}
-
-function listAt<T>(lists: Map<string, T[]>, key: string): T[] {
-  const list = lists.get(key) ?? [];
-  lists.set(key, list);
-  return list;
 }
 
 function totalsOf(records: readonly JobRecord[]): Pick<Day, 'jobs' | 'seeds' | 'simulatedSeconds'> {

@@ -3,12 +3,11 @@
  * or lease. Callbacks deferred in one event loop turn share one `setImmediate`. Those that they
  * defer wait for the next turn, so that I/O is served in between.
  */
-import { randomFillSync } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import type { Runtime, Timer } from './runtime';
 
 export class NodeRuntime implements Runtime {
   private deferred: (() => void)[] = [];
-  private readonly state = randomFillSync(new Uint32Array(4));
 
   nowMs(): number {
     return performance.now();
@@ -28,15 +27,11 @@ export class NodeRuntime implements Runtime {
     if (this.deferred.length === 1) setImmediate(() => this.drain());
   }
 
-  /** Returns an integer in [0, n). Rejection sampling keeps it uniform for every n. */
   random(n: number): number {
     if (!Number.isInteger(n) || n < 1 || n > 0x1_0000_0000) {
       throw new RangeError(`random(n) takes an integer from 1 to 2^32, not ${n}`);
     }
-    const limit = 0x1_0000_0000 - (0x1_0000_0000 % n);
-    let value = this.next();
-    while (value >= limit) value = this.next();
-    return value % n;
+    return randomInt(n);
   }
 
   private drain(): void {
@@ -53,16 +48,5 @@ export class NodeRuntime implements Runtime {
         throw error;
       }
     }
-  }
-
-  /** The sfc32 generator, seeded by the OS. It is fast, and never used for secrets. */
-  private next(): number {
-    const s = this.state;
-    const t = (s[0]! + s[1]! + s[3]!) >>> 0;
-    s[3] = s[3]! + 1;
-    s[0] = s[1]! ^ (s[1]! >>> 9);
-    s[1] = s[2]! + (s[2]! << 3);
-    s[2] = ((s[2]! << 21) | (s[2]! >>> 11)) + t;
-    return t;
   }
 }

@@ -19,29 +19,30 @@ export interface CheckOutput {
   readonly ms: number;
   readonly model: string;
   readonly nodes: number;
-  readonly reason?: string;
+  readonly reason?: string | undefined;
   readonly explanation?: string;
   /** Ids of the operations that contradict each other. */
   readonly involved?: readonly number[];
   /** The keys whose operations are not linearizable. */
-  readonly failedKeys?: readonly string[];
+  readonly failedKeys?: readonly string[] | undefined;
   /** A minimal counterexample for each failed key, as operation ids. */
-  readonly counterexamples?: readonly JsonCounterexample[];
+  readonly counterexamples?: readonly JsonCounterexample[] | undefined;
   /** One finding per defect, most severe first. */
-  readonly findings?: readonly HistoryFinding[];
+  readonly findings?: readonly HistoryFinding[] | undefined;
   /** The results of the checks other than linearizability that apply to the history. */
-  readonly rules?: readonly JsonRule[];
+  readonly rules?: readonly JsonRule[] | undefined;
   /** How ambiguous values were interpreted, and hints about likely recording mistakes. */
   readonly notes?: readonly string[];
   /** For a Jepsen history: the verdict of a model that is stricter than Jepsen's. */
-  readonly stricter?: StricterResult;
+  readonly stricter?: StricterResult | undefined;
   /** Line number of a truncated last line that was ignored. */
-  readonly tornLine?: number;
+  readonly tornLine?: number | undefined;
   /** The file with the truncated line, if the run consists of several files. */
-  readonly tornFile?: string;
+  readonly tornFile?: string | undefined;
 }
 
-type JsonRule = Pick<RuleResult, 'rule' | 'verdict' | 'looked' | 'reason' | 'follows'>;
+type JsonRule = Pick<RuleResult, 'rule' | 'verdict' | 'looked'> &
+  Readonly<Record<'reason' | 'follows', string | undefined>>;
 
 interface JsonCounterexample {
   readonly key?: string;
@@ -60,43 +61,33 @@ export function emptyOutput(file: string, history: History, model: string): Chec
   return { file, ...emptyFields, reason: 'the history has no operations', ...tornLineOf(history) };
 }
 
+/** JSON omits what is undefined. */
+function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
+  return list.length === 0 ? undefined : list;
+}
+
 export function checkOutputOf(file: string, history: History, judgement: Judgement): CheckOutput {
   const { verdict, decisive, rules } = judgement;
-  const findings = historyFindings(judgement);
-  const summary = { file, operations: history.operations.length, verdict };
-  const base = findings.length === 0 ? summary : { ...summary, findings };
-  if (decisive === undefined) {
-    const ruleFields = { ms: 0, model: 'rules only', nodes: 0 };
-    const noCheckReason = rules.length > 0 ? {} : { reason: 'no check applies to this history' };
-    return {
-      ...base,
-      ...ruleFields,
-      ...noCheckReason,
-      ...jsonRules(rules),
-      ...tornLineOf(history),
-    };
-  }
-  const { counterexamples, model } = decisive;
-  const { ms, nodes, explanation, reason, partitions } = decisive.verdict;
-  const failedKeys = partitions
-    .filter((part) => part.verdict === 'fail' && part.key !== undefined && part.key !== '')
-    .map((part) => part.key!);
+  const { counterexamples = [], model, stricter } = decisive ?? {};
+  const { ms = 0, nodes = 0, explanation, reason, partitions = [] } = decisive?.verdict ?? {};
+  const failedKeys = partitions.flatMap((part) => (part.verdict === 'fail' && part.key) || []);
   return {
-    ...base,
+    file,
+    operations: history.operations.length,
+    verdict,
+    findings: unlessEmpty(historyFindings(judgement)),
     ms: Math.round(ms * 1000) / 1000,
-    model: model.name,
+    model: model?.name ?? 'rules only',
     nodes,
-    ...(reason === undefined ? {} : { reason }),
-    ...(explanation === undefined
-      ? {}
-      : {
-          explanation: counterexamples[0]?.message ?? explanation.message,
-          involved: (counterexamples[0]?.operations ?? explanation.involved).map(({ id }) => id),
-        }),
-    ...(failedKeys.length === 0 ? {} : { failedKeys: failedKeys.sort() }),
-    ...(counterexamples.length === 0 ? {} : { counterexamples: counterexamples.map(jsonOf) }),
-    ...(decisive.stricter === undefined ? {} : { stricter: decisive.stricter }),
-    ...jsonRules(rules),
+    reason: decisive || rules.length > 0 ? reason : 'no check applies to this history',
+    ...(explanation && {
+      explanation: counterexamples[0]?.message ?? explanation.message,
+      involved: (counterexamples[0]?.operations ?? explanation.involved).map(({ id }) => id),
+    }),
+    failedKeys: unlessEmpty(failedKeys.sort()),
+    counterexamples: unlessEmpty(counterexamples.map(jsonOf)),
+    stricter,
+    rules: unlessEmpty(rules.map(jsonRule)),
     ...tornLineOf(history),
   };
 }
@@ -111,25 +102,11 @@ export function tornLineText({ tornLine, tornFile }: TornLine): string | undefin
 }
 
 export function tornLineOf({ torn }: History): TornLine {
-  if (torn === undefined) return {};
-  const { line, file } = torn;
-  return { tornLine: line, ...(file === undefined ? {} : { tornFile: file }) };
+  return { tornLine: torn?.line, tornFile: torn?.file };
 }
 
-function jsonRules(rules: readonly RuleResult[]): Pick<CheckOutput, 'rules'> {
-  if (rules.length === 0) return {};
-  return {
-    rules: rules.map(({ rule, verdict, looked, violation, reason: fallback, follows }) => {
-      const reason = violation?.message ?? fallback;
-      return {
-        rule,
-        verdict,
-        looked,
-        ...(reason === undefined ? {} : { reason }),
-        ...(follows === undefined ? {} : { follows }),
-      };
-    }),
-  };
+function jsonRule({ rule, verdict, looked, violation, reason, follows }: RuleResult): JsonRule {
+  return { rule, verdict, looked, reason: violation?.message ?? reason, follows };
 }
 
 function jsonOf(counterexample: Counterexample): JsonCounterexample {

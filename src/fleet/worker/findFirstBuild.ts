@@ -2,10 +2,9 @@
 import { join } from 'node:path';
 import { bisect, type BuildResult } from '../bisection';
 import type { Job } from '../job';
-import type { FoundFailure } from '../record';
+import { type FoundFailure, parseLine } from '../record';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import type { Builds } from './builds';
-import { parseLine } from './readOutcome';
 import { runCommand, type CommandResult } from './runCommand';
 
 export interface BisectContext {

@@ -10,10 +10,12 @@ import { diagnose, readRun, type RunReport } from '../../../reports';
 import type { RootCause } from '../../../reports/diagnosis/diagnose';
 import { namesOf } from '../../../reports/knownFailures';
 import type { Job } from '../job';
-import type { FoundFailure, JobRecord, Measures } from '../record';
+import { type FoundFailure, type JobRecord, type Measures, parseLine } from '../record';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { loadFailure } from '../../simulator/sweep/failure';
 import type { CommandResult } from './runCommand';
+import { groupBy } from '../../basics/lists';
+import { peakMemoryMiB } from '../../../reports/runReport';
 
 export type JobOutcome = Pick<
   JobRecord,
@@ -54,8 +56,7 @@ function simulationOutcome(job: Job, result: CommandResult, directory: string): 
     return hasFailed ? { target, verdict: 'passed' } : { target, verdict: 'failed', reason };
   }
   const totals = { target, seeds, simulatedSeconds: Math.round(simulatedMs / 1_000) };
-  if (!hasFailed)
-    return { ...totals, ...(result.code === exitCodes.ok ? passedOutcome : inconclusive(result)) };
+  if (!hasFailed) return { ...totals, ...withoutFailures(result) };
   const replayed = replays.map((path) => failureFromReplay(path, directory));
   const unshrunk = lines.filter(
     (line) => line.violation !== undefined && !replayed.some(({ seed }) => seed === line.seed),
@@ -63,7 +64,9 @@ function simulationOutcome(job: Job, result: CommandResult, directory: string): 
   return { ...totals, verdict: 'failed', failures: [...replayed, ...countByInvariant(unshrunk)] };
 }
 
-const passedOutcome = { verdict: 'passed' } as const;
+function withoutFailures(result: CommandResult): Pick<JobOutcome, 'verdict' | 'reason'> {
+  return result.code === exitCodes.ok ? { verdict: 'passed' } : inconclusive(result);
+}
 
 function repeatSeed(seed: string): string {
   return `crucible simulate --seed ${seed}`;
@@ -88,19 +91,11 @@ function failureFromReplay(path: string, directory: string): FoundFailure {
 
 /** Counts the failures that were not shrunk, by invariant, keeping the first seed of each. */
 function countByInvariant(lines: readonly SimulatedLine[]): readonly FoundFailure[] {
-  const byInvariant = new Map<string, FoundFailure>();
-  for (const { seed = '', violation } of lines) {
-    const { invariant: promise, sentence: title } = violation!;
-    const first = byInvariant.get(promise) ?? {
-      promise,
-      title,
-      seed,
-      repeat: repeatSeed(seed),
-      times: 0,
-    };
-    byInvariant.set(promise, { ...first, times: first.times + 1 });
-  }
-  return [...byInvariant.values()];
+  return [...groupBy(lines, ({ violation }) => violation!.invariant)].map(([promise, all]) => {
+    const { seed = '', violation } = all[0]!;
+    const title = violation!.sentence;
+    return { promise, title, seed, repeat: repeatSeed(seed), times: all.length };
+  });
 }
 
 async function clusterOutcome(
@@ -109,17 +104,26 @@ async function clusterOutcome(
   directory: string,
 ): Promise<JobOutcome> {
   const run = readdirSync(directory).find((name) => /^\d{4}-/.test(name));
-  const report = run === undefined ? undefined : await storedRun(join(directory, run));
+  // The command may have been killed before it could write its report.
+  const report = run ? await readRun(join(directory, run)).catch(() => undefined) : undefined;
   if (report === undefined) return { target: job.target ?? 'reference', ...inconclusive(result) };
   const { name, version } = report.target;
   const target = [name, version].filter(Boolean).join(' ');
   const totals = { target, measures: measure(report) };
   const findings = diagnose(report).flatMap((cause) => [cause, ...crashesCausedBy(cause, report)]);
   if (findings.length === 0) {
-    return { ...totals, ...(result.code === exitCodes.ok ? passedOutcome : inconclusive(result)) };
+    return { ...totals, ...withoutFailures(result) };
   }
   const traits = report.faults.filter(({ count }) => count > 0).map((fault) => fault.name);
-  const failures = findings.map((cause) => failureOf(cause, report, traits, run!));
+  const failures = findings.map((cause): FoundFailure => {
+    const { id: promise, counterexample } = cause.witness;
+    const origin = {
+      seed: report.seed,
+      repeat: counterexample?.replay ?? report.command,
+      run: run!,
+    };
+    return { promise, title: cause.title, signatures: namesOf(cause), traits, times: 1, ...origin };
+  });
   return { ...totals, verdict: 'failed', failures };
 }
 
@@ -128,35 +132,10 @@ function crashesCausedBy({ symptoms }: RootCause, report: RunReport): readonly R
   return diagnose({ ...report, properties: symptoms.filter(({ finding }) => finding?.crash) });
 }
 
-async function storedRun(directory: string): Promise<RunReport | undefined> {
-  try {
-    return await readRun(directory);
-  } catch {
-    // The command was killed before it could write its report.
-    return undefined;
-  }
-}
-
-function failureOf(
-  cause: RootCause,
-  { command, seed }: RunReport,
-  traits: readonly string[],
-  run: string,
-): FoundFailure {
-  const { id, counterexample } = cause.witness;
-  const repeat = counterexample?.replay ?? command;
-  const signatures = namesOf(cause);
-  return { promise: id, title: cause.title, signatures, traits, times: 1, seed, repeat, run };
-}
-
 const NANOSECONDS = 1e9;
 
 export function measure({ series, histories }: RunReport): Measures {
-  const memory = series
-    .filter(({ unit }) => unit === 'MiB')
-    .flatMap(({ lines }) =>
-      lines.flatMap(({ values }) => values.filter((value) => value !== null)),
-    );
+  const memory = peakMemoryMiB(series);
   const endTimes = histories.map(({ history }) =>
     history.operations
       .filter(({ outcome }) => outcome === 'ok')
@@ -167,7 +146,7 @@ export function measure({ series, histories }: RunReport): Measures {
   const seconds = pauses.reduce((sum, pause) => sum + pause, 0);
   const max = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
   return {
-    ...(memory.length > 0 && { memoryMiB: Math.round(max(memory)) }),
+    ...(memory > 0 && { memoryMiB: Math.round(memory) }),
     ...(seconds > 0 && {
       pauseSeconds: Number(max(pauses).toFixed(2)),
       operationsPerSecond: Math.round(pauses.length / seconds),
@@ -185,7 +164,7 @@ interface MutantLine {
 function mutantsOutcome(result: CommandResult): JobOutcome {
   const target = 'reference';
   // Exit code 0 means that every mutant was caught, except those that are expected to survive.
-  if (result.code === exitCodes.ok) return { target, ...passedOutcome };
+  if (result.code === exitCodes.ok) return { target, verdict: 'passed' };
   const scores = result.lines.flatMap((line) => parseLine<MutantLine>(line) ?? []);
   const survivors = scores.filter(({ outcome }) => outcome === 'survived');
   if (survivors.length === 0) return { target, ...inconclusive(result) };
@@ -215,13 +194,4 @@ function inconclusive({
   const lines = stderr.split('\n');
   const errorLine = lines.find((line) => /^\w*error: /i.test(line)) ?? lines.at(-1)!;
   return unknown(`exited with code ${code}: ${errorLine.slice(0, 200)}`);
-}
-
-/** Parses a line as JSON; undefined if it is not JSON. */
-export function parseLine<T>(line: string): T | undefined {
-  try {
-    return JSON.parse(line) as T;
-  } catch {
-    return undefined;
-  }
 }

@@ -13,10 +13,8 @@ import {
   readdirSync,
   readFileSync,
   readSync,
-  renameSync,
   rmSync,
   statSync,
-  writeFileSync,
 } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseKnownFailures } from '../../../reports';
@@ -29,7 +27,8 @@ import { markKnownGroups } from '../knownGroups';
 import { fleetPage } from '../page';
 import { JobRecords, parseRecords, type FoundFailure, type JobRecord } from '../record';
 import { summarizeFleet, type Summary, type WorkerState } from '../summary';
-import { UsageError } from '../../runtime/command/usageError';
+import { orUsageError } from '../../runtime/command/usageError';
+import { writeAtomically } from '../../../reports/writeAtomically';
 
 /** Most failed runs to store for each check, since further ones add no information. */
 const RUNS_PER_CHECK_MAX = 3;
@@ -53,13 +52,9 @@ export class ResultsFolder {
     private readonly suffix = '',
   ) {
     this.root = resolve(root);
-    try {
-      for (const name of ['records', 'runs', 'workers']) {
-        makeDirectories(join(this.root, name));
-      }
-    } catch (error) {
-      throw new UsageError(`cannot write results to ${root}: ${(error as Error).message}`);
-    }
+    orUsageError(`cannot write results to ${root}`, () => {
+      for (const name of ['records', 'runs', 'workers']) makeDirectories(join(this.root, name));
+    });
   }
 
   append(record: JobRecord): void {
@@ -185,10 +180,7 @@ export class ResultsFolder {
   }
 
   private replace(name: string, text: string): void {
-    const file = join(this.root, name);
-    const temporary = `${file}.${process.pid}.part`;
-    writeFileSync(temporary, text);
-    renameSync(temporary, file);
+    writeAtomically(join(this.root, name), text);
   }
 }
 

@@ -25,7 +25,7 @@ export interface CommandResult {
   /** The signal that killed the process, whoever sent it. */
   readonly killedBy: NodeJS.Signals | null;
   /** Why we stopped the command. `time`: it timed out. `stop`: the worker is stopping. */
-  readonly stoppedFor?: 'time' | 'stop';
+  readonly stoppedFor?: 'time' | 'stop' | undefined;
   readonly stderr: string;
   readonly seconds: number;
 }
@@ -68,25 +68,28 @@ export async function runCommand(options: CommandOptions): Promise<CommandResult
   child.stderr!.setEncoding('utf8').on('data', (text: string) => {
     stderr = (stderr + text).slice(-STDERR_MAX);
   });
-  const terminator = new Terminator(child);
-  const timeoutTimer = startTimer(() => terminator.begin('time'), secondsMax * 1_000);
-  const stop = (): void => terminator.begin('stop');
+  let stoppedFor: CommandResult['stoppedFor'];
+  let timer = startTimer(() => interrupt('time'), secondsMax * 1_000);
+  // Stops the command with SIGINT, and kills its whole group if it does not exit.
+  const interrupt = (reason: 'time' | 'stop'): void => {
+    if (stoppedFor !== undefined) return;
+    stoppedFor = reason;
+    child.kill('SIGINT');
+    clearTimeout(timer);
+    timer = startTimer(() => killGroup(child), GRACEFUL_STOP_MS);
+  };
+  const stop = (): void => interrupt('stop');
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
   try {
     const [code, killedBy] = await waitForExit(child);
-    return {
-      lines,
-      code,
-      killedBy,
-      stderr: stderr.trim(),
-      ...(terminator.reason !== undefined && { stoppedFor: terminator.reason }),
-      seconds: (performance.now() - startMs) / 1_000,
-    };
+    const seconds = (performance.now() - startMs) / 1_000;
+    return { lines, code, killedBy, stderr: stderr.trim(), stoppedFor, seconds };
   } finally {
-    clearTimeout(timeoutTimer);
+    clearTimeout(timer);
     signal.removeEventListener('abort', stop);
-    terminator.finish();
+    // Kill any processes that the command left in its group.
+    killGroup(child);
   }
 }
 
@@ -105,32 +108,10 @@ async function waitForExit(child: ChildProcess): Promise<[number | null, NodeJS.
   return exit;
 }
 
-/** Stops a process with SIGINT, and kills its whole group if it does not exit. */
-class Terminator {
-  reason: 'time' | 'stop' | undefined;
-  private timer: NodeJS.Timeout | undefined;
-
-  constructor(private readonly child: ChildProcess) {}
-
-  begin(reason: 'time' | 'stop'): void {
-    if (this.reason !== undefined) return;
-    this.reason = reason;
-    this.child.kill('SIGINT');
-    this.timer = startTimer(() => this.killGroup(), GRACEFUL_STOP_MS);
-  }
-
-  /** Kills any processes that the command left in its group. */
-  finish(): void {
-    clearTimeout(this.timer);
-    this.killGroup();
-  }
-
-  private killGroup(): void {
-    if (this.child.pid === undefined) return;
-    try {
-      process.kill(-this.child.pid, 'SIGKILL');
-    } catch {
-      // The whole group has already exited.
-    }
+function killGroup({ pid }: ChildProcess): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+  } catch {
+    // The whole group has already exited.
   }
 }

@@ -7,9 +7,9 @@ import { extname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 
-import { signerFor, type Signer } from './aws4Fetch';
 import type { BucketSettings } from './bucketSettings';
 import { parseListing, elementText, type ListedObject, type ListingPage } from './listing';
+import { UsageError } from '../../../runtime/command/usageError';
 
 export class BucketError extends Error {
   /** `status` is the HTTP status, or 0 if there was no response. */
@@ -41,6 +41,20 @@ const adviceByError: Readonly<Record<string, string>> = {
   AuthorizationHeaderMalformed: 'set AWS_REGION to the region of the bucket',
 };
 
+/** The part of the optional package aws4fetch that signs S3 requests. */
+interface Signer {
+  sign(url: string, init: RequestInit): Promise<Request>;
+}
+
+function loadSigner(): new (settings: BucketSettings & { service: 's3' }) => Signer {
+  try {
+    // oxlint-disable-next-line typescript/no-require-imports -- optional
+    return (require('aws4fetch') as { AwsClient: ReturnType<typeof loadSigner> }).AwsClient;
+  } catch {
+    throw new UsageError('results in a bucket need one more package: npm install aws4fetch@1.0.20');
+  }
+}
+
 interface HttpResult {
   readonly response: Response;
   readonly body: Buffer;
@@ -54,14 +68,8 @@ export class Bucket {
     private readonly settings: BucketSettings,
     public limit: AbortSignal,
   ) {
-    const { accessKeyId, secretAccessKey, sessionToken, region } = settings;
-    this.signer = signerFor({
-      accessKeyId,
-      secretAccessKey,
-      region,
-      service: 's3',
-      ...(sessionToken !== undefined && { sessionToken }),
-    });
+    const AwsClient = loadSigner();
+    this.signer = new AwsClient({ ...settings, service: 's3' });
   }
 
   get name(): string {

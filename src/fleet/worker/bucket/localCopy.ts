@@ -11,7 +11,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { makeDirectories } from '../../../runtime/makeDirectories';
 import { fileNameOf } from '../../job';
-import { UsageError } from '../../../runtime/command/usageError';
+import { orUsageError } from '../../../runtime/command/usageError';
 import { isAlive } from '../workplace';
 
 export interface LocalCopy {
@@ -26,7 +26,7 @@ export function takeLocalCopy(parent: string): LocalCopy {
     directory: join(parent, `${fileNameOf(hostname())}-${process.pid}-${tag}`),
     suffix: `-${tag}`,
   });
-  try {
+  return orUsageError(`cannot keep a copy of the bucket in ${parent}`, () => {
     makeDirectories(parent);
     for (const name of readdirSync(parent)) {
       const tag = deadWorkerTag(name);
@@ -39,10 +39,7 @@ export function takeLocalCopy(parent: string): LocalCopy {
     const copy = copyFor(randomBytes(4).toString('hex'));
     makeDirectories(copy.directory);
     return copy;
-  } catch (error) {
-    const { message } = error as Error;
-    throw new UsageError(`cannot keep a copy of the bucket in ${parent}: ${message}`);
-  }
+  });
 }
 
 /** Returns the random tag in a copy's directory name if its worker ran on this host and is dead. */
