@@ -255,7 +255,9 @@ describe('index.html', () => {
     const scripts = [...page.matchAll(/<script([^>]*)>([\s\S]*?)<\/script>/g)];
     expect(scripts).toHaveLength(3);
     for (const [, attributes, source] of scripts) {
-      if (attributes === '') expect(() => new Script(source!)).not.toThrow();
+      // The joined modules import nothing, so without `export` they parse as one script.
+      const code = `'use strict'; { ${source!.replaceAll(/^export /gm, '')}\n}`;
+      if (!attributes!.includes('json')) expect(() => new Script(code)).not.toThrow();
     }
     const data = JSON.parse(scripts[0]![2]!) as { histories: Record<string, unknown>[] };
     expect(data.histories).toHaveLength(1);

@@ -41,7 +41,7 @@ export interface ContradictingOperation {
   readonly process: number;
   readonly member?: string;
   /** Line number of the invocation in the history file. */
-  readonly line?: number;
+  readonly line?: number | undefined;
   /** The invocation time in seconds. `end` is `null` if the operation never completed. */
   readonly call: number;
   readonly end: number | null;

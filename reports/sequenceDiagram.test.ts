@@ -18,5 +18,6 @@ it('keeps the long labels of simultaneous messages and notes a line apart', () =
 
 it('starts a reply where its request arrived', () => {
   const [starts, ends] = [numbers(/y1="(\d+)" x2/g), numbers(/x2="\d+" y2="(\d+)"/g)];
-  expect(starts.slice(2)).toEqual([ends[1], ends[0]]);
+  // The last arrow is painted first.
+  expect(starts.slice(0, 2)).toEqual([ends[3], ends[2]]);
 });

@@ -76,6 +76,8 @@ export function sequenceDiagram(
   const width = LEFT_MARGIN + LANE_WIDTH * lanes.length + RIGHT_MARGIN;
   const height = rowY(row + 1);
   const size = { viewBox: `0 0 ${width} ${height}`, width };
+  // The arrows that cross a text end below it, so they are painted first.
+  drawn.reverse();
   const content = [arrowTip, lanes.map((name, lane) => drawLane(name, laneX(lane), height)), drawn];
   const description = { role: 'img', 'aria-label': 'messages between the members' };
   return tag('svg.lamport', content, { ...size, ...description });
@@ -91,7 +93,9 @@ function drawLane(name: string, x: number, height: number): Markup {
 }
 
 function drawText(text: string, x: number, row: number, fill: string, anchor = 'start'): Markup {
-  return tag('text', text, { x, y: rowY(row) + 3, 'font-size': 9, 'text-anchor': anchor, fill });
+  const place = { x, y: rowY(row) + 3, 'text-anchor': anchor };
+  const halo = { stroke: '#fff', 'stroke-width': 3, 'paint-order': 'stroke' };
+  return tag('text', text, { ...place, 'font-size': 9, fill, ...halo });
 }
 
 /** Draws an arrow, with its label beyond its tip. */

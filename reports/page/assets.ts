@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { packageDirectory } from '../../src/runtime/packageDirectory';
 import { type Content, htmlDocument } from '../writers/markup';
 
-const IMPORT = /^import [^;]* from '\.\/(.+)';$/gm;
+const IMPORT = /^import [^']*'\.\/(.+)';$/gm;
 
 /** Concatenates files from this folder. */
 export function pageFiles(...names: readonly string[]): string {

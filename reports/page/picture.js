@@ -119,7 +119,7 @@ export function createPicture(container, operations, view, page) {
     const grow = kind === 'bad' ? 3 : 0;
     context.fillRect(x, y - grow, Math.max(width, grow), barHeight + 2 * grow);
     if (roleOf(i) !== 'dim') context.globalAlpha = 1;
-    if (width <= 46) return;
+    if (width <= 40) return;
     clipped(context, [x, y, width - 3, barHeight], () => {
       context.fillStyle = textColourOn(kind);
       context.fillText(page.barText(i) ?? '', x + 4, y + barHeight / 2 + 0.5);

@@ -56,8 +56,7 @@ export function stepRows(
       operationId !== undefined && history?.operations.find(({ id }) => id === operationId);
     if (!operation) return { role, text };
     const exchange = `${describeInvocation(operation)} -> ${describeCompletion(operation)}`;
-    const { line: _, ...plain } = plainOperation(operation, role, exchange);
-    return operationRow(plain, true);
+    return operationRow({ ...plainOperation(operation, role, exchange), line: undefined }, true);
   });
   if (finding?.step !== undefined && !steps.some(({ role }) => role === 'offending')) {
     const end = steps.findIndex(({ role }) => role === 'comparison');

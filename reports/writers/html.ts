@@ -40,8 +40,9 @@ export function writeHtml(report: RunReport): string {
     runHeader(report, causes),
     tag('nav', links, { 'aria-label': 'Sections' }),
     Object.values(sections),
-    tag('script', verbatim(uPlotFile('uPlot.iife.min.js'))),
     withScript(data, pageScript('page.js', 'copy.js')),
+    // This script runs first, because the browser defers modules.
+    tag('script', verbatim(uPlotFile('uPlot.iife.min.js'))),
   ];
   const style = [uPlotFile('uPlot.min.css'), pageStyle(), pageFiles('steps.css', 'run.css')];
   return htmlDocument(`${runHeadline(report, causes)} · ${report.title}`, style.join('\n'), body);

@@ -66,9 +66,15 @@ export function writeJson(report: RunReport): string {
 }
 
 /** Returns a stored result without the fields that are computed again when it is written. */
-export function reportIn(stored: StoredResult) {
-  const { formatVersion, verdict: _v, headline: _h, causes: _c, upgrades: _u, ...report } = stored;
-  if (formatVersion === RESULT_FORMAT_VERSION && Array.isArray(stored.properties)) return report;
+export function reportIn({
+  formatVersion,
+  verdict: _verdict,
+  headline: _headline,
+  causes: _causes,
+  upgrades: _upgrades,
+  ...report
+}: StoredResult) {
+  if (formatVersion === RESULT_FORMAT_VERSION && Array.isArray(report.properties)) return report;
   throw new Error(
     `expected a result in format version ${RESULT_FORMAT_VERSION}, ` +
       `but it has version ${formatVersion}`,

@@ -33,6 +33,9 @@ export function html(strings: TemplateStringsArray, ...parts: readonly Content[]
 /** Serializes JSON for a script element, so that it cannot close the element or open a comment. */
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 
+/** These elements start a new line, so that the source of a page can be read and compared. */
+const BLOCK = /^(?:section|details|div|p|[uod]l|tr)$/;
+
 /** Renders an element. `selector` is its name with any classes, as in `p.muted.small`. */
 export function tag(selector: string, content: Content, attributes: Attributes = {}): Markup {
   const [name, ...classes] = selector.split('.');
@@ -40,7 +43,8 @@ export function tag(selector: string, content: Content, attributes: Attributes =
   const list = pairs.map(([key, value]) =>
     value === undefined ? '' : ` ${key}="${render(value)}"`,
   );
-  return { markup: `<${name}${list.join('')}>${render(content)}</${name}>` };
+  const lineBreak = BLOCK.test(name!) ? '\n' : '';
+  return { markup: `${lineBreak}<${name}${list.join('')}>${render(content)}</${name}>` };
 }
 
 /** Renders one element for each item. */

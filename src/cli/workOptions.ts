@@ -44,7 +44,9 @@ export const workFlags = {
 /** Where a fleet keeps its jobs and its results. */
 export const fleetFlags = {
   '--redis <url>': {
-    help: "the fleet's queue: redis://HOST:PORT, or rediss:// for TLS; fleet start and stop need it",
+    help:
+      "the fleet's queue: redis://HOST:PORT, or rediss:// for TLS; " +
+      'fleet start and stop need it',
     // The variable keeps a password out of `ps`.
     env: 'CRUCIBLE_REDIS',
   },
