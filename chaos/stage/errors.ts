@@ -13,6 +13,12 @@ export class Unsupported extends Error {
   }
 }
 
+/** For `catch`, where a test can go on without what the store lacks. */
+export function unlessUnsupported(error: unknown): undefined {
+  if (error instanceof Unsupported) return undefined;
+  throw error;
+}
+
 /** A step that the test depends on did not succeed: the test is inconclusive. */
 export class Undecided extends Error {
   override readonly name = 'Undecided';

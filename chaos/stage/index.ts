@@ -1,12 +1,11 @@
 /** Exports `Stage` (a running cluster with clients and faults) and the runner for its tests. */
 export { Clients } from './clients';
-export { MemberCrash, OutOfTime, Undecided, Unsupported } from './errors';
+export { MemberCrash, OutOfTime, Undecided, unlessUnsupported, Unsupported } from './errors';
 export type { MemoryOptions } from './memory';
 export { watchMark } from './offence';
 export type { StepMark } from './offence';
 export { hasResponse } from './session';
 export { Stage } from './stage';
-export type { StreamOptions } from './stage';
 export { inParallel } from './writer';
 export type { WriteOptions } from './writer';
 export { clusterOptionsOf, isInProfile, notRunResult, runTest } from './runTest';

@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 
 import { withSteps, type TargetReport, type TraceLine } from '../../reports';
-import type { EtcdClient, Failure, Ok, RequestOutcome } from '../../src/client';
+import type { EtcdClient, Failure, Ok, RequestOutcome, RequestOptions } from '../../src/client';
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
 import { untilAllFollowOneLeader } from '../faults/fault';
@@ -179,6 +179,14 @@ export class Session {
       if (isFinal || disablingCrash(this.cluster)) throw this.errorOf(outcome);
       await this.sleep(RETRY_MS);
     }
+  }
+
+  /** Like `retried`, but each attempt goes to the next member. */
+  atAnyMember<T>(
+    send: (options: RequestOptions) => Promise<RequestOutcome<T>>,
+    limitMs?: number,
+  ): Promise<Ok<T>> {
+    return this.retried((attempt) => send({ endpoint: attempt % this.names.length }), limitMs);
   }
 
   async sleep(ms: number): Promise<void> {

@@ -6,16 +6,12 @@
  * file, whatever the script did or threw.
  */
 import { judgeRules } from '../../models';
-import {
-  requireEvidence,
-  type NamedHistory,
-  type CheckResult,
-  type TargetReport,
-} from '../../reports';
-import type { RequestOptions, WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
+import { requireEvidence } from '../../reports';
+import type { NamedHistory, CheckResult, TargetReport } from '../../reports';
+import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
 import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/history';
-import { ruleCheckResult } from '../checks/ruleCheckResult';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
+import { ruleCheckResult } from '../checks/ruleCheckResult';
 import type { Fault } from '../faults/fault';
 import type { ChaosResult } from '../options';
 import { scriptOf } from '../reproduce/script';
@@ -27,23 +23,12 @@ import { loggedStream } from './actions';
 import { Clients, type ClientsOptions } from './clients';
 import { startMemorySampler, type MemorySampler } from './gauges/memorySampler';
 import { ExitReporter } from './liveness';
-import {
-  boundedMemory,
-  memoryAmounts,
-  memoryBytesMax,
-  memoryCap,
-  memoryGrowth,
-  type MemoryOptions,
-} from './memory';
+import { boundedMemory, memoryAmounts, memoryBytesMax, memoryCap, memoryGrowth } from './memory';
+import type { MemoryOptions } from './memory';
 import { checkSameState } from './sameState';
 import { Session, type StageOptions } from './session';
 import { StageFaults } from './stageFaults';
 import { Writer, type WriteOptions } from './writer';
-
-export interface StreamOptions extends Pick<RequestOptions, 'token' | 'requireLeader'> {
-  /** Whether the test disconnects the stream on purpose, so that its end casts no doubt. */
-  readonly mayEnd?: boolean;
-}
 
 export class Stage extends Session implements AsyncDisposable {
   readonly faults: StageFaults;
@@ -113,14 +98,12 @@ export class Stage extends Session implements AsyncDisposable {
   }
 
   /** Opens a watch stream whose actions are recorded in the trace. */
-  watch(handlers: Partial<WatchHandlers>, endpoint = 0, options: StreamOptions = {}): WatchStream {
-    const { onResponse = () => undefined } = handlers;
-    const { mayEnd = false, ...metadata } = options;
+  watch(handlers: WatchHandlers, endpoint = 0): WatchStream {
     const onEnd = (end: WatchEnd): void => {
-      if (end.code === 'unavailable' && !mayEnd) this.brokenWatches.set(endpoint, end.error);
-      handlers.onEnd?.(end);
+      if (end.code === 'unavailable') this.brokenWatches.set(endpoint, end.error);
+      handlers.onEnd(end);
     };
-    const stream = this.client.watch({ onResponse, onEnd }, { ...metadata, endpoint });
+    const stream = this.client.watch({ ...handlers, onEnd }, { endpoint });
     return loggedStream(stream, (text) => this.note(text));
   }
 

@@ -4,7 +4,6 @@ import { prefixEnd, type EtcdClient, type RequestOutcome } from '../../src/clien
 import { op, type TxnOutput } from '../../src/history';
 import { violation, pass, inParallel, noVerdict, watchMark } from '../stage';
 import { nthKey } from './filling';
-import { withAftermathChecks } from './resources/aftermath';
 import { withinResponsiveTime } from './responsiveWait';
 import type { Situation } from './situation';
 import { Listener } from './watches/listener';
@@ -19,21 +18,17 @@ const VALUE = 'x'.repeat(1_000);
 export function create(
   client: EtcdClient,
   key: string,
-  {
-    value = VALUE,
-    lease,
-    endpoint = 0,
-  }: { value?: string; lease?: string; endpoint?: number } = {},
+  { value = VALUE, lease = '', endpoint = 0 } = {},
 ): Promise<RequestOutcome<TxnOutput>> {
   const compare = [op.compare(key, 'mod', 0)] as const;
-  const put = op.put(key, value, lease === undefined ? {} : { lease });
+  const put = op.put(key, value, lease === '' ? {} : { lease });
   return client.txn({ compare, success: [put] }, { endpoint });
 }
 
 const LIST_ROUNDS = 25;
 
 /** Checks that a list is never partial: informers would treat the missing objects as deleted. */
-const listWithoutDatabase: Situation = {
+export const listWithoutDatabase: Situation = {
   name: 'lists-while-the-database-disconnects',
   promise: 'A list is either complete or an error, even if the database connection is reset',
   failureTitle:
@@ -75,7 +70,7 @@ const EVENT_LIMIT_MS = 3_000;
 const LATE_LIMIT_MS = 10_000;
 
 /** Tests that concurrent creates of one key leave no revision gaps that delay a watch. */
-const watchAfterRaces: Situation = {
+export const watchAfterRaces: Situation = {
   name: 'events-after-refused-creations',
   promise: `A watch event arrives within ${EVENT_LIMIT_MS / 1_000} s after many rejected creates`,
   failureTitle: 'A watch event was late or missing after many rejected creates',
@@ -117,14 +112,9 @@ const watchAfterRaces: Situation = {
       const details = { step: watchMark(), kind: findingKinds.missed };
       return violation(`${events} events`, `${count}, one for each created object`, details);
     }
-    const isLate = await listener.until(hasArrived, LATE_LIMIT_MS);
+    const isLate = await stage.becomesTrue(LATE_LIMIT_MS, hasArrived);
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     const actual = isLate ? `the last event after ${seconds} s` : `no event within ${seconds} s`;
     return violation(actual, `the event within ${EVENT_LIMIT_MS / 1_000} s`, { step: watchMark() });
   },
 };
-
-export const kubernetesSituations: readonly Situation[] = [
-  listWithoutDatabase,
-  withAftermathChecks(watchAfterRaces),
-];

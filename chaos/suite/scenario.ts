@@ -1,6 +1,10 @@
 /** A scenario is one long test, or a few related ones, that `crucible chaos` runs by name. */
-import type { CheckResult } from '../../reports';
+import { defineCheck, findingOf, type FindingDetails } from '../../models';
+import type { CheckDefinition } from '../../models/check';
+import { inconclusive, passed, failed, type CheckResult, type Evidence } from '../../reports';
 import type { ClusterTest } from '../stage';
+
+const LINES_MAX = 20;
 
 /** A test of a scenario. It reports several checks, and its history goes into the report. */
 export type LongTest = ClusterTest<readonly CheckResult[]>;
@@ -18,4 +22,21 @@ export interface Scenario extends Pick<LongTest, 'name' | 'promise'> {
 
 export function scenarioOf(first: LongTest, ...others: readonly LongTest[]): Scenario {
   return { name: first.name, promise: first.promise, tests: [first, ...others] };
+}
+
+/** A defect, with the lines of its counterexample if it has one. */
+type Problem = FindingDetails & { readonly lines?: readonly string[] };
+
+/** Returns a failure if there is a problem, and otherwise a pass unless `doubt` prevents it. */
+export function decided(
+  definition: CheckDefinition,
+  evidence: Evidence,
+  problem: Problem | false,
+  doubt?: string | false,
+): CheckResult {
+  const check = defineCheck(definition);
+  if (!problem) return doubt ? inconclusive(check, evidence, doubt) : passed(check, evidence);
+  const { lines, ...details } = problem;
+  const counterexample = lines && { title: details.observed, lines: lines.slice(0, LINES_MAX) };
+  return failed(check, evidence, findingOf(check, details), counterexample);
 }

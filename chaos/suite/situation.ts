@@ -2,6 +2,7 @@
 import { defineCheck, type Check, type CheckDefinition, type Trigger } from '../../models/check';
 import { findingKinds } from '../../models/findingKinds';
 import type { ClusterTest, FailVerdict } from '../stage';
+import type { Cluster } from '../target';
 
 /** How a test's failure is reported, unless its `violation` gives another kind or title. */
 export interface FailureMeaning extends Pick<
@@ -18,6 +19,18 @@ export interface Situation extends ClusterTest, FailureMeaning {
   readonly runs?: number;
   /** Whether a run reproduces its own failure, so that no second one is needed. Default false. */
   readonly replaysFailures?: boolean;
+}
+
+/** What the situations share in which ordinary clients overload or misuse a single member. */
+export const oneMemberAndClients = {
+  trigger: 'client',
+  isSentByKubernetes: true,
+  needs: ['ownStore'],
+  clusterOptions: { memberCount: 1 },
+} as const satisfies Partial<Situation>;
+
+export function needsThreeMembers({ description }: Cluster): string | undefined {
+  return description.memberCount < 3 ? 'the test needs three members' : undefined;
 }
 
 /** A situation that takes this long runs only if it is named, or if a time limit covers it. */

@@ -14,15 +14,9 @@ import { shrunkPowerFailures } from '../crashes/sweep';
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
 import { underFaults } from '../underFaults';
 
-interface FaultRun extends Pick<LongTest, 'name' | 'promise'> {
+interface FaultRun extends Pick<LongTest, 'name' | 'promise' | 'clusterOptions'> {
   readonly faults: (random: Random, settings: RunSettings) => readonly Fault[];
-  readonly clusterOptions?: TargetOptions | ((settings: RunSettings) => TargetOptions);
   readonly workload?: () => Workload;
-}
-
-/** Marks a workload as compacting, so that a watch cannot replay it from the first revision. */
-function compacting(workload: Workload): Workload {
-  return { ...workload, compacts: true };
 }
 
 function faultTest(run: FaultRun): LongTest {
@@ -53,90 +47,7 @@ function faultTest(run: FaultRun): LongTest {
   };
 }
 
-function faultScenario(run: FaultRun): Scenario {
-  return scenarioOf(faultTest(run));
-}
-
-export const killScenario = faultScenario({
-  name: 'kill',
-  promise:
-    'When the leader, a majority or all members are killed repeatedly, no acknowledged write ' +
-    'is lost, and the cluster recovers within 30 s',
-  faults: () => [
-    faults.kill('leader'),
-    faults.kill('random'),
-    faults.restart('leader'),
-    faults.kill('majority'),
-    faults.kill('all'),
-    faults.kill({ member: 'm1' }),
-  ],
-});
-
-export const partitionScenario = faultScenario({
-  name: 'partition',
-  promise: 'Network partitions never let two leaders accept writes',
-  clusterOptions: { memberCount: 5 },
-  faults: () => [
-    faults.partition('leader'),
-    faults.partition('minority'),
-    faults.partition('majority'),
-    faults.isolate('all'),
-    faults.mute('leader'),
-    faults.deafen('follower'),
-    faults.cutLink('leader'),
-    faults.bridge('random'),
-    faults.ring(),
-  ],
-});
-
-export const network = faultScenario({
-  name: 'network',
-  promise: 'A slow and unreliable network causes delays, but no wrong responses',
-  faults: () => [
-    faults.latency('all'),
-    faults.latency('leader', 150),
-    faults.bandwidth('leader'),
-    faults.loss('all'),
-    faults.duplicate('all'),
-    faults.reorder('all'),
-    faults.reset('all'),
-    faults.reset('leader'),
-  ],
-});
-
-export const disk = faultScenario({
-  name: 'disk',
-  promise: 'A full, stalled, slow or failing disk may stop a member, but no data is lost',
-  clusterOptions: { disks: 'own' },
-  faults: () => [
-    faults.diskFull('minority'),
-    faults.diskFull('leader'),
-    faults.diskHangs('leader'),
-    faults.diskHangs('follower'),
-    faults.slowDisk('leader'),
-    faults.diskFails('follower'),
-    faults.diskFails('leader'),
-  ],
-});
-
-export const rolling = faultScenario({
-  name: 'rolling',
-  promise: 'The store stays correct under load during a rolling restart',
-  faults: () => ['m1', 'm2', 'm3'].map((member) => faults.stop({ member })),
-});
-
-export const membership = faultScenario({
-  name: 'membership',
-  promise: 'The store stays correct under load during membership changes and leader transfers',
-  workload: registerWorkload,
-  faults: () => [
-    faults.wipeAndRejoin('follower'),
-    faults.removeAndAdd('follower'),
-    faults.removeAndAdd('leader'),
-    faults.moveLeader(),
-    faults.wipeAndRejoin('leader'),
-  ],
-});
+const faultScenario = (run: FaultRun): Scenario => scenarioOf(faultTest(run));
 
 /** Fault kinds in one run of the all-faults scenario. Fewer kinds overlap more often. */
 const SINK_FAULT_KINDS = 12;
@@ -145,7 +56,8 @@ export const allFaultsScenario = faultScenario({
   name: 'sink',
   promise: 'Transactions stay correct under a random mix of all available faults',
   clusterOptions: { disks: 'own', fakeClock: true },
-  workload: () => compacting(txnWorkload()),
+  // Some faults compact, so a watch cannot replay the workload from its first revision.
+  workload: () => ({ ...txnWorkload(), compacts: true }),
   faults: (random) => random.shuffled(allFaults()).slice(0, SINK_FAULT_KINDS),
 });
 
@@ -156,7 +68,7 @@ function powerOptions(settings: RunSettings, lies: boolean): TargetOptions {
   return { disks: lies ? 'logged-lying' : 'logged', fileCalls: true };
 }
 
-const powerRun: FaultRun = {
+const powerWorkload = faultTest({
   name: 'power',
   promise: 'Acknowledged writes survive a power failure of one member or of all members at once',
   clusterOptions: (settings) => powerOptions(settings, false),
@@ -164,7 +76,7 @@ const powerRun: FaultRun = {
     (['all', 'leader', 'minority'] as const).map((aim) =>
       faults.powerFailure(aim, settings.disk === 'posix' ? 'posix' : 'journal'),
     ),
-};
+});
 
 /** Duration of the run on disks that ignore syncs; one cluster-wide power loss is enough. */
 const LYING_DISK_SECONDS = 8;
@@ -176,8 +88,6 @@ const lyingDiskTest = faultTest({
   clusterOptions: (settings) => powerOptions(settings, true),
   faults: () => [faults.powerFailure('all')],
 });
-
-const powerWorkload = faultTest(powerRun);
 
 /** A workload has many crash states and cannot be replayed, so a sweep looks for a small one. */
 const powerTest: LongTest = {
@@ -197,7 +107,7 @@ const powerTest: LongTest = {
   },
 };
 
-export const power = scenarioOf(powerTest, {
+const power = scenarioOf(powerTest, {
   ...lyingDiskTest,
   tags: ['kubernetes', 'anySize'],
   // A cluster that lost synced data often never recovers, so the run does not wait for it.
@@ -226,3 +136,81 @@ function checkLossDetected(stage: Stage, properties: readonly CheckResult[]): Ch
     count === 0 ? 'no power failure was injected' : 'no data loss was detected on these disks';
   return inconclusive(lossDetected, evidence, reason);
 }
+
+export const faultScenarios: readonly Scenario[] = [
+  faultScenario({
+    name: 'kill',
+    promise:
+      'When the leader, a majority or all members are killed repeatedly, no acknowledged write ' +
+      'is lost, and the cluster recovers within 30 s',
+    faults: () => [
+      faults.kill('leader'),
+      faults.kill('random'),
+      faults.restart('leader'),
+      faults.kill('majority'),
+      faults.kill('all'),
+      faults.kill({ member: 'm1' }),
+    ],
+  }),
+  faultScenario({
+    name: 'partition',
+    promise: 'Network partitions never let two leaders accept writes',
+    clusterOptions: { memberCount: 5 },
+    faults: () => [
+      faults.partition('leader'),
+      faults.partition('minority'),
+      faults.partition('majority'),
+      faults.isolate('all'),
+      faults.mute('leader'),
+      faults.deafen('follower'),
+      faults.cutLink('leader'),
+      faults.bridge('random'),
+      faults.ring(),
+    ],
+  }),
+  faultScenario({
+    name: 'network',
+    promise: 'A slow and unreliable network causes delays, but no wrong responses',
+    faults: () => [
+      faults.latency('all'),
+      faults.latency('leader', 150),
+      faults.bandwidth('leader'),
+      faults.loss('all'),
+      faults.duplicate('all'),
+      faults.reorder('all'),
+      faults.reset('all'),
+      faults.reset('leader'),
+    ],
+  }),
+  faultScenario({
+    name: 'disk',
+    promise: 'A full, stalled, slow or failing disk may stop a member, but no data is lost',
+    clusterOptions: { disks: 'own' },
+    faults: () => [
+      faults.diskFull('minority'),
+      faults.diskFull('leader'),
+      faults.diskHangs('leader'),
+      faults.diskHangs('follower'),
+      faults.slowDisk('leader'),
+      faults.diskFails('follower'),
+      faults.diskFails('leader'),
+    ],
+  }),
+  power,
+  faultScenario({
+    name: 'rolling',
+    promise: 'The store stays correct under load during a rolling restart',
+    faults: () => ['m1', 'm2', 'm3'].map((member) => faults.stop({ member })),
+  }),
+  faultScenario({
+    name: 'membership',
+    promise: 'The store stays correct under load during membership changes and leader transfers',
+    faults: () => [
+      faults.wipeAndRejoin('follower'),
+      faults.removeAndAdd('follower'),
+      faults.removeAndAdd('leader'),
+      faults.moveLeader(),
+      faults.wipeAndRejoin('leader'),
+    ],
+  }),
+];

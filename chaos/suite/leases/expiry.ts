@@ -1,15 +1,16 @@
 /** Tests that leases that are not renewed expire, even if members restart or leaders change. */
 import { profiles } from '../../profile';
 import { violation, pass, suspiciousVerdict, noVerdict, type StepMark } from '../../stage';
-import { waitFor } from '../../wait';
 import { create } from '../kubernetes';
 import { listedLease } from '../resources/aftermath';
+import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../situation';
 import { untilServes } from '../snapshots/leftBehind';
-import { grant, readValue, valueAt } from './leasedKeys';
+import { grant, valueAt } from './leasedKeys';
 
 /** Kubernetes attaches leases to its events. */
 const PREFIX = '/registry/events/';
+const EXPIRY_LIMIT_MS = 45_000;
 
 /** A lease that is not renewed must still expire when the members restart. */
 const leaseExpires: Situation = {
@@ -36,34 +37,19 @@ const leaseExpires: Situation = {
     await stage.restart(stage.names, 'kill');
     await stage.untilHealed();
     await untilServes(stage, 0);
-    let survivor: StepMark | undefined;
-    const isGone = async (): Promise<true | undefined> => {
-      survivor = undefined;
-      const reads = await Promise.all(
-        Array.from({ length: count }, (_, i) => readValue(stage, `${PREFIX}leased-${i}`, 0)),
-      );
-      survivor = reads.find(({ value }) => value !== 'nothing')?.step;
-      return survivor === undefined ? true : undefined;
-    };
     const term = await stage.highest('raftTerm');
-    const limitMs = 45_000;
-    try {
-      const what = 'the keys to expire';
-      await waitFor(isGone, { what, limitMs, intervalMs: 250, signal: stage.signal });
-      // Rule out a store that simply lost all its keys in the restart.
-      const unleasedValue = await valueAt(stage, `${PREFIX}stays`, 0);
-      if (unleasedValue !== '1') {
-        return suspiciousVerdict('the restart also removed a key that had no lease');
-      }
-    } catch (error) {
-      stage.signal.throwIfAborted();
-      // Without a surviving key, the reads themselves failed, which proves no late expiry.
-      if (survivor === undefined) throw error;
+    for (const key of ids.map((_, i) => `${PREFIX}leased-${i}`)) {
+      const isGone = async (): Promise<boolean> => (await valueAt(stage, key, 0)) === 'nothing';
+      if (await withinResponsiveTime(stage, EXPIRY_LIMIT_MS, isGone)) continue;
       // Each new leader resets a lease to its full TTL.
       if ((await stage.highest('raftTerm')) !== term) return noVerdict('the leader changed');
-      const actual = `the key still exists after ${limitMs / 1_000} s`;
-      return violation(actual, `the key expires after ${ttlSeconds} s`, { step: survivor });
+      const actual = `the key still exists after ${EXPIRY_LIMIT_MS / 1_000} s`;
+      const step: StepMark = (read) => read.key === key;
+      return violation(actual, `the key expires after ${ttlSeconds} s`, { step });
     }
+    // Rule out a store that simply lost all its keys in the restart.
+    if ((await valueAt(stage, `${PREFIX}stays`, 0)) !== '1')
+      return suspiciousVerdict('the restart also removed a key that had no lease');
     const leftover = profiles[profile].usesFullApi ? await listedLease(stage, ids) : undefined;
     return leftover ?? pass({ leases: count });
   },
@@ -86,7 +72,7 @@ const leaseCheckpoints: Situation = {
   run: async (stage) => {
     const { client, cluster, names, random } = stage;
     const ttlSeconds = CHECKPOINT_SECONDS + 100 + random.integer(200);
-    const { id } = await grant(stage, ttlSeconds, 'leased');
+    const { id } = await grant(stage, 'leased', { ttlSeconds });
     const term = await stage.highest('raftTerm');
     await stage.sleep((CHECKPOINT_SECONDS + 10) * 1_000);
     if ((await stage.highest('raftTerm')) !== term) return noVerdict('the leader changed');

@@ -3,15 +3,16 @@
  * others must expire. Expiry before the last reported TTL has elapsed is always wrong. Late expiry
  * is wrong only long after the last fault, since each new leader resets every TTL.
  */
-import { defineCheck, findingKinds, findingOf, type JudgeOptions } from '../../../models';
-import { failed, inconclusive, passed, skipped, type CheckResult } from '../../../reports';
+import { defineCheck, findingKinds, type JudgeOptions } from '../../../models';
+import { inconclusive, passed, skipped, type CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
-import type { RequestOutcome } from '../../../src/client';
+import type { RequestOptions } from '../../../src/client';
 import { faults } from '../../faults/faults';
 import { inParallel, type Stage } from '../../stage';
 import { scriptRules } from '../../stage/recordings';
-import { pause } from '../../wait';
-import { scenarioOf, type Scenario } from '../scenario';
+import { Background } from '../background';
+import { scenarioOf, decided, type Scenario } from '../scenario';
+import { renew, grant, countAlive, noteGone, type LeasedKey } from './leasedKeys';
 
 const LEASE_COUNT = 300;
 /** Number of leases on a live cluster, where the load is limited and fewer are enough. */
@@ -25,15 +26,6 @@ const PAUSE_ROUNDS = 3;
 /** One in this many unrenewed leases is revoked explicitly. */
 const REVOKED_EVERY = 5;
 const RETRY_LIMIT_MS = 60_000;
-
-interface Lease {
-  readonly id: string;
-  readonly key: string;
-  /** Whether the lease is renewed until the end of the test. */
-  readonly isRenewed: boolean;
-  /** Time until which the lease must stay alive, in milliseconds. */
-  aliveUntilMs: number;
-}
 
 /** Tolerates very late expiry, because each leader change resets every lease to its full TTL. */
 export const leaseCheckOptions: JudgeOptions = {
@@ -68,28 +60,38 @@ async function runLeaseTest(stage: Stage): Promise<readonly CheckResult[]> {
       skipped({ id: 'leases', title: leases.promise }, `the store has no leases: ${probe.error}`),
     ];
   }
-  const granted: Lease[] = [];
-  const early: string[] = [];
-  const stop = new AbortController();
-  const renewing = keepAlive(stage, granted, early, stop.signal);
-  try {
-    const count = stage.cluster.part === undefined ? LEASE_COUNT : LIVE_LEASE_COUNT;
-    // The renewal loop is already running, and picks up each lease as soon as it is granted.
-    await inParallel(count, CONCURRENCY, async (i) => granted.push(await grant(stage, i)));
-    await revokeSome(stage, granted);
-    await injectFaults(stage, () => findExpired(stage, granted, early));
-    await stage.untilHealed();
-    const late = await untilGone(stage, granted);
-    const missing = await missingKeys(stage, granted);
-    return [checkRenewedSurvive(stage, granted, early, missing), checkExpiry(stage, granted, late)];
-  } finally {
-    stop.abort();
-    await renewing;
-  }
+  const [renewed, unrenewed]: [LeasedKey[], LeasedKey[]] = [[], []];
+  // These clients pick up each lease as soon as it is granted.
+  const pace = { count: CONCURRENCY, pauseMs: 200 };
+  await using _renewers = new Background(stage, pace, async (first, turn, stop) => {
+    for (let i = first; i < renewed.length && !stop.aborted; i += CONCURRENCY) {
+      const endpoint = (i + turn) % stage.names.length;
+      await renew(stage, renewed[i]!, { endpoint, timeoutMs: 500 });
+    }
+  });
+  const count = stage.cluster.part === undefined ? LEASE_COUNT : LIVE_LEASE_COUNT;
+  await inParallel(count, CONCURRENCY, async (i) => {
+    const key = stage.storeKey(`lease-${i}`);
+    const lease = await grant(stage, key, { ttlSeconds: TTL_SECONDS }, RETRY_LIMIT_MS);
+    (i % 2 === 0 ? renewed : unrenewed).push(lease);
+  });
+  const all = [...renewed, ...unrenewed];
+  for (const lease of unrenewed.filter((_, i) => i % REVOKED_EVERY === 1))
+    await revoke(stage, lease);
+  await injectFaults(stage, () => readKeys(stage, all));
+  await stage.untilHealed();
+  let late: readonly string[] = [];
+  await stage.becomesTrue(EXPIRY_LIMIT_MS, async () => {
+    await stage.sleep(250);
+    const present = await readKeys(stage, all);
+    late = unrenewed.map(({ key }) => key).filter((key) => present.has(key));
+    return late.length === 0;
+  });
+  return [checkSurvival(stage, all, countAlive(renewed)), checkExpiry(stage, unrenewed, late)];
 }
 
 /** Pauses the leader for half a TTL, then shifts clocks for a full TTL, if the target can. */
-async function injectFaults(stage: Stage, check: () => Promise<void>): Promise<void> {
+async function injectFaults(stage: Stage, check: () => Promise<unknown>): Promise<void> {
   const { capabilities } = stage.cluster;
   const hasLeader = capabilities.has('leader');
   const checkAfter = (ttls: number) => stage.sleep(ttls * TTL_SECONDS * 1_000).then(check);
@@ -110,107 +112,26 @@ async function injectFaults(stage: Stage, check: () => Promise<void>): Promise<v
   }
 }
 
-/** Sends a request to each member in turn until it succeeds. */
-async function retryOnMembers<T>(
-  stage: Stage,
-  send: (index: number) => Promise<RequestOutcome<T>>,
-): Promise<T> {
-  return (await stage.retried((attempt) => send(attempt % stage.names.length), RETRY_LIMIT_MS))
-    .value;
-}
-
-async function grant(stage: Stage, i: number): Promise<Lease> {
-  const { client } = stage;
-  const key = stage.storeKey(`lease-${i}`);
-  let sentMs = 0;
-  const { lease } = await retryOnMembers(stage, (endpoint) => {
-    sentMs = performance.now();
-    return client.leaseGrant({ ttlSeconds: TTL_SECONDS }, { endpoint });
-  });
-  await retryOnMembers(stage, (endpoint) => client.put({ key, value: 'x', lease }, { endpoint }));
-  return { id: lease, key, isRenewed: i % 2 === 0, aliveUntilMs: sentMs + TTL_SECONDS * 1_000 };
-}
-
-/** Renews the leases with `isRenewed` until `stop` aborts, rotating through the members. */
-async function keepAlive(
-  stage: Stage,
-  granted: readonly Lease[],
-  early: string[],
-  stop: AbortSignal,
-): Promise<void> {
-  await Promise.all(
-    Array.from({ length: CONCURRENCY }, async (_, worker) => {
-      for (let turn = 0; !stop.aborted; turn += 1) {
-        const renewed = granted.filter(({ isRenewed }) => isRenewed);
-        for (let i = worker; i < renewed.length && !stop.aborted; i += CONCURRENCY) {
-          const lease = renewed[i]!;
-          const sentMs = performance.now();
-          const endpoint = (i + turn) % stage.names.length;
-          const outcome = await stage.client.leaseKeepAlive(lease.id, { endpoint, timeoutMs: 500 });
-          if (outcome.type !== 'ok') continue;
-          const ttl = outcome.value.ttlSeconds;
-          if (ttl > 0) lease.aliveUntilMs = sentMs + ttl * 1_000;
-          // The lease is gone. It expired too early if this response arrived before its deadline.
-          else if (performance.now() < lease.aliveUntilMs) {
-            early.push(`${lease.key} expired too early`);
-          }
-        }
-        await pause(200, stop);
-      }
-    }),
-  );
-}
-
-/** Adds to `early` every key that was deleted before its lease could have expired. */
-async function findExpired(
-  stage: Stage,
-  granted: readonly Lease[],
-  early: string[],
-): Promise<void> {
-  const sentMs = performance.now();
-  const goneKeys = new Set(await missingKeys(stage, granted));
-  const now = performance.now();
-  for (const { key, aliveUntilMs } of granted) {
-    if (goneKeys.has(key) && now < aliveUntilMs && sentMs < aliveUntilMs) {
-      early.push(`${key} was deleted ${Math.round(aliveUntilMs - now)} ms too early`);
-    }
-  }
-}
-
-async function missingKeys(stage: Stage, granted: readonly Lease[]): Promise<readonly string[]> {
+/** Returns the keys that exist, and notes each lease whose key is gone. */
+async function readKeys(stage: Stage, all: readonly LeasedKey[]): Promise<ReadonlySet<string>> {
   const range = { key: stage.storeKey('lease-'), end: stage.storeKey('lease.') };
-  const { kvs } = await retryOnMembers(stage, (endpoint) =>
-    stage.client.range(range, { endpoint, timeoutMs: 1_000 }),
-  );
-  const presentKeys = new Set(kvs.map(({ key }) => key));
-  return granted.map(({ key }) => key).filter((key) => !presentKeys.has(key));
+  const send = (via: RequestOptions) => stage.client.range(range, { ...via, timeoutMs: 1_000 });
+  const read = await stage.atAnyMember(send, RETRY_LIMIT_MS);
+  const present = new Set(read.value.kvs.map(({ key }) => key));
+  for (const lease of all) if (!present.has(lease.key)) noteGone(lease, lease.key, read);
+  return present;
 }
 
-/** Revokes some of the leases that are not renewed, before they expire. */
-async function revokeSome(stage: Stage, granted: readonly Lease[]): Promise<void> {
-  const { client } = stage;
-  const unrenewed = granted.filter(({ isRenewed }) => !isRenewed);
-  for (const lease of unrenewed.filter((_, i) => i % REVOKED_EVERY === 1)) {
-    // From now on, the lease may disappear at any time.
-    lease.aliveUntilMs = 0;
-    let turn = 0;
-    await stage.until(`lease ${lease.id} to be revoked`, async () => {
-      const outcome = await client.leaseRevoke(lease.id, { endpoint: turn++ % stage.names.length });
-      // The lease may have expired, or been revoked by an attempt whose response was lost.
-      return outcome.type === 'ok' || outcome.reason === 'leaseNotFound';
-    });
-  }
-}
-
-async function untilGone(stage: Stage, granted: readonly Lease[]): Promise<readonly string[]> {
-  const unrenewed = granted.filter(({ isRenewed }) => !isRenewed).map(({ key }) => key);
-  const endMs = performance.now() + EXPIRY_LIMIT_MS;
-  for (;;) {
-    const goneKeys = new Set(await missingKeys(stage, granted));
-    const left = unrenewed.filter((key) => !goneKeys.has(key));
-    if (left.length === 0 || performance.now() > endMs) return left;
-    await stage.sleep(250);
-  }
+async function revoke(stage: Stage, lease: LeasedKey): Promise<void> {
+  const { client, names } = stage;
+  // From now on, the lease may disappear at any time.
+  lease.aliveUntilMs = 0;
+  let turn = 0;
+  await stage.until(`lease ${lease.id} to be revoked`, async () => {
+    const outcome = await client.leaseRevoke(lease.id, { endpoint: turn++ % names.length });
+    // The lease may have expired, or been revoked by an attempt whose response was lost.
+    return outcome.type === 'ok' || outcome.reason === 'leaseNotFound';
+  });
 }
 
 const leasesLive = defineCheck({
@@ -220,38 +141,17 @@ const leasesLive = defineCheck({
   evidence: { leases: 1 },
 });
 
-function checkRenewedSurvive(
-  { faults: { count: faultCount } }: Stage,
-  granted: readonly Lease[],
-  early: readonly string[],
-  missing: readonly string[],
-): CheckResult {
-  const now = performance.now();
-  const renewed = granted.filter(({ isRenewed, aliveUntilMs }) => isRenewed && aliveUntilMs > now);
-  const goneKeys = new Set(missing);
-  const lost = renewed
-    .filter(({ key }) => goneKeys.has(key))
-    .map(({ id, key, aliveUntilMs }) => {
-      const left = `${Math.round(aliveUntilMs - now)} ms left by its last acknowledged renewal`;
-      return `${key} is gone, though its lease ${id} has ${left}`;
-    });
-  const problems = [...early, ...lost];
-  const evidence = {
-    ...(faultCount === 0 ? {} : { faults: faultCount }),
-    counts: { leases: renewed.length },
-  };
-  const [observed] = problems;
-  if (observed !== undefined) {
-    const counterexample = { title: observed, lines: problems.slice(0, 20) };
-    return failed(leasesLive, evidence, findingOf(leasesLive, { observed }), counterexample);
-  }
-  if (renewed.length > 0) return passed(leasesLive, evidence);
-  return inconclusive(leasesLive, evidence, 'no lease could be kept alive');
+function checkSurvival(stage: Stage, all: readonly LeasedKey[], alive: number): CheckResult {
+  const { count } = stage.faults;
+  const evidence = { ...(count > 0 && { faults: count }), counts: { leases: alive } };
+  const lines = all.flatMap(({ early }) => early?.actual ?? []);
+  const problem = lines.length > 0 && { observed: lines[0]!, lines };
+  return decided(leasesLive, evidence, problem, alive === 0 && 'no lease could be kept alive');
 }
 
 function checkExpiry(
   stage: Stage,
-  granted: readonly Lease[],
+  due: readonly LeasedKey[],
   late: readonly string[],
 ): CheckResult {
   const after = stage.faults.count === 0 ? '' : ' of the last fault';
@@ -261,7 +161,7 @@ function checkExpiry(
     title: `A lease that is not renewed expires within ${EXPIRY_LIMIT_MS / 1_000} s${after}`,
     evidence: { leases: 1 },
   });
-  const evidence = { counts: { leases: granted.filter(({ isRenewed }) => !isRenewed).length } };
+  const evidence = { counts: { leases: due.length } };
   if (late.length === 0) return passed(check, evidence);
   const keys = `${counted(late.length, 'key')} with a TTL of ${TTL_SECONDS} s`;
   const observed = `${keys} still existed after ${EXPIRY_LIMIT_MS / 1_000} s`;
@@ -269,6 +169,5 @@ function checkExpiry(
     const reason = `${observed}; no store guarantees a limit, and other clients share this store`;
     return inconclusive(check, evidence, reason);
   }
-  const finding = findingOf(check, { observed, counts: { keys: late.length } });
-  return failed(check, evidence, finding, { title: observed, lines: late.slice(0, 20) });
+  return decided(check, evidence, { observed, counts: { keys: late.length }, lines: late });
 }

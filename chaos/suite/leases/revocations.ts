@@ -1,13 +1,23 @@
 /** Tests that a lease is gone on every member once its revocation has been acknowledged. */
+import { checkLeases } from '../../../models/rules/leases';
 import { isUnsupported } from '../../../src/client';
 import { op } from '../../../src/history';
-import { inParallel, pass, suspiciousVerdict, Unsupported, violation } from '../../stage';
-import type { FailVerdict, Stage, TestVerdict } from '../../stage';
+import {
+  inParallel,
+  pass,
+  suspiciousVerdict,
+  Unsupported,
+  violation,
+  unlessUnsupported,
+} from '../../stage';
+import type { FailVerdict, Stage, TestVerdict, StepMark } from '../../stage';
 import { fillKeys } from '../filling';
 import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../situation';
-import { readValue, valueAt } from './leasedKeys';
+import { valueAt, grant } from './leasedKeys';
 
+const LEASE_COUNT = 60;
+const RETRY_LIMIT_MS = 30_000;
 /** A transaction with this many reads of this many keys outlasts a revocation by far. */
 const SLOW_READ_COUNT = 50;
 const SLOW_KEY_COUNT = 1_000;
@@ -27,30 +37,25 @@ export const revokedWhileRenewed: Situation = {
   runs: 2,
   run: async (stage) => {
     const { client, names, random } = stage;
-    const count = 60;
     const revokedIds: string[] = [];
-    const problems: TestVerdict[] = [];
-    await inParallel(count, 6, async (i) => {
-      if (problems.length > 0) return;
-      const key = `revoked-${i}`;
-      const { value } = await stage.retried(() => client.leaseGrant({ ttlSeconds: 60 }));
-      const id = value.lease;
-      await stage.retried(() => client.put({ key, value: '1', lease: id }));
-      if ((await valueAt(stage, key, 0)) === 'nothing') {
-        problems.push(suspiciousVerdict(`a read missed "${key}" right after its put`));
-        return;
-      }
-      const renewals = [...names.keys()].map((endpoint) => client.leaseKeepAlive(id, { endpoint }));
-      const endpoint = random.integer(names.length);
-      const revoked = await client.leaseRevoke(id, { endpoint });
+    let doubt: TestVerdict | undefined;
+    await inParallel(LEASE_COUNT, 6, async (i) => {
+      const { id, key } = await grant(stage, `revoked-${i}`, { ttlSeconds: 60 }, RETRY_LIMIT_MS);
+      if ((await valueAt(stage, key, 0)) === 'nothing')
+        doubt ??= suspiciousVerdict(`a read missed "${key}" right after its put`);
+      const renewals = names.map((_, endpoint) => client.leaseKeepAlive(id, { endpoint }));
+      const revoked = await client.leaseRevoke(id, { endpoint: random.integer(names.length) });
       if (revoked.type === 'ok') revokedIds.push(id);
       else if (isUnsupported(revoked)) throw new Unsupported(revoked.error);
-      const problem = revoked.type === 'ok' ? await checkRevoked(stage, id, key) : undefined;
+      for (const endpoint of names.keys()) {
+        await client.leaseKeepAlive(id, { endpoint });
+        await valueAt(stage, key, endpoint);
+      }
       await Promise.all(renewals);
-      if (problem !== undefined) problems.push(problem);
     });
     return (
-      problems[0] ??
+      seenAfterRevocation(stage) ??
+      doubt ??
       (await revokeBehindSlowLeader(stage)) ??
       (await listedLease(stage, revokedIds)) ??
       pass({ revocations: revokedIds.length })
@@ -58,17 +63,16 @@ export const revokedWhileRenewed: Situation = {
   },
 };
 
-async function checkNotRenewed(
-  stage: Stage,
-  id: string,
-  endpoint: number,
-): Promise<FailVerdict | undefined> {
-  const step = await stage.client.leaseKeepAlive(id, { endpoint });
-  if (step.type !== 'ok' || step.value.ttlSeconds <= 0) return undefined;
+function seenAfterRevocation({ recorder }: Stage): FailVerdict | undefined {
+  const results = checkLeases(recorder.history().operations);
+  const sight = results.find(({ rule }) => rule === 'lease-revoked')!.violation?.operations.at(-1);
+  if (sight === undefined) return undefined;
+  const step: StepMark = ({ id }) => id === sight.id;
+  if (sight.f !== 'leaseKeepAlive') return violation('the key still exists', 'no key', { step });
   // A kind of its own would change the signature by which known.yaml files accept this failure.
   const title = 'A member renewed a lease after its revocation was acknowledged';
   const details = { step, title, traits: ['renewal after revocation'] };
-  return violation(`renewed for ${step.value.ttlSeconds} s`, 'no such lease', details);
+  return violation('renewed', 'no such lease', details);
 }
 
 /**
@@ -78,12 +82,8 @@ async function checkNotRenewed(
 async function revokeBehindSlowLeader(stage: Stage): Promise<FailVerdict | undefined> {
   const { client, cluster, names } = stage;
   if (!cluster.capabilities.has('leader') || names.length < 2) return undefined;
-  try {
-    await fillKeys(stage, { prefix: 'read/', count: SLOW_KEY_COUNT });
-  } catch (error) {
-    if (error instanceof Unsupported) return undefined;
-    throw error;
-  }
+  const filling = fillKeys(stage, { prefix: 'read/', count: SLOW_KEY_COUNT });
+  if ((await filling.catch(unlessUnsupported)) === undefined) return undefined;
   // The order makes a member read every key, although it returns only one.
   const read = op.range('read/', {
     end: 'read0',
@@ -97,24 +97,9 @@ async function revokeBehindSlowLeader(stage: Stage): Promise<FailVerdict | undef
     const { lease } = (await stage.retried(() => client.leaseGrant({ ttlSeconds: 60 }))).value;
     const slow = client.txn({ success }, { endpoint: leader });
     await stage.sleep(SLOW_HEAD_START_MS);
-    const revoked = await client.leaseRevoke(lease, { endpoint: followers[0]! });
-    const problem = revoked.type === 'ok' ? await checkNotRenewed(stage, lease, leader) : undefined;
+    await client.leaseRevoke(lease, { endpoint: followers[0]! });
+    await client.leaseKeepAlive(lease, { endpoint: leader });
     await slow;
-    if (problem !== undefined) return problem;
   }
-  return undefined;
-}
-
-async function checkRevoked(
-  stage: Stage,
-  id: string,
-  key: string,
-): Promise<TestVerdict | undefined> {
-  for (const endpoint of stage.names.keys()) {
-    const renewal = await checkNotRenewed(stage, id, endpoint);
-    if (renewal !== undefined) return renewal;
-    const { value, step } = await readValue(stage, key, endpoint);
-    if (value !== 'nothing') return violation('the key still exists', 'no key', { step });
-  }
-  return undefined;
+  return seenAfterRevocation(stage);
 }

@@ -1,11 +1,10 @@
 /** Faults that are each harmless must not stop the store when they keep recurring. */
 import { findingKinds } from '../../../models';
 import type { RequestOutcome } from '../../../src/client';
-import { pass, Undecided, violation, watchMark } from '../../stage';
-import type { Stage, TestVerdict } from '../../stage';
-import type { Situation } from '../situation';
+import { pass, Undecided, violation, watchMark, type Stage, type TestVerdict } from '../../stage';
+import { WORK_LIMIT_MS, stalls, STALL_SECONDS } from '../responsiveWait';
+import { needsThreeMembers, type Situation } from '../situation';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
-import { STALL_SECONDS, stalls, WORK_LIMIT_MS } from '../stalls';
 import { Listener } from '../watches/listener';
 
 /** A fault lasts a tenth of an election timeout, and a calm period follows it. */
@@ -17,9 +16,6 @@ const ROUNDS_MIN = 5;
 const SHORT_SECONDS = 3;
 const everyKey = { key: 'progress/', end: 'progress0' };
 
-const needsThreeMembers: Situation['skipReason'] = ({ description }) =>
-  description.memberCount < 3 ? 'the test needs three members' : undefined;
-
 /** Injects small faults and runs clients, until each client has made progress under the faults. */
 class Disturbance {
   faults = 0;
@@ -28,7 +24,7 @@ class Disturbance {
   /** What each client that has not finished is waiting for. */
   readonly pending = new Map<string, string>();
   readonly revisions: number[] = [];
-  private isOver = false;
+  isOver = false;
 
   constructor(private readonly stage: Stage) {}
 
@@ -51,10 +47,6 @@ class Disturbance {
       }
       await stage.sleep(CALM_MS);
     }
-  }
-
-  end(): void {
-    this.isOver = true;
   }
 
   /** Writes, reads and renews at one member, also after the first `FAULTS_MIN` faults. */
@@ -85,11 +77,9 @@ class Disturbance {
   async awaitExpiry(key: string, endpoint: number): Promise<void> {
     const { stage } = this;
     this.pending.set(key, `the expiry of a lease of ${SHORT_SECONDS} s`);
+    const send = () => stage.client.range({ key }, { endpoint });
     for (let term = 0; ; await stage.sleep(CALM_MS)) {
-      const read = await stage.retried(
-        () => stage.client.range({ key }, { endpoint }),
-        WORK_LIMIT_MS,
-      );
+      const read = await stage.retried(send, WORK_LIMIT_MS);
       if (read.value.kvs.length === 0) break;
       // A new leader extends all leases, as etcd documents.
       if (read.raftTerm !== term) this.steps += 1;
@@ -97,14 +87,6 @@ class Disturbance {
     }
     this.pending.delete(key);
   }
-}
-
-/** Checks that a watch got every acknowledged write once and in order. */
-async function checkWatch(listener: Listener, revisions: readonly number[]) {
-  const last = Math.max(...revisions);
-  await listener.untilOrIdle(() => listener.of('event').some(({ revision }) => revision >= last));
-  const failure = listener.failureOf(listener.of('created')[0]?.watchId ?? 0, revisions);
-  return failure && { ...failure, step: watchMark(), kind: findingKinds.missed };
 }
 
 async function runUnderSmallFaults(stage: Stage): Promise<TestVerdict> {
@@ -126,20 +108,20 @@ async function runUnderSmallFaults(stage: Stage): Promise<TestVerdict> {
   const isStalled = await stalls(stage, Promise.race([work, faults]), {
     count: () => run.steps,
     ping,
-  }).finally(() => run.end());
+  }).finally(() => (run.isOver = true));
   await faults;
   if (isStalled) {
     const actual = `no progress for ${STALL_SECONDS} s: ${[...run.pending.values()].join(', ')}`;
     return violation(actual, 'progress between the faults, since the cluster has a leader');
   }
-  return (
-    (await checkWatch(atLeader, run.revisions)) ??
-    (await checkWatch(atFollower, run.revisions)) ??
-    pass({ faults: run.faults, writes: run.revisions.length })
-  );
+  for (const listener of [atLeader, atFollower]) {
+    const failure = await listener.failureAfter(run.revisions);
+    if (failure) return { ...failure, step: watchMark(), kind: findingKinds.missed };
+  }
+  return pass({ faults: run.faults, writes: run.revisions.length });
 }
 
-const progressUnderSmallFaults: Situation = {
+export const progressUnderSmallFaults: Situation = {
   name: 'progress-under-small-faults',
   promise: 'Requests, watches and lease expiry make progress while short faults keep recurring',
   failureTitle: 'The store made no progress while short faults kept recurring',
@@ -179,7 +161,7 @@ async function returnDeposesLeader(stage: Stage): Promise<boolean> {
   throw new Undecided('the leader also changed during the partition');
 }
 
-const flappingFollower: Situation = {
+export const flappingFollower: Situation = {
   name: 'follower-that-keeps-returning',
   promise: 'A follower that returns from short partitions does not depose a healthy leader',
   failureTitle: 'A follower forced an election each time it returned from a short partition',
@@ -200,8 +182,3 @@ const flappingFollower: Situation = {
     return violation(`an election after each of ${RETURNS} returns`, 'no election');
   },
 };
-
-export const smallFaultSituations: readonly Situation[] = [
-  progressUnderSmallFaults,
-  flappingFollower,
-];

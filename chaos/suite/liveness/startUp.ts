@@ -4,8 +4,8 @@ import { hasResponse, inParallel, pass, Undecided, Unsupported, violation } from
 import type { Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { nthKey } from '../filling';
+import { WORK_LIMIT_MS } from '../responsiveWait';
 import type { Situation } from '../situation';
-import { WORK_LIMIT_MS } from '../stalls';
 
 const SHORT_ROUNDS = 25;
 const GROWTH = 8;

@@ -32,6 +32,7 @@ interface LockAttempt {
 interface Holder {
   readonly key: string;
   readonly fence: number;
+  readonly release: () => Promise<unknown>;
 }
 
 const nowNs = (): number => performance.now() * 1e6;
@@ -47,30 +48,24 @@ export class LockUser {
     private readonly number: number,
   ) {}
 
-  async work(isOver: () => boolean): Promise<void> {
-    while (!isOver()) {
-      const didAcquire = await this.turn();
-      if (!didAcquire) await pause(AFTER_FAILURE_MS);
-    }
-  }
-
-  private async turn(): Promise<boolean> {
+  /** Tries once to acquire a lock, use it and release it. */
+  async turn(): Promise<void> {
     const { client, random } = this;
     const endpoint = random.integer(client.endpoints.length);
     const grantedAt = nowNs();
     const granted = await client.leaseGrant({ ttlSeconds: TTL_SECONDS }, { endpoint });
-    if (granted.type !== 'ok') return false;
+    if (granted.type !== 'ok') return pause(AFTER_FAILURE_MS);
     this.renewedAt = grantedAt;
     const name = random.chance(0.5) ? LOCK_NAME : ELECTION_NAME;
     const turn = { name, ...granted.value, endpoint };
     const renewalStop = new AbortController();
     const renewing = this.renew(turn, renewalStop.signal);
-    const holder = await this.acquire(turn);
+    const holder = await (name === LOCK_NAME ? this.lock(turn) : this.campaign(turn));
     if (holder !== undefined) await this.useLock(turn, holder);
     renewalStop.abort();
     await renewing;
     await this.revoke(turn);
-    return holder !== undefined;
+    if (holder === undefined) await pause(AFTER_FAILURE_MS);
   }
 
   /** Revokes the lease, trying other members if necessary, since other clients wait for it. */
@@ -94,14 +89,6 @@ export class LockUser {
   }
 
   /** Acquires the lock; undefined if that failed, or the lock was lost before the client knew. */
-  private async acquire(turn: LockAttempt): Promise<Holder | undefined> {
-    const holder = turn.name === LOCK_NAME ? await this.lock(turn) : await this.campaign(turn);
-    if (holder === undefined) return undefined;
-    const output = { fence: holder.fence, ttlSeconds: turn.ttlSeconds };
-    this.record('acquire', turn, this.renewedAt, { input: null, output });
-    return holder;
-  }
-
   private async lock({ name, lease, endpoint }: LockAttempt): Promise<Holder | undefined> {
     const options = { endpoint, timeoutMs: ATTEMPT_LIMIT_MS };
     const request = { name: Buffer.from(name), lease: BigInt(lease) };
@@ -111,7 +98,8 @@ export class LockUser {
     // The response has no fencing token, so read it from the key.
     const read = await this.client.range({ key }, { endpoint });
     const fence = read.type === 'ok' ? read.value.kvs[0]?.create : undefined;
-    return fence === undefined ? undefined : { key, fence: Number(fence) };
+    const release = () => this.client.call(LockService.unlock, locked.value, { endpoint });
+    return fence === undefined ? undefined : { key, fence: Number(fence), release };
   }
 
   private async campaign({ name, lease, endpoint }: LockAttempt): Promise<Holder | undefined> {
@@ -123,54 +111,30 @@ export class LockUser {
     };
     const outcome = await this.client.call(ElectionService.campaign, request, options);
     const leader = outcome.type === 'ok' ? outcome.value.leader : undefined;
-    return leader && { key: leader.key.toString(), fence: Number(leader.rev) };
+    const release = () => this.client.call(ElectionService.resign, { leader }, { endpoint });
+    return leader && { key: leader.key.toString(), fence: Number(leader.rev), release };
   }
 
   /** Writes the data that the lock guards, then releases the lock, even if a write failed. */
-  private async useLock(turn: LockAttempt, holder: Holder): Promise<void> {
-    await this.write(turn, holder);
-    const { client } = this;
-    const { endpoint, lease, name } = turn;
-    const { key, fence } = holder;
-    const call = nowNs();
-    const bytes = Buffer.from(key);
-    const leader = {
-      name: Buffer.from(name),
-      key: bytes,
-      rev: BigInt(fence),
-      lease: BigInt(lease),
+  private async useLock(turn: LockAttempt, { key, fence, release }: Holder): Promise<void> {
+    const { client, random, number: process, operations } = this;
+    const { endpoint, name, ttlSeconds } = turn;
+    const record = (f: string, call: number, input: object | null, output = {}): void => {
+      const request = { id: operations.length, process, f, key: name, input, call };
+      operations.push({ ...request, output, return: nowNs(), outcome: 'ok' });
     };
-    if (name === LOCK_NAME) await client.call(LockService.unlock, { key: bytes }, { endpoint });
-    else await client.call(ElectionService.resign, { leader }, { endpoint });
-    this.record('release', turn, call, { input: { fence }, output: {} });
-  }
-
-  private async write(turn: LockAttempt, { key, fence }: Holder): Promise<void> {
-    const { client, random, number } = this;
-    const { endpoint, name } = turn;
+    record('acquire', this.renewedAt, null, { fence, ttlSeconds });
+    const compare = [op.compare(key, 'create', fence)];
+    const success = [op.put(`data of ${name}`, `${process}`)];
     for (let writesLeft = random.integer(WRITES_MAX + 1); writesLeft > 0; writesLeft -= 1) {
       const call = nowNs();
-      const written = await client.txn(
-        {
-          compare: [op.compare(key, 'create', fence)],
-          success: [op.put(`data of ${name}`, `${number}`)],
-        },
-        { endpoint },
-      );
-      if (written.type !== 'ok' || !written.value.succeeded) return;
-      this.record('guarded', turn, call, { input: { fence }, output: {} });
+      const written = await client.txn({ compare, success }, { endpoint });
+      if (written.type !== 'ok' || !written.value.succeeded) break;
+      record('guarded', call, { fence });
     }
-  }
-
-  private record(
-    f: string,
-    { name: key }: LockAttempt,
-    call: number,
-    values: Pick<Operation, 'input' | 'output'>,
-  ): void {
-    const { number: process, operations } = this;
-    const id = operations.length;
-    operations.push({ id, process, f, key, ...values, call, return: nowNs(), outcome: 'ok' });
+    const call = nowNs();
+    await release();
+    record('release', call, { fence });
   }
 }
 

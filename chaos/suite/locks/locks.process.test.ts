@@ -55,7 +55,11 @@ async function verdictOn(backend: SoloBackend, Client = EtcdClient): Promise<str
     { length: USER_COUNT },
     (_, i) => new LockUser(client, new Random(`user ${i}`), i),
   );
-  await Promise.all(users.map((user) => user.work(() => user.operations.length >= OPERATIONS_MIN)));
+  await Promise.all(
+    users.map(async (user) => {
+      while (user.operations.length < OPERATIONS_MIN) await user.turn();
+    }),
+  );
   client.close();
   await server.close();
   const result = checkLockUsers(users);

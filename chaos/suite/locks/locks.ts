@@ -1,6 +1,6 @@
 /** Tests of locks and elections in which members are killed. */
 import { LockService } from '../../../src/api';
-import { withAftermathChecks } from '../resources/aftermath';
+import { Background } from '../background';
 import type { Situation } from '../situation';
 import { checkLockUsers, LockUser } from './lockUsers';
 
@@ -8,7 +8,7 @@ const USER_COUNT = 6;
 const FAULT_COUNT = 4;
 const FAULT_EVERY_MS = 2_500;
 
-const locksUnderKills: Situation = {
+export const locksUnderKills: Situation = {
   name: 'locks-while-members-end',
   promise: 'Locks and elections have one holder at a time, even while members are killed',
   failureTitle: 'A lock or an election was not safe while members were killed',
@@ -22,23 +22,15 @@ const locksUnderKills: Situation = {
     // Skip the test at once on a store that has no locks.
     await stage.retried(() => client.call(LockService.unlock, { key: Buffer.from('none') }));
     const users = Array.from({ length: USER_COUNT }, (_, i) => new LockUser(client, random, i));
-    let isOver = false;
-    const working = Promise.all(users.map((user) => user.work(() => isOver)));
-    try {
-      for (let i = 0; i < FAULT_COUNT; i += 1) {
-        await stage.sleep(FAULT_EVERY_MS);
-        const leader = random.chance(0.5) ? await cluster.leader() : undefined;
-        const name = leader ?? random.pick(names);
-        await stage.restart([name], 'kill');
-      }
-      await stage.untilHealed();
+    await using working = new Background(stage, { count: USER_COUNT }, (i) => users[i]!.turn());
+    for (let i = 0; i < FAULT_COUNT; i += 1) {
       await stage.sleep(FAULT_EVERY_MS);
-    } finally {
-      isOver = true;
-      await working;
+      const leader = random.chance(0.5) ? await cluster.leader() : undefined;
+      await stage.restart([leader ?? random.pick(names)], 'kill');
     }
+    await stage.untilHealed();
+    await stage.sleep(FAULT_EVERY_MS);
+    await working.stop();
     return checkLockUsers(users);
   },
 };
-
-export const lockSituations: readonly Situation[] = [withAftermathChecks(locksUnderKills)];

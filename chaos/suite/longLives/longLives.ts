@@ -3,8 +3,7 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { nthKey } from '../filling';
 import { grant, readValue } from '../leases/leasedKeys';
-import { withAftermathChecks } from '../resources/aftermath';
-import type { Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../situation';
 import { shortLog } from '../snapshots/leftBehind';
 import { Listener } from '../watches/listener';
 import { WatchCounter } from '../watches/watchCounter';
@@ -32,20 +31,6 @@ async function defragmentAndKill(stage: Stage): Promise<void> {
   await stage.untilHealed();
 }
 
-async function checkWatch(
-  listener: Listener,
-  revisions: readonly number[],
-): Promise<TestVerdict | undefined> {
-  const hasLastEvent = (): boolean => listener.of('event').at(-1)?.revision === revisions.at(-1);
-  await listener.untilOrIdle(hasLastEvent);
-  const failure = listener.failureOf(1, revisions);
-  // A member that falls behind and installs a snapshot may legitimately cancel its watches.
-  const [end] = [...listener.of('canceled'), ...listener.of('ended')];
-  return end && failure?.kind === findingKinds.missed
-    ? noVerdict(`the watch was ${end.text}`)
-    : failure;
-}
-
 const ttlGrew: FindingKind = {
   kind: 'ttl-grew',
   failureTitle: 'The remaining TTL of a lease grew beyond the granted TTL',
@@ -65,9 +50,10 @@ const monthsOfOperation: Situation = {
   seconds: 40,
   run: async (stage) => {
     const { client, names } = stage;
-    const lease = await grant(stage, TTL_SECONDS, 'leased');
+    const lease = await grant(stage, 'leased', { ttlSeconds: TTL_SECONDS });
     using listener = new Listener(stage);
-    if (!(await listener.create(1, { key: 'day', end: 'daz' }))) return noVerdict('watch failed');
+    listener.request(1, () => ({ key: 'day', end: 'daz' }));
+    await listener.require('created');
     const revisions: number[] = [];
     let leaders = 0;
     for (let day = 1; day <= DAYS; day += 1) {
@@ -87,18 +73,17 @@ const monthsOfOperation: Situation = {
     const left = await stage.retried(() => client.leaseTimeToLive({ lease: lease.id }));
     // A new leader adds one election timeout, but the extensions must not accumulate.
     if (left.value.ttlSeconds > 1.1 * TTL_SECONDS) {
-      const details = { step: left, kind: ttlGrew };
-      return violation(
-        `${left.value.ttlSeconds} s left`,
-        `about ${TTL_SECONDS} s at most`,
-        details,
-      );
+      const actual = `${left.value.ttlSeconds} s left`;
+      return violation(actual, `about ${TTL_SECONDS} s at most`, { step: left, kind: ttlGrew });
     }
     for (const endpoint of names.keys()) {
       const { value, step } = await readValue(stage, 'leased', endpoint);
       if (value !== '1') return violation(value, '1', { step });
     }
-    const failure = await checkWatch(listener, revisions);
+    const failure = await listener.failureAfter(revisions);
+    // A member that falls behind and installs a snapshot may legitimately cancel its watches.
+    const [end] = [...listener.of('canceled'), ...listener.of('ended')];
+    if (end && failure?.kind === findingKinds.missed) return noVerdict(`the watch was ${end.text}`);
     return failure ?? pass({ leaders, events: revisions.length, renewals: DAYS * RENEWALS_IN_DAY });
   },
 };
@@ -131,8 +116,7 @@ const idWraparound: Situation = {
   promise: 'Generated watch and lease ids are unique, and reusing a lease id resets its deadline',
   failureTitle: 'A watch or a lease was given the id of another one',
   category: 'locks',
-  trigger: 'client',
-  isSentByKubernetes: true,
+  ...oneMemberAndClients,
   needs: ['kill', 'ownStore'],
   clusterOptions: { memberCount: 1, electionMs: 100 },
   seconds: 25,
@@ -150,11 +134,11 @@ const idWraparound: Situation = {
       }
     }
     const shortSeconds = 5;
-    const oldLease = await grant(stage, shortSeconds, 'of the first', '7');
+    const oldLease = await grant(stage, 'of the first', { ttlSeconds: shortSeconds, lease: '7' });
     await stage.done(client.leaseRevoke(oldLease.id));
     // If the old lease's TTL has passed, a pending expiry could revoke the new lease with its id.
     if (performance.now() > oldLease.aliveUntilMs) return noVerdict('the lease was revoked late');
-    await grant(stage, TTL_SECONDS, 'of the second', oldLease.id);
+    await grant(stage, 'of the second', { ttlSeconds: TTL_SECONDS, lease: oldLease.id });
     const [failure] = await Promise.all([
       checkWatchIds(stage),
       stage.sleep((shortSeconds + 2) * 1_000),
@@ -169,6 +153,4 @@ const idWraparound: Situation = {
   },
 };
 
-export const longLifeSituations: readonly Situation[] = [monthsOfOperation, idWraparound].map(
-  withAftermathChecks,
-);
+export const longLifeSituations: readonly Situation[] = [monthsOfOperation, idWraparound];

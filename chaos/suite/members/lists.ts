@@ -90,7 +90,7 @@ async function requireLinearizableLists(stage: Stage): Promise<void> {
   throw new Unsupported(`version ${oldStatus.version} has no linearizable member lists`);
 }
 
-const listsUnderFaults: Situation = {
+export const listsUnderFaults: Situation = {
   name: 'member-lists-under-faults',
   promise: 'Linearizable member lists show every acknowledged change, even under faults',
   failureTitle: 'A linearizable member list contradicted the acknowledged membership',
@@ -134,5 +134,3 @@ const listsUnderFaults: Situation = {
     return pass({ changes: history.changes, lists: results[0]!.looked });
   },
 };
-
-export const memberListSituations: readonly Situation[] = [listsUnderFaults];

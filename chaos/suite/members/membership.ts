@@ -20,21 +20,6 @@ export async function listMembers(stage: Stage, endpoint: number): Promise<reado
 /** Identifies the last MemberList request as the offending step of a failure. */
 export const lastList: StepMark = ({ f }) => f === 'Cluster.MemberList';
 
-/** Retries a membership change until it succeeds or, after a timeout, shows in the member list. */
-export async function changeMembers(
-  stage: Stage,
-  endpoint: number,
-  send: () => Promise<RequestOutcome<unknown>>,
-  isDone: (members: readonly Member[]) => boolean,
-): Promise<void> {
-  await stage.retried(async () => {
-    const outcome = await send();
-    if (outcome.type === 'ok') return outcome;
-    const list = await stage.client.memberList({}, { endpoint });
-    return list.type === 'ok' && isDone(list.value.members) ? list : outcome;
-  });
-}
-
 const storedPeerUrls: Situation = {
   name: 'stored-peer-urls',
   promise: 'MemberUpdate rejects the peer URLs that MemberAdd rejects',
@@ -84,45 +69,36 @@ const joinWhileOneIsDown: Situation = {
   clusterOptions: { memberCount: 5, electionMs: 5_000, partitions: false },
   seconds: 30,
   run: async (stage) => {
-    const { client, cluster, random } = stage;
+    const { client, cluster, random, signal } = stage;
     const { leader, followers } = await stage.roles();
     const name = stage.names[random.pick(followers)]!;
     await cluster.kill(name);
     // The new member is never started. Its URL is an alias for the member that is down.
     const peerUrls = [cluster.peerUrl(name).replace('127.0.0.1', 'localhost')];
-    let last: RequestOutcome<unknown> | undefined;
-    let isIndeterminate = false;
-    const add = async (): Promise<string> => {
-      const added = await client.memberAdd({ peerUrls }, { endpoint: leader });
-      last = added;
-      isIndeterminate ||= added.type === 'info';
-      if (added.type === 'ok') return '';
-      if (added.code === 'unimplemented') return added.error;
-      throw new Error(added.error);
-    };
     const term = await stage.highest('raftTerm');
-    const what = `add a sixth member at ${stage.names[leader]}`;
-    try {
-      const signal = stage.signal;
-      const problem = await waitFor(add, { what, limitMs: LIMIT_MS, intervalMs: 500, signal });
-      if (problem !== '') return noVerdict(problem);
-      const members = await listMembers(stage, leader);
-      const { length } = members.filter(({ peerURLs }) => peerURLs.includes(peerUrls[0]!));
-      if (length > 1) {
-        const details = { step: lastList, title: 'An added member was listed more than once' };
-        return violation(`${length} members with its peer URL`, '1 member', details);
-      }
-      return length === 1
-        ? pass({ members: members.length })
-        : suspiciousVerdict('the added member is not listed');
-    } catch (error) {
-      stage.signal.throwIfAborted();
+    const attempts: RequestOutcome<unknown>[] = [];
+    const add = async (): Promise<true | undefined> => {
+      const added = await client.memberAdd({ peerUrls }, { endpoint: leader });
+      attempts.push(added);
+      return added.type === 'ok' || added.code === 'unimplemented' || undefined;
+    };
+    const limits = { what: 'a sixth member', limitMs: LIMIT_MS, intervalMs: 500, signal };
+    await waitFor(add, limits).catch(() => signal.throwIfAborted());
+    const last = attempts.at(-1)!;
+    if (last.type !== 'ok') {
       // A leader change suggests unstable connections, for which etcd may rightly reject the add.
       if ((await stage.highest('raftTerm')) !== term) return noVerdict('the leader changed');
       // A timeout proves nothing on a busy machine, and makes later attempts fail as duplicates.
-      if (last?.type !== 'fail' || isIndeterminate) throw error;
+      if (last.code === 'unimplemented' || attempts.some(({ type }) => type === 'info'))
+        return noVerdict(`no sixth member was added: ${last.error}`);
       return violation(last.error, 'success, as four of six members are a quorum', { step: last });
     }
+    const members = await listMembers(stage, leader);
+    const { length } = members.filter(({ peerURLs }) => peerURLs.includes(peerUrls[0]!));
+    if (length === 0) return suspiciousVerdict('the added member is not listed');
+    if (length === 1) return pass({ members: members.length });
+    const details = { step: lastList, title: 'An added member was listed more than once' };
+    return violation(`${length} members with its peer URL`, '1 member', details);
   },
 };
 

@@ -8,7 +8,7 @@ import { TargetError } from '../../target';
 import { grant, valueAt } from '../leases/leasedKeys';
 import type { Situation } from '../situation';
 import { cutOff, nonLeaders, untilServes } from '../snapshots/leftBehind';
-import { changeMembers, lastList, listMembers } from './membership';
+import { lastList, listMembers } from './membership';
 
 interface ReadResult {
   /** Whether the response shows the stale value; undefined if the read did not succeed. */
@@ -158,7 +158,7 @@ const partitionedRenewals: Situation = {
   run: async (stage) => {
     const { client, names } = stage;
     await untilServes(stage, 0);
-    const { id } = await grant(stage, 600, 'held');
+    const { id } = await grant(stage, 'held', { ttlSeconds: 600 });
     const { leader } = await stage.roles();
     const renew = () => client.leaseKeepAlive(id, { endpoint: leader });
     if ((await stage.done(renew())).value.ttlSeconds <= 0) return noVerdict('no initial renewal');
@@ -226,8 +226,12 @@ const removedMemberReturns: Situation = {
     const isGone = (members: readonly Member[]) => members.every(({ ID }) => ID !== memberId);
     cluster.allowExit(name);
     await cutOff(stage, endpoint);
-    const remove = () => client.memberRemove(memberId, { endpoint: leader });
-    await changeMembers(stage, leader, remove, isGone);
+    await stage.retried(async (): Promise<RequestOutcome<unknown>> => {
+      const outcome = await client.memberRemove(memberId, { endpoint: leader });
+      // After a timeout, only the member list shows that the removal has succeeded.
+      const list = await client.memberList({}, { endpoint: leader });
+      return list.type === 'ok' && isGone(list.value.members) ? list : outcome;
+    });
     const changed = await writeNewState(stage, leader, old);
     const hasElection = async (work: () => Promise<unknown>): Promise<boolean> => {
       const term = await stage.highest('raftTerm', others);

@@ -6,7 +6,7 @@ import { cutOff } from '../snapshots/leftBehind';
 const READ_COUNT = 5;
 
 /** Pauses a removed leader in the second before it exits, while its successor accepts a write. */
-const removedLeaderReads: Situation = {
+export const removedLeaderReads: Situation = {
   name: 'reads-at-a-removed-leader',
   promise: 'A removed leader serves no stale linearizable read',
   failureTitle: 'A removed leader served a stale linearizable read',
@@ -48,23 +48,16 @@ const removedLeaderReads: Situation = {
     await Promise.race([Promise.all(pending), stage.sleep(300)]);
     if (canCut) await cluster.mendAll();
     const outcomes = await Promise.all(pending);
-    const values = outcomes.flatMap((read) =>
-      read.type === 'ok' ? [read.value.kvs[0]?.value ?? 'nothing'] : [],
-    );
-    const staleValue = values.find((value) => value !== 'new');
-    if (staleValue !== undefined) {
-      const step = outcomes.find(
-        (read) => read.type === 'ok' && read.value.kvs[0]?.value !== 'new',
-      );
-      return violation(`"${staleValue}"`, '"new", or an error', { step });
+    const served = outcomes.filter((read) => read.type === 'ok');
+    for (const step of served) {
+      const value = step.value.kvs[0]?.value ?? 'nothing';
+      if (value !== 'new') return violation(`"${value}"`, '"new", or an error', { step });
     }
     // A server error counts as a response; a closed connection does not.
     const errors = outcomes.flatMap((read) => (read.type === 'ok' ? [] : [read.error]));
     const rejections = errors.filter((error) => error.includes('etcdserver:'));
-    const answered = values.length + rejections.length;
+    const answered = served.length + rejections.length;
     if (answered > 0) return pass({ reads: READ_COUNT, answered });
     return noVerdict(`${name} responded to none of ${READ_COUNT} reads: ${errors[0]}`);
   },
 };
-
-export const removedLeaderSituations: readonly Situation[] = [removedLeaderReads];

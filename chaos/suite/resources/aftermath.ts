@@ -1,7 +1,8 @@
 /** The checks at the end of a test: no watch got an excess response, and nothing is left behind. */
 import type { FindingKind } from '../../../models';
+import { firstResult } from '../../../src/basics/lists';
 import { ResponsiveTime } from '../../machine';
-import { violation, Undecided, Unsupported, type FailVerdict, type Stage } from '../../stage';
+import { violation, Undecided, unlessUnsupported, type FailVerdict, type Stage } from '../../stage';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../situation';
 import { auditsByStage } from '../watches/listener';
@@ -55,11 +56,6 @@ export async function unrecoveredGauges(
   }
 }
 
-function unlessUnsupported(error: unknown): undefined {
-  if (error instanceof Unsupported) return undefined;
-  throw error;
-}
-
 /** Adds the end-of-test checks to a test that closes all its watches before it returns. */
 export function withAftermathChecks(situation: Situation): Situation {
   const run: Situation['run'] = async (stage, context) => {
@@ -68,10 +64,7 @@ export function withAftermathChecks(situation: Situation): Situation {
     );
     const verdict = await situation.run(stage, context);
     if (verdict.verdict === 'fail') return verdict;
-    const failure = auditsByStage
-      .get(stage)
-      ?.map((audit) => audit.firstFailure())
-      .find(Boolean);
+    const failure = firstResult(auditsByStage.get(stage) ?? [], (audit) => audit.firstFailure());
     if (failure !== undefined || verdict.verdict !== 'ok') return failure ?? verdict;
     const isLeak = (name: string, growth: number) => growth > 0 && watchGauges.includes(name);
     for (const [endpoint, before] of baselines.entries()) {

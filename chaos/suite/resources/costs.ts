@@ -3,19 +3,11 @@
  * the member's CPU time, not latency, which a busy machine inflates. Each figure is the median of
  * small batches, so that GC pauses and other background work do not matter.
  */
-import {
-  violation,
-  pass,
-  inParallel,
-  noVerdict,
-  Undecided,
-  Unsupported,
-  type TestVerdict,
-  type Stage,
-} from '../../stage';
+import { violation, pass, inParallel, noVerdict, Undecided, Unsupported } from '../../stage';
+import type { TestVerdict, Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { fillKeys, nthKey } from '../filling';
-import type { Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../situation';
 import { WatchCounter } from '../watches/watchCounter';
 import { allKeys, rangeCalls, smallCalls, type Calls, type CallInputs } from './costlyCalls';
 
@@ -174,10 +166,7 @@ export function costSituation(growth: Growth): Situation {
         ? `The CPU time of a small request grew with the number of ${itemName}`
         : `The CPU time of a range request grew faster than the number of ${itemName} in it`,
     category: 'resources',
-    trigger: 'client',
-    isSentByKubernetes: true,
-    needs: ['ownStore'],
-    clusterOptions: { memberCount: 1 },
+    ...oneMemberAndClients,
     seconds: 15,
     run: (stage) => compareCosts(stage, growth),
   };

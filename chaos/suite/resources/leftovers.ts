@@ -1,9 +1,8 @@
 /** Tests that a member's gauges return to their previous values after clients have left. */
-import { FROM_KEY } from '../../../src/client';
 import { violation, pass, inParallel, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { ignoredCompaction } from '../ignoredCompaction';
-import type { Situation } from '../situation';
-import { Listener } from '../watches/listener';
+import { oneMemberAndClients, type Situation } from '../situation';
+import { Listener, wholeKeyspace } from '../watches/listener';
 import { unrecoveredGauges } from './aftermath';
 import { gaugesOf, type Gauges } from './gauges';
 
@@ -53,35 +52,22 @@ const abandonedStreams: Situation = {
   failureTitle:
     'The gauges of a member did not return to normal after clients abandoned their watch streams',
   category: 'resources',
-  trigger: 'client',
-  isSentByKubernetes: true,
-  needs: ['ownStore'],
-  clusterOptions: { memberCount: 1 },
+  ...oneMemberAndClients,
   seconds: 20,
   run: async (stage) => {
     const before = await gaugesOf(stage, 0);
     const listeners = Array.from({ length: STREAM_COUNT }, () => new Listener(stage));
-    try {
-      const request = { key: 'big' };
-      for (const { stream } of listeners) {
-        for (let id = 1; id <= WATCH_COUNT; id += 1)
-          stream.create({ ...request, watchId: BigInt(id) });
-      }
-      for (const listener of listeners) {
-        const areCreated = (): boolean => listener.of('created').length === WATCH_COUNT;
-        if (!(await listener.until(areCreated, 20_000))) return noVerdict('watch not created');
-      }
-      for (const { stream } of listeners) stream.pause();
-      // Use another connection, where the response is not queued behind the unread events.
-      await stage.done(stage.connect().put({ key: 'big', value: 'x'.repeat(50_000) }));
-      await untilSteady(stage, 'grpc_server_msg_sent_total');
-      for (const { stream } of listeners) {
-        for (let id = 1; id <= WATCH_COUNT; id += 1) stream.cancel(BigInt(id));
-      }
-      await untilSteady(stage, 'etcd_debugging_mvcc_watcher_total');
-    } finally {
-      for (const listener of listeners) listener[Symbol.dispose]();
+    for (const listener of listeners) listener.request(WATCH_COUNT, () => ({ key: 'big' }));
+    for (const listener of listeners) await listener.require('created', WATCH_COUNT);
+    for (const { stream } of listeners) stream.pause();
+    // Use another connection, where the response is not queued behind the unread events.
+    await stage.done(stage.connect().put({ key: 'big', value: 'x'.repeat(50_000) }));
+    await untilSteady(stage, 'grpc_server_msg_sent_total');
+    for (const { stream } of listeners) {
+      for (let id = 1; id <= WATCH_COUNT; id += 1) stream.cancel(BigInt(id));
     }
+    await untilSteady(stage, 'etcd_debugging_mvcc_watcher_total');
+    for (const { stream } of listeners) stream.close();
     return expectRecovery(stage, before);
   },
 };
@@ -93,10 +79,8 @@ const compactedWatchesLeft: Situation = {
   failureTitle:
     'The gauges of a member did not return to normal after clients left compacted watches',
   category: 'resources',
-  trigger: 'client',
-  isSentByKubernetes: true,
+  ...oneMemberAndClients,
   needs: ['ownStore', 'compaction'],
-  clusterOptions: { memberCount: 1 },
   seconds: 8,
   run: async (stage) => {
     const { client, random } = stage;
@@ -109,15 +93,11 @@ const compactedWatchesLeft: Situation = {
     let isResponsive = true;
     await inParallel(streams, 3, async (i) => {
       using listener = new Listener(stage);
-      const request = { key: '\0', end: FROM_KEY, revision: 1 };
-      for (let id = 1; id <= watches; id += 1) {
-        listener.stream.create({ ...request, watchId: BigInt(id) });
-      }
+      listener.request(watches, () => ({ ...wholeKeyspace, revision: 1 }));
       // Leave at any point between the first request and the last cancellation.
       const awaited = i % 2 === 0 ? 'created' : 'canceled';
       const count = 1 + random.integer(watches);
-      const isThere = (): boolean => listener.of(awaited).length >= count;
-      if (isResponsive) isResponsive = await listener.untilOrIdle(isThere);
+      if (isResponsive) isResponsive = await listener.receives(awaited, count);
       canceledCount += listener.of('canceled').length;
     });
     if (canceledCount === 0) {

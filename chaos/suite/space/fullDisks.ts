@@ -4,7 +4,7 @@ import { fillKeys } from '../filling';
 import type { Situation } from '../situation';
 
 /** Tests that a defragmentation without space for its copy fails without harming the member. */
-const fullDiskDefrag: Situation = {
+export const fullDiskDefrag: Situation = {
   name: 'defragment-on-a-full-disk',
   promise: 'A member keeps working after a defragmentation fails on a full disk',
   failureTitle: 'A read missed an acknowledged write after a defragmentation on a full disk',
@@ -37,5 +37,3 @@ const fullDiskDefrag: Situation = {
     return pass({ 'failed defragmentations': 1, 'values read': 1 });
   },
 };
-
-export const fullDiskSituations: readonly Situation[] = [fullDiskDefrag];

@@ -1,16 +1,9 @@
 /** Watch streams for tests, which record each message in arrival order. */
 import { findingKinds } from '../../../models';
 import type { WatchResponse } from '../../../src/api';
-import { type WatchInit, type WatchStream } from '../../../src/client';
-import {
-  hasResponse,
-  violation,
-  Undecided,
-  Unsupported,
-  watchMark,
-  type FailVerdict,
-  type Stage,
-} from '../../stage';
+import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/client';
+import { hasResponse, violation, Undecided, Unsupported, watchMark } from '../../stage';
+import type { FailVerdict, Stage } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
 import { SETTLE_MS, WatchAudit } from './watchAudit';
 
@@ -20,11 +13,13 @@ export interface WatchMessage {
   readonly watchId: number;
   /** The mod revision for an event; otherwise the header revision. */
   readonly revision: number;
-  /** The message as text, such as `put "a" = "1"`, `delete "a"` or `canceled (REASON)`. */
+  /** The message as text, such as `put "a"`, `delete "a"` or `canceled (REASON)`. */
   readonly text: string;
   /** For an event: its key. */
   readonly key?: string | undefined;
 }
+
+export const wholeKeyspace = { key: '\0', end: FROM_KEY } as const;
 
 const WAIT_LIMIT_MS = 90_000;
 
@@ -63,9 +58,20 @@ export class Listener implements Disposable {
     );
   }
 
-  /** Waits up to `limitMs` for a condition, and returns whether it became true. */
-  until(condition: () => boolean, limitMs: number): Promise<boolean> {
-    return this.stage.becomesTrue(limitMs, condition);
+  /** Requests watches with the ids from 1 to `count`, without waiting for them. */
+  request(count: number, initOf: (index: number) => WatchInit): void {
+    for (let i = 0; i < count; i += 1) this.stream.create({ ...initOf(i), watchId: BigInt(i + 1) });
+  }
+
+  /** Like `untilOrIdle`, until this many messages of a kind have arrived. */
+  receives(kind: WatchMessage['kind'], count = 1, watchId?: number): Promise<boolean> {
+    return this.untilOrIdle(() => this.of(kind, watchId).length >= count);
+  }
+
+  /** Like `receives`, for messages without which the test cannot go on. */
+  async require(kind: 'created' | 'canceled', count = 1): Promise<void> {
+    if (await this.receives(kind, count)) return;
+    throw new Undecided(`only ${this.of(kind).length} of ${count} watches were ${kind}`);
   }
 
   /**
@@ -109,16 +115,16 @@ export class Listener implements Disposable {
     await this.stage.client.range({ key: 'still' }, { endpoint: this.endpoint });
   }
 
-  /** Creates a watch with this id, and returns whether the store confirmed it. */
-  async create(watchId: number, request: WatchInit, limitMs?: number): Promise<boolean> {
-    this.stream.create({ ...request, watchId: BigInt(watchId) });
-    const isCreated = (): boolean => this.of('created', watchId).length > 0;
-    return limitMs === undefined ? this.untilOrIdle(isCreated) : this.until(isCreated, limitMs);
+  /** Waits for the events of these writes, and checks the only watch of this stream. */
+  async failureAfter(revisions: readonly number[]): Promise<FailVerdict | undefined> {
+    const last = Math.max(...revisions);
+    await this.untilOrIdle(() => this.of('event').some(({ revision }) => revision >= last));
+    return this.failureOf(this.of('created')[0]?.watchId ?? 0, revisions);
   }
 
   /** Waits until a requested watch is confirmed. Skips the test on a store that ignores its id. */
   async requireWatch(watchId: number): Promise<void> {
-    if (await this.untilOrIdle(() => this.of('created', watchId).length > 0)) return;
+    if (await this.receives('created', 1, watchId)) return;
     const [end] = this.of('ended');
     if (end !== undefined) throw new Undecided(`the watch stream ${end.text}`);
     throw new Unsupported('the store did not confirm a watch whose id the client chose');
@@ -130,36 +136,17 @@ export class Listener implements Disposable {
 }
 
 function messagesIn(response: WatchResponse): readonly WatchMessage[] {
-  const { created, canceled, cancelReason, events } = response;
-  const watchId = Number(response.watchId);
-  const revision = Number(response.header?.revision ?? 0n);
-  const messages: WatchMessage[] = events.map(({ type, kv }) => ({
-    kind: 'event',
-    watchId,
-    revision: Number(kv?.modRevision ?? 0n),
-    key: kv?.key.toString('latin1'),
-    text: eventText(type, kv),
-  }));
-  if (created) messages.push({ kind: 'created', watchId, revision, text: 'created' });
-  if (canceled) {
-    const text = `canceled (${cancelReason || 'compacted'})`;
-    messages.push({ kind: 'canceled', watchId, revision, text });
-  }
-  if (messages.length === 0 && !response.fragment) {
-    messages.push({ kind: 'progress', watchId, revision, text: `progress to ${revision}` });
-  }
+  const { created, canceled, cancelReason, events, fragment, header } = response;
+  const [watchId, revision] = [Number(response.watchId), Number(header?.revision ?? 0n)];
+  const messages = events.map(({ type, kv }): WatchMessage => {
+    const key = kv?.key.toString('latin1') ?? '';
+    const text = `${Number(type) === 0 ? 'put' : 'delete'} ${JSON.stringify(key)}`;
+    return { kind: 'event', watchId, revision: Number(kv?.modRevision ?? 0n), key, text };
+  });
+  const add = (kind: WatchMessage['kind'], details = ''): number =>
+    messages.push({ kind, watchId, revision, text: kind + details });
+  if (created) add('created');
+  if (canceled) add('canceled', ` (${cancelReason || 'compacted'})`);
+  if (messages.length === 0 && !fragment) add('progress', ` to ${revision}`);
   return messages;
-}
-
-function eventText(
-  type: number,
-  kv: { readonly key: Buffer; readonly value: Buffer } | undefined,
-): string {
-  const key = JSON.stringify(kv?.key.toString('latin1') ?? '');
-  return type === 1 ? `delete ${key}` : `put ${key} = ${shortValue(kv?.value)}`;
-}
-
-function shortValue(value: Buffer | undefined): string {
-  const text = value?.toString('latin1') ?? '';
-  return text.length <= 20 ? JSON.stringify(text) : `${text.length} bytes`;
 }

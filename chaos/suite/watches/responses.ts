@@ -1,20 +1,9 @@
 /** Test cases for watch responses: periodic progress and watch ids. */
 import { findingKinds } from '../../../models';
-import { FROM_KEY } from '../../../src/client';
-import {
-  violation,
-  pass,
-  inParallel,
-  noVerdict,
-  Unsupported,
-  watchMark,
-  type StepMark,
-} from '../../stage';
-import { withAftermathChecks } from '../resources/aftermath';
-import type { Situation } from '../situation';
-import { Listener } from './listener';
-
-const allKeys = { key: '\0', end: FROM_KEY } as const;
+import { violation, pass, inParallel, noVerdict, Unsupported, watchMark } from '../../stage';
+import type { StepMark } from '../../stage';
+import { oneMemberAndClients, type Situation } from '../situation';
+import { Listener, wholeKeyspace } from './listener';
 
 /** Notifications that may still be outdated after a write, because they were already queued. */
 const OUTDATED_MAX = 20;
@@ -25,9 +14,7 @@ const periodicProgress: Situation = {
   promise: 'Idle watches get periodic progress notifications if and only if they request them',
   failureTitle: 'Periodic progress notifications were missing or out of date',
   category: 'events',
-  trigger: 'client',
-  isSentByKubernetes: true,
-  needs: ['ownStore'],
+  ...oneMemberAndClients,
   clusterOptions: { memberCount: 1, progressSeconds: 1 },
   seconds: 8,
   run: async (stage) => {
@@ -38,10 +25,11 @@ const periodicProgress: Situation = {
     using listener = new Listener(stage);
     listener.stream.create({ key: 'quiet', progressNotify: true, watchId: 1n });
     await listener.requireWatch(1);
-    await listener.create(2, { key: 'quiet' });
-    await listener.create(3, { ...allKeys, revision: 1, progressNotify: true });
+    listener.stream.create({ key: 'quiet', watchId: 2n });
+    listener.stream.create({ ...wholeKeyspace, revision: 1, progressNotify: true, watchId: 3n });
+    await listener.receives('created', 3);
     const progressOf = (id: number): number => listener.of('progress', id).length;
-    if (!(await listener.untilOrIdle(() => progressOf(1) > 0))) {
+    if (!(await listener.receives('progress', 1, 1))) {
       // The notification interval is known only for an etcd that this run started.
       const isIntervalKnown = stage.cluster.description.target === 'etcd';
       if (isIntervalKnown)
@@ -57,10 +45,8 @@ const periodicProgress: Situation = {
     await listener.untilOrIdle(() => haveArrived() || progressOf(1) > countMax);
     if (!haveArrived()) {
       const id = hasProgressed(1) ? 3 : 1;
-      const last = listener.of('progress', id).at(-1);
-      return violation(last?.text ?? 'no progress', `progress to ${newest}`, {
-        step: watchMark(id),
-      });
+      const actual = listener.of('progress', id).at(-1)?.text ?? 'no progress';
+      return violation(actual, `progress to ${newest}`, { step: watchMark(id) });
     }
     if (progressOf(2) > 0) {
       const title = 'A watch received progress notifications that it had not requested';
@@ -87,10 +73,8 @@ const reusedIds: Situation = {
   promise: 'A watch that reuses the id of a canceled watch gets only its own events',
   failureTitle: 'A watch received an event of an earlier watch with the same id',
   category: 'events',
-  trigger: 'client',
+  ...oneMemberAndClients,
   isSentByKubernetes: false,
-  needs: ['ownStore'],
-  clusterOptions: { memberCount: 1 },
   seconds: 12,
   run: async (stage) => {
     const writer = stage.connect();
@@ -109,14 +93,13 @@ const reusedIds: Situation = {
       stream.cancel(1n);
       await Promise.all([writing, stage.sleep(100)]);
       stream.resume();
-      const isCanceled = await listener.untilOrIdle(() => listener.of('canceled').length > 0);
-      if (!isCanceled) return noVerdict('the watch was not canceled');
+      if (!(await listener.receives('canceled'))) return noVerdict('the watch was not canceled');
       const oldCount = listener.of('event').length;
       stream.create({ key: 'barrier', watchId: 1n });
-      const isCreated = await listener.untilOrIdle(() => listener.of('created').length > 1);
+      const isCreated = await listener.receives('created', 2);
       if (!isCreated) return noVerdict('the second watch was not created');
       const { revision } = await stage.done(writer.put({ key: 'barrier', value: '' }));
-      await listener.untilOrIdle(() => listener.of('event').length > oldCount);
+      await listener.receives('event', oldCount + 1);
       const first = listener.of('event')[oldCount];
       if (first === undefined) return noVerdict('the second watch got no event');
       if (first.revision !== revision) {
@@ -129,8 +112,4 @@ const reusedIds: Situation = {
   },
 };
 
-export const watchResponseSituations: readonly Situation[] = [
-  periodicProgress,
-
-  reusedIds,
-].map(withAftermathChecks);
+export const watchResponseSituations: readonly Situation[] = [periodicProgress, reusedIds];

@@ -1,6 +1,8 @@
 /** Scripted tests in which reads and a watch share one connection. */
-import { violation, pass, noVerdict, watchMark, type TestVerdict, type Stage } from '../../stage';
-import type { Situation } from '../situation';
+import { violation, pass, noVerdict, watchMark, Unsupported } from '../../stage';
+import type { TestVerdict, Stage } from '../../stage';
+import { Background } from '../background';
+import { oneMemberAndClients, type Situation } from '../situation';
 
 const VALUE_BYTES = 100_000;
 const KEYS_COUNT = 10;
@@ -14,14 +16,10 @@ const OVERTAKING_READS_MIN = 4;
 
 /** Tests that large reads do not starve a watch, as Go's HTTP/2 scheduler may do with TLS. */
 async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
-  const { client, cluster, signal } = stage;
-  if (cluster.access.tls === undefined) {
-    return { verdict: 'skipped', reason: 'the members do not use TLS' };
-  }
-  for (let i = 0; i < KEYS_COUNT; i++) {
-    const value = 'x'.repeat(VALUE_BYTES);
-    await stage.done(client.put({ key: `large/${i}`, value }));
-  }
+  const { client, cluster } = stage;
+  if (cluster.access.tls === undefined) throw new Unsupported('the members do not use TLS');
+  for (let i = 0; i < KEYS_COUNT; i++)
+    await stage.done(client.put({ key: `large/${i}`, value: 'x'.repeat(VALUE_BYTES) }));
   const arrivals = new Map<string, number>();
   // Starvation can end the connection, which must not cast doubt on what was measured before.
   let endedMs: number | undefined;
@@ -34,41 +32,30 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
     },
   });
   stream.create({ key: 'watched', revision: 1 });
-  const stopReads = new AbortController();
   const readTimes: { readonly sentMs: number; readonly doneMs: number }[] = [];
-  const read = async (): Promise<void> => {
-    while (!stopReads.signal.aborted && !signal.aborted) {
-      const sentMs = performance.now();
-      const outcome = await client.range({ key: 'large/', end: 'large0', serializable: true });
-      if (outcome.type === 'ok') readTimes.push({ sentMs, doneMs: performance.now() });
-    }
-  };
-  const readers = Array.from({ length: READERS_COUNT }, read);
+  await using readers = new Background(stage, { count: READERS_COUNT }, async () => {
+    const sentMs = performance.now();
+    const outcome = await client.range({ key: 'large/', end: 'large0', serializable: true });
+    if (outcome.type === 'ok') readTimes.push({ sentMs, doneMs: performance.now() });
+  });
   const writer = stage.connect();
-  const delays: number[] = [];
-  let starvedCount = 0;
-  try {
-    await stage.sleep(500);
-    const written = new Map<string, number>();
-    for (let i = 0; i < EVENT_COUNT; i++) {
-      const put = await writer.put({ key: 'watched', value: String(i) }, { timeoutMs: 5_000 });
-      if (put.type === 'ok') written.set(String(i), performance.now());
-      await stage.sleep(EVENT_EVERY_MS);
-    }
-    await stage.becomesTrue(LATE_MS, () => arrivals.size >= written.size);
-    for (const [value, writtenMs] of written) {
-      const arrivedMs = arrivals.get(value) ?? endedMs ?? performance.now();
-      const overtaking = readTimes.filter(
-        ({ sentMs, doneMs }) => sentMs > writtenMs && doneMs < arrivedMs,
-      ).length;
-      delays.push(arrivedMs - writtenMs);
-      if (delays.at(-1)! >= LATE_MS && overtaking >= OVERTAKING_READS_MIN) starvedCount += 1;
-    }
-  } finally {
-    stopReads.abort();
-    await Promise.all(readers);
-    stream.close();
+  await stage.sleep(500);
+  const written = new Map<string, number>();
+  for (let i = 0; i < EVENT_COUNT; i++) {
+    const put = await writer.put({ key: 'watched', value: String(i) }, { timeoutMs: 5_000 });
+    if (put.type === 'ok') written.set(String(i), performance.now());
+    await stage.sleep(EVENT_EVERY_MS);
   }
+  await stage.becomesTrue(LATE_MS, () => arrivals.size >= written.size);
+  let starvedCount = 0;
+  const delays = [...written].map(([value, writtenMs]) => {
+    const arrivedMs = arrivals.get(value) ?? endedMs ?? performance.now();
+    const { length } = readTimes.filter((one) => one.sentMs > writtenMs && one.doneMs < arrivedMs);
+    if (arrivedMs - writtenMs >= LATE_MS && length >= OVERTAKING_READS_MIN) starvedCount += 1;
+    return arrivedMs - writtenMs;
+  });
+  await readers.stop();
+  stream.close();
   const reads = readTimes.length;
   const lateCount = delays.filter((delay) => delay >= LATE_MS).length;
   if (lateCount === 0 && delays.length === 0) return noVerdict('no put succeeded during the reads');
@@ -82,18 +69,14 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
   return violation(actual, 'timely watch events during the reads', { step: watchMark() });
 }
 
-export const sharedConnectionSituations: readonly Situation[] = [
-  {
-    name: 'events-beside-reads',
-    promise: 'Events keep arriving during large reads on the same TLS connection',
-    failureTitle: 'Large reads delayed the events of a watch on the same TLS connection',
-    category: 'events',
-    trigger: 'client',
-    isSentByKubernetes: true,
-    needs: ['ownStore'],
-    clusterOptions: { memberCount: 1, tls: true },
-    seconds: 9,
-    tags: ['measured'],
-    run: runEventsDuringReads,
-  },
-];
+export const eventsBesideReads: Situation = {
+  name: 'events-beside-reads',
+  promise: 'Events keep arriving during large reads on the same TLS connection',
+  failureTitle: 'Large reads delayed the events of a watch on the same TLS connection',
+  category: 'events',
+  ...oneMemberAndClients,
+  clusterOptions: { memberCount: 1, tls: true },
+  seconds: 9,
+  tags: ['measured'],
+  run: runEventsDuringReads,
+};

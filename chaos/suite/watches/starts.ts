@@ -1,19 +1,15 @@
 /** Bursts of watches from past and compacted revisions, on a stream that is read slowly. */
-import { FROM_KEY } from '../../../src/client';
 import { violation, pass, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
-import { withAftermathChecks } from '../resources/aftermath';
-import type { Situation } from '../situation';
-import { Listener } from './listener';
+import { oneMemberAndClients, type Situation } from '../situation';
+import { Listener, wholeKeyspace } from './listener';
 
-const allKeys = { key: '\0', end: FROM_KEY } as const;
-
-async function putSome(stage: Stage, count: number): Promise<number> {
+async function putSome(stage: Stage, count: number, value = '1'): Promise<number> {
   let newest = 0;
   for (let i = 0; i < count; i += 1) {
     const key = nthKey('k', i);
-    newest = (await stage.done(stage.client.put({ key, value: '1' }))).revision;
+    newest = (await stage.done(stage.client.put({ key, value }))).revision;
   }
   return newest;
 }
@@ -25,30 +21,23 @@ const manyWatches: Situation = {
   failureTitle:
     'One of hundreds of watches on a stream did not receive exactly its events, in order',
   category: 'events',
-  trigger: 'client',
-  isSentByKubernetes: true,
-  needs: ['ownStore'],
-  clusterOptions: { memberCount: 1 },
+  ...oneMemberAndClients,
   seconds: 8,
   run: async (stage) => {
-    const { client, random } = stage;
+    const { random } = stage;
     const count = 600 + random.integer(600);
     const keys = 10;
     const newest = await putSome(stage, keys);
     using listener = new Listener(stage);
     const starts = Array.from({ length: count }, () => 1 + random.integer(newest + 3));
-    for (const [i, startRevision] of starts.entries()) {
-      listener.stream.create({ ...allKeys, revision: startRevision, watchId: BigInt(i + 1) });
-    }
+    listener.request(count, (i) => ({ ...wholeKeyspace, revision: starts[i]! }));
     listener.stream.pause();
-    for (let i = 0; i < keys; i += 1) {
-      await stage.done(client.put({ key: nthKey('k', i), value: 'x'.repeat(500) }));
-    }
+    await putSome(stage, keys, 'x'.repeat(500));
     listener.stream.resume();
     await listener.requireWatch(1);
     const last = newest + keys;
     const total = starts.reduce((sum, start) => sum + last + 1 - Math.max(2, start), 0);
-    await listener.untilOrIdle(() => listener.of('event').length >= total);
+    await listener.receives('event', total);
     await listener.settle();
     for (const [i, start] of starts.entries()) {
       const due = Array.from({ length: last + 1 - Math.max(2, start) }, (_, back) => last - back);
@@ -68,13 +57,11 @@ const BURST_COUNT = 3;
 async function checkBurst(stage: Stage, compacted: number): Promise<TestVerdict | undefined> {
   using listener = new Listener(stage);
   listener.stream.pause();
-  for (let i = 1; i <= BURST_SIZE; i += 1) {
-    listener.stream.create({ key: 'late', revision: 2, watchId: BigInt(i) });
-  }
+  listener.request(BURST_SIZE, () => ({ key: 'late', revision: 2 }));
   await stage.sleep(500);
   listener.stream.resume();
   await listener.requireWatch(1);
-  await listener.untilOrIdle(() => listener.of('created').length >= BURST_SIZE);
+  await listener.receives('created', BURST_SIZE);
   await listener.settle();
   // A watch that lost its cancellation stays open, and proves that by delivering this put.
   await stage.retried(() => stage.client.put({ key: 'late', value: '1' }));
@@ -103,10 +90,8 @@ const manyCompactedWatches: Situation = {
   promise: 'Every watch from a compacted revision is canceled once, even on an overloaded stream',
   failureTitle: 'Watches that started before the compacted revision were not canceled',
   category: 'events',
-  trigger: 'client',
-  isSentByKubernetes: true,
+  ...oneMemberAndClients,
   needs: ['ownStore', 'compaction'],
-  clusterOptions: { memberCount: 1 },
   seconds: 8,
   run: async (stage) => {
     const newest = await putSome(stage, 10);
@@ -119,6 +104,4 @@ const manyCompactedWatches: Situation = {
   },
 };
 
-export const watchStartSituations: readonly Situation[] = [manyWatches, manyCompactedWatches].map(
-  withAftermathChecks,
-);
+export const watchStartSituations: readonly Situation[] = [manyWatches, manyCompactedWatches];
