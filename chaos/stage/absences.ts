@@ -29,14 +29,10 @@ export class Absences {
   begin(members: readonly string[]): void {
     const { session } = this;
     const peers = session.running.filter((name) => !members.includes(name));
-    const index = session.highest('raftIndex', peers);
+    const indexAtFault = session.highest('raftIndex', peers);
     for (const name of members) {
-      const snapshots = snapshotsInstalled(session.cluster, name);
-      this.absences.set(name, {
-        indexAtFault: index,
-        snapshotsBefore: snapshots,
-        needsSnapshot: false,
-      });
+      const snapshotsBefore = snapshotsInstalled(session.cluster, name);
+      this.absences.set(name, { indexAtFault, snapshotsBefore, needsSnapshot: false });
     }
   }
 

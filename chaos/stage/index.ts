@@ -2,8 +2,7 @@
 export { Clients } from './clients';
 export { MemberCrash, OutOfTime, Undecided, unlessUnsupported, Unsupported } from './errors';
 export type { MemoryOptions } from './memory';
-export { watchMark } from './offence';
-export type { StepMark } from './offence';
+export { watchMark, type StepMark } from './trace';
 export { hasResponse } from './session';
 export { Stage } from './stage';
 export { inParallel } from './writer';

@@ -1,17 +1,13 @@
 /** Checks of member memory: an absolute cap, and growth with the bytes written. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
-import {
-  BUDGET_BYTES_DEFAULT,
-  BUDGET_BYTES_MAX,
-  etcdWindow,
-  formatMib,
-  type EntryWindow,
-} from '../../models/memory';
+import { BUDGET_BYTES_DEFAULT, BUDGET_BYTES_MAX, etcdWindow, formatMib } from '../../models/memory';
+import type { EntryWindow } from '../../models/memory';
 import { failed, passed, skipped, type CheckResult, type Series } from '../../reports';
+import { MIB } from '../../src/basics/sizes';
 import { checkMemberMemory } from '../checks/memory';
+import { samplesIn } from './gauges/memorySampler';
 import type { Session } from './session';
 import type { Writer } from './writer';
-import { MIB } from '../../src/basics/sizes';
 
 const VALUE_BYTES = 128 * 1024;
 /** Memory cap for a member of the reference store, regardless of how much is written. */
@@ -89,9 +85,8 @@ export async function boundedMemory(
 }
 
 export function memoryCap(series: readonly Series[], bytesMax: number): CheckResult {
-  const values = series.flatMap(({ lines }) => lines.flatMap((line) => line.values));
-  const samples = values.filter((value) => value !== null);
-  const peakMib = samples.reduce((max, value) => Math.max(max, value), 0);
+  const samples = samplesIn(series);
+  const peakMib = Math.max(...samples);
   const check = defineCheck({
     ...findingKinds.memory,
     id: 'memory-cap',

@@ -10,8 +10,6 @@ const ITEMS_KEPT = 2;
 const HAS_REVISION = /^(?:range|put|delete|txn|compact|lease)/;
 
 export class RequestLog {
-  /** User names by auth token. The history records the name as `sentBy`, never the token. */
-  readonly users = new Map<string, string>();
   /** Client process ids that can be reused: no request is open or has an unknown outcome. */
   private readonly idleProcesses: number[] = [];
   private processCount = 0;
@@ -19,13 +17,11 @@ export class RequestLog {
   private readonly ids = new WeakMap<object, number>();
 
   observe(client: EtcdClient, recorder: HistoryRecorder, names: readonly string[]): () => void {
-    return client.observe((request, endpoint, token = '') => {
+    return client.observe((request, endpoint) => {
       const process = this.idleProcesses.pop() ?? this.processCount++;
       const member = names[endpoint]!;
       const shortRequest = { ...request, value: abridged(request.value) };
-      const sentBy = this.users.get(token);
-      const user = sentBy && { value: { ...(shortRequest.value as object), sentBy } };
-      const id = recorder.invoke({ process, member, ...shortRequest, ...user });
+      const id = recorder.invoke({ process, member, ...shortRequest });
       return ({ rev, value, ...completion }, outcome) => {
         recorder.complete(id, {
           ...completion,

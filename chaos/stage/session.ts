@@ -1,7 +1,8 @@
 /** The base class of `Stage`: a running cluster, a client, and a record of all that they do. */
 import { setMaxListeners } from 'node:events';
 
-import { withSteps, type TargetReport, type TraceLine } from '../../reports';
+import type { FindingDetails } from '../../models';
+import { faultBefore, withSteps, type TargetReport, type TraceLine } from '../../reports';
 import type { EtcdClient, Failure, Ok, RequestOutcome, RequestOptions } from '../../src/client';
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
@@ -11,13 +12,12 @@ import { Random } from '../random';
 import { clientOf } from '../storeClient';
 import { unsupportedReason, type Capability, type Cluster, type RunningCluster } from '../target';
 import { pause, withGracePeriod, waitFor } from '../wait';
-import { loggedCluster, scriptedFaults, type ScriptedFault } from './actions';
+import { loggedCluster, scriptedFaults, precedingFault, type ScriptedFault } from './actions';
 import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
-import { failureContextOf, type StepMark, type FailureContext } from './offence';
 import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
-import { traceOf, type TraceStep } from './trace';
+import { traceOf, describeSent, type TraceStep, type StepMark } from './trace';
 
 export interface StageOptions {
   /** Name of the history in reports. */
@@ -85,7 +85,7 @@ export class Session {
     this.recordings = new Recordings(name, directory, { seed, target: target.description });
     this.cluster = loggedCluster(
       running,
-      (text, action) => this.log(text, action),
+      (text, action) => this.noteFault(text, action),
       (member) => this.membersAllowedToExit.add(member),
     );
     this.random = new Random(`${seed}/${name}`);
@@ -132,13 +132,6 @@ export class Session {
     return client;
   }
 
-  /** Logs in and returns the token. The trace shows the user name on requests with that token. */
-  async login(...args: Parameters<EtcdClient['authenticate']>): Promise<string> {
-    const { value: token } = await this.retried(() => this.client.authenticate(...args));
-    this.requests.users.set(token, args[0].name);
-    return token;
-  }
-
   /** Returns `key` with the key prefix, if any, that isolates this run on a live cluster. */
   storeKey(key: string): string {
     return `${this.cluster.part?.keyPrefix ?? ''}${key}`;
@@ -156,7 +149,7 @@ export class Session {
     const outcome = await pending;
     this.signal.throwIfAborted();
     if (outcome.type === 'ok') return outcome;
-    throw this.errorOf(outcome);
+    this.failWith(outcome);
   }
 
   /** Awaits a request that must get a response, even a rejection, for the test to continue. */
@@ -176,7 +169,7 @@ export class Session {
       const outcome = await send(attempt);
       if (outcome.type === 'ok') return outcome;
       const isFinal = outcome.code === 'unimplemented' || performance.now() > endMs;
-      if (isFinal || disablingCrash(this.cluster)) throw this.errorOf(outcome);
+      if (isFinal || disablingCrash(this.cluster)) this.failWith(outcome);
       await this.sleep(RETRY_MS);
     }
   }
@@ -246,7 +239,7 @@ export class Session {
   /** Returns the endpoint indexes of the leader and of the followers. */
   async roles(): Promise<{ readonly leader: number; readonly followers: readonly number[] }> {
     const leader = this.names.indexOf(await this.leader());
-    this.log(`${this.names[leader]} leads`);
+    this.note(`${this.names[leader]} leads`);
     return { leader, followers: [...this.names.keys()].filter((member) => member !== leader) };
   }
 
@@ -272,12 +265,12 @@ export class Session {
 
   /** Adds a line of text, such as a measurement, to the test's trace. */
   note(text: string): void {
-    this.log(text);
+    this.actions.push({ time: this.recordings.clock(), text });
   }
 
   /** Like `note`, for a fault that the test injects by itself. A long trace still shows it. */
-  noteFault(text: string): void {
-    this.actions.push({ time: this.recordings.clock(), text, isFault: true });
+  noteFault(text: string, action?: TraceStep['action']): void {
+    this.actions.push({ time: this.recordings.clock(), text, isFault: true, action });
   }
 
   /** Drops all earlier steps from the trace, for example between independent attempts. */
@@ -326,38 +319,36 @@ export class Session {
   }
 
   /** Describes the step that violated a check (identified by `mark`), and the fault before it. */
-  describeOffence(mark?: StepMark): FailureContext {
-    const history = this.recorder.history();
-    const markedStep = this.findMarkedStep(mark, history.operations);
-    return failureContextOf(markedStep, history, this.actions, this.recordings.clock());
+  describeOffence(mark?: StepMark): Pick<FindingDetails, 'step' | 'fault'> {
+    const { operations, faults } = this.recorder.history();
+    const marked = this.findMarkedStep(mark, operations);
+    // Ignore when a watch was created: the fault that broke it may have been injected later.
+    const sentAt = marked?.f === 'watch' ? undefined : marked?.call;
+    const time = sentAt ?? this.recordings.clock();
+    const fault = faultBefore(faults, time) ?? precedingFault(this.actions, time);
+    const step = marked && {
+      text: describeSent(marked, false),
+      ...(marked.member !== undefined && { member: marked.member }),
+      ...(sentAt !== undefined && { seconds: sentAt / 1e9 }),
+    };
+    return { ...(step && { step }), ...(fault && { fault }) };
   }
 
   /** Returns when the marked request was sent, on the clock of `performance`. */
   sendTimeOf(mark?: StepMark): number | undefined {
     const step = this.findMarkedStep(mark, this.recorder.history().operations);
-    return step && 'call' in step ? this.recordings.startMs + step.call / 1e6 : undefined;
+    return step && this.recordings.startMs + step.call / 1e6;
   }
 
-  private findMarkedStep(
-    mark: StepMark | undefined,
-    operations: readonly Operation[],
-  ): Operation | TraceStep | undefined {
-    if (typeof mark === 'function') return operations.findLast(mark);
-    if (mark === undefined || 'time' in mark) return mark;
-    const id = this.requests.idOf(mark);
-    return operations.find((member) => member.id === id);
+  private findMarkedStep(mark: StepMark | undefined, all: readonly Operation[]) {
+    if (typeof mark === 'function') return all.findLast(mark);
+    return mark && all.find(({ id }) => id === this.requests.idOf(mark));
   }
 
-  private log(text: string, action?: TraceStep['action']): void {
-    const fault = action && { isFault: true, action };
-    this.actions.push({ time: this.recordings.clock(), text, ...fault });
-  }
-
-  private errorOf(failure: Failure): Error {
-    const exit = disablingCrash(this.cluster);
-    if (exit !== undefined) return new MemberCrash(describeCrash(crashOf(exit)));
+  private failWith(failure: Failure): never {
+    this.assertNotDisabled();
     const { code, error } = failure;
     const message = [this.requests.describe(failure), code, error].filter(Boolean).join(': ');
-    return code === 'unimplemented' ? new Unsupported(message) : new Undecided(message);
+    throw code === 'unimplemented' ? new Unsupported(message) : new Undecided(message);
   }
 }

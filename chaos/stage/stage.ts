@@ -21,7 +21,7 @@ import { workloadNames, workloads, type Workload } from '../workloads';
 import { Absences } from './absences';
 import { loggedStream } from './actions';
 import { Clients, type ClientsOptions } from './clients';
-import { startMemorySampler, type MemorySampler } from './gauges/memorySampler';
+import { MemorySampler } from './gauges/memorySampler';
 import { ExitReporter } from './liveness';
 import { boundedMemory, memoryAmounts, memoryBytesMax, memoryCap, memoryGrowth } from './memory';
 import type { MemoryOptions } from './memory';
@@ -59,8 +59,7 @@ export class Stage extends Session implements AsyncDisposable {
     this.writer = new Writer(this, () => this.faults.faultedMembers);
     this.absences = new Absences(this);
     this.exitReporter = new ExitReporter(running, (text) => options.onNotice?.(text));
-    const clockSeconds = (): number => this.recordings.clock() / 1e9;
-    this.sampler = startMemorySampler({ cluster: running, clockSeconds, history: options.name });
+    this.sampler = new MemorySampler(this);
   }
 
   /** Starts the cluster. @throws TargetError when it does not become ready. */

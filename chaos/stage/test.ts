@@ -6,8 +6,8 @@ import type { DiskModel } from '../crashState';
 import type { ProfileName } from '../profile';
 import type { Capability, Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
-import type { StepMark } from './offence';
 import type { Stage } from './stage';
+import type { StepMark } from './trace';
 
 export type Tag =
   /** The test runs as long as the user requests; its `seconds` field counts only overhead. */

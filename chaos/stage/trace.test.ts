@@ -27,11 +27,12 @@ class Script {
     return this.lines.map((line) => line.replace(/^[\d.]+ s +/, ''));
   }
 
-  marksLast = false;
+  /** The index of the offending request. Default: there is none. */
+  markedIndex = Infinity;
 
   get lines(): readonly string[] {
     const history = this.recorder.history();
-    const marked = this.marksLast ? history.operations.at(-1) : undefined;
+    const marked = history.operations.at(this.markedIndex);
     return withSteps(traceOf(history, this.actions, { from: 0, namesMembers: false, marked }))
       .lines;
   }
@@ -70,7 +71,7 @@ it('a long trace keeps its faults, and the writes that its offending step depend
   script.fault('kill m1');
   for (let i = 1; i <= 60; i++) script.send(op.put('x'.repeat(i), 'v'))();
   script.send(op.range('k27'))('wrong');
-  script.marksLast = true;
+  script.markedIndex = -1;
   const { trace } = script;
   expect(trace).toEqual(expect.arrayContaining(['put "k27" = "v" -> ok', 'kill m1']));
   expect(trace).toContain('(23 other steps)');
@@ -94,15 +95,15 @@ it('abridged() marks a shortened range result as incomplete, and keeps leased ke
 });
 
 it('a trace always shows the offending step, even among many similar or later steps', () => {
-  const actions = Array.from({ length: 200 }, (_, time): TraceStep => {
-    return { time, text: `step ${time}`, isFault: time >= 100 };
-  });
-  const options = { from: 0, namesMembers: false, marked: actions[50] };
-  const { lines } = withSteps(traceOf({ operations: [], faults: [] }, actions, options));
-  expect(lines).toHaveLength(104);
-  expect(lines.slice(1, 3)).toEqual([
-    '0.000 s  step 1 (96 similar steps not shown)',
-    '0.000 s  step 50  <-- offending step',
+  const script = new Script();
+  script.puts(0, 99);
+  for (let i = 100; i < 200; i++) script.fault(`step ${i}`);
+  script.markedIndex = 50;
+  const lines = script.trace;
+  expect(lines).toHaveLength(103);
+  expect(lines.slice(0, 2)).toEqual([
+    'put "k0" = "v" -> ok (97 similar steps not shown)',
+    'put "k50" = "v" -> ok  <-- offending step',
   ]);
   expect(lines.at(-1)).toContain('step 199');
 });

@@ -9,6 +9,7 @@ import { describeOutcome, describeRequest } from '../../models/etcd/etcdDescribe
 import type { TraceLine } from '../../reports';
 import { addTo } from '../../src/basics/lists';
 import { counted, shortened } from '../../src/basics/words';
+import type { RequestOutcome } from '../../src/client';
 import { covers, type FaultRecord, type History, type Operation } from '../../src/history';
 
 export interface TraceStep {
@@ -19,10 +20,23 @@ export interface TraceStep {
   readonly text: string;
   readonly isFault?: boolean;
   /** Set for an action on the cluster: the method that was called, and its member. */
-  readonly action?: { readonly method: string; readonly subject: string };
+  readonly action?: { readonly method: string; readonly subject: string } | undefined;
   readonly isMarked?: boolean;
   /** Whether the offending step depends on this request. */
   readonly isNeeded?: boolean;
+}
+
+/**
+ * Identifies a request by its outcome, or by a predicate (last match). Only the test script knows
+ * which step was wrong, so it marks that step; nothing is guessed from the trace.
+ */
+export type StepMark = RequestOutcome<unknown> | ((request: Operation) => boolean);
+
+/** Identifies the last watch created with this id or, if no id is given, the last watch. */
+export function watchMark(watchId?: number): StepMark {
+  return ({ f, input }) =>
+    f === 'watch' &&
+    (watchId === undefined || (input as { watchId?: string }).watchId === String(watchId));
 }
 
 export interface TraceOptions {
@@ -31,7 +45,7 @@ export interface TraceOptions {
   /** Whether each line names the member that received the request. */
   readonly namesMembers: boolean;
   /** The offending step. It is always shown, with a mark. */
-  readonly marked?: Operation | TraceStep | undefined;
+  readonly marked?: Operation | undefined;
 }
 
 const LINES_MAX = 40;
@@ -46,7 +60,7 @@ export function traceOf(
   actions: readonly TraceStep[],
   { from, namesMembers, marked }: TraceOptions,
 ): readonly TraceLine[] {
-  const needed = dependenciesOf(marked && 'call' in marked ? marked : undefined, operations);
+  const needed = dependenciesOf(marked, operations);
   const requests = operations
     .filter((step) => step === marked || needed.has(step) || step.call >= from)
     .map((step) => ({
@@ -54,9 +68,7 @@ export function traceOf(
       isMarked: step === marked,
       isNeeded: needed.has(step),
     }));
-  const otherSteps = [...faults.flatMap(faultSteps), ...actions]
-    .filter((step) => step === marked || step.time >= from)
-    .map((step) => ({ ...step, isMarked: step === marked }));
+  const otherSteps = [...faults.flatMap(faultSteps), ...actions].filter(({ time }) => time >= from);
   const steps = foldSimilarSteps([...requests, ...otherSteps].sort((a, b) => a.time - b.time));
   // What is furthest from the offending step, or else from the end, is left out first.
   const centre = steps.findIndex(({ isMarked }, i) => isMarked || i === steps.length - 1);
@@ -73,13 +85,11 @@ export function traceOf(
   });
 }
 
-/** Describes a request without its outcome: `m2, as u: get "a"`. */
+/** Describes a request without its outcome: `m2: get "a"`. */
 export function describeSent({ f, key, input, member }: Operation, namesMembers: boolean): string {
-  const { omitted, sentBy, ...value } = (input ?? {}) as { omitted?: number; sentBy?: string };
-  const prefix = [namesMembers && member, sentBy && `as ${sentBy}`].filter(Boolean).join(', ');
-  const request =
-    describeRequest({ f, key, value }) + (omitted ? ` and ${counted(omitted, 'more item')}` : '');
-  return `${prefix}${prefix && ': '}${request}`;
+  const { omitted, ...value } = (input ?? {}) as { omitted?: number };
+  const rest = omitted ? ` and ${counted(omitted, 'more item')}` : '';
+  return (namesMembers && member ? `${member}: ` : '') + describeRequest({ f, key, value }) + rest;
 }
 
 function requestStep(operation: Operation, namesMembers: boolean): TraceStep {

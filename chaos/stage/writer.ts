@@ -1,10 +1,11 @@
 /** Sends bulk writes, and samples each member's memory against the bytes written. */
 import type { MemorySample } from '../../models/memory';
+import { addTo } from '../../src/basics/lists';
+import { MIB } from '../../src/basics/sizes';
 import type { RequestOutcome } from '../../src/client';
 import { Undecided } from './errors';
 import { memberMiB } from './gauges/memorySampler';
 import type { Session } from './session';
-import { MIB } from '../../src/basics/sizes';
 
 // Cached because every access to a global is slow inside a user's Jest sandbox.
 const { imul } = Math;
@@ -123,11 +124,9 @@ export class Writer {
   /** Takes one sample of every member whose memory can be measured. */
   sample(): void {
     for (const member of this.session.cluster.members()) {
-      const { name } = member;
-      const anonMib = memberMiB(member);
-      if (anonMib === null) continue;
-      if (!this.curves.has(name)) this.curves.set(name, []);
-      this.curves.get(name)!.push({ writtenBytes: this.writtenBytes, anonBytes: anonMib * MIB });
+      const mib = memberMiB(member);
+      if (mib === null) continue;
+      addTo(this.curves, member.name, { writtenBytes: this.writtenBytes, anonBytes: mib * MIB });
     }
   }
 

@@ -1,4 +1,4 @@
-/** Helpers that quickly create many keys, revisions or log entries. */
+/** Helpers that quickly create many keys. */
 import { isUnsupported } from '../../src/client';
 import { op } from '../../src/history';
 import { inParallel, Unsupported, type Stage } from '../stage';
@@ -41,21 +41,6 @@ export async function fillKeys(
       if (outcome.type === 'ok' || !isUnsupported(outcome)) return outcome;
       throw new Unsupported(`the store has no transactions with several puts: ${outcome.error}`);
     });
-    newestRevision = Math.max(newestRevision, revision);
-  });
-  return newestRevision;
-}
-
-/** Puts one key `count` times, one log entry each. @returns the newest revision. */
-export async function putRepeatedly(
-  stage: Stage,
-  { key, count, endpoint = 0 }: { key: string; count: number; endpoint?: number },
-): Promise<number> {
-  let newestRevision = 0;
-  await inParallel(count, CONCURRENCY, async (n) => {
-    const value = String(n);
-    const put = () => stage.client.put({ key, value }, { endpoint });
-    const { revision } = await stage.retried(put);
     newestRevision = Math.max(newestRevision, revision);
   });
   return newestRevision;

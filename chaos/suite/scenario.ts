@@ -1,6 +1,5 @@
 /** A scenario is one long test, or a few related ones, that `crucible chaos` runs by name. */
-import { defineCheck, findingOf, type FindingDetails } from '../../models';
-import type { CheckDefinition } from '../../models/check';
+import { findingOf, type FindingDetails, type Check } from '../../models';
 import { inconclusive, passed, failed, type CheckResult, type Evidence } from '../../reports';
 import type { ClusterTest } from '../stage';
 
@@ -29,12 +28,11 @@ type Problem = FindingDetails & { readonly lines?: readonly string[] };
 
 /** Returns a failure if there is a problem, and otherwise a pass unless `doubt` prevents it. */
 export function decided(
-  definition: CheckDefinition,
+  check: Check,
   evidence: Evidence,
   problem: Problem | false,
   doubt?: string | false,
 ): CheckResult {
-  const check = defineCheck(definition);
   if (!problem) return doubt ? inconclusive(check, evidence, doubt) : passed(check, evidence);
   const { lines, ...details } = problem;
   const counterexample = lines && { title: details.observed, lines: lines.slice(0, LINES_MAX) };

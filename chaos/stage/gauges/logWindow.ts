@@ -5,7 +5,7 @@
  * the rest.
  */
 
-import { fetchMetrics, metricsUrl, type TlsOptions } from '../../../src/client';
+import { fetchMetrics, metricsUrl } from '../../../src/client';
 import type { RunningCluster } from '../../target';
 import { tryReadFile } from '../../targets/systemFiles';
 
@@ -28,7 +28,10 @@ export async function compactedIndex(
   name: string,
 ): Promise<number | undefined> {
   const { clientUrl } = cluster.members().find((member) => member.name === name)!;
-  const firstIndex = FIRST_INDEX_GAUGE.exec(await metricsOf(clientUrl, cluster.access.tls))?.[1];
+  const { tls } = cluster.access;
+  // A store without metrics has no gauge to read.
+  const metrics = await fetchMetrics(metricsUrl(clientUrl, tls), tls).catch(() => undefined);
+  const firstIndex = FIRST_INDEX_GAUGE.exec(metrics?.text ?? '')?.[1];
   if (firstIndex !== undefined) return Number(firstIndex) - 1;
   if (!cluster.description.target.includes('etcd')) return undefined;
   const file = cluster.log(name);
@@ -63,13 +66,4 @@ export function compactedInLog(log: string): number | undefined {
     }
   }
   return lastIndex;
-}
-
-async function metricsOf(clientUrl: string, tls: TlsOptions | undefined): Promise<string> {
-  try {
-    return (await fetchMetrics(metricsUrl(clientUrl, tls), tls)).text;
-  } catch {
-    // A store without metrics has no gauge to read.
-    return '';
-  }
 }

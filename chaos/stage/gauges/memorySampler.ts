@@ -1,24 +1,11 @@
 /** Samples each member's anonymous (not file-backed) memory, from /proc or the container engine. */
 
 import type { Series } from '../../../reports';
-import type { Member, RunningCluster } from '../../target';
+import type { Member } from '../../target';
 import { hasProc, tryReadFile } from '../../targets/systemFiles';
+import type { Session } from '../session';
 
-export interface MemorySamplerOptions {
-  readonly cluster: RunningCluster;
-  /** Returns the current time in seconds, on the same clock as the history. */
-  readonly clockSeconds: () => number;
-  readonly history: string;
-  /** Time between two samples. Default 500 ms. */
-  readonly intervalMs?: number;
-}
-
-export interface MemorySampler {
-  /** Returns the samples so far; empty if memory cannot be measured. */
-  series(): readonly Series[];
-  stop(): void;
-}
-
+const INTERVAL_MS = 500;
 /** Maximum number of samples; when it is reached, every second sample is dropped. */
 const SAMPLES_MAX = 2_000;
 
@@ -46,33 +33,42 @@ export function anonymousIn(status: string): number | null {
   return Number(((residentKib + (kib('VmSwap') ?? 0)) / 1024).toFixed(1));
 }
 
-export function startMemorySampler(options: MemorySamplerOptions): MemorySampler {
-  const { cluster, clockSeconds, history, intervalMs = 500 } = options;
-  let seconds: number[] = [];
-  let lines = cluster
-    .members()
-    .map(({ name }) => ({ label: name, values: [] as (number | null)[] }));
-  let ticksSkipped = 0;
-  let keepEvery = 1;
-  const sample = (): void => {
-    ticksSkipped = (ticksSkipped + 1) % keepEvery;
-    if (ticksSkipped !== 0) return;
-    seconds.push(Number(clockSeconds().toFixed(3)));
-    cluster.members().forEach((member, i) => lines[i]!.values.push(memberMiB(member)));
-    if (seconds.length < SAMPLES_MAX) return;
-    const isKept = (_: unknown, i: number): boolean => i % 2 === 0;
-    seconds = seconds.filter(isKept);
-    lines = lines.map(({ label, values }) => ({ label, values: values.filter(isKept) }));
-    keepEvery *= 2;
-  };
-  sample();
-  const timer = setInterval(sample, intervalMs);
-  return {
-    stop: () => clearInterval(timer),
-    series: () => {
-      const isMeasured = lines.some(({ values }) => values.some((value) => value !== null));
-      if (!isMeasured) return [];
-      return [{ title: 'Anonymous memory of the members', unit: 'MiB', history, seconds, lines }];
-    },
-  };
+export function samplesIn(series: readonly Series[]): readonly number[] {
+  const values = series.flatMap(({ lines }) => lines.flatMap((line) => line.values));
+  return values.filter((value) => value !== null);
+}
+
+export class MemorySampler {
+  private samples: { readonly seconds: number; readonly mib: readonly (number | null)[] }[] = [];
+  private intervalMs = INTERVAL_MS;
+  private timer: NodeJS.Timeout | undefined;
+
+  constructor(private readonly session: Session) {
+    this.sample();
+  }
+
+  stop(): void {
+    clearTimeout(this.timer);
+  }
+
+  /** Returns the samples so far; empty if memory cannot be measured. */
+  series(): readonly Series[] {
+    const { samples } = this;
+    const { names, options } = this.session;
+    if (samples.every(({ mib }) => mib.every((value) => value === null))) return [];
+    const seconds = samples.map((sample) => sample.seconds);
+    const lines = names.map((label, i) => ({ label, values: samples.map(({ mib }) => mib[i]!) }));
+    const title = 'Anonymous memory of the members';
+    return [{ title, unit: 'MiB', history: options.name, seconds, lines }];
+  }
+
+  private sample(): void {
+    const { cluster, recordings } = this.session;
+    const seconds = Number((recordings.clock() / 1e9).toFixed(3));
+    if (this.samples.push({ seconds, mib: cluster.members().map(memberMiB) }) === SAMPLES_MAX) {
+      this.samples = this.samples.filter((_, i) => i % 2 === 0);
+      this.intervalMs *= 2;
+    }
+    this.timer = setTimeout(() => this.sample(), this.intervalMs);
+  }
 }

@@ -5,14 +5,10 @@
 import { join } from 'node:path';
 
 import { requireEvidence, type CheckResult, type Series } from '../../../reports';
+import { sum } from '../../../src/basics/lists';
 import type { ChaosResult } from '../../options';
-import {
-  runTest,
-  stoppedResult,
-  type ClusterTest,
-  type MakeCluster,
-  type Stage,
-} from '../../stage';
+import { runTest, stoppedResult } from '../../stage';
+import type { ClusterTest, MakeCluster, Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { compareFigures, storeMetricsOf, type StoreMetrics } from './figures';
 import type { ComparisonLoad } from './loads';
@@ -54,37 +50,31 @@ export async function compareStores(options: CompareOptions): Promise<StoreCompa
   const results: ChaosResult[] = [];
   for (let round = 1; round <= rounds && !signal.aborted; round++) {
     const pair: RoundResult[] = [];
-    for (const storeIndex of round % 2 === 1 ? [0, 1] : [1, 0]) {
-      onProgress(`round ${round} of ${rounds}: the ${storeIndex === 0 ? 'first' : 'second'} store`);
-      pair[storeIndex] = await runRound(options, stores[storeIndex]!, `${round}-${storeIndex + 1}`);
-      results.push(pair[storeIndex].result);
+    for (const store of round % 2 === 1 ? [0, 1] : [1, 0]) {
+      onProgress(`round ${round} of ${rounds}: the ${store === 0 ? 'first' : 'second'} store`);
+      pair[store] = await runRound(options, stores[store]!, `${round}-${store + 1}`);
+      results.push(pair[store].result);
       if (signal.aborted) break;
     }
-    const [before, after] = pair;
-    if (before === undefined || after === undefined || signal.aborted) break;
-    pairs.push([before, after]);
+    if (!signal.aborted) pairs.push([pair[0]!, pair[1]!]);
   }
-  const lastPair = pairs.at(-1);
-  const lastResults = lastPair && ([lastPair[0].result, lastPair[1].result] as const);
+  const lastResults = pairs.at(-1)?.map(({ result }) => result) ?? [];
   const names = namesOf(lastResults);
   const figures = pairs.map(([before, after]) => [before.figures, after.figures] as const);
   const parts = pairs.map(([before, after]) => [before.parts, after.parts] as const);
   const differences = compareFigures({ names, pairs: figures, tolerance });
+  const checks = requireEvidence(differences.map(({ property }) => property));
+  const lines = [...differences.map(({ words }) => words), describeParts(parts)];
   return {
     names,
-    properties: [
-      ...requireEvidence(differences.map(({ property }) => property)),
-      ...problemsIn(results),
-    ],
-    differences: [...differences.map(({ words }) => words), describeParts(parts)].filter(
-      (words) => words !== undefined,
-    ),
-    series: lastResults === undefined ? [] : memorySeriesOf(names, lastResults),
+    properties: [...checks, ...problemsIn(results)],
+    differences: lines.filter((line) => line !== undefined),
+    series: memorySeriesOf(names, lastResults),
   };
 }
 
 /** Returns the display names of the two stores, with their versions. */
-function namesOf(results: readonly ChaosResult[] = []): readonly [string, string] {
+function namesOf(results: readonly ChaosResult[]): readonly [string, string] {
   const [first = 'the first', second = 'the second'] = results.map(({ target }) => {
     return target.version === undefined ? target.name : `${target.name} ${target.version}`;
   });
@@ -96,8 +86,17 @@ async function runRound(
   makeCluster: MakeCluster,
   name: string,
 ): Promise<RoundResult> {
+  const { load, memberCount, share = 1 } = options;
+  const test: ClusterTest<Costs> = {
+    name,
+    promise: `The store handles the ${load.name} load`,
+    needs: [],
+    clusterOptions: { memberCount },
+    seconds: 60 * share,
+    run: (stage) => costsOf(stage, () => load.run(stage, share)),
+  };
   const directory = join(options.directory, name);
-  const run = await runTest(loadTest(name, options), { ...options, makeCluster, directory });
+  const run = await runTest(test, { ...options, makeCluster, directory });
   const { stage, stop } = run;
   if (stage === undefined) throw stop!.error;
   const { parts, processor, recovery }: Partial<Costs> = stop === undefined ? run.result : {};
@@ -113,36 +112,16 @@ interface Costs {
   readonly recovery: number | undefined;
 }
 
-function loadTest(
-  name: string,
-  { load, memberCount, share = 1 }: CompareOptions,
-): ClusterTest<Costs> {
-  return {
-    name,
-    promise: `The store handles the ${load.name} load`,
-    needs: [],
-    clusterOptions: { memberCount },
-    seconds: 60 * share,
-    tags: ['measured'],
-    run: async (stage) => {
-      const scrapesBefore = await scrapeMembers(stage.cluster);
-      const before = totalCpuMs(stage);
-      await load.run(stage, share);
-      const after = totalCpuMs(stage);
-      const parts = memoryPartsOf(scrapesBefore, await scrapeMembers(stage.cluster));
-      const processor = before === undefined || after === undefined ? undefined : after - before;
-      return { parts, processor, recovery: await recoveryMs(stage) };
-    },
-  };
-}
-
-/** Returns the total CPU time of all members; undefined if any member cannot be measured. */
-function totalCpuMs({ cluster }: Stage): number | undefined {
-  const times = cluster.members().map(({ pid }) => cpuTimeMs(pid));
-  return times.reduce(
-    (sum, ms) => (sum === undefined || ms === undefined ? undefined : sum + ms),
-    0,
-  );
+async function costsOf(stage: Stage, runLoad: () => Promise<void>): Promise<Costs> {
+  const { cluster } = stage;
+  const totalCpuMs = (): number => sum(cluster.members().map(({ pid }) => cpuTimeMs(pid) ?? NaN));
+  const scrapesBefore = await scrapeMembers(cluster);
+  const beforeMs = totalCpuMs();
+  await runLoad();
+  const cpuMs = totalCpuMs() - beforeMs;
+  const parts = memoryPartsOf(scrapesBefore, await scrapeMembers(cluster));
+  const processor = Number.isNaN(cpuMs) ? undefined : cpuMs;
+  return { parts, processor, recovery: await recoveryMs(stage) };
 }
 
 /** Kills the leader and measures the time until another member acknowledges a write. */
@@ -169,10 +148,7 @@ function problemsIn(results: readonly ChaosResult[]): readonly CheckResult[] {
   );
 }
 
-function memorySeriesOf(
-  names: readonly [string, string],
-  results: readonly [ChaosResult, ChaosResult],
-): readonly Series[] {
+function memorySeriesOf(names: readonly string[], results: readonly ChaosResult[]): Series[] {
   const [first, second] = results.map(({ series }) => series.find(({ unit }) => unit === 'MiB'));
   if (first === undefined || second === undefined) return [];
   const { seconds } = first.seconds.length > second.seconds.length ? first : second;
@@ -180,15 +156,9 @@ function memorySeriesOf(
     const values = lines.map((line) => line.values[i] ?? null).filter((item) => item !== null);
     return values.length === 0 ? null : Math.max(...values);
   };
-  return [
-    {
-      title: 'Memory of the largest member in the last round',
-      unit: 'MiB',
-      seconds,
-      lines: [first, second].map((item, i) => ({
-        label: names[i]!,
-        values: seconds.map((_, at) => highestAt(item, at)),
-      })),
-    },
-  ];
+  const lines = [first, second].map((item, i) => ({
+    label: names[i]!,
+    values: seconds.map((_, at) => highestAt(item, at)),
+  }));
+  return [{ title: 'Memory of the largest member in the last round', unit: 'MiB', seconds, lines }];
 }

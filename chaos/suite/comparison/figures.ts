@@ -1,18 +1,15 @@
 /** The metrics that are measured for a store under load, and their comparison. */
-import { defineCheck, findingOf } from '../../../models';
+import { defineCheck } from '../../../models';
 import { median } from '../../../models/memory';
-import { failed, inconclusive, passed, skipped, type CheckResult } from '../../../reports';
+import { inconclusive, skipped, type CheckResult } from '../../../reports';
+import { sum } from '../../../src/basics/lists';
 import type { ChaosResult } from '../../options';
+import { samplesIn } from '../../stage/gauges/memorySampler';
+import { decided } from '../scenario';
 import { PAIRS_MIN, ratioOf, type Ratio } from './ratio';
 
 /** Metrics of one store in one run of the load; a metric that was not measured is absent. */
 export type StoreMetrics = Partial<Record<MetricName, number>>;
-
-interface MetricLabels {
-  readonly unit: string;
-  /** Text for the check title, as in `needs at most 10% more peak memory`. */
-  readonly increaseText: string;
-}
 
 /** The metrics that are compared; for each of them, higher is worse. */
 const comparedMetrics = {
@@ -21,7 +18,7 @@ const comparedMetrics = {
   processor: { unit: 'ms of CPU time per write', increaseText: 'more CPU time' },
   write: { unit: 'ms per write', increaseText: 'more time per write' },
   recovery: { unit: 'ms without a leader', increaseText: 'more time to fail over' },
-} as const satisfies Readonly<Record<string, MetricLabels>>;
+} as const;
 
 export type MetricName = keyof typeof comparedMetrics;
 
@@ -35,21 +32,14 @@ interface Measured extends Pick<ChaosResult, 'series' | 'history'> {
 }
 
 export function storeMetricsOf({ series, history, processor, recovery }: Measured): StoreMetrics {
-  const values = series
-    .filter(({ unit }) => unit === 'MiB')
-    .flatMap(({ lines }) =>
-      lines.flatMap((line) => line.values.filter((sample) => sample !== null)),
-    );
+  const values = samplesIn(series);
   const times = history.history.operations
     .filter(({ outcome, f }) => outcome === 'ok' && f === 'put')
     .map((sample) => (sample.return - sample.call) / NANOSECONDS_PER_MS)
     .sort((a, b) => a - b);
   const middle = times[times.length >> 1];
   return {
-    ...(values.length > 0 && {
-      memory: values.reduce((sum, sample) => sum + sample, 0) / values.length,
-      peak: values.reduce((max, sample) => Math.max(max, sample), 0),
-    }),
+    ...(values.length > 0 && { memory: sum(values) / values.length, peak: Math.max(...values) }),
     ...(middle !== undefined && { write: middle }),
     ...(middle !== undefined && processor !== undefined && { processor: processor / times.length }),
     ...(recovery !== undefined && { recovery }),
@@ -105,13 +95,10 @@ function compareMetric(
   const limit = 1 + tolerance / 100;
   const words = `${formatRatio(ratio)}: ${formatValue(first!)} and ${formatValue(second!)} ${unit}`;
   const evidence = { counts: { rounds: samples.length } };
-  if (ratio.high <= limit) return { words, property: passed(check, evidence) };
-  if (ratio.low > limit) {
-    return { words, property: failed(check, evidence, findingOf(check, { observed: words })) };
-  }
+  const problem = ratio.low > limit && { observed: words };
   // An interval that contains the limit is inconclusive, wherever the estimate lies.
-  const reason = `${words}; use more --rounds to decide`;
-  return { words, property: inconclusive(check, evidence, reason) };
+  const doubt = !(ratio.high <= limit) && `${words}; use more --rounds to decide`;
+  return { words, property: decided(check, evidence, problem, doubt) };
 }
 
 function formatValue(value: number): string {

@@ -1,8 +1,10 @@
 /** The loads for comparing two stores: a fixed amount of work, not a fixed duration. */
-import type { EtcdClient, WatchStream } from '../../../src/client';
+import type { WatchResponse } from '../../../src/api';
+import { KIB, MIB } from '../../../src/basics/sizes';
+import type { EtcdClient, WatchInit } from '../../../src/client';
 import type { Stage } from '../../stage';
 import { storeClient } from '../../storeClient';
-import { MIB } from '../../../src/basics/sizes';
+import { Background } from '../background';
 
 export interface ComparisonLoad {
   readonly name: string;
@@ -12,53 +14,49 @@ export interface ComparisonLoad {
   run(stage: Stage, share: number): Promise<void>;
 }
 
-interface WatchLoad {
-  readonly streams: number;
-  readonly watchesEach: number;
+/** Overwrites of `keys` keys in turn, with `bytes` in all. */
+interface Writes {
   readonly keys: number;
   readonly valueBytes: number;
   readonly bytes: number;
-  /** Each watch stream alternates between being read and being paused, for this long each. */
-  readonly pauseMs: number;
 }
+
+const STREAM_COUNT = 10;
+const CLIENT_COUNT = 20;
+const RECONNECT_EVERY_MS = 50;
+const COMPACT_BYTES = 64 * MIB;
+const LIMIT_MS = 60_000;
 
 export const loads = [
   {
     name: 'memory',
     description: 'repeated overwrites of large values: 512 MiB in 128 KiB values',
-    run: (stage, share) => overwrite(stage, 50, 128 * 1024, 512 * MIB * share),
+    run: (stage, share) =>
+      write(stage, { keys: 50, valueBytes: 128 * KIB, bytes: 512 * MIB * share }, COMPACT_BYTES),
   },
   {
     name: 'easegress',
     description: 'overwrites of one large key, as in Easegress: 512 MiB in 1.5 MiB values',
-    run: (stage, share) => overwrite(stage, 1, 1.46 * MIB, 512 * MIB * share),
+    run: (stage, share) =>
+      write(stage, { keys: 1, valueBytes: 1.46 * MIB, bytes: 512 * MIB * share }, COMPACT_BYTES),
   },
   {
     name: 'watchers',
     description: '10 streams that watch all keys and pause 3 s at a time: 128 MiB in 64 KiB values',
-    run: (stage, share) =>
-      runWatchLoad(stage, {
-        streams: 10,
-        watchesEach: 1,
-        keys: 50,
-        valueBytes: 64 * 1024,
-        bytes: 128 * MIB * share,
-        pauseMs: 3_000,
-      }),
+    run: (stage, share) => {
+      const writes = { keys: 50, valueBytes: 64 * KIB, bytes: 128 * MIB * share };
+      return runWatchLoad(stage, writes, [{ key: keyOf(0), end: '/registry/pods0' }], 3_000);
+    },
   },
   {
     name: 'kubernetes',
     description:
       '1,000 watches on 10 streams that are paused half of the time: 64 MiB in 100 KiB values',
-    run: (stage, share) =>
-      runWatchLoad(stage, {
-        streams: 10,
-        watchesEach: 100,
-        keys: 100,
-        valueBytes: 100 * 1024,
-        bytes: 64 * MIB * share,
-        pauseMs: 500,
-      }),
+    run: (stage, share) => {
+      const writes = { keys: 100, valueBytes: 100 * KIB, bytes: 64 * MIB * share };
+      const watches = Array.from({ length: writes.keys }, (_, i) => ({ key: keyOf(i) }));
+      return runWatchLoad(stage, writes, watches, 500);
+    },
   },
   {
     name: 'reconnects',
@@ -67,87 +65,46 @@ export const loads = [
   },
 ] as const satisfies readonly ComparisonLoad[];
 
-async function overwrite(
-  stage: Stage,
-  keys: number,
-  valueBytes: number,
-  bytes: number,
-): Promise<void> {
-  await stage.write({
-    count: Math.ceil(bytes / valueBytes),
-    valueBytes: Math.floor(valueBytes),
-    key: (i: number) => keyOf(i % keys),
-    concurrency: 8,
-    compactBytes: 64 * MIB,
-  });
+function write(stage: Stage, writes: Writes, compactBytes = Infinity): Promise<void> {
+  const count = Math.ceil(writes.bytes / writes.valueBytes);
+  const key = (i: number): string => keyOf(i % writes.keys);
+  return stage.write({ count, key, valueBytes: Math.floor(writes.valueBytes), compactBytes });
 }
 
 function keyOf(number: number, kind = 'pods'): string {
   return `/registry/${kind}/${String(number).padStart(3, '0')}`;
 }
 
-/** A watch stream with one watch per key, or with a single watch on all keys. */
-class Watcher implements Disposable {
-  eventCount = 0;
-  ready = 0;
-  private readonly client: EtcdClient;
-  private readonly stream: WatchStream;
-
-  constructor({ cluster }: Stage, endpoint: number, { watchesEach, keys }: WatchLoad) {
+/** Each stream has all `watches`, and is read and paused in turn, for `pauseMs` each. */
+async function runWatchLoad(
+  stage: Stage,
+  writes: Writes,
+  watches: readonly WatchInit[],
+  pauseMs: number,
+): Promise<void> {
+  const watchers = Array.from({ length: STREAM_COUNT }, (_, i) => {
+    const counts = { created: 0, events: 0 };
+    const onResponse = ({ created, events }: WatchResponse): void => {
+      counts.created += Number(created);
+      counts.events += events.length;
+    };
     // Each stream gets its own connection, since streams on one connection share buffers.
-    this.client = storeClient([cluster.members()[endpoint]!.clientUrl], cluster.access);
-    this.stream = this.client.watch({
-      onResponse: ({ created, events }) => {
-        if (created) this.ready += 1;
-        this.eventCount += events.length;
-      },
-      onEnd: () => undefined,
-    });
-    for (let i = 0; i < watchesEach; i++) {
-      const key = keyOf(i % keys);
-      const allKeys = { key: keyOf(0), end: '/registry/pods0' };
-      this.stream.create({ prevKv: true, ...(watchesEach === 1 ? allKeys : { key }) });
-    }
-  }
-
-  setPaused(isPaused: boolean): void {
-    if (isPaused) this.stream.pause();
-    else this.stream.resume();
-  }
-
-  [Symbol.dispose](): void {
-    this.stream.close();
-    this.client.close();
-  }
-}
-
-const LIMIT_MS = 60_000;
-
-async function runWatchLoad(stage: Stage, load: WatchLoad): Promise<void> {
-  const { streams, watchesEach, keys, valueBytes, bytes, pauseMs } = load;
-  const watchers = Array.from({ length: streams }, (_, i) => {
-    return new Watcher(stage, i % stage.names.length, load);
+    const client = stage.connect({ isRecorded: false });
+    const endpoint = i % stage.names.length;
+    const stream = client.watch({ onResponse, onEnd: () => undefined }, { endpoint });
+    for (const watch of watches) stream.create({ ...watch, prevKv: true });
+    return { counts, stream };
   });
-  const until = (condition: string, isDone: (watcher: Watcher) => boolean): Promise<void> =>
-    stage.until(condition, () => watchers.every(isDone), LIMIT_MS);
-  let turn = 0;
-  const timer = setInterval(() => {
-    turn += 1;
-    for (const [i, watcher] of watchers.entries()) watcher.setPaused((i + turn) % 2 === 0);
-  }, pauseMs);
-  try {
-    await until('the watches to be created', ({ ready }) => ready === watchesEach);
-    const count = Math.ceil(bytes / valueBytes);
-    await stage.write({ count, valueBytes, key: (i) => keyOf(i % keys), concurrency: 8 });
-    await until('the watches to deliver all events', ({ eventCount }) => eventCount >= count);
-  } finally {
-    clearInterval(timer);
-    for (const watcher of watchers) watcher[Symbol.dispose]();
-  }
+  const until = (what: string, name: 'created' | 'events', count: number): Promise<void> =>
+    stage.until(what, () => watchers.every(({ counts }) => counts[name] >= count), LIMIT_MS);
+  await using _pauses = new Background(stage, { count: STREAM_COUNT, pauseMs }, (i, turn) =>
+    watchers[i]!.stream[turn > 0 && (i + turn) % 2 === 0 ? 'pause' : 'resume'](),
+  );
+  await until('the watches to be created', 'created', watches.length);
+  await write(stage, writes);
+  await until('the watches to deliver all events', 'events', stage.writer.writes);
+  for (const { stream } of watchers) stream.close();
 }
-
-const CLIENT_COUNT = 20;
-const RECONNECT_EVERY_MS = 50;
 
 const quietKeyOf = (number: number): string => keyOf(number, 'nodes');
 
@@ -171,9 +128,7 @@ async function runReconnectLoad(stage: Stage, bytes: number): Promise<void> {
     clients[i] = connect(i);
   }, RECONNECT_EVERY_MS);
   try {
-    const valueBytes = 100 * 1024;
-    const count = Math.ceil(bytes / valueBytes);
-    await stage.write({ count, valueBytes, key: (i) => keyOf(i % 100), concurrency: 8 });
+    await write(stage, { keys: 100, valueBytes: 100 * KIB, bytes });
   } finally {
     clearInterval(timer);
     for (const client of clients) client.close();

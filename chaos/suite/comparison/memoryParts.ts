@@ -13,18 +13,12 @@ const componentNames = Object.keys(partNames) as (keyof MemoryParts)[];
 const SHOWN_BYTES_MIN = 8 * 2 ** 20;
 
 /** Scrapes every member; returns undefined for a store without metrics. */
-export async function scrapeMembers(
-  cluster: RunningCluster,
-): Promise<readonly Scrape[] | undefined> {
+export function scrapeMembers(cluster: RunningCluster): Promise<readonly Scrape[] | undefined> {
   const { tls } = cluster.access;
   const scrapes = cluster
     .members()
     .map(({ clientUrl }) => scrapeMetrics(metricsUrl(clientUrl, tls), tls));
-  try {
-    return await Promise.all(scrapes);
-  } catch {
-    return undefined;
-  }
+  return Promise.all(scrapes).catch(() => undefined);
 }
 
 /** Computes the breakdown from one scrape of each member before the load and one after it. */

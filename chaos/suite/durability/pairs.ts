@@ -6,26 +6,19 @@
 import { findingKinds } from '../../../models';
 import type { RequestOutcome } from '../../../src/client';
 import { noVerdict, type TestVerdict, type Stage } from '../../stage';
-import type { Capability } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
-import { fillKeys, putRepeatedly } from '../filling';
+import { fillKeys } from '../filling';
 import type { Situation } from '../situation';
-import {
-  cutOff,
-  hasRevision,
-  leaveBehind,
-  nonLeaders,
-  shortLog,
-  untilRevision,
-  untilServes,
-} from '../snapshots/leftBehind';
+import { leaveBehind, nonLeaders, shortLog, untilServes } from '../snapshots/leftBehind';
 import { checkReplicasAgree } from './replicasAgree';
 
-/** A long-running operation on a member. */
-interface LongOperation {
+interface Action extends Pick<Situation, 'needs'> {
   readonly description: string;
-  readonly needs: readonly Capability[];
   readonly clusterOptions?: TargetOptions;
+}
+
+/** A long-running operation on a member. */
+interface LongOperation extends Action {
   /** The least number of large keys in the store. Default 80. */
   readonly keysMin?: number;
   /**
@@ -37,10 +30,7 @@ interface LongOperation {
   run(stage: Stage, target: number): Promise<RequestOutcome<unknown> | void>;
 }
 
-interface Disruption {
-  readonly description: string;
-  readonly needs: readonly Capability[];
-  readonly clusterOptions?: TargetOptions;
+interface Disruption extends Action {
   /** Injects the disruption and heals it. `isOver` returns whether the operation has ended. */
   run(
     stage: Stage,
@@ -50,6 +40,7 @@ interface Disruption {
 }
 
 const TIMEOUT_MS = 60_000;
+const CATCH_UP_LIMIT_MS = 20_000;
 const RETRY_MS = 300;
 const KEYS_MIN_DEFAULT = 80;
 const DELAY_MS_PER_KEY = 0.25;
@@ -58,6 +49,11 @@ const concurrentKeys = { prefix: 'meanwhile', count: 500 };
 async function newestRevision(stage: Stage, endpoint: number): Promise<number> {
   const read = () => stage.client.range({ key: 'newest' }, { endpoint });
   return (await stage.retried(read)).revision;
+}
+
+/** Whether a member reports at least this revision. Rejects if the member does not respond. */
+async function hasRevision(stage: Stage, endpoint: number, revision: number): Promise<boolean> {
+  return (await stage.cluster.status(stage.names[endpoint]!, 1_000)).revision >= BigInt(revision);
 }
 
 async function compactAll(stage: Stage, endpoint: number): Promise<RequestOutcome<unknown>> {
@@ -86,15 +82,13 @@ const operations = {
     needs: ['partition', 'reset', 'stop', 'leader'],
     clusterOptions: shortLog,
     keysMin: 200,
-    prepare: async (stage, target) => {
-      await cutOff(stage, target);
-      return leaveBehind(stage, target);
-    },
+    prepare: leaveBehind,
     run: async (stage, target) => {
       const others = [...stage.names.keys()].filter((endpoint) => endpoint !== target);
       const revision = await newestRevision(stage, others[0]!);
       await stage.cluster.mendAll();
-      await untilRevision(stage, target, revision);
+      const what = `${stage.names[target]} to reach revision ${revision}`;
+      await stage.until(what, () => hasRevision(stage, target, revision), CATCH_UP_LIMIT_MS);
     },
   },
 } as const satisfies Record<string, LongOperation>;
@@ -137,38 +131,26 @@ const disruptions = {
     needs: [],
     clusterOptions: shortLog,
     run: async (stage, target, isOver) => {
-      const endpoint = (target + 1) % stage.names.length;
+      const members = [stage.names[(target + 1) % stage.names.length]!];
       // This many entries make the members snapshot and truncate their logs several times.
-      do await putRepeatedly(stage, { key: 'busy', count: 200, endpoint });
+      do await stage.write({ count: 200, valueBytes: 4, members });
       while (!(await isOver()));
     },
   },
 } as const satisfies Record<string, Disruption>;
 
-interface Pair {
-  readonly operation: keyof typeof operations;
-  readonly disruption: keyof typeof disruptions;
-}
+type OperationName = keyof typeof operations;
+type DisruptionName = keyof typeof disruptions;
 
-/** The combinations of operation and disruption to test; none pairs an action with itself. */
-const combinations: readonly Pair[] = [
-  { operation: 'snapshot', disruption: 'defragment' },
-  { operation: 'snapshot', disruption: 'kill' },
-  { operation: 'snapshot', disruption: 'compact' },
-  { operation: 'snapshot', disruption: 'pause' },
-  { operation: 'snapshot', disruption: 'truncate' },
-  { operation: 'compaction', disruption: 'kill' },
-  { operation: 'compaction', disruption: 'defragment' },
-  { operation: 'compaction', disruption: 'pause' },
-  { operation: 'defragmentation', disruption: 'kill' },
-  { operation: 'defragmentation', disruption: 'compact' },
-  { operation: 'defragmentation', disruption: 'pause' },
-  { operation: 'saving', disruption: 'defragment' },
-  { operation: 'saving', disruption: 'compact' },
-  { operation: 'saving', disruption: 'truncate' },
+/** The disruptions to test during each operation; none pairs an action with itself. */
+const combinations: readonly (readonly [OperationName, readonly DisruptionName[]])[] = [
+  ['snapshot', ['defragment', 'kill', 'compact', 'pause', 'truncate']],
+  ['compaction', ['kill', 'defragment', 'pause']],
+  ['defragmentation', ['kill', 'compact', 'pause']],
+  ['saving', ['defragment', 'compact', 'truncate']],
 ];
 
-function situationOf({ operation, disruption }: Pair): Situation {
+function situationOf(operation: OperationName, disruption: DisruptionName): Situation {
   const first: LongOperation = operations[operation];
   const second: Disruption = disruptions[disruption];
   const isFault = operation === 'snapshot' || disruption === 'kill' || disruption === 'pause';
@@ -224,4 +206,6 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   return checkReplicasAgree(stage, target, concurrentKeys);
 }
 
-export const pairSituations: readonly Situation[] = combinations.map(situationOf);
+export const pairSituations: readonly Situation[] = combinations.flatMap(([operation, all]) =>
+  all.map((disruption) => situationOf(operation, disruption)),
+);

@@ -1,17 +1,9 @@
 /** Checks after overlapping faults that all members have the same, complete data. */
 import { findingKinds, type FindingKind } from '../../../models';
 import { prefixEnd } from '../../../src/client';
-import { compareMembers, type MemberComparison } from '../../checks/readBack/memberComparison';
-import { differingKeys } from '../../checks/readBack/memberDifference';
-import {
-  violation,
-  pass,
-  suspiciousVerdict,
-  noVerdict,
-  type TestVerdict,
-  type Stage,
-} from '../../stage';
-import { wholeStoreScope } from '../../storeScope';
+import { violation, pass, suspiciousVerdict, noVerdict } from '../../stage';
+import type { TestVerdict, Stage } from '../../stage';
+import { findDifference, type Difference } from '../../stage/sameState';
 import type { FillOptions } from '../filling';
 
 const compactionMismatch: FindingKind = {
@@ -27,47 +19,23 @@ export async function checkReplicasAgree(
   endpoint: number,
   written: FillOptions,
 ): Promise<TestVerdict> {
-  const { client, signal } = stage;
+  const { client } = stage;
   // Write a new revision to compare at: a restarted etcd loses the hash of the compacted one.
   const put = () => client.put({ key: 'newest', value: '' }, { endpoint });
   const { revision } = await stage.retried(put);
-  const options = {
-    client,
-    scope: wholeStoreScope,
-    revision,
-    mayHash: true,
-    limitMs: 20_000,
-    signal,
-  };
-  const comparison = await compareMembers(options);
-  const difference = differenceIn(stage, comparison);
-  if (difference?.verdict === 'fail') return difference;
+  const difference = await findDifference(stage, { revision, limitMs: 20_000 });
+  const verdict = difference && verdictOf(difference);
+  if (verdict?.verdict === 'fail') return verdict;
   const missing = await missingKeys(stage, written, difference === undefined);
-  return missing ?? difference ?? pass({ revisions: revision });
+  return missing ?? verdict ?? pass({ revisions: revision });
 }
 
-function differenceIn({ names }: Stage, comparison: MemberComparison): TestVerdict | undefined {
-  const { by, revision } = comparison;
-  const members = comparison.members.map((state, i) => ({ ...state, member: names[i]! }));
-  const diverged = members.find(({ divergedAt }) => divergedAt !== undefined);
-  if (diverged !== undefined) {
-    const actual = `${diverged.member} ${diverged.reason}`;
-    return violation(actual, 'the same revision at every member', { traits: ['revisions'] });
-  }
-  const read = members.filter(({ fingerprint }) => fingerprint !== undefined);
-  if (new Set(read.map(({ fingerprint }) => fingerprint)).size > 1) {
-    const [key] = differingKeys(read.flatMap(({ member, keys }) => (keys ? { member, keys } : [])));
-    const hashes = read.map(({ member, fingerprint }) => `${member} has ${fingerprint}`).join('; ');
-    const actual = `${by} differs at revision ${revision}: ${key ?? hashes}`;
-    // Members that compacted to different revisions have different hashes even for the same data.
-    const isSkew = key === undefined && new Set(read.map(({ compacted }) => compacted)).size > 1;
-    const details = isSkew ? { kind: compactionMismatch } : { traits: ['data'] };
-    return violation(actual, 'the same data at every member', details);
-  }
-  const unreadMember = members.find(({ fingerprint }) => fingerprint === undefined);
-  if (unreadMember === undefined) return undefined;
-  const reason = `${unreadMember.member} could not be compared: ${unreadMember.reason}`;
-  return unreadMember.stuckAt === undefined ? noVerdict(reason) : suspiciousVerdict(reason);
+function verdictOf({ type, text, lines = [] }: Difference): TestVerdict {
+  if (type === 'unread') return noVerdict(text);
+  if (type === 'stuck') return suspiciousVerdict(text);
+  const details = type === 'compaction' ? { kind: compactionMismatch } : { traits: [type] };
+  const expected = `the same ${type === 'revisions' ? 'revision' : 'data'} at every member`;
+  return violation([text, ...lines.slice(0, 3)].join('; '), expected, details);
 }
 
 /** Fails if a member lacks acknowledged keys. They count as lost only if all members agree. */

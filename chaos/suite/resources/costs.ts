@@ -3,7 +3,15 @@
  * the member's CPU time, not latency, which a busy machine inflates. Each figure is the median of
  * small batches, so that GC pauses and other background work do not matter.
  */
-import { violation, pass, inParallel, noVerdict, Undecided, Unsupported } from '../../stage';
+import { median } from '../../../models/memory';
+import {
+  violation,
+  pass,
+  inParallel,
+  Undecided,
+  Unsupported,
+  unlessUnsupported,
+} from '../../stage';
 import type { TestVerdict, Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { fillKeys, nthKey } from '../filling';
@@ -39,58 +47,46 @@ export interface Growth {
   grow(stage: Stage, from: number, to: number): Promise<unknown>;
 }
 
-/** Sends calls concurrently and measures the CPU time that the member spends on them. */
-class CpuMeter {
-  private constructor(
-    private readonly stage: Stage,
-    private readonly inputs: readonly Omit<CallInputs, 'key'>[],
-    private readonly batchSize: number,
-  ) {}
+/** Returns the cost in microseconds of each call that the store supports. */
+type Meter = (calls: Calls, batches?: number) => Promise<ReadonlyMap<string, number>>;
 
-  static async of(stage: Stage, past: number, batchSize: number): Promise<CpuMeter> {
-    // Keep these calls out of the trace, where thousands of successes would be useless.
-    const client = stage.connect({ isRecorded: false });
-    const inputOf = async (): Promise<Omit<CallInputs, 'key'>> => {
-      const { lease } = (await stage.done(client.leaseGrant({ ttlSeconds: TTL_SECONDS }))).value;
-      return { client, lease, watches: new WatchCounter(stage), past };
-    };
-    const inputs = Array.from({ length: Math.min(CONCURRENCY, batchSize) }, inputOf);
-    return new CpuMeter(stage, await Promise.all(inputs), batchSize);
+async function openMeter(stage: Stage, past: number, batchSize: number): Promise<Meter> {
+  // Keep these calls out of the trace, where thousands of successes would be useless.
+  const client = stage.connect({ isRecorded: false });
+  const lanes: Omit<CallInputs, 'key'>[] = [];
+  while (lanes.length < Math.min(CONCURRENCY, batchSize)) {
+    const { lease } = (await stage.done(client.leaseGrant({ ttlSeconds: TTL_SECONDS }))).value;
+    lanes.push({ client, lease, watches: new WatchCounter(stage), past });
   }
-
-  /** Returns the cost in microseconds of each call that the store supports. */
-  async costs(calls: Calls, keys: number, count = BATCHES): Promise<ReadonlyMap<string, number>> {
-    const medians = new Map<string, number>();
-    for (const [name, call] of Object.entries(calls)) {
-      try {
-        const costs: number[] = [];
-        while (costs.length < count) costs.push(await this.batch(call, keys));
-        medians.set(name, costs.sort((a, b) => a - b)[Math.floor(count / 2)]!);
-      } catch (error) {
-        if (!(error instanceof Unsupported)) throw error;
-      }
+  const costOf = async (call: Calls[string], keys: number, batches: number): Promise<number> => {
+    const costs: number[] = [];
+    while (costs.length < batches) {
+      const beforeMs = memberCpuMs(stage);
+      await inParallel(lanes.length, lanes.length, async (lane) => {
+        // Failed calls would look cheap, so they end the test.
+        for (let i = lane; i < batchSize; i += lanes.length)
+          await stage.done(call({ ...lanes[lane]!, key: nthKey('k', stage.random.integer(keys)) }));
+      });
+      costs.push(((memberCpuMs(stage) - beforeMs) * 1_000) / batchSize);
     }
-    return medians;
-  }
+    return median(costs);
+  };
+  return async (calls, batches = BATCHES) => {
+    const keys = await keyCount(stage);
+    if (keys === 0) throw new Undecided('the store has no keys');
+    const costs = new Map<string, number>();
+    for (const [name, call] of Object.entries(calls)) {
+      const cost = await costOf(call, keys, batches).catch(unlessUnsupported);
+      if (cost !== undefined) costs.set(name, cost);
+    }
+    return costs;
+  };
+}
 
-  /** Returns CPU microseconds per call in a batch. Failed calls would look cheap, so they throw. */
-  private async batch(call: Calls[string], keys: number): Promise<number> {
-    const { stage, inputs: subjects, batchSize } = this;
-    const lane = async (input: Omit<CallInputs, 'key'>, first: number): Promise<void> => {
-      for (let i = first; i < batchSize; i += subjects.length) {
-        await stage.done(call({ ...input, key: nthKey('k', stage.random.integer(keys)) }));
-      }
-    };
-    const before = this.spentMs();
-    await Promise.all(subjects.map(lane));
-    return ((this.spentMs() - before) * 1_000) / batchSize;
-  }
-
-  private spentMs(): number {
-    const cpuMs = cpuTimeMs(this.stage.cluster.members()[0]!.pid);
-    if (cpuMs !== undefined) return cpuMs;
-    throw new Undecided('the member has exited');
-  }
+function memberCpuMs({ cluster }: Stage): number {
+  const cpuMs = cpuTimeMs(cluster.members()[0]!.pid);
+  if (cpuMs === undefined) throw new Undecided('the member has exited');
+  return cpuMs;
 }
 
 async function keyCount(stage: Stage): Promise<number> {
@@ -115,39 +111,31 @@ async function compareCosts(stage: Stage, growth: Growth): Promise<TestVerdict> 
   }
   const past = await fillKeys(stage, { prefix: 'k', count: Math.min(SOME_KEYS, few) });
   await growth.grow(stage, 0, few);
-  const fewKeys = await keyCount(stage);
-  if (fewKeys === 0) return noVerdict('the store has no keys');
-  const meter = await CpuMeter.of(stage, past, batchSize);
-  const measure = async (count: number, chosen: Calls): Promise<ReadonlyMap<string, number>> => {
-    const costs = await meter.costs(chosen, await keyCount(stage));
+  const meter = await openMeter(stage, past, batchSize);
+  const measure = async (count: number, chosen: Calls): ReturnType<Meter> => {
+    const costs = await meter(chosen);
     const costTexts = [...costs].map(([name, cost]) => `${name} ${cost.toFixed(0)}`);
     stage.note(`CPU microseconds per call with ${count} ${itemName}: ${costTexts.join(', ')}`);
     return costs;
   };
   // Warm up, since the first requests of a process cost more than later ones.
-  await meter.costs(calls, fewKeys, 3);
+  await meter(calls, 3);
   const small = await measure(few, calls);
   await growth.grow(stage, few, many);
   const allowedRatio = calls === smallCalls ? 1 : many / few;
-  const factorsOf = (costs: ReadonlyMap<string, number>) =>
-    [...costs].map(([name, cost]) => ({ name, factor: cost / small.get(name)! }));
-  const isCostly = ({ factor }: { readonly factor: number }) => factor > FACTOR_MAX * allowedRatio;
-  await settle(stage);
-  let large = await measure(many, calls);
-  for (let round = 0; round < REMEASUREMENTS; round += 1) {
-    const suspects = factorsOf(large).filter(isCostly);
-    if (suspects.length === 0) break;
+  const factors = new Map<string, number>();
+  let suspects = Object.entries(calls);
+  for (let round = 0; round <= REMEASUREMENTS && suspects.length > 0; round += 1) {
     await settle(stage);
-    const suspectCalls = Object.fromEntries(suspects.map(({ name }) => [name, calls[name]!]));
-    large = new Map([...large, ...(await measure(many, suspectCalls))]);
+    for (const [name, cost] of await measure(many, Object.fromEntries(suspects)))
+      factors.set(name, cost / small.get(name)!);
+    suspects = suspects.filter(([name]) => (factors.get(name) ?? 0) > FACTOR_MAX * allowedRatio);
   }
-  const factors = factorsOf(large);
-  const costly = factors.filter(isCostly).map(({ name, factor }) => {
-    return `${name}: ${factor.toFixed(1)} times the CPU time`;
-  });
-  if (costly.length > 0)
-    return violation(costly.join('; '), `at most ${FACTOR_MAX * allowedRatio} times`);
-  const percent = Math.ceil(100 * Math.max(...factors.map(({ factor }) => factor / allowedRatio)));
+  const actual = suspects
+    .map(([name]) => `${name}: ${factors.get(name)!.toFixed(1)} times the CPU time`)
+    .join('; ');
+  if (suspects.length > 0) return violation(actual, `at most ${FACTOR_MAX * allowedRatio} times`);
+  const percent = Math.ceil((100 * Math.max(...factors.values())) / allowedRatio);
   return pass({ [itemName]: many, calls: small.size, 'percent at most': percent });
 }
 

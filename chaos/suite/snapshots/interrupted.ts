@@ -10,14 +10,14 @@
 import { defineCheck, findingKinds, findingOf } from '../../../models';
 import { judgeMemory, formatMib, type MemorySample } from '../../../models/memory';
 import { failed, inconclusive, passed, skipped, type CheckResult } from '../../../reports';
+import { MIB } from '../../../src/basics/sizes';
 import { faults } from '../../faults/faults';
 import { inOrder, healLinks } from '../../faults/healing';
 import type { Stage } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../target';
-import { scenarioOf } from '../scenario';
-import { MIB } from '../../../src/basics/sizes';
+import { scenarioOf, decided } from '../scenario';
 
 const VALUE_BYTES = 64 * 1024;
 /** Number of keys; enough that a snapshot takes a while to send. */
@@ -139,15 +139,17 @@ function checkNoLoop(kind: Interruption, count: number): CheckResult {
     id: `no-cycle-${kind}`,
     kind: 'snapshot-cycle',
     title: `After "${kind}" no more than ${SNAPSHOTS_MAX} snapshots are needed`,
-    failureTitle:
-      `A follower needed more than ${SNAPSHOTS_MAX} ` + `snapshots after one was interrupted`,
+    failureTitle: `A follower needed more than ${SNAPSHOTS_MAX} snapshots after one was interrupted`,
     category: 'resources',
     evidence: { snapshots: 1 },
   });
   const counts = { snapshots: count };
-  if (count <= SNAPSHOTS_MAX) return passed(check, { counts });
   const observed = `${count} snapshots were installed after "${kind}"`;
-  return failed(check, { counts }, findingOf(check, { observed, counts, trigger: 'fault' }));
+  return decided(
+    check,
+    { counts },
+    count > SNAPSHOTS_MAX && { observed, counts, trigger: 'fault' },
+  );
 }
 
 const stalledReceiver = defineCheck({

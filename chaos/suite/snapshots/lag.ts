@@ -4,9 +4,9 @@
  * indexes are read when it returns. `lagRules` predicts the outcome from these. At the end all
  * members must have the same data at every revision.
  */
-import { defineCheck, findingOf } from '../../../models';
+import { defineCheck } from '../../../models';
 import { formatMib } from '../../../models/memory';
-import { failed, passed, skipped, type CheckResult } from '../../../reports';
+import { skipped, type CheckResult } from '../../../reports';
 import { faults } from '../../faults/faults';
 import type { Stage } from '../../stage';
 import { compactedIndex } from '../../stage/gauges/logWindow';
@@ -15,8 +15,9 @@ import { memoryBytesMax } from '../../stage/memory';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../target';
 import { waitFor } from '../../wait';
-import { scenarioOf } from '../scenario';
-import { EventReader, untilSeen } from '../watches/eventReader';
+import { scenarioOf, decided } from '../scenario';
+import { needsThreeMembers } from '../situation';
+import { untilSeen, openReader, type EventReader } from '../watches/eventReader';
 import {
   checkAsPredicted,
   checkBySnapshot,
@@ -25,9 +26,8 @@ import {
   stepsOf,
   checkFollowerWatches,
   checkLogWindow,
-  type LagOutcome,
-  type LagStep,
 } from './lagRules';
+import type { LagOutcome, LagStep } from './lagRules';
 
 const VALUE_BYTES = 512;
 const RECOVER_LIMIT_MS = 60_000;
@@ -44,8 +44,7 @@ export const lag = scenarioOf({
   name: 'lag',
   promise: 'A follower that fell behind catches up, from the log or by a snapshot',
   needs: ['ownStore', 'leader'],
-  skipReason: ({ description }) =>
-    description.memberCount < 3 ? 'a follower can lag only among three members' : undefined,
+  skipReason: needsThreeMembers,
   clusterOptions: shortWindow,
   seconds: 240,
   healLimitMs: RECOVER_LIMIT_MS,
@@ -85,8 +84,7 @@ export const lag = scenarioOf({
 export const quickLag = scenarioOf({
   ...lag.tests[0]!,
   promise: 'A follower that lags past the catch-up window recovers from a snapshot',
-  skipReason: (target, settings) =>
-    unsupportedReason(['kill'], target) ?? lag.tests[0]!.skipReason!(target, settings),
+  skipReason: (target) => unsupportedReason(['kill'], target) ?? needsThreeMembers(target),
   clusterOptions: { ...shortWindow, partitions: false },
   seconds: 15,
   run: async (stage) => {
@@ -100,12 +98,8 @@ export const quickLag = scenarioOf({
 });
 
 function write(stage: Stage, count: number): Promise<void> {
-  return stage.write({
-    count,
-    valueBytes: VALUE_BYTES,
-    key: (i) => `k${i % 100}`,
-    concurrency: 32,
-  });
+  const key = (i: number): string => `k${i % 100}`;
+  return stage.write({ count, key, valueBytes: VALUE_BYTES, concurrency: 32 });
 }
 
 async function fallBehind(stage: Stage, step: LagStep): Promise<LagOutcome> {
@@ -114,9 +108,11 @@ async function fallBehind(stage: Stage, step: LagStep): Promise<LagOutcome> {
   const leader = await stage.leader();
   const follower = stage.names.find((name) => name !== leader)!;
   const others = stage.names.filter((name) => name !== follower);
+  const compacted = () => Promise.all(others.map((name) => compactedIndex(cluster, name)));
   const matched = await untilIdle(stage);
   const installedBefore = snapshotsInstalled(cluster, follower);
-  using reader = step.cause === 'kill' ? undefined : await openWatch(stage, follower);
+  const watch = { name: `the watch at ${follower}`, member: follower, key: 'k', end: 'l' };
+  using reader = step.cause === 'kill' ? undefined : await openReader(stage, watch);
   const { revision } = stage.writer;
   const isReset = step.cause === 'partition' && cluster.capabilities.has('reset');
   const keepsConnections = step.cause !== 'kill' && !isReset;
@@ -134,18 +130,14 @@ async function fallBehind(stage: Stage, step: LagStep): Promise<LagOutcome> {
     else await write(stage, step.distance);
     const index = Number((await cluster.status(leader, IDLE_LIMIT_MS)).raftIndex);
     if (isReset) await cluster.breakConnections(follower);
-    return {
-      missed: index - matched,
-      before: await compactedOf(stage, others),
-      healMs: performance.now(),
-    };
+    return { missed: index - matched, before: await compacted(), healMs: performance.now() };
   });
   const recoveredMs = caughtUp ? performance.now() - healMs : undefined;
   stage.writer.sample();
   // If the leader has changed, any other member may have sent the entries.
   const isSameLeader = (await cluster.leader()) === leader;
   // Newer etcd stops logging the compacted index after sending a snapshot; assume it grew.
-  const after = (await compactedOf(stage, others)).map((index) => index ?? Infinity);
+  const after = (await compacted()).map((index) => index ?? Infinity);
   const logStarts = others.flatMap((name, i) =>
     isSameLeader && name !== leader ? [] : [before[i], after[i]],
   );
@@ -155,21 +147,6 @@ async function fallBehind(stage: Stage, step: LagStep): Promise<LagOutcome> {
   const expected = predict(keepsConnections, matched, logStarts);
   const watched = reader && (await watchProblems(stage, reader, stage.writer.revision - revision));
   return { ...step, lag: missed, expected, seen, recoveredMs, watchErrors: watched };
-}
-
-/** Opens a watch on the test's keys at this follower, and waits until it is created. */
-async function openWatch({ cluster, signal }: Stage, follower: string): Promise<EventReader> {
-  const { clientUrl } = cluster.members().find(({ name }) => name === follower)!;
-  const name = `the watch at ${follower}`;
-  const reader = new EventReader(name, clientUrl, cluster.access, { key: 'k', end: 'l' });
-  const what = `${name} to be created`;
-  try {
-    await waitFor(() => reader.isReady || undefined, { what, limitMs: WATCH_LIMIT_MS, signal });
-    return reader;
-  } catch (error) {
-    reader.close();
-    throw error;
-  }
 }
 
 /**
@@ -187,21 +164,14 @@ async function watchProblems(
 }
 
 /** Waits until all members have the same last log index, and returns that index. */
-async function untilIdle({ cluster, names, signal }: Stage): Promise<number> {
-  return waitFor(
-    async () => {
-      const statuses = await Promise.all(names.map((name) => cluster.status(name)));
-      const [first] = statuses;
-      return statuses.every(({ raftIndex }) => raftIndex === first!.raftIndex)
-        ? Number(first!.raftIndex)
-        : undefined;
-    },
-    { what: 'all members to have all entries', limitMs: IDLE_LIMIT_MS, signal },
-  );
-}
-
-function compactedOf({ cluster }: Stage, names: readonly string[]) {
-  return Promise.all(names.map((name) => compactedIndex(cluster, name)));
+function untilIdle({ cluster, names, signal }: Stage): Promise<number> {
+  const commonIndex = async (): Promise<number | undefined> => {
+    const statuses = await Promise.all(names.map((name) => cluster.status(name)));
+    const indexes = statuses.map(({ raftIndex }) => Number(raftIndex));
+    return new Set(indexes).size === 1 ? indexes[0] : undefined;
+  };
+  const what = 'all members to have all entries';
+  return waitFor(commonIndex, { what, limitMs: IDLE_LIMIT_MS, signal });
 }
 
 /** Writes until the leader has compacted past index `matched`, or 6,000 entries if unknown. */
@@ -238,7 +208,6 @@ function checkMemoryBound(stage: Stage): CheckResult {
   });
   if (peak === 0) return skipped(check, 'the memory of the members cannot be measured');
   const evidence = { counts: { 'MiB at most': Math.round(peak / 2 ** 20) } };
-  if (peak <= bytesMax) return passed(check, evidence);
   const observed = `${stage.names[peaks.indexOf(peak)]} used ${formatMib(peak)}`;
-  return failed(check, evidence, findingOf(check, { observed, trigger: 'fault' }));
+  return decided(check, evidence, peak > bytesMax && { observed, trigger: 'fault' });
 }

@@ -6,15 +6,9 @@
  * follower that kept its connections (paused, or partitioned by dropped packets) still reads
  * buffered entries, and different leaders may have compacted to different indexes.
  */
-import { defineCheck, findingKinds, findingOf, type Check } from '../../../models';
-import {
-  failed,
-  inconclusive,
-  passed,
-  skipped,
-  type CheckResult,
-  type Evidence,
-} from '../../../reports';
+import { defineCheck, findingKinds } from '../../../models';
+import { inconclusive, passed, skipped, type CheckResult } from '../../../reports';
+import { decided } from '../scenario';
 
 export type LagFault = 'kill' | 'partition' | 'pause';
 export type CatchUpMethod = 'log' | 'snapshot';
@@ -90,14 +84,9 @@ function describeLag({ cause, lag, expected, seen, recoveredMs }: LagOutcome): s
   return `${cause}, ${lag} entries behind: ${seen} (expected ${expected}), caught up ${time}`;
 }
 
-function failedAfterLag(
-  check: Check,
-  evidence: Evidence,
-  observed: string,
-  lines: readonly string[],
-): CheckResult {
-  const finding = findingOf(check, { observed, trigger: 'fault' });
-  return failed(check, evidence, finding, { title: observed, lines });
+/** Returns the problem that `wrong` outcomes are, unless there are none. */
+function problemOf(wrong: readonly LagOutcome[], observed: string, lines = wrong.map(describeLag)) {
+  return wrong.length > 0 && ({ observed, lines, trigger: 'fault' } as const);
 }
 
 export function checkRecovered(outcomes: readonly LagOutcome[], limitMs: number): CheckResult {
@@ -111,9 +100,8 @@ export function checkRecovered(outcomes: readonly LagOutcome[], limitMs: number)
     evidence: { faults: 1 },
   });
   const evidence = { faults: outcomes.length, counts: { 'ms at most': Math.round(slowest) } };
-  if (late.length === 0) return passed(check, evidence);
   const observed = `the follower stayed behind after ${late.length} of ${outcomes.length} faults`;
-  return failedAfterLag(check, evidence, observed, late.map(describeLag));
+  return decided(check, evidence, problemOf(late, observed));
 }
 
 const logOrSnapshot = defineCheck({
@@ -127,29 +115,26 @@ const logOrSnapshot = defineCheck({
 export function checkAsPredicted(outcomes: readonly LagOutcome[]): CheckResult {
   const count = (seen: LagOutcome['seen']): number =>
     outcomes.filter((outcome) => outcome.seen === seen).length;
-  const comparable = outcomes.filter(({ expected, seen }) => {
-    return expected !== 'either' && seen !== 'unknown';
-  });
+  const comparable = outcomes.filter((one) => one.expected !== 'either' && one.seen !== 'unknown');
   const misses = comparable.filter(({ expected, seen }) => seen !== expected);
-  const evidence = {
-    faults: outcomes.length,
-    counts: {
-      'from the log': count('log'),
-      'by snapshot': count('snapshot'),
-      'predicted exactly': comparable.length,
-    },
+  const counts = {
+    'from the log': count('log'),
+    'by snapshot': count('snapshot'),
+    'predicted exactly': comparable.length,
   };
-  if (misses.length > 0) {
-    const observed = `${misses.length} of ${outcomes.length} recoveries were not as predicted`;
-    return failedAfterLag(logOrSnapshot, evidence, observed, outcomes.map(describeLag));
-  }
+  const observed = `${misses.length} of ${outcomes.length} recoveries were not as predicted`;
+  const problem = problemOf(misses, observed, outcomes.map(describeLag));
   const ways = new Set(comparable.map(({ expected }) => expected));
-  if (ways.size === 2) return passed(logOrSnapshot, evidence);
   const reason =
     count('unknown') > 0
       ? 'the members do not log how they caught up'
       : `the run tested ${ways.size ? `only catch-up by ${[...ways][0]}` : 'no catch-up method'}`;
-  return inconclusive(logOrSnapshot, evidence, reason);
+  return decided(
+    logOrSnapshot,
+    { faults: outcomes.length, counts },
+    problem,
+    ways.size < 2 && reason,
+  );
 }
 
 const bySnapshot = {
@@ -180,11 +165,9 @@ export function checkFollowerWatches(outcomes: readonly LagOutcome[]): CheckResu
   if (watched.length === 0) return skipped(followerWatchCheck, 'no watch survived a fault');
   const evidence = { faults: watched.length };
   const failures = watched.filter((outcome) => outcome.watchErrors!.length > 0);
-  if (failures.length === 0) return passed(followerWatchCheck, evidence);
-  const observed =
-    `${failures[0]!.watchErrors![0]} ` + `(${failures.length} of ${watched.length} times)`;
+  const observed = `${failures[0]?.watchErrors![0]} (${failures.length} of ${watched.length} times)`;
   const lines = failures.flatMap((outcome) => [describeLag(outcome), ...outcome.watchErrors!]);
-  return failedAfterLag(followerWatchCheck, evidence, observed, lines);
+  return decided(followerWatchCheck, evidence, problemOf(failures, observed, lines));
 }
 
 /** Checks that a follower never needs a snapshot for entries that the leader must retain. */
@@ -200,14 +183,8 @@ export function checkLogWindow(outcomes: readonly LagOutcome[], window: Retained
     category: 'resources',
     evidence: { 'ways seen': 1 },
   });
-  const evidence = {
-    faults: outcomes.length,
-    counts: {
-      'ways seen': observedCount,
-      ...(lags.length > 0 ? { 'shortest lag with a snapshot': Math.min(...lags) } : {}),
-    },
-  };
-  if (early.length === 0) return passed(check, evidence);
+  const shortest = lags.length > 0 && { 'shortest lag with a snapshot': Math.min(...lags) };
+  const evidence = { faults: outcomes.length, counts: { 'ways seen': observedCount, ...shortest } };
   const observed = `${early.length} of ${outcomes.length} catch-ups used a snapshot too early`;
-  return failedAfterLag(check, evidence, observed, early.map(describeLag));
+  return decided(check, evidence, problemOf(early, observed));
 }

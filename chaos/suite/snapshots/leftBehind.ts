@@ -6,7 +6,6 @@
  */
 import { Undecided, type Stage } from '../../stage';
 import type { TargetOptions } from '../../targets/makeTarget';
-import { putRepeatedly } from '../filling';
 
 /** Cluster options with which a member retains fewer than a few hundred log entries. */
 export const shortLog: TargetOptions = { snapshotCount: 50, catchUpEntries: 60 };
@@ -30,21 +29,18 @@ export async function cutOff(stage: Stage, endpoint: number): Promise<void> {
   await Promise.all(cuts);
 }
 
-/** Makes the others write and compact entries that this member lacks. Returns the revision. */
+/** Cuts a member off while the others write and compact entries. Returns their revision. */
 export async function leaveBehind(stage: Stage, endpoint: number): Promise<number> {
-  const others = [...stage.names.keys()].filter((other) => other !== endpoint);
-  const [first] = others;
-  await untilServes(stage, first!);
-  const revision = await putRepeatedly(stage, {
-    key: 'busy',
-    count: ENTRIES_MISSED,
-    endpoint: first!,
-  });
-  await stage.restart(others.map((other) => stage.names[other]!));
-  await untilServes(stage, first!);
+  const others = stage.names.toSpliced(endpoint, 1);
+  const first = stage.names.indexOf(others[0]!);
+  await cutOff(stage, endpoint);
+  await untilServes(stage, first);
+  await stage.write({ count: ENTRIES_MISSED, valueBytes: 4, members: others.slice(0, 1) });
+  await stage.restart(others);
+  await untilServes(stage, first);
   // Discard in-flight data, which could otherwise let the follower catch up without a snapshot.
   await stage.cluster.breakConnections(stage.names[endpoint]!);
-  return revision;
+  return stage.writer.revision;
 }
 
 /** Waits until a member serves a linearizable read, which proves that a quorum is up. */
@@ -56,19 +52,4 @@ export async function untilServes(stage: Stage, endpoint: number): Promise<void>
     if (hasCrashed()) throw new Undecided(`${name} has crashed`);
     return stage.client.range({ key: 'served' }, { endpoint, timeoutMs: 1_000 });
   }, LIMIT_MS);
-}
-
-/** Whether a member reports at least this revision. Rejects if the member does not respond. */
-export async function hasRevision(
-  stage: Stage,
-  endpoint: number,
-  revision: number,
-): Promise<boolean> {
-  return (await stage.cluster.status(stage.names[endpoint]!, 1_000)).revision >= BigInt(revision);
-}
-
-/** Waits until a member reports at least this revision. */
-export function untilRevision(stage: Stage, endpoint: number, revision: number): Promise<void> {
-  const what = `${stage.names[endpoint]} to reach revision ${revision}`;
-  return stage.until(what, () => hasRevision(stage, endpoint, revision), LIMIT_MS);
 }

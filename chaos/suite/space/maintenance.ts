@@ -2,19 +2,14 @@
  * Operator maintenance while a client keeps writing: defragment each member, reach the quota,
  * compact, defragment again and disarm the alarm. The time without writes must stay in a budget.
  */
+import { defineCheck } from '../../../models';
 import { formatMib } from '../../../models/memory';
-import type { CheckResult } from '../../../reports';
+import { passed, inconclusive, type CheckResult } from '../../../reports';
 import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../../src/api';
+import { MIB } from '../../../src/basics/sizes';
 import type { RunSettings, Stage } from '../../stage';
 import { SteadyWriter } from '../../workloads/clients/steadyWriter';
-import { scenarioOf } from '../scenario';
-import {
-  checkRecovery,
-  checkQuota,
-  checkWritePause,
-  RECOVERY_LIMIT_SECONDS,
-} from './maintenanceRules';
-import { MIB } from '../../../src/basics/sizes';
+import { scenarioOf, decided } from '../scenario';
 
 const VALUE_BYTES = 100_000;
 /** Half of the quota is for live data, and the other half for old revisions. */
@@ -101,4 +96,60 @@ async function freeSpace(stage: Stage): Promise<void> {
     const disarm = { action: AlarmRequest_AlarmAction.DEACTIVATE, memberID, alarm };
     await client.call(MaintenanceService.alarm, disarm, { timeoutMs: CALL_LIMIT_MS });
   }
+}
+
+/**
+ * Longest allowed write pause. A member does not respond while it is defragmented (about 10 s per
+ * gigabyte on a slow disk); the client then tries the next one, possibly after an election.
+ */
+const PAUSE_LIMIT_SECONDS = 15;
+const RECOVERY_LIMIT_SECONDS = 60;
+
+const defragmentPause = defineCheck({
+  id: 'defragment-pause',
+  title: `A rolling defragmentation blocks writes for at most ${PAUSE_LIMIT_SECONDS} s`,
+  failureTitle: `A rolling defragmentation blocked writes for more than ${PAUSE_LIMIT_SECONDS} s`,
+  category: 'outage',
+  evidence: { members: 1, writes: 1 },
+});
+
+export function checkWritePause(seconds: number, members: number, writes: number): CheckResult {
+  const evidence = { counts: { members, writes, 's without a write': round(seconds) } };
+  if (seconds <= PAUSE_LIMIT_SECONDS) return passed(defragmentPause, evidence);
+  const observed = `no client could write for ${round(seconds)} s`;
+  return decided(defragmentPause, evidence, { observed, trigger: 'administrator' });
+}
+
+const quotaCheck = defineCheck({
+  id: 'quota-refuses',
+  title: 'A store at its quota rejects writes with a quota error',
+  failureTitle: 'A store accepted writes beyond its quota',
+  category: 'api',
+  evidence: { 'values until then': 1 },
+});
+
+export function checkQuota(written: number | undefined): CheckResult {
+  if (written !== undefined) {
+    return passed(quotaCheck, { counts: { 'values until then': written } });
+  }
+  return inconclusive(quotaCheck, {}, 'twice the quota was written, and nothing was rejected');
+}
+
+const quotaRecovery = defineCheck({
+  id: 'quota-way-out',
+  title: 'A full store accepts writes again once it is compacted, defragmented and disarmed',
+  failureTitle: 'A full store accepted no writes after it was compacted, defragmented and disarmed',
+  category: 'outage',
+  // The minimum evidence is tiny, so that a recovery within a fraction of a second passes.
+  evidence: { 's until it wrote': 0.001 },
+});
+
+export function checkRecovery(isRecovered: boolean, seconds: number): CheckResult {
+  const evidence = { counts: { 's until it wrote': round(seconds) } };
+  const observed = `no write succeeded within ${RECOVERY_LIMIT_SECONDS} s of disarming the alarm`;
+  return decided(quotaRecovery, evidence, !isRecovered && { observed });
+}
+
+function round(seconds: number): number {
+  return Number(seconds.toFixed(1));
 }

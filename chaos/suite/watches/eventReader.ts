@@ -5,6 +5,7 @@
  * client; only events missing after that are lost.
  */
 import type { EtcdClient, WatchInit, WatchStream } from '../../../src/client';
+import type { Stage } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
 import { storeClient } from '../../storeClient';
 import type { StoreAccess } from '../../target';
@@ -41,25 +42,16 @@ export class EventReader implements Disposable {
     this.stream = this.open();
   }
 
-  pause(): void {
-    this.isPaused = true;
-    this.stream.pause();
+  setPaused(isPaused: boolean): void {
+    this.isPaused = isPaused;
+    this.stream[isPaused ? 'pause' : 'resume']();
   }
 
-  resume(): void {
-    this.isPaused = false;
-    this.stream.resume();
-  }
-
-  close(): void {
+  [Symbol.dispose](): void {
     this.isClosed = true;
     clearTimeout(this.reopenTimer);
     this.stream.close();
     this.client.close();
-  }
-
-  [Symbol.dispose](): void {
-    this.close();
   }
 
   /** Returns the problems with the delivered events, given that `count` were expected. */
@@ -122,6 +114,20 @@ export class EventReader implements Disposable {
     this.lastRevision = revision;
     this.seen += 1;
   }
+}
+
+/** Waits until a new reader's watch is created. The reader ends with the stage at the latest. */
+export async function openReader(
+  stage: Stage,
+  { name, member, ...range }: Readonly<Record<'name' | 'member' | 'key' | 'end', string>>,
+): Promise<EventReader> {
+  const { cluster, signal, names } = stage;
+  signal.throwIfAborted();
+  const { clientUrl } = cluster.members()[names.indexOf(member)]!;
+  const reader = new EventReader(name, clientUrl, cluster.access, range);
+  signal.addEventListener('abort', () => reader[Symbol.dispose]());
+  await stage.until(`${name} to be created`, () => reader.isReady);
+  return reader;
 }
 
 /** Waits until each reader has `count` events or the store idles. Returns why, if inconclusive. */

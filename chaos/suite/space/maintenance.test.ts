@@ -1,4 +1,4 @@
-import { checkRecovery, checkQuota, checkWritePause } from './maintenanceRules';
+import { checkWritePause, checkRecovery, checkQuota } from './maintenance';
 
 it('the maintenance checks fail on a long write pause, or if writes never resume', () => {
   expect(checkWritePause(0.4, 3, 100)).toMatchObject({ verdict: 'ok' });
