@@ -77,8 +77,6 @@ export function hasTag({ tags = [] }: Pick<ClusterTest, 'tags'>, tag: Tag): bool
 export interface FailDetails {
   /** The request, watch or action that was wrong. Without one, the finding names no step. */
   readonly step?: StepMark | undefined;
-  /** If the failure is an exit that the test allowed: a text in the member's log. */
-  readonly logText?: string;
   /** The kind of defect that this failure proves, if it differs from the test's default kind. */
   readonly kind?: FindingKind;
   /** Headline for this failure, if it should be more exact than the default. */

@@ -8,7 +8,7 @@ export class Background implements AsyncDisposable {
 
   /** Starts `count` clients. Each calls `work` again and again, with `pauseMs` in between. */
   constructor(
-    { signal }: Stage,
+    { signal }: Pick<Stage, 'signal'>,
     { count = 1, pauseMs = 0 },
     work: (client: number, turn: number, stop: AbortSignal) => unknown,
   ) {

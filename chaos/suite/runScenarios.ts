@@ -81,16 +81,10 @@ export function queueScenarios(
       results.set(scenario, await runScenario(scenario, settings, (text) => (deadReason = text)));
       options.onScenario?.(scenario, results.get(scenario)!);
     };
-    return isTimed(scenario)
-      ? {
-          name: scenario.name,
-          kind: 'generated',
-          seconds: timedSeconds + usualSeconds,
-          isElastic: true,
-          weight: scenario.weight,
-          run,
-        }
-      : { name: scenario.name, kind: 'script', seconds: fixedSeconds, run };
+    const { name, weight } = scenario;
+    if (!isTimed(scenario)) return { name, kind: 'script', seconds: fixedSeconds, run };
+    const seconds = timedSeconds + usualSeconds;
+    return { name, kind: 'generated', seconds, isElastic: true, weight, run };
   };
   scheduler.add(...scenarios.map(jobOf));
   const notRun = ({ name, promise }: Scenario): ChaosResult => {

@@ -169,7 +169,6 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Pr
     // A script compares responses, and not how much time or memory they took.
     sinceMs: kind.category === 'resources' ? undefined : stage.sendTimeOf(mark),
     isAboutAccess: kind.category === 'access',
-    logText: failure.logText,
   });
   return { finding, lines: [...stage.trace(mark), ...comparisonLines(actual, expected)], script };
 }

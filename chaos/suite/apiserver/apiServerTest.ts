@@ -1,15 +1,10 @@
 /** Runs two real Kubernetes API servers on the store, first without faults and then with them. */
 import { judgeRules } from '../../../models';
-import {
-  countDuringFaults,
-  faultWindows,
-  asInconclusive,
-  requireEvidence,
-  type CheckResult,
-} from '../../../reports';
+import { countDuringFaults, faultWindows, asInconclusive, requireEvidence } from '../../../reports';
+import type { CheckResult } from '../../../reports';
 import type { HistoryRecorder } from '../../../src/history';
-import { checkExercised } from '../../checks/exercised';
 import { skippedFaults } from '../../checks/checkChaosRun';
+import { checkExercised } from '../../checks/exercised';
 import {
   checkAlive,
   checkHealed,
@@ -22,6 +17,7 @@ import type { ChaosOptions } from '../../options';
 import type { ClusterTest, Stage } from '../../stage';
 import { describeExit } from '../../targets/exitReason';
 import { pause, waitFor } from '../../wait';
+import { Background } from '../background';
 import { ApiServers, apiServerVersion } from './apiServers';
 import { ApiInformer, Controller } from './apiUsers';
 
@@ -78,34 +74,29 @@ async function runApiClients(
     { length: options.clients },
     (_, i) => new Controller(...args(INFORMER_COUNT + i)),
   );
-  const [writing, watching] = [new AbortController(), new AbortController()];
-  const writersDone = Promise.all(controllers.map((client) => client.work(writing.signal)));
-  const watchersDone = Promise.all(informers.map((client) => client.work(watching.signal)));
-  try {
-    stage.progress('working');
-    const faults = supportedFaults(options.faults, stage);
-    const faultsMs =
-      faults.length === 0 ? 0 : Math.round(options.seconds * 1_000 * (1 - FAULT_FREE_SHARE));
-    await pause(options.seconds * 1_000 - faultsMs, stage.signal);
-    const id = recorder.invoke({ process: INFORMER_COUNT + options.clients, f: 'calmEnds' });
-    const elections = Math.abs((await stage.highest('raftTerm')) - term);
-    recorder.complete(id, { type: 'ok', value: { elections } });
-    if (faultsMs > 0) await injectFaults(stage, faults, faultsMs);
-    writing.abort();
-    await writersDone;
-    stage.progress('waiting for informers');
-    const skipReason = await catchUp(stage, controllers[0]!, informers);
-    watching.abort();
-    await watchersDone;
-    const [exit] = servers.unexpectedExits;
-    if (exit !== undefined) return `the API server ${describeExit(exit)}`;
-    if (skipReason === undefined) for (const informer of informers) informer.recordCache();
-    return skipReason;
-  } finally {
-    writing.abort();
-    watching.abort();
-    await Promise.all([writersDone, watchersDone]);
-  }
+  // The informers may still catch up for a moment after an interruption.
+  const signal = stage.patience;
+  const start = (users: readonly (Controller | ApiInformer)[]): Background =>
+    new Background({ signal }, { count: users.length }, (i, _, stop) => users[i]!.turn(stop));
+  await using writing = start(controllers);
+  await using watching = start(informers);
+  stage.progress('working');
+  const faults = supportedFaults(options.faults, stage);
+  const faultsMs =
+    faults.length === 0 ? 0 : Math.round(options.seconds * 1_000 * (1 - FAULT_FREE_SHARE));
+  await pause(options.seconds * 1_000 - faultsMs, stage.signal);
+  const id = recorder.invoke({ process: INFORMER_COUNT + options.clients, f: 'calmEnds' });
+  const elections = Math.abs((await stage.highest('raftTerm')) - term);
+  recorder.complete(id, { type: 'ok', value: { elections } });
+  if (faultsMs > 0) await injectFaults(stage, faults, faultsMs);
+  await writing.stop();
+  stage.progress('waiting for informers');
+  const skipReason = await catchUp(stage, controllers[0]!, informers);
+  await watching.stop();
+  const [exit] = servers.unexpectedExits;
+  if (exit !== undefined) return `the API server ${describeExit(exit)}`;
+  if (skipReason === undefined) for (const informer of informers) informer.recordCache();
+  return skipReason;
 }
 
 function supportedFaults(faults: readonly Fault[], { target }: Stage): readonly Fault[] {

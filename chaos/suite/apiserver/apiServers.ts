@@ -99,18 +99,12 @@ export class ApiServers implements AsyncDisposable {
     };
     const notReady = (reason: string): TargetError =>
       new TargetError('notReady', `the API server ${reason}; its log is ${logFile}`);
-    try {
-      await waitFor(isSettled, {
-        what: client.name,
-        limitMs: READY_LIMIT_MS,
-        intervalMs: 200,
-        signal,
-      });
-    } catch (error) {
+    const limits = { what: client.name, limitMs: READY_LIMIT_MS, intervalMs: 200, signal };
+    await waitFor(isSettled, limits).catch((error: unknown) => {
       if (!(error instanceof WaitTimeout)) throw new TargetError('aborted', 'interrupted');
       const reason = (error.cause as Error).message;
       throw notReady(`${client.name} is not ready after ${READY_LIMIT_MS / 1_000} s: ${reason}`);
-    }
+    });
     const [exit] = this.unexpectedExits;
     if (exit !== undefined) throw notReady(describeExit(exit));
   }

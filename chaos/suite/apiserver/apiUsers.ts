@@ -67,14 +67,12 @@ export class ApiUser {
 export class Controller extends ApiUser {
   private writeCount = 0;
 
-  async work(stop: AbortSignal): Promise<void> {
+  async turn(stop: AbortSignal): Promise<void> {
     const { random } = this;
-    while (!stop.aborted) {
-      await this.change(`object-${random.integer(OBJECT_COUNT)}`);
-      // List right after the write, to catch a store that is only briefly stale.
-      if (random.chance(0.3)) await this.list(random.chance(0.2));
-      await pause(random.around(PAUSE_MS), stop);
-    }
+    await this.change(`object-${random.integer(OBJECT_COUNT)}`);
+    // List right after the write, to catch a store that is only briefly stale.
+    if (random.chance(0.3)) await this.list(random.chance(0.2));
+    await pause(random.around(PAUSE_MS), stop);
   }
 
   /** Reads an object and writes it; resolves with the version of a creation or an update. */
@@ -104,11 +102,9 @@ export class ApiInformer extends ApiUser {
   failedAtMs = 0;
   private cache = new Map<string, ApiObject>();
 
-  async work(stop: AbortSignal): Promise<void> {
-    while (!stop.aborted) {
-      const succeeded = this.version === 0 ? await this.relist() : await this.follow(stop);
-      if (!succeeded) this.failedAtMs = performance.now();
-    }
+  async turn(stop: AbortSignal): Promise<void> {
+    const succeeded = this.version === 0 ? await this.relist() : await this.follow(stop);
+    if (!succeeded) this.failedAtMs = performance.now();
   }
 
   /** Records the cache in the history, unless the informer is about to relist. */

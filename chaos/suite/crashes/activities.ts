@@ -91,7 +91,7 @@ export async function bringBack(testbed: Testbed, victim: number): Promise<void>
   await testbed.untilWrites(victim, TIMEOUT_MS).catch(() => undefined);
 }
 
-export const activities = {
+const table = {
   writes: {
     description: 'writes',
     needs: [],
@@ -133,10 +133,8 @@ export const activities = {
     prepare: (testbed) => testbed.wipe(),
     run: async (testbed, victim) => {
       const { cluster } = testbed.stage;
-      await startStopped(
-        cluster,
-        membersAndHelpers(cluster).map(({ name }) => name),
-      );
+      const names = membersAndHelpers(cluster).map(({ name }) => name);
+      await startStopped(cluster, names);
       await testbed.untilWrites(victim, TIMEOUT_MS).catch(() => undefined);
     },
   },
@@ -200,4 +198,5 @@ export const activities = {
   },
 } as const satisfies Record<string, Activity>;
 
-export type ActivityName = keyof typeof activities;
+export type ActivityName = keyof typeof table;
+export const activities: Readonly<Record<ActivityName, Activity>> = table;

@@ -6,6 +6,7 @@
 import { findingKinds, findingOf } from '../../../models';
 import { AuthService } from '../../../src/api';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/client';
+import { mapOutcome } from '../../../src/client/outcome';
 import type { Testbed } from '../search/testbed';
 
 type Send<T> = (client: EtcdClient, options: RequestOptions) => Promise<RequestOutcome<T>>;
@@ -23,17 +24,13 @@ const TIMEOUT_MS = 2_000;
 /** An odd number, so that the last change leaves a name that can be lost. */
 const CHANGES = 9;
 
-function mapped<T, U>(outcome: RequestOutcome<T>, map: (value: T) => U): RequestOutcome<U> {
-  return outcome.type === 'ok' ? { ...outcome, value: map(outcome.value) } : outcome;
-}
-
 export const roles: Registry = {
   what: 'roles',
   nameOf: (number) => `crash-${number}`,
   add: (name) => (client, options) => client.call(AuthService.roleAdd, { name }, options),
   remove: (role) => (client, options) => client.call(AuthService.roleDelete, { role }, options),
   list: async (client, options) =>
-    mapped(await client.call(AuthService.roleList, {}, options), (value) => value.roles),
+    mapOutcome(await client.call(AuthService.roleList, {}, options), (value) => value.roles),
 };
 
 const noPassword = { password: '', hashedPassword: '', options: { noPassword: true } };
@@ -45,7 +42,7 @@ export const users: Registry = {
     client.call(AuthService.userAdd, { name, ...noPassword }, options),
   remove: (name) => (client, options) => client.call(AuthService.userDelete, { name }, options),
   list: async (client, options) =>
-    mapped(await client.call(AuthService.userList, {}, options), (value) => value.users),
+    mapOutcome(await client.call(AuthService.userList, {}, options), (value) => value.users),
 };
 
 /** These learners never start, so they leave the quorum as it is. */
@@ -62,7 +59,7 @@ export const learners: Registry = {
     return client.memberRemove(member?.ID ?? 0n, options);
   },
   list: async (client, options) =>
-    mapped(await client.memberList({ linearizable: true }, options), ({ members }) =>
+    mapOutcome(await client.memberList({ linearizable: true }, options), ({ members }) =>
       members.flatMap(({ peerURLs }) => peerURLs),
     ),
 };

@@ -65,7 +65,7 @@ async function underWrites(
   work: (victim: number, activity: Activity) => Promise<void>,
 ): Promise<ProvenFinding | undefined> {
   const { stage, endpoints } = testbed;
-  const activity: Activity = activities[name];
+  const activity = activities[name];
   const defect = await testbed.checkAfter(async () => {
     const victim = await pickVictim(testbed, activity);
     const writers = Array.from({ length: WRITERS }, (_, i) => (victim + i) % endpoints.length);
@@ -131,11 +131,7 @@ async function workDuringHold(testbed: Testbed, victim: number, name: ActivityNa
     }
     return;
   }
-  const others: readonly Activity[] = [
-    activities.backup,
-    activities.defragmentation,
-    activities.compaction,
-  ];
+  const others = [activities.backup, activities.defragmentation, activities.compaction];
   const possible = others.filter((activity) => isPossible(testbed, activity));
   const other = possible.length > 0 ? random.pick(possible) : activities.writes;
   stage.note(`meanwhile: ${other.description}`);
@@ -144,9 +140,12 @@ async function workDuringHold(testbed: Testbed, victim: number, name: ActivityNa
   await stage.sleep(100 + random.integer(400));
 }
 
-interface Moment {
-  /** Selects the call. If it is missing, the fault comes after `afterMs`. */
-  readonly matches: ((call: FileCall) => boolean) | undefined;
+interface Injection extends PlannedFault {
+  readonly activity: ActivityName;
+  readonly model: DiskModel;
+  /** How many calls at the point pass before the fault. */
+  readonly skipped: number;
+  /** When the fault comes, if neither a point nor a state selects a call. */
   readonly afterMs: number;
 }
 
@@ -154,14 +153,13 @@ interface Moment {
 async function injectInto(
   testbed: Testbed,
   victim: number,
-  { fault, state, activity, model }: PlannedFault & { activity: ActivityName; model: DiskModel },
-  { matches, afterMs }: Moment,
+  { fault, point, state, activity, model, skipped, afterMs }: Injection,
   work: () => Promise<unknown>,
 ): Promise<InjectedFault | undefined> {
   const { stage } = testbed;
   const { cluster, random } = stage;
   const name = stage.names[victim]!;
-  const at = matches ?? state;
+  const at = point ? (call: FileCall) => call.point === point && skipped-- === 0 : state;
   // A store that ignores an error goes on acknowledging writes, which a power failure then loses.
   const isError = fault === 'error';
   const delayMs = isError ? LINGER_MS : random.pick(delaysMs);
@@ -170,11 +168,11 @@ async function injectInto(
   const loss = losesPower ? (state ?? { model, losses }) : undefined;
   const onHit = ({ call, file }: FileCall): void =>
     stage.noteFault(
-      matches
+      point
         ? `${name} is about to ${call} ${file}, and gets ${faultDescriptions[fault]} there`
         : `the disk of ${name} delays the syncs of a change`,
     );
-  const injected = (built: BuiltState | undefined, point?: string): InjectedFault => {
+  const injected = (built: BuiltState | undefined): InjectedFault => {
     if (built) stage.noteFault(`cut the power of ${name}; ${built.description}`);
     return { fault, point, state: built };
   };
@@ -191,18 +189,12 @@ async function injectInto(
     await stage.becomesTrue(Infinity, () => trap.hit !== undefined || performance.now() > endMs);
     if (trap.hit === undefined) return undefined;
     if (fault === 'hold') await workDuringHold(testbed, victim, activity);
-    return injected(await trap.remove(), matches && trap.hit.point);
+    return injected(await trap.remove());
   } finally {
     await trap?.remove();
     if (fault === 'hold' && trap?.hit) stage.note('the call proceeds');
     await working;
   }
-}
-
-/** Returns a test for the call at `point` that skips its first occurrences. */
-function callAfter(skipped: number, point: string | undefined): Moment['matches'] {
-  let left = skipped;
-  return point === undefined ? undefined : (call) => call.point === point && left-- === 0;
 }
 
 export async function visit(
@@ -216,14 +208,10 @@ export async function visit(
   const recovery = new Set<string>();
   let stopTracing: (() => void) | undefined;
   const defect = await underWrites(testbed, name, async (victim, activity) => {
-    const inject = (fault: PlannedFault, moment: Moment, work: () => Promise<unknown>) =>
-      injectInto(testbed, victim, { ...fault, activity: name, model }, moment, work);
+    const common = { activity: name, model };
     const skipped = random.integer(Math.ceil((trace.points.get(first.point ?? '') ?? 1) / 2));
-    const moment = {
-      matches: callAfter(skipped, first.point),
-      afterMs: random.fraction() * trace.durationMs,
-    };
-    hits.push(await inject(first, moment, () => activity.run(testbed, victim)));
+    const early = { ...first, ...common, skipped, afterMs: random.fraction() * trace.durationMs };
+    hits.push(await injectInto(testbed, victim, early, () => activity.run(testbed, victim)));
     if (hits[0] === undefined) return;
     if (first.fault === 'hold') {
       // Damage to the files shows only when the member reads them again.
@@ -232,11 +220,8 @@ export async function visit(
       await crashMember(cluster, names[victim]!);
     }
     if (second !== undefined) {
-      const later = {
-        matches: callAfter(0, second.point),
-        afterMs: random.fraction() * RECOVERY_MS,
-      };
-      hits.push(await inject(second, later, () => bringBack(testbed, victim)));
+      const late = { ...second, ...common, skipped: 0, afterMs: random.fraction() * RECOVERY_MS };
+      hits.push(await injectInto(testbed, victim, late, () => bringBack(testbed, victim)));
     } else if (tracesRecovery && cluster.capabilities.has('fileCalls')) {
       stopTracing = cluster.interceptFileCalls!(names[victim]!, ({ point, proceed }) => {
         recovery.add(point);
@@ -245,10 +230,6 @@ export async function visit(
     }
   }).finally(() => stopTracing?.());
   const injected = hits[0] && { activity: name, first: hits[0], second: hits[1] };
-  return {
-    injected,
-    state: hits[1]?.state ?? hits[0]?.state,
-    recovery: defect ? [] : [...recovery],
-    defect,
-  };
+  const state = hits[1]?.state ?? hits[0]?.state;
+  return { injected, state, recovery: defect ? [] : [...recovery], defect };
 }

@@ -9,7 +9,7 @@ import { sum } from '../../../src/basics/lists';
 import type { DiskModel } from '../../crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
 import type { Random } from '../../random';
-import { activities, type Activity, type ActivityName } from './activities';
+import { activities, type ActivityName } from './activities';
 import type { Trace, Visit } from './crashAttempt';
 import type { CrashPlan, PlannedFault } from './crashPlan';
 import { riskKinds, Risks } from './risks';
@@ -51,14 +51,11 @@ export interface ScheduleOptions {
   readonly model: DiskModel;
 }
 
-interface Progress {
+interface Combination {
   /** The points that were neither visited nor given up, in the order of their visits. */
   readonly queue: string[];
   readonly visited: Set<string>;
   readonly misses: Map<string, number>;
-}
-
-interface Combination extends Progress {
   readonly activity: ActivityName;
   readonly method: Method;
   readonly share: number;
@@ -88,14 +85,9 @@ function visitOrder(points: readonly string[], random: Random): string[] {
   return random.shuffled(points.toSorted()).sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-function slowMsOf(name: ActivityName): number | undefined {
-  const activity: Activity = activities[name];
-  return activity.slowMs;
-}
-
 /** The usual time is charged, not the measured one, so that every machine tries the same things. */
 function costMsOf(activity: ActivityName): number {
-  return slowMsOf(activity) ?? ATTEMPT_MS;
+  return activities[activity].slowMs ?? ATTEMPT_MS;
 }
 
 export class Schedule {
@@ -125,14 +117,17 @@ export class Schedule {
     // Another cluster may still be busy with the first trace.
     if (this.combinations.length === 0) return this.untraced.shift() ?? this.options.activities[0];
     const due = this.untraced.findIndex((name) => {
-      const { beginsAtMs = 0 }: Activity = activities[name];
+      const { beginsAtMs = 0 } = activities[name];
       return this.combinationsMs >= (this.retryAtMs.get(name) ?? beginsAtMs);
     });
     return due < 0 ? undefined : this.untraced.splice(due, 1)[0];
   }
 
-  get isTraced(): boolean {
-    return this.traces.size + this.rejected.size === this.options.activities.length;
+  /** Whether every activity has been traced, and every point tried. */
+  get isComplete(): boolean {
+    const { points, untried } = this.coverage();
+    const isTraced = this.traces.size + this.rejected.size === this.options.activities.length;
+    return isTraced && points > 0 && untried === 0;
   }
 
   /** Adds the combinations of an activity. Without a trace, the activity is traced again later. */
@@ -145,7 +140,7 @@ export class Schedule {
     const own = [...trace.points].filter(
       ([point]) => !this.traces.get('writes')?.points.has(point),
     );
-    const points = slowMsOf(activity) === undefined ? trace.points : new Map(own);
+    const points = activities[activity].slowMs === undefined ? trace.points : new Map(own);
     const renames = activity !== 'writes' && own.some(([point]) => point.startsWith('rename:'));
     // A power failure can undo a rename, and with it a whole file.
     const share = renames && methods.includes('power') ? 2 : 1;
@@ -156,15 +151,8 @@ export class Schedule {
       const hasPoints = visitsPoints(method);
       if (hasPoints && points.size === 0) continue;
       const queue = hasPoints ? visitOrder([...points.keys()], this.random) : [];
-      const state = { queue, visited: new Set<string>(), misses: new Map<string, number>() };
-      this.combinations.push({
-        activity,
-        method,
-        share,
-        firstFaults: new Map(),
-        ...state,
-        spentMs: 0,
-      });
+      const progress = { visited: new Set<string>(), misses: new Map(), firstFaults: new Map() };
+      this.combinations.push({ activity, method, share, queue, spentMs: 0, ...progress });
     }
   }
 

@@ -9,17 +9,16 @@ import { sum } from '../../../src/basics/lists';
 import { MIB } from '../../../src/basics/sizes';
 import { counted, listed } from '../../../src/basics/words';
 import { assertCanLosePower, callFaults, type CallFault } from '../../faults/fileCallTrap';
-import { noVerdict, pass, stopReasonOf, Unsupported } from '../../stage';
+import { noVerdict, pass, stopReasonOf, Unsupported, violation } from '../../stage';
 import type { RunSettings, Stage, TestContext } from '../../stage';
 import { unsupportedReason } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { scenarioOf, type Scenario } from '../scenario';
-import { hasManyErrors, search, searchResults, searchSkipReason } from '../search/search';
-import type { AttemptResult, SearchResult } from '../search/search';
+import { searchSkipReason, Search, type AttemptResult } from '../search/search';
 import type { Testbed } from '../search/testbed';
 import type { Situation } from '../situation';
 import { shortLog } from '../snapshots/leftBehind';
-import { activities, type Activity, type ActivityName } from './activities';
+import { activities, type ActivityName } from './activities';
 import { planNamed, type CrashPlan } from './crashPlan';
 import type { Coverage, Schedule } from './schedule';
 import { Observations, Sweeper, type SweeperOptions } from './sweeper';
@@ -99,7 +98,7 @@ function clustersOf(
 
 /** @throws Unsupported unless the cluster can make the attempt that `--point` names. */
 function requireFor(stage: Stage, plan: CrashPlan): void {
-  const { needs, isForFollowers }: Activity = activities[plan.activity];
+  const { needs, isForFollowers } = activities[plan.activity];
   stage.require(needs);
   if (isForFollowers && stage.names.length < 3) throw new Unsupported('this needs three members');
   for (const { fault, point, state } of [plan.first, plan.second ?? plan.first]) {
@@ -109,7 +108,8 @@ function requireFor(stage: Stage, plan: CrashPlan): void {
   }
 }
 
-interface SweepResult extends SearchResult {
+interface SweepResult {
+  readonly search: Search;
   /** The schedule for each number of members, largest first. */
   readonly schedules: readonly (readonly [number, Schedule])[];
   readonly seen: Observations;
@@ -120,11 +120,8 @@ interface SweepResult extends SearchResult {
 async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<SweepResult> {
   const plan = planNamed(context.point ?? '');
   if (plan !== undefined) requireFor(stage, plan);
-  const options = {
-    ...scope,
-    only: plan,
-    model: context.disk === 'posix' ? 'posix' : 'journal',
-  } as const;
+  const model = context.disk === 'posix' ? 'posix' : 'journal';
+  const options = { ...scope, only: plan, model } as const;
   const seen = new Observations();
   const sweepers = new Map<number, Sweeper>();
   const complete = new Set<number>();
@@ -133,43 +130,35 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
     if (!sweepers.has(size)) sweepers.set(size, new Sweeper(testbed, options, seen));
     const sweeper = sweepers.get(size)!;
     const result = await sweeper.attempt(testbed);
-    const { points, untried } = sweeper.schedule.coverage();
-    if (
-      scope === fullScope &&
-      points > 0 &&
-      untried === 0 &&
-      sweeper.schedule.isTraced &&
-      !complete.has(size)
-    ) {
+    if (scope === fullScope && !complete.has(size) && sweeper.schedule.isComplete) {
       complete.add(size);
-      stage.options.onNotice?.(
-        `tried every crash point with ${counted(size, 'member')}; now repeating them`,
-      );
+      const members = counted(size, 'member');
+      stage.options.onNotice?.(`tried every crash point with ${members}; now repeating them`);
     }
     return result;
   };
   const clusters = clustersOf(scope, context);
-  const result = await search(stage, context, {
+  const search = await new Search(stage, context, {
     scenario: SCENARIO,
     check: survivesCrashes,
     faultName: 'crash point',
     clusters: plan === undefined ? clusters : clusters.slice(0, 1),
     faultCount: plan === undefined ? scope.crashCount : 1,
     attempt,
-  });
+  }).run();
   const schedules = [...sweepers]
     .map(([size, { schedule }]) => [size, schedule] as const)
     .sort(([a], [b]) => b - a);
   const hasNoPoint =
     plan === undefined &&
-    result.faults > 0 &&
+    search.faults > 0 &&
     stage.target.capabilities.has('fileCalls') &&
     schedules.every(([, schedule]) => schedule.coverage().points === 0);
   const cause = seen.blindReason ?? 'no system call changed a file in the data directory';
   const noPointReason = hasNoPoint
     ? `no crash point was found, because ${cause}; only kills at random moments were tried`
     : undefined;
-  return { ...result, schedules, seen, noPointReason };
+  return { search, schedules, seen, noPointReason };
 }
 
 function describeCoverage(memberCount: number, schedule: Schedule): readonly string[] {
@@ -195,12 +184,8 @@ function describeCoverage(memberCount: number, schedule: Schedule): readonly str
   return [coverage + advice, `${prefix}: made ${listed(byMethod)}`, ...undone, ...rejections];
 }
 
-function describeObservations({
-  warnings,
-  signatures,
-  mappedFiles,
-  churn,
-}: Observations): string[] {
+function describeObservations(seen: Observations): readonly string[] {
+  const { warnings, signatures, mappedFiles, churn } = seen;
   const portability = [...warnings].filter(([signature]) => !signatures.has(signature));
   const mapped =
     `crashes: writes through mmap to ${listed([...mappedFiles], 3)} cannot be seen, ` +
@@ -235,8 +220,7 @@ export const crashes: Scenario = {
     seconds: 5,
     tags: ['timed', 'kubernetes', 'anySize'],
     run: async (stage, context) => {
-      const result = await sweep(stage, context, fullScope);
-      const { schedules, seen, noPointReason } = result;
+      const { search, schedules, seen, noPointReason } = await sweep(stage, context, fullScope);
       stage.notes.push(
         ...schedules.flatMap((entry) => describeCoverage(...entry)),
         ...describeObservations(seen),
@@ -249,7 +233,8 @@ export const crashes: Scenario = {
         'missed combinations': total('missed'),
         'untried combinations': total('untried'),
       };
-      const results = searchResults(survivesCrashes, result, total('points') > 0 ? counts : {});
+      if (total('points') > 0) Object.assign(search.counts, counts);
+      const results = search.results();
       const judged = results.map((one) =>
         noPointReason && one.verdict === 'ok' ? asInconclusive(one, noPointReason) : one,
       );
@@ -265,10 +250,10 @@ export const crashes: Scenario = {
  */
 export async function shrunkPowerFailures(context: TestContext): Promise<readonly CheckResult[]> {
   const stage = await context.startCluster('cluster-1', clustersOf(powerScope, context)[0]);
-  const result = await sweep(stage, { ...context, seconds: 0 }, powerScope);
-  const { findings } = result;
+  const { search } = await sweep(stage, { ...context, seconds: 0 }, powerScope);
+  const findings = [...search.findings.values()];
   const found = findings.find(({ finding }) => finding.category === 'data') ?? findings[0];
-  return found ? searchResults(survivesCrashes, { ...result, findings: [found] }) : [];
+  return found ? search.results([found]) : [];
 }
 
 export const shortCrashSweep: Situation = {
@@ -283,21 +268,18 @@ export const shortCrashSweep: Situation = {
   seconds: 40,
   tags: ['kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
-    const result = await sweep(stage, context, shortScope);
-    const { findings, faults, operations, errors, noPointReason } = result;
-    const [first] = findings;
-    if (first === undefined) {
-      // A store whose data is in a companion, such as a database, has no points on any run.
-      if (noPointReason && stage.cluster.companions) throw new Unsupported(noPointReason);
-      if (noPointReason) return noVerdict(noPointReason);
-      if (faults >= CRASHES_MIN && !hasManyErrors({ errors, faults }))
-        return pass({ crashes: faults, operations });
-      const { signal } = stage.options;
-      const cause = signal?.aborted ? stopReasonOf(signal) : errors[0];
-      const count = `only ${faults} of the ${CRASHES_MIN} crashes that a pass needs were made`;
-      return noVerdict([faults < CRASHES_MIN && count, cause].filter(Boolean).join('; '));
-    }
+    const { search, noPointReason } = await sweep(stage, context, shortScope);
+    const { faults, operations, errors, hasManyErrors } = search;
+    const findings = [...search.findings.values()];
     const expected = 'every acknowledged write, once, at every member';
-    return { verdict: 'fail', actual: first.finding.observed, expected, findings };
+    if (findings[0]) return { ...violation(findings[0].finding.observed, expected), findings };
+    // A store whose data is in a companion, such as a database, has no points on any run.
+    if (noPointReason && stage.cluster.companions) throw new Unsupported(noPointReason);
+    if (noPointReason) return noVerdict(noPointReason);
+    if (faults >= CRASHES_MIN && !hasManyErrors) return pass({ crashes: faults, operations });
+    const { signal } = stage.options;
+    const cause = signal?.aborted ? stopReasonOf(signal) : errors[0];
+    const count = `only ${faults} of the ${CRASHES_MIN} crashes that a pass needs were made`;
+    return noVerdict([faults < CRASHES_MIN && count, cause].filter(Boolean).join('; '));
   },
 };

@@ -15,19 +15,15 @@ import { skipped } from '../../../reports';
 import { wipeAndRejoin } from '../../faults/adminFaults';
 import { crashMember } from '../../faults/fileCallTrap';
 import { damageFile, damageKinds, dataFiles, type DamageKind } from '../../faults/fileDamage';
-import { inParallel, Undecided, type ProvenFinding, type RunSettings } from '../../stage';
+import { inParallel, Undecided, type ProvenFinding } from '../../stage';
 import { unsupportedReason } from '../../target';
 import { maskedName } from '../../targets/fileCalls/fileGate';
-import type { TargetOptions } from '../../targets/makeTarget';
-import { scenarioOf, type Scenario } from '../scenario';
-import { search, searchResults, searchSkipReason, type AttemptResult } from '../search/search';
+import { peerSearch, type AttemptResult } from '../search/search';
 import type { Testbed } from '../search/testbed';
 import { shortLog } from '../snapshots/leftBehind';
 
-const SCENARIO = 'corruption';
+/** A kind of damage, and the name of a file with its numbers masked. */
 const POINT_NAME = new RegExp(`^(${damageKinds.join('|')}):([\\w./-]+)$`);
-/** etcd accepts a new member only after 5 s without a lost peer, so the clusters mostly wait. */
-const CLUSTER_COUNT = 3;
 /** A damaged member that serves nothing for this long has refused. */
 const REFUSAL_MS = 2_500;
 /** Enough writes for a snapshot, so that the log alone cannot rebuild the state. */
@@ -49,36 +45,18 @@ const survivesCorruption = defineCheck({
   evidence: { faults: 1, operations: 1 },
 });
 
-interface Damage {
-  readonly kind: DamageKind;
-  /** The name of the file, with its numbers masked. */
-  readonly pattern: string;
-}
-
-interface Tally {
-  /** How often each damage was tried, by its name for `--point`. */
-  readonly tried: Map<string, number>;
-  refused: number;
-  replaced: number;
-}
-
-function clusterOptions({ memberCount = 3 }: RunSettings): TargetOptions {
-  return { ...shortLog, memberCount, electionMs: 500 };
-}
-
-function nameOf({ kind, pattern }: Damage): string {
-  return `${kind}:${pattern}`;
-}
+type Counts = Record<'refusals' | 'replacements', number>;
 
 /** Stops a member and damages its newest file of a kind. Returns the damage in words, if any. */
 async function stopAndDamage(
   testbed: Testbed,
   victim: number,
-  { kind, pattern }: Damage,
+  point: string,
 ): Promise<string | undefined> {
   const { stage, endpoints } = testbed;
   const { cluster, random } = stage;
   const name = stage.names[victim]!;
+  const [kind, pattern] = point.split(/:(.*)/) as [DamageKind, string];
   const directory = cluster.dataDirectory!(name);
   const newestFile = async (): Promise<string | undefined> =>
     (await dataFiles(directory)).findLast((file) => maskedName(file) === pattern);
@@ -100,7 +78,7 @@ async function stopAndDamage(
 async function startDamaged(
   testbed: Testbed,
   victim: number,
-  tally: Tally,
+  counts: Counts,
 ): Promise<ProvenFinding | undefined> {
   const { stage, ledger } = testbed;
   const { cluster, names, random } = stage;
@@ -115,7 +93,7 @@ async function startDamaged(
     return await testbed.compare([...ledger.rounds.keys()], [victim], REFUSAL_MS);
   } catch (error) {
     if (!(error instanceof Undecided)) throw error;
-    tally.refused += 1;
+    counts.refusals += 1;
     return undefined;
   }
 }
@@ -124,7 +102,7 @@ async function startDamaged(
 async function checkOthers(
   testbed: Testbed,
   victim: number,
-  tally: Tally,
+  counts: Counts,
 ): Promise<ProvenFinding | undefined> {
   const { stage, ledger, endpoints } = testbed;
   const name = stage.names[victim]!;
@@ -136,65 +114,52 @@ async function checkOthers(
   const replacement = wipeAndRejoin();
   await replacement.inject(stage.cluster, [name]);
   await replacement.heal(stage.cluster, [name]);
-  tally.replaced += 1;
+  counts.replacements += 1;
   return testbed.check(rounds);
 }
 
-async function attempt(testbed: Testbed, tally: Tally, point = ''): Promise<AttemptResult> {
-  const { stage } = testbed;
-  const { cluster, names, random } = stage;
+/** Tries the `chosen` point, or else the one that is rarest in `tried`. */
+async function attempt(testbed: Testbed, tried: string[], chosen = ''): Promise<AttemptResult> {
+  const { cluster, names, random } = testbed.stage;
   const victim = random.integer(names.length);
   const files = await dataFiles(cluster.dataDirectory!(names[victim]!));
   const patterns = [...new Set(files.map(maskedName))];
-  const triesOf = (damage: Damage): number => tally.tried.get(nameOf(damage)) ?? 0;
-  const loadOf = (damage: Damage): number =>
-    triesOf(damage) / (damage.kind === 'flip' ? FLIP_SHARE : 1);
+  const loadOf = (point: string): number =>
+    tried.filter((one) => one === point).length / (point.startsWith('flip:') ? FLIP_SHARE : 1);
   const [leastTried] = random
-    .shuffled(patterns.flatMap((pattern) => damageKinds.map((kind) => ({ kind, pattern }))))
+    .shuffled(patterns.flatMap((pattern) => damageKinds.map((kind) => `${kind}:${pattern}`)))
     .sort((a, b) => loadOf(a) - loadOf(b));
-  const [, kind, pattern] = POINT_NAME.exec(point) ?? [];
-  const damage = pattern === undefined ? leastTried : { kind: kind as DamageKind, pattern };
-  if (damage === undefined) throw new Undecided('the member has no file in its data directory');
-  tally.tried.set(nameOf(damage), triesOf(damage) + 1);
-  const fault = await stopAndDamage(testbed, victim, damage);
-  const origin = { point: nameOf(damage), fault };
-  if (fault === undefined) return { ...origin, defect: await testbed.check() };
-  const served = await startDamaged(testbed, victim, tally);
-  const signature = `${servesDamage.kind}:${nameOf(damage)}`;
+  const point = POINT_NAME.test(chosen) ? chosen : leastTried;
+  if (point === undefined) throw new Undecided('the member has no file in its data directory');
+  tried.push(point);
+  const fault = await stopAndDamage(testbed, victim, point);
+  const counts = { refusals: 0, replacements: 0 };
+  if (fault === undefined) return { point, fault, counts, defect: await testbed.check() };
+  const served = await startDamaged(testbed, victim, counts);
+  const signature = `${servesDamage.kind}:${point}`;
   const own = served && {
     ...served,
     finding: findingOf(servesDamage, { observed: served.finding.observed, signature }),
   };
-  return { ...origin, defect: (await checkOthers(testbed, victim, tally)) ?? own };
+  return { point, fault, counts, defect: (await checkOthers(testbed, victim, counts)) ?? own };
 }
 
-export const corruption: Scenario = {
-  ...scenarioOf({
-    name: SCENARIO,
-    promise: 'A member with a damaged file never serves wrong data, and can be replaced',
-    needs: ['files', 'kill', 'stop', 'ownStore'],
-    skipReason: (target) =>
-      searchSkipReason(target) ??
-      (target.description.memberCount < 3 ? 'a minority needs three members' : undefined),
-    clusterOptions,
-    seconds: 10,
-    tags: ['timed', 'kubernetes', 'anySize'],
-    run: async (stage, context) => {
-      const tally: Tally = { tried: new Map(), refused: 0, replaced: 0 };
-      const result = await search(stage, context, {
-        scenario: SCENARIO,
-        check: survivesCorruption,
-        faultCount: context.point === undefined ? 4 : 1,
-        faultName: 'damaged file',
-        clusters: Array.from({ length: CLUSTER_COUNT }, () => clusterOptions(context)),
-        attempt: (testbed) => attempt(testbed, tally, context.point),
-      });
-      const counts = { refusals: tally.refused, replacements: tally.replaced };
-      const reason = unsupportedReason(['rejoin'], stage.target);
-      const replacement = { id: 'replacement', title: 'A damaged member can be replaced' };
-      const results = searchResults(survivesCorruption, result, counts);
-      return reason === undefined ? results : [...results, skipped(replacement, reason)];
-    },
-  }),
-  isPoint: (name) => POINT_NAME.test(name),
-};
+export const corruption = peerSearch({
+  name: 'corruption',
+  promise: 'A member with a damaged file never serves wrong data, and can be replaced',
+  needs: ['files', 'kill', 'stop', 'ownStore'],
+  cluster: { ...shortLog, electionMs: 500 },
+  seconds: 10,
+  check: survivesCorruption,
+  faultName: 'damaged file',
+  pointName: POINT_NAME,
+  begin: ({ point }) => {
+    const tried: string[] = [];
+    return (testbed) => attempt(testbed, tried, point);
+  },
+  skippedChecks: (target) => {
+    const reason = unsupportedReason(['rejoin'], target);
+    const replacement = { id: 'replacement', title: 'A damaged member can be replaced' };
+    return reason === undefined ? [] : [skipped(replacement, reason)];
+  },
+});

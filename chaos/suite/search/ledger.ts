@@ -4,10 +4,11 @@
  * Every read of such keys has one right answer, so no linearizability checker is needed. The keys
  * of each round (one attempt of a search) share a prefix, and can be read back in one request.
  */
-import { prefixEnd, type EtcdClient, type RequestOutcome } from '../../../src/client';
-import { op, type RangeOutput } from '../../../src/history';
+import type { EtcdClient, RequestOutcome } from '../../../src/client';
+import { op, type RequestOf } from '../../../src/history';
 import type { Stage } from '../../stage';
 import { pause } from '../../wait';
+import { Background } from '../background';
 
 export interface LedgerWrite {
   readonly key: string;
@@ -35,6 +36,10 @@ const FAILURE_PAUSE_MS = 20;
 
 export function valueOf({ key, valueBytes }: LedgerWrite): string {
   return key.slice(PREFIX.length).padEnd(valueBytes, '.');
+}
+
+export function rangeOfRound(round: number): RequestOf<'range'> {
+  return op.range(`${PREFIX}${round}/`, { end: `${PREFIX}${round}0` });
 }
 
 export function isAcknowledged(write: LedgerWrite): write is AcknowledgedWrite {
@@ -101,29 +106,16 @@ export class Ledger {
     return read;
   }
 
-  readRound(
-    round: number,
-    endpoint: number,
-    timeoutMs: number,
-  ): Promise<RequestOutcome<RangeOutput>> {
-    const key = `${PREFIX}${round}/`;
-    return this.client.range({ key, end: prefixEnd(key) }, { endpoint, timeoutMs });
-  }
-
   /**
    * Starts one client for each entry of `endpoints`, and returns a function that stops them. That
    * does not wait for open requests: their outcome is simply unknown until it arrives.
    */
   startClients(endpoints: readonly number[], request: 'write' | 'readNewest', pauseMs = 0) {
-    let isStopped = false;
-    const run = async (endpoint: number): Promise<void> => {
-      while (!isStopped && !this.stage.signal.aborted) {
-        const { type } = await this[request](endpoint);
-        if (type !== 'ok' || pauseMs > 0) await pause(type === 'ok' ? pauseMs : FAILURE_PAUSE_MS);
-      }
-    };
-    for (const endpoint of endpoints) void run(endpoint);
-    return (): void => void (isStopped = true);
+    const clients = new Background(this.stage, { count: endpoints.length }, async (i) => {
+      const { type } = await this[request](endpoints[i]!);
+      if (type !== 'ok' || pauseMs > 0) await pause(type === 'ok' ? pauseMs : FAILURE_PAUSE_MS);
+    });
+    return (): void => void clients.stop();
   }
 
   private async create(
@@ -135,7 +127,7 @@ export class Ledger {
     const options = { endpoint, timeoutMs };
     this.writtenBytes += value.length;
     if (!this.usesTransactions) return this.client.put({ key, value }, options);
-    const compare = [{ key, target: 'mod', result: 'equal', value: 0 } as const];
+    const compare = [op.compare(key, 'mod', 0)];
     const outcome = await this.client.txn({ compare, success: [op.put(key, value)] }, options);
     if (outcome.type !== 'ok' || outcome.value.succeeded) return outcome;
     // The key exists, so a proxy or the store has retried this request.

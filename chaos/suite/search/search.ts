@@ -5,23 +5,20 @@
  * Invariant: an attempt counts as evidence only if the cluster was checked after it.
  */
 import { findingKinds, type Check, type Finding } from '../../../models';
-import {
-  failed,
-  inconclusive,
-  needing,
-  passed,
-  type CheckResult,
-  withSteps,
-} from '../../../reports';
+import { failed, inconclusive, needing, passed, withSteps } from '../../../reports';
+import type { CheckResult } from '../../../reports';
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import { isInternalError } from '../../../src/basics/internalError';
 import { sum } from '../../../src/basics/lists';
 import { counted } from '../../../src/basics/words';
 import type { FaultRecord } from '../../../src/history';
 import { scriptOf } from '../../reproduce/script';
-import { Unsupported, type ProvenFinding, type Stage, type TestContext } from '../../stage';
+import { Unsupported } from '../../stage';
+import type { ProvenFinding, Stage, TestContext, RunSettings } from '../../stage';
 import { isNotCapable, type Cluster } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
+import { scenarioOf, type LongTest, type Scenario } from '../scenario';
+import { needsThreeMembers } from '../situation';
 import { Testbed } from './testbed';
 
 export interface AttemptResult {
@@ -35,6 +32,8 @@ export interface AttemptResult {
   readonly lostPower?: boolean;
   /** Whether the defect replaces the earlier example of its kind, because it takes less. */
   readonly isSmaller?: boolean;
+  /** What the attempt adds to the evidence. */
+  readonly counts?: Readonly<Record<string, number>>;
   readonly defect: ProvenFinding | undefined;
 }
 
@@ -49,17 +48,6 @@ export interface SearchOptions {
   /** How many faults are injected, even if the test's time is up. */
   readonly faultCount: number;
   readonly attempt: (testbed: Testbed) => Promise<AttemptResult>;
-}
-
-export interface SearchResult {
-  /** One example of each distinct defect, with the number of attempts that showed it. */
-  readonly findings: readonly (ProvenFinding & { readonly count: number })[];
-  readonly faults: number;
-  readonly operations: number;
-  /** How many faults a pass needs. */
-  readonly faultsMin: number;
-  /** Why attempts ended without a check of the cluster. */
-  readonly errors: readonly string[];
 }
 
 /** The search gives up on a cluster size after this many attempts in a row without a verdict. */
@@ -86,18 +74,15 @@ export function searchSkipReason({ description }: Cluster): string | undefined {
   return description.target === 'endpoints' ? 'the test must start its own clusters' : undefined;
 }
 
-export function search(
-  stage: Stage,
-  context: TestContext,
-  options: SearchOptions,
-): Promise<SearchResult> {
-  return new Search(stage, context, options).run();
-}
-
-class Search {
+export class Search {
+  /** One example of each distinct defect, with the number of attempts that showed it. */
+  readonly findings = new Map<string, ProvenFinding & { count: number }>();
+  /** Why attempts ended without a check of the cluster. */
+  readonly errors: string[] = [];
+  readonly counts: Record<string, number> = {};
+  faults = 0;
+  operations = 0;
   private readonly startMs = performance.now();
-  private readonly findings = new Map<string, ProvenFinding & { count: number }>();
-  private readonly totals = { faults: 0, operations: 0, errors: [] as string[] };
   private readonly timeline: FaultRecord[] = [];
   private clusterCount = 1;
 
@@ -107,8 +92,8 @@ class Search {
     private readonly options: SearchOptions,
   ) {}
 
-  async run(): Promise<SearchResult> {
-    const { stage, options, findings, totals } = this;
+  async run(): Promise<this> {
+    const { stage, options, findings } = this;
     const loops = options.clusters.map((one, i) => this.loop(one, i === 0 ? stage : undefined));
     // Every loop must have ended before the test does, or it could start another cluster.
     const rejection = (await Promise.allSettled(loops)).find((one) => one.status === 'rejected');
@@ -116,9 +101,32 @@ class Search {
       if (findings.size === 0) throw rejection.reason;
       stage.notes.push(`part of the search ended early: ${(rejection.reason as Error).message}`);
     }
-    stage.faults.countUnrecorded(options.faultName, totals.faults);
+    stage.faults.countUnrecorded(options.faultName, this.faults);
     stage.attempts = this.timeline;
-    return { ...totals, faultsMin: options.faultCount, findings: [...findings.values()] };
+    return this;
+  }
+
+  /** Whether so many attempts ended without a check that the others are no evidence. */
+  get hasManyErrors(): boolean {
+    return this.errors.length >= Math.max(1, this.faults / 4);
+  }
+
+  /** Returns one result for each of these findings or, without any, a pass. */
+  results(findings = [...this.findings.values()]): readonly CheckResult[] {
+    const { faults, operations, errors } = this;
+    const { check, faultCount } = this.options;
+    const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
+    const evidence = { operations, faults, counts: { ...this.counts, ...unchecked } };
+    if (findings.length === 0) {
+      if (this.hasManyErrors) return [inconclusive(check, evidence, errors[0]!)];
+      return [passed(needing(check, { faults: faultCount }), evidence)];
+    }
+    return findings.map(({ finding, lines, script, count }, i) => {
+      const name =
+        i === 0 ? check : { id: `${check.id}-${i + 1}`, title: `${check.title} (${i + 1})` };
+      const tally = { ...evidence, counts: { ...evidence.counts, 'failed attempts': count } };
+      return failed(name, tally, finding, { title: finding.observed, ...withSteps(lines), script });
+    });
   }
 
   private get elapsedSeconds(): number {
@@ -139,7 +147,7 @@ class Search {
 
   /** Uses one cluster after another, beginning with `first` if there is one. */
   private async loop(clusterOptions: TargetOptions, first: Stage | undefined): Promise<void> {
-    const { stage, context, totals } = this;
+    const { stage, context } = this;
     let current = first;
     const totalWeight = sum(this.options.clusters.map(weightOf));
     const faultCount = (this.options.faultCount * weightOf(clusterOptions)) / totalWeight;
@@ -152,8 +160,8 @@ class Search {
         if (this.isInterrupted) return;
         if (isNotCapable(error)) throw new Unsupported(error.message);
         if (error instanceof Unsupported || isInternalError(error)) throw error;
-        totals.errors.push((error as Error).message.split('\n', 1)[0]!);
-        stage.options.onNotice?.(`an attempt was inconclusive: ${totals.errors.at(-1)}`);
+        this.errors.push((error as Error).message.split('\n', 1)[0]!);
+        stage.options.onNotice?.(`an attempt was inconclusive: ${this.errors.at(-1)}`);
         errorCount += 1;
       } finally {
         await current?.close();
@@ -163,7 +171,7 @@ class Search {
   }
 
   private async useUp(current: Stage, share: Share, onVerdict: () => void): Promise<void> {
-    const { context, options, totals } = this;
+    const { context, options } = this;
     const testbed = await Testbed.open(current, context.profile === 'kubernetes');
     const { ledger } = testbed;
     let previous: string | undefined;
@@ -181,10 +189,12 @@ class Search {
       onVerdict();
       this.addToTimeline(result, current, startTime);
       previous = result.fault && result.point;
-      totals.operations += ledger.acknowledgedCount - countBefore;
-      if (result.fault !== undefined) for (const tally of [totals, share]) tally.faults += 1;
+      this.operations += ledger.acknowledgedCount - countBefore;
+      if (result.fault !== undefined) for (const tally of [this, share]) tally.faults += 1;
+      for (const [name, count] of Object.entries(result.counts ?? {}))
+        this.counts[name] = (this.counts[name] ?? 0) + count;
       share.hasHung ||= result.defect?.finding.kind === findingKinds.hang.kind;
-      this.stage.progress(counted(totals.faults, 'fault'));
+      this.stage.progress(counted(this.faults, 'fault'));
       if (result.defect)
         return this.record(withOrigin(result, result.defect, current, options), result.isSmaller);
     } while (!this.isOver(share) && !testbed.isWornOut);
@@ -203,12 +213,9 @@ class Search {
     const issues = candidateIssues(this.options.check.id, found.finding).map(({ id }) => id);
     const key = [signature, ...issues].join(' ');
     const earlier = this.findings.get(key);
-    if (earlier !== undefined)
-      return void this.findings.set(key, {
-        ...(isSmaller ? found : earlier),
-        count: earlier.count + 1,
-      });
-    this.findings.set(key, { ...found, count: 1 });
+    const example = isSmaller ? found : (earlier ?? found);
+    this.findings.set(key, { ...example, count: (earlier?.count ?? 0) + 1 });
+    if (earlier !== undefined) return;
     const cause = fault === undefined ? '' : `, after ${fault.name}`;
     this.stage.options.onNotice?.(`at ${this.elapsedSeconds.toFixed(0)} s: ${title}${cause}`);
   }
@@ -237,30 +244,34 @@ function withOrigin(
   return { finding: located, lines: [cluster, ...stage.trace(), ...lines], script };
 }
 
-/** Whether so many attempts ended without a check that the others are no evidence. */
-export function hasManyErrors({
-  errors,
-  faults,
-}: Pick<SearchResult, 'errors' | 'faults'>): boolean {
-  return errors.length >= Math.max(1, faults / 4);
+interface PeerSearch extends Pick<LongTest, 'name' | 'promise' | 'needs' | 'seconds'> {
+  readonly cluster: TargetOptions;
+  readonly check: Check;
+  readonly faultName: string;
+  readonly pointName: RegExp;
+  /** Returns the function that makes the attempts of one run. */
+  readonly begin: (context: TestContext) => SearchOptions['attempt'];
+  readonly skippedChecks?: (target: Cluster) => readonly CheckResult[];
 }
 
-/** Returns one result for each finding or, without any, a pass with `counts` as its evidence. */
-export function searchResults(
-  check: Check,
-  { findings, faults, faultsMin, operations, errors }: SearchResult,
-  counts: Readonly<Record<string, number>> = {},
-): readonly CheckResult[] {
-  const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
-  const evidence = { operations, faults, counts: { ...counts, ...unchecked } };
-  if (findings.length === 0) {
-    if (hasManyErrors({ errors, faults })) return [inconclusive(check, evidence, errors[0]!)];
-    return [passed(needing(check, { faults: faultsMin }), evidence)];
-  }
-  return findings.map(({ finding, lines, script, count }, i) => {
-    const name =
-      i === 0 ? check : { id: `${check.id}-${i + 1}`, title: `${check.title} (${i + 1})` };
-    const tally = { ...evidence, counts: { ...evidence.counts, 'failed attempts': count } };
-    return failed(name, tally, finding, { title: finding.observed, ...withSteps(lines), script });
+/** Returns a search that needs a quorum. Its attempts mostly wait, so it uses three clusters. */
+export function peerSearch(search: PeerSearch): Scenario {
+  const optionsOf = ({ memberCount = 3 }: RunSettings) => ({ ...search.cluster, memberCount });
+  const scenario = scenarioOf({
+    ...search,
+    skipReason: (target) => searchSkipReason(target) ?? needsThreeMembers(target),
+    clusterOptions: optionsOf,
+    tags: ['timed', 'kubernetes', 'anySize'],
+    run: async (stage, context) => {
+      const ended = await new Search(stage, context, {
+        ...search,
+        scenario: search.name,
+        faultCount: context.point === undefined ? 4 : 1,
+        clusters: Array.from({ length: 3 }, () => optionsOf(context)),
+        attempt: search.begin(context),
+      }).run();
+      return [...ended.results(), ...(search.skippedChecks?.(stage.target) ?? [])];
+    },
   });
+  return { ...scenario, isPoint: (name) => search.pointName.test(name) };
 }

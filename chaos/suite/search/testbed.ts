@@ -12,7 +12,7 @@ import { crashExcerpt } from '../../targets/exitReason';
 import { cutOff } from '../snapshots/leftBehind';
 import { Chain, type Read } from './churn';
 import { findDiscrepancy, staleRead, type MemberRead } from './discrepancy';
-import { Ledger } from './ledger';
+import { Ledger, rangeOfRound } from './ledger';
 
 /** Data that is there before the first attempt, so that maintenance has something to work on. */
 const initialData = { count: 200, valueBytes: 1_000 };
@@ -256,7 +256,8 @@ export class Testbed {
     const readAt = async (endpoint: number): Promise<MemberRead> => {
       const kvs = [];
       for (const round of rounds) {
-        const send = (timeoutMs: number) => ledger.readRound(round, endpoint, 3 * timeoutMs);
+        const send = (ms: number) =>
+          ledger.client.send(rangeOfRound(round), { endpoint, timeoutMs: 3 * ms });
         const { value } = await this.served(endpoint, send, limitMs);
         if (value.more) throw new Undecided('the store truncates a range that has no limit');
         kvs.push(...value.kvs);

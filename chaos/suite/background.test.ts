@@ -1,0 +1,19 @@
+import { Background } from './background';
+
+const { signal } = new AbortController();
+
+it('stop waits for the current turn of each client, and starts no further one', async () => {
+  const finished: number[] = [];
+  const clients = new Background({ signal }, { count: 2, pauseMs: 3_600_000 }, async (client) => {
+    await new Promise(setImmediate);
+    finished.push(client);
+  });
+  await clients.stop();
+  expect(finished).toEqual([0, 1]);
+});
+
+it('stop throws the error of a client that has failed earlier', async () => {
+  const clients = new Background({ signal }, {}, () => Promise.reject(new Error('broken')));
+  await new Promise(setImmediate);
+  await expect(clients.stop()).rejects.toThrow('broken');
+});
