@@ -96,14 +96,14 @@ it('abridged() marks a shortened range result as incomplete, and keeps leased ke
 
 it('a trace always shows the offending step, even among many similar or later steps', () => {
   const script = new Script();
-  script.puts(0, 99);
+  for (let i = 0; i < 100; i++) script.send(op.range(`k${i}`))('no');
   for (let i = 100; i < 200; i++) script.fault(`step ${i}`);
   script.markedIndex = 50;
   const lines = script.trace;
   expect(lines).toHaveLength(103);
   expect(lines.slice(0, 2)).toEqual([
-    'put "k0" = "v" -> ok (97 similar steps not shown)',
-    'put "k50" = "v" -> ok  <-- offending step',
+    expect.stringMatching(/^get "k0" .* \(97 similar steps not shown\)$/),
+    expect.stringMatching(/^get "k50" .* <-- offending step$/),
   ]);
   expect(lines.at(-1)).toContain('step 199');
 });

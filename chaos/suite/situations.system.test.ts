@@ -22,7 +22,10 @@ async function verdicts(
   names: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
   const results = await runSituations({
-    situations: situations.filter(({ name }) => names.includes(name)),
+    // One failure is enough here, so no second run reproduces it.
+    situations: situations
+      .filter(({ name }) => names.includes(name))
+      .map((situation) => ({ ...situation, replaysFailures: true })),
     seed: 'test',
     directory,
     makeCluster: (dir, options) => makeTarget(choice, dir, options),

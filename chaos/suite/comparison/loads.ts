@@ -97,12 +97,13 @@ async function runWatchLoad(
   });
   const until = (what: string, name: 'created' | 'events', count: number): Promise<void> =>
     stage.until(what, () => watchers.every(({ counts }) => counts[name] >= count), LIMIT_MS);
-  await using _pauses = new Background(stage, { count: STREAM_COUNT, pauseMs }, (i, turn) =>
+  await using pauses = new Background(stage, { count: STREAM_COUNT, pauseMs }, (i, turn) =>
     watchers[i]!.stream[turn > 0 && (i + turn) % 2 === 0 ? 'pause' : 'resume'](),
   );
   await until('the watches to be created', 'created', watches.length);
   await write(stage, writes);
   await until('the watches to deliver all events', 'events', stage.writer.writes);
+  await pauses.stop();
   for (const { stream } of watchers) stream.close();
 }
 

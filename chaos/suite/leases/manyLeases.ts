@@ -63,7 +63,7 @@ async function runLeaseTest(stage: Stage): Promise<readonly CheckResult[]> {
   const [renewed, unrenewed]: [LeasedKey[], LeasedKey[]] = [[], []];
   // These clients pick up each lease as soon as it is granted.
   const pace = { count: CONCURRENCY, pauseMs: 200 };
-  await using _renewers = new Background(stage, pace, async (first, turn, stop) => {
+  await using renewers = new Background(stage, pace, async (first, turn, stop) => {
     for (let i = first; i < renewed.length && !stop.aborted; i += CONCURRENCY) {
       const endpoint = (i + turn) % stage.names.length;
       await renew(stage, renewed[i]!, { endpoint, timeoutMs: 500 });
@@ -87,7 +87,9 @@ async function runLeaseTest(stage: Stage): Promise<readonly CheckResult[]> {
     late = unrenewed.map(({ key }) => key).filter((key) => present.has(key));
     return late.length === 0;
   });
-  return [checkSurvival(stage, all, countAlive(renewed)), checkExpiry(stage, unrenewed, late)];
+  const alive = countAlive(renewed);
+  await renewers.stop();
+  return [checkSurvival(stage, all, alive), checkExpiry(stage, unrenewed, late)];
 }
 
 /** Pauses the leader for half a TTL, then shifts clocks for a full TTL, if the target can. */

@@ -3,7 +3,7 @@ import { EtcdClient } from '../../../src/client';
 import { startGrpcServer, type ReadView } from '../../../src/reference/server/services';
 import { SoloBackend } from '../../../src/reference/server/services/testing/soloBackend';
 import { Random } from '../../random';
-import { checkLockUsers, LockUser } from './lockUsers';
+import { LockUser, checkLockUsers } from './locks';
 
 const USER_COUNT = 4;
 const OPERATIONS_MIN = 8;

@@ -53,7 +53,7 @@ const monthsOfOperation: Situation = {
     const lease = await grant(stage, 'leased', { ttlSeconds: TTL_SECONDS });
     using listener = new Listener(stage);
     listener.request(1, () => ({ key: 'day', end: 'daz' }));
-    await listener.require('created');
+    await listener.mustReceive('created');
     const revisions: number[] = [];
     let leaders = 0;
     for (let day = 1; day <= DAYS; day += 1) {

@@ -19,7 +19,11 @@ const skipsQuorum: PlantedDefect = {
 it('the partition tests detect stale reads at a member that skips the quorum check', async () => {
   const names = ['reads-at-a-cut-off-member', 'member-lists-under-faults'];
   const results = await runSituations({
-    situations: names.map((name) => situations.find((test) => test.name === name)!),
+    // One failure is enough here, so no second run reproduces it.
+    situations: names.map((name) => ({
+      ...situations.find((test) => test.name === name)!,
+      replaysFailures: true,
+    })),
     seed: 'test',
     directory: DIRECTORY,
     makeCluster: (dir) => {

@@ -35,12 +35,12 @@ async function work(stage: Stage, count: number): Promise<number> {
     shared.stream.create({ key: nthKey('k', id), watchId: BigInt(id) });
     shared.stream.cancel(BigInt(id));
   }
-  await shared.require('canceled', count);
+  await shared.mustReceive('canceled', count);
   shared.stream.close();
   await inParallel(count, CONCURRENCY, async (i) => {
     using listener = new Listener(stage);
     listener.request(1, () => ({ key: key(i) }));
-    await listener.require('created');
+    await listener.mustReceive('created');
   });
   return revision;
 }

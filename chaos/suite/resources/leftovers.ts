@@ -58,7 +58,7 @@ const abandonedStreams: Situation = {
     const before = await gaugesOf(stage, 0);
     const listeners = Array.from({ length: STREAM_COUNT }, () => new Listener(stage));
     for (const listener of listeners) listener.request(WATCH_COUNT, () => ({ key: 'big' }));
-    for (const listener of listeners) await listener.require('created', WATCH_COUNT);
+    for (const listener of listeners) await listener.mustReceive('created', WATCH_COUNT);
     for (const { stream } of listeners) stream.pause();
     // Use another connection, where the response is not queued behind the unread events.
     await stage.done(stage.connect().put({ key: 'big', value: 'x'.repeat(50_000) }));

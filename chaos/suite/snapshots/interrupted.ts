@@ -139,7 +139,8 @@ function checkNoLoop(kind: Interruption, count: number): CheckResult {
     id: `no-cycle-${kind}`,
     kind: 'snapshot-cycle',
     title: `After "${kind}" no more than ${SNAPSHOTS_MAX} snapshots are needed`,
-    failureTitle: `A follower needed more than ${SNAPSHOTS_MAX} snapshots after one was interrupted`,
+    failureTitle:
+      `A follower needed more than ${SNAPSHOTS_MAX} ` + `snapshots after one was interrupted`,
     category: 'resources',
     evidence: { snapshots: 1 },
   });

@@ -165,7 +165,8 @@ export function checkFollowerWatches(outcomes: readonly LagOutcome[]): CheckResu
   if (watched.length === 0) return skipped(followerWatchCheck, 'no watch survived a fault');
   const evidence = { faults: watched.length };
   const failures = watched.filter((outcome) => outcome.watchErrors!.length > 0);
-  const observed = `${failures[0]?.watchErrors![0]} (${failures.length} of ${watched.length} times)`;
+  const times = `${failures.length} of ${watched.length} times`;
+  const observed = `${failures[0]?.watchErrors![0]} (${times})`;
   const lines = failures.flatMap((outcome) => [describeLag(outcome), ...outcome.watchErrors!]);
   return decided(followerWatchCheck, evidence, problemOf(failures, observed, lines));
 }

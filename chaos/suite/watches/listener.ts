@@ -69,7 +69,7 @@ export class Listener implements Disposable {
   }
 
   /** Like `receives`, for messages without which the test cannot go on. */
-  async require(kind: 'created' | 'canceled', count = 1): Promise<void> {
+  async mustReceive(kind: 'created' | 'canceled', count = 1): Promise<void> {
     if (await this.receives(kind, count)) return;
     throw new Undecided(`only ${this.of(kind).length} of ${count} watches were ${kind}`);
   }

@@ -53,9 +53,10 @@ async function runSlowWatchers(stage: Stage): Promise<readonly CheckResult[]> {
     await write(EVENT_COUNT - WARM_UP_COUNT);
   });
   stage.progress('reading the backlog');
-  await using _sampler = new Background(stage, { pauseMs: 100 }, () => stage.writer.sample());
+  await using sampler = new Background(stage, { pauseMs: 100 }, () => stage.writer.sample());
   for (const reader of readers) reader.setPaused(false);
   const doubt = await untilSeen(readers, EVENT_COUNT, DRAIN_LIMIT_MS, stage.signal);
+  await sampler.stop();
   stage.writer.sample();
   // Where there is a doubt, missing events prove nothing.
   const lines = readers.flatMap((one) => (doubt ? one.problems : one.problemsFor(EVENT_COUNT)));
