@@ -7,6 +7,7 @@ import { ClusterService, KVService, LeaseService, MaintenanceService } from '../
 import type { Backend } from '../../src/reference/server/services';
 import { CallCounts } from '../../src/reference/server/services/callCounts';
 import { clusterHandlers } from '../../src/reference/server/services/clusterService';
+import { ResponseBufferPool } from '../../src/reference/server/services/rangeWriter';
 import type { ServiceContext } from '../../src/reference/server/services/serviceContext';
 import { kvHandlers, kvMethods } from '../../src/reference/server/services/kvService';
 import { leaseHandlers } from '../../src/reference/server/services/leaseService';
@@ -49,6 +50,7 @@ export function contextOf(backend: Backend, requestBytesMax: () => number): Serv
     },
     hashCost: 4,
     headers: new HeaderWriter(backend.clusterId, backend.memberId),
+    bufferPool: new ResponseBufferPool(),
     onDefect: (error) => {
       throw error;
     },

@@ -4,7 +4,6 @@
  */
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import type { Socket } from 'node:net';
-
 import {
   Server,
   ServerCredentials,
@@ -38,6 +37,7 @@ import { leaseHandlers } from './leaseService';
 import { lockHandlers } from './lockService';
 import { maintenanceHandlers } from './maintenanceService';
 import { hashCosts } from './passwords';
+import { ResponseBufferPool } from './rangeWriter';
 import type { ServiceContext } from './serviceContext';
 import { WaitingCalls } from './waitingCalls';
 import { watchMethods, WatchService, type WatchTiming } from './watchService';
@@ -103,6 +103,7 @@ export async function startGrpcServer(
     limits: { requestBytesMax, txnOpsMax: options.maxTxnOps ?? 128 },
     hashCost: options.hashCost ?? hashCosts.usual,
     headers: new HeaderWriter(backend.clusterId, backend.memberId),
+    bufferPool: new ResponseBufferPool(),
     onDefect: options.onDefect ?? warn,
   };
   const server = new Server(channelOptions(options, requestBytesMax));

@@ -32,7 +32,7 @@ import { sendRange } from './rangeStream';
 import { serverStreaming } from './serverStreaming';
 import { deleteRangeToWire, txnToWire } from './toWire';
 import { decodePutRequest } from './wireReader';
-import { ResponseBufferPool, RangeWriter } from './rangeWriter';
+import { RangeWriter } from './rangeWriter';
 import { encodePutResponse } from './wireWriter';
 
 /** KV method definitions: writes carry their request size; frequent responses are pre-encoded. */
@@ -55,8 +55,6 @@ export function kvHandlers(context: ServiceContext): UntypedServiceImplementatio
   };
 }
 
-const bufferPool = new ResponseBufferPool();
-
 const methods: UnaryMethods<typeof kvMethods> = {
   async range(context, wire, login, isWanted) {
     const { backend } = context;
@@ -65,7 +63,7 @@ const methods: UnaryMethods<typeof kvMethods> = {
     checkRange(request);
     if (!wire.serializable) await backend.linearizableRead();
     checkKeys(context, login, { kind: 'range', key: request.key, rangeEnd: request.rangeEnd });
-    const writer = new RangeWriter(request.rangeEnd === '' ? undefined : bufferPool);
+    const writer = new RangeWriter(request.rangeEnd === '' ? undefined : context.bufferPool);
     const { revision, result } = await backend.view.range(request, { isWanted, sink: writer });
     writer.finish(encodedHeaderAt(context, revision), result);
     return writer;

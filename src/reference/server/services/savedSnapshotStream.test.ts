@@ -2,6 +2,7 @@
 import { Writable } from 'node:stream';
 import { Metadata, type handleServerStreamingCall } from '@grpc/grpc-js';
 import { maintenanceHandlers } from './maintenanceService';
+import { ResponseBufferPool } from './rangeWriter';
 import { SoloBackend } from './testing/soloBackend';
 import { HeaderWriter } from './wireWriter';
 
@@ -22,6 +23,7 @@ test('a snapshot is streamed one chunk at a time, at the pace of the client', as
     limits: { requestBytesMax: 1, txnOpsMax: 1 },
     hashCost: 4,
     headers: new HeaderWriter(1n, 1n),
+    bufferPool: new ResponseBufferPool(),
     onDefect: (error) => {
       throw error;
     },

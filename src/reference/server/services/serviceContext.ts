@@ -1,5 +1,6 @@
 /** The context shared by all services: the backend and the request limits. */
 import type { Backend } from './backend';
+import type { ResponseBufferPool } from './rangeWriter';
 import type { HeaderWriter } from './wireWriter';
 
 export interface ServiceLimits {
@@ -15,6 +16,7 @@ export interface ServiceContext {
   /** The cost of new password hashes. */
   readonly hashCost: number;
   readonly headers: HeaderWriter;
+  readonly bufferPool: ResponseBufferPool;
   /** Called for unexpected errors, which are bugs in this program. */
   readonly onDefect: (error: unknown) => void;
 }
