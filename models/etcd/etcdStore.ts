@@ -114,7 +114,7 @@ class Draft {
   }
 }
 
-function hasLease(lease: string | undefined): lease is string {
+export function hasLease(lease: string | undefined): lease is string {
   return lease !== undefined && lease !== '' && lease !== '0';
 }
 

@@ -23,10 +23,11 @@ export interface LeaseOptions {
   readonly driftShare?: number;
 }
 
-const DRIFT_SHARE_DEFAULT = 0.01;
+/** Fraction by which the clock rates of store and clients may differ, by default. */
+export const CLOCK_DRIFT = 0.01;
 
 /** Returns the lease id. If a grant specified none, the store's choice is in the response. */
-function idOf({ input, output }: Operation): string {
+export function leaseIdOf({ input, output }: Operation): string {
   const returnedId = (output as Partial<LeaseInput> | undefined)?.lease;
   return returnedId ?? (input as Partial<LeaseInput> | undefined)?.lease ?? '';
 }
@@ -66,17 +67,14 @@ function step(lease: LeaseState, operation: Operation, drift: number): LeaseStat
     case 'leaseRevoke':
       if (outcome === 'fail') return mayHaveExpired(lease, operation, drift) ? null : undefined;
       return lease === null && !isUnknown ? undefined : null;
-    case 'leaseKeepAlive': {
-      if (isUnknown) return lease === null ? null : { ...lease, renewedAfter: call };
-      const isGone = outcome === 'fail' || ttlOf(operation) <= 0;
-      if (isGone) return mayHaveExpired(lease, operation, drift) ? null : undefined;
-      return lease === null ? undefined : { ...lease, renewedAfter: call };
-    }
+    case 'leaseKeepAlive':
     case 'leaseTimeToLive': {
-      if (isUnknown) return lease;
-      const isGone = outcome === 'fail' || ttlOf(operation) < 0;
-      if (isGone) return mayHaveExpired(lease, operation, drift) ? null : undefined;
-      return lease === null ? undefined : lease;
+      const isRenewal = f === 'leaseKeepAlive';
+      const next = lease && isRenewal ? { ...lease, renewedAfter: call } : lease;
+      if (isUnknown) return next;
+      const ttl = outcome === 'fail' ? -1 : ttlOf(operation);
+      if (isRenewal ? ttl > 0 : ttl >= 0) return next ?? undefined;
+      return mayHaveExpired(lease, operation, drift) ? null : undefined;
     }
     default:
       throw new ModelError(operation, `leases have no operation "${f}"`);
@@ -93,7 +91,7 @@ const verbs: Readonly<Record<string, string>> = {
 function describeOperation(operation: Operation): string {
   const { f, input, output, outcome, error } = operation;
   const ttlArg = (input as Partial<LeaseGrantInput> | undefined)?.ttlSeconds;
-  const call = `${verbs[f] ?? f}(${idOf(operation)}${ttlArg === undefined ? '' : `, ${ttlArg} s`})`;
+  const call = `${verbs[f] ?? f}(${leaseIdOf(operation)}${ttlArg === undefined ? '' : `, ${ttlArg} s`})`;
   if (outcome !== 'ok') return `${call} -> ${outcome === 'info' ? 'unknown' : (error ?? 'failed')}`;
   const ttl = (output as Partial<LeaseTimeToLiveOutput> | undefined)?.ttlSeconds;
   if (ttl === undefined) return `${call} -> ok`;
@@ -107,14 +105,14 @@ function describeState(state: LeaseState): string {
 }
 
 export function lease(options: LeaseOptions = {}): Model<LeaseState> {
-  const drift = options.driftShare ?? DRIFT_SHARE_DEFAULT;
+  const drift = options.driftShare ?? CLOCK_DRIFT;
   return {
     name: 'lease',
     operations: ['leaseGrant', 'leaseRevoke', 'leaseKeepAlive', 'leaseTimeToLive'],
     init: () => null,
     step: (state, operation) => step(state, operation, drift),
     observesFailure,
-    partition: idOf,
+    partition: leaseIdOf,
     // Each step depends on the operation's timestamps, so every operation gets its own label.
     label: ({ id }) => String(id),
     describeOperation,

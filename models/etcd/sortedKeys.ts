@@ -27,6 +27,12 @@ export class SortedKeys {
     if (block.length === 0 && this.blocks.length > 1) this.blocks.splice(index, 1);
   }
 
+  /** Adds or removes a key if a change has created or deleted it. */
+  update(key: string, existed: boolean, exists: boolean): void {
+    if (exists && !existed) this.add(key);
+    if (!exists && existed) this.delete(key);
+  }
+
   /** Returns the keys in [from, end); an `end` of "\0" means unbounded. */
   range(from: string, end: string): string[] {
     const keysInRange: string[] = [];
@@ -49,4 +55,56 @@ export class SortedKeys {
 /** Returns the index of the first element of `block` that is not less than `key`. */
 export function positionIn(block: readonly string[], key: string): number {
   return countWhile(block, (other) => other < key);
+}
+
+interface Transition {
+  readonly at: number;
+  readonly key: string;
+  readonly existed: boolean;
+  readonly exists: boolean;
+}
+
+/**
+ * Tracks which keys exist at a given time or revision. Few of a run's many keys exist at once, so
+ * responses are compared with those only. Queries near the previous one are cheap.
+ */
+export class ExistingKeys<Change extends { readonly key: string }> {
+  private readonly transitions: readonly Transition[];
+  private readonly existing = new SortedKeys();
+  /** Number of `transitions` that have been applied to `existing`. */
+  private cursor = 0;
+
+  /** `at` returns a change's time or revision. `existsAfter` says if its key must then exist. */
+  constructor(
+    changes: readonly Change[],
+    at: (change: Change, index: number) => number,
+    existsAfter: (change: Change) => boolean,
+  ) {
+    const present = new Set<string>();
+    const ordered = changes.map((change, i) => ({ change, point: at(change, i) }));
+    ordered.sort((a, b) => a.point - b.point);
+    this.transitions = ordered.map(({ change, point }) => {
+      const { key } = change;
+      const existed = present.has(key);
+      const exists = existsAfter(change);
+      if (exists) present.add(key);
+      else present.delete(key);
+      return { at: point, key, existed, exists };
+    });
+  }
+
+  /** Returns the keys of a range that exist after all changes before `point`. */
+  before(point: number, from: string, end: string | undefined): readonly string[] {
+    // For a single key, skip the existence check: the caller can look it up more cheaply.
+    if (end === undefined || end === '') return [from];
+    while (this.cursor < this.transitions.length && this.transitions[this.cursor]!.at < point) {
+      const { key, existed, exists } = this.transitions[this.cursor++]!;
+      this.existing.update(key, existed, exists);
+    }
+    while (this.cursor > 0 && this.transitions[this.cursor - 1]!.at >= point) {
+      const { key, existed, exists } = this.transitions[--this.cursor]!;
+      this.existing.update(key, exists, existed);
+    }
+    return this.existing.range(from, end);
+  }
 }

@@ -3,10 +3,9 @@
 import type { History } from '../../src/history';
 import { modelFor, modelNamed, type RegisteredModel } from '../registry';
 import type { RuleResult } from '../rules/rule';
-import { attributeFailures, type AttributedResults } from '../rules/causes/causes';
 import type { Suspect } from '../rules/causes/defect';
 import { findMalformed, type ResponseShapes } from '../rules/responseShape';
-import { runApplicableRules, runNamedRules, withoutEmptyResults } from '../rules/rules';
+import { runRules } from '../rules/rules';
 import { ruleInputOf } from '../rules/subject';
 import { JudgeOptionsError, parseJudgeOptions } from './options';
 
@@ -57,19 +56,8 @@ function knownModel(field: string, name: string): RegisteredModel {
   return model;
 }
 
-export interface RuleJudgeOptions {
-  /**
-   * Whether to recheck failed rules to separate root causes from symptoms. Too slow if only the
-   * verdict is needed. Default true.
-   */
-  readonly findsCauses?: boolean;
-}
-
-/** Checks a history against its rules and returns one result per rule. */
-export function judgeRules(
-  history: History,
-  { findsCauses = true }: RuleJudgeOptions = {},
-): readonly RuleResult[] {
+/** Checks a history against its rules. Finding causes is too slow if only the verdict is needed. */
+export function judgeRules(history: History, { findsCauses = true } = {}): readonly RuleResult[] {
   return judgeWithModels(history, findMalformed(history), findsCauses ? [] : undefined).rules;
 }
 
@@ -78,21 +66,11 @@ export function judgeWithModels(
   history: History,
   shapes: ResponseShapes,
   suspects: readonly Suspect[] | undefined,
-): { readonly rules: readonly RuleResult[]; readonly models: AttributedResults['models'] } {
+): ReturnType<typeof runRules> {
   const options = parseJudgeOptions(history.meta);
   // Fast path without rules: property tests check thousands of histories per second.
   const hasNoRules = options?.rules.length === 0 && history.watch === undefined;
-  if (hasNoRules && shapes.malformed.length === 0 && !suspects?.length) {
-    return { rules: [], models: new Map() };
-  }
+  if (hasNoRules && shapes.malformed.length === 0 && !suspects?.length) return { rules: [] };
   const ruleInput = ruleInputOf(history, options, {}, options !== undefined, shapes);
-  const selected =
-    options === undefined ? runApplicableRules(ruleInput) : runNamedRules(ruleInput, options.rules);
-  const { attributed, models } = suspects
-    ? attributeFailures(selected, ruleInput, suspects)
-    : { attributed: selected, models: new Map() };
-  const rules = options
-    ? attributed.flatMap(({ results }) => results)
-    : withoutEmptyResults(attributed);
-  return { rules, models };
+  return runRules(ruleInput, options?.rules, suspects);
 }

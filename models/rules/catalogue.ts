@@ -3,7 +3,7 @@
  * settings of a run that its operations do not show; the recording tool provides them.
  */
 
-import { robustnessMetaOf, type History } from '../../src/history';
+import { isFields, robustnessMetaOf, type History } from '../../src/history';
 import { checkApiServer } from './apiserver';
 import { checkDurability } from './durability';
 import { checkFencing } from './fencing';
@@ -14,10 +14,11 @@ import { checkMembership } from './membership';
 import type { Replay } from './replay';
 import { checkResponseShapes } from './responseShape';
 import { checkClusterRevisions, checkHeaders, checkRevisions } from './revisions';
-import { defineRule, ruleResult, responseEvidence, type RuleResult } from './rule';
+import { blame, defineRule, ruleResult, type RuleResult } from './rule';
 import { checkSerializable } from './serializable';
 import type { RuleInput } from './subject';
-import { checkWatches, type WatchRuleOptions } from './watch';
+import { checkWatches } from './watch';
+import type { WatchRuleOptions } from './watchHistory';
 import { describeHistory } from './watchLines';
 import {
   checkWatchComplete,
@@ -28,8 +29,8 @@ import {
 import { findingKinds } from '../findingKinds';
 
 export interface CatalogueEntry {
-  /** Whether to run the rule on a history that does not list its rules in the meta line. */
-  readonly applies: (subject: RuleInput) => boolean;
+  /** Whether to run the rule on a history that does not list its rules. Default: never. */
+  readonly applies?: (subject: RuleInput) => boolean;
   /** Whether to omit the result if the rule was not requested and found nothing to check. */
   readonly isQuiet?: boolean;
   /** Whether writes from before a data loss must stay in the history, as indeterminate ones. */
@@ -41,7 +42,6 @@ const replayRule = defineRule({
   id: 'full-history',
   title: 'The full history of the store is internally consistent',
   ...findingKinds.missed,
-  ...responseEvidence,
 });
 
 /** Returns the replay of the store's full watch history, unless that is inconsistent. */
@@ -55,13 +55,8 @@ function hasOperation({ operations }: History, pattern: RegExp): boolean {
 
 function hasFences({ operations }: History): boolean {
   return operations.some(({ f, input, output }) => {
-    const holder = f === 'acquire' ? output : input;
-    return (
-      typeof holder === 'object' &&
-      holder !== null &&
-      /^(?:acquire|guarded)$/.test(f) &&
-      'fence' in holder
-    );
+    const holder = f === 'acquire' ? output : f === 'guarded' && input;
+    return isFields(holder) && 'fence' in holder;
   });
 }
 
@@ -117,7 +112,6 @@ const logsRule = defineRule({
   title: 'The Raft logs of the members agree and contain every acknowledged write',
   category: 'data',
   failureTitle: 'The Raft logs of the members conflict, or lack an acknowledged write',
-  ...responseEvidence,
 });
 
 /** All rules by name, in the order in which they are reported by default. */
@@ -131,10 +125,7 @@ export const catalogue = {
     check: ({ replay }) => {
       const { problem: message, problemKind: kind, events = [], problemAt } = replay ?? {};
       const lines = [describeHistory(events.slice(0, problemAt))];
-      const violation =
-        message === undefined
-          ? undefined
-          : { message, operations: [], culprit: undefined, lines, kind };
+      const violation = message === undefined ? undefined : { ...blame(message), lines, kind };
       return [ruleResult(replayRule, events.length, violation, 'no watch saw the full history')];
     },
   },
@@ -142,9 +133,7 @@ export const catalogue = {
     applies: ({ meta }) => robustnessMetaOf(meta)?.logProblem !== undefined,
     check: ({ meta }) => {
       const message = robustnessMetaOf(meta)?.logProblem;
-      const violation =
-        message === undefined ? undefined : { message, operations: [], culprit: undefined };
-      return [ruleResult(logsRule, 1, violation, 'no member logs are available')];
+      return [ruleResult(logsRule, 1, message === undefined ? undefined : blame(message))];
     },
   },
   watches: {
@@ -169,18 +158,15 @@ export const catalogue = {
       checkCompactedWatch(subject.watches ?? [], subject.operations, subject.faults, subject),
     ],
   },
-  'watch-live': { applies: () => false, check: (subject) => [liveResult(subject)] },
+  'watch-live': { check: (subject) => [liveResult(subject)] },
   // Past and serializable reads exist only in histories with etcd's `range` operation.
   serializable: {
     applies: (subject) => hasOperation(subject, /^range$/) && subject.replay !== undefined,
     isQuiet: true,
     check: ({ operations, replay }) => [checkSerializable(operations, replay)],
   },
-  durable: { applies: () => false, check: (subject) => [durabilityResult(subject)] },
-  headers: {
-    applies: () => false,
-    check: (subject) => [checkHeaders(subject.operations, subject)],
-  },
+  durable: { check: (subject) => [durabilityResult(subject)] },
+  headers: { check: (subject) => [checkHeaders(subject.operations, subject)] },
   revisions: {
     applies: ({ operations }) =>
       operations.some(({ rev }) => rev !== undefined) &&
@@ -209,9 +195,8 @@ export const catalogue = {
     applies: (subject) => hasOperation(subject, /^memberList$/),
     check: ({ operations }) => checkMembership(operations),
   },
-  // These rules run only if the history's meta line lists them.
-  kubernetes: { applies: () => false, needsEarlierWrites: true, check: checkKubernetes },
-  apiserver: { applies: () => false, check: checkApiServer },
+  kubernetes: { needsEarlierWrites: true, check: checkKubernetes },
+  apiserver: { check: checkApiServer },
   locks: {
     applies: hasFences,
     check: ({ operations, options }) => checkFencing(operations, options.lock),

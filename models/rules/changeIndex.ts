@@ -43,6 +43,10 @@ export class ChangeIndex<Change extends IndexedChange> {
     return changes.slice(countUpTo(changes, low), countUpTo(changes, high));
   }
 
+  at(revision: number, key?: string): readonly Change[] {
+    return this.between(revision - 1, revision, key);
+  }
+
   /** Returns the last change of a key up to a revision. */
   last(key: string, revision: number): Change | undefined {
     const changes = this.ofKey(key);

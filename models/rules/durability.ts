@@ -9,19 +9,16 @@
  * gives a verdict when that check runs out of budget, and its counterexample is one line long.
  */
 import { addTo } from '../../src/basics/lists';
-import { leavesOf, sameValue } from '../../src/history';
+import { executedBy, leavesOf, sameValue } from '../../src/history';
 import type {
   DeleteInput,
-  EtcdOutput,
   Operation,
   PutInput,
   RangeInput,
   RangeOutput,
   TxnInput,
-  TxnOperation,
-  TxnOutput,
 } from '../../src/history';
-import { defineRule, precedes, ruleResult, type RuleResult, type Violation } from './rule';
+import { blame, defineRule, precedes, ruleResult, type RuleResult, type Violation } from './rule';
 import { findingKinds } from '../findingKinds';
 
 export interface AcknowledgedChange {
@@ -41,20 +38,12 @@ export interface FinalState {
   readonly value: unknown;
 }
 
-interface LostChange {
-  readonly change: Operation;
-  readonly read: Operation;
-  readonly why: string;
-  /** Whether the change is missing even if every revision is wrong. */
-  readonly isProven: boolean;
-}
-
 /** Returns the changes of an acknowledged operation, one per key. */
 export function acknowledgedChangesOf(
   operation: Operation,
   keys: readonly string[],
 ): readonly AcknowledgedChange[] {
-  const { f, key = '', input, output, rev = 0 } = operation;
+  const { f, key = '', input, rev = 0 } = operation;
   const change = (changed: string, value: unknown): AcknowledgedChange => {
     return { operation, key: changed, value, rev };
   };
@@ -65,26 +54,17 @@ export function acknowledgedChangesOf(
       return [change(key, (input as readonly unknown[])[1])];
     case 'append':
       return [change(key, undefined)];
-    case 'put': {
+    case 'put':
       if (typeof input !== 'object') return [change(key, input)];
       // Skip puts with a lease: their keys may expire, so they need not be durable.
-      return isLeased(input) ? [] : [change(key, (input as PutInput).value)];
-    }
-    case 'delete': {
-      // A deletion counts as a change only if its response has a non-zero count.
-      const deleted = (output as { readonly deleted?: number } | undefined)?.deleted;
-      if (deleted === 0 || deleted === undefined) return [];
-      return keysIn(key, (input as DeleteInput | undefined)?.end, keys).map((item) =>
-        change(item, null),
-      );
-    }
-    case 'txn':
-      return txnChanges(input as TxnInput, output as TxnOutput, keys).map(([item, value]) =>
-        change(item, value),
-      );
-    default:
-      return [];
+      if (isLeased(input)) return [];
   }
+  return executedBy(operation).flatMap((one) => {
+    if (one.f === 'put') return change(one.key, one.value.value);
+    // A deletion counts as a change only if its response has a non-zero count.
+    if (one.f === 'range' || !one.result.deleted) return [];
+    return keysIn(one.key, one.value.end, keys).map((deleted) => change(deleted, null));
+  });
 }
 
 /** Returns the acknowledged operation that made a change, if there is one. */
@@ -105,31 +85,6 @@ function isLeased(input: unknown): boolean {
   return lease !== '0' && lease !== '';
 }
 
-function txnChanges(
-  input: TxnInput,
-  output: TxnOutput,
-  keys: readonly string[],
-): readonly (readonly [string, unknown])[] {
-  const branch = output.succeeded ? input.success : input.failure;
-  return branch.flatMap((operation: TxnOperation, i) => {
-    const result: EtcdOutput | undefined = output.results[i];
-    switch (operation.f) {
-      case 'range':
-        return [];
-      case 'put':
-        return [[operation.key, operation.value.value] as const];
-      case 'delete': {
-        const deleted = result && 'deleted' in result ? result.deleted : 0;
-        if (deleted === 0) return [];
-        const deletedKeys = keysIn(operation.key, operation.value.end, keys);
-        return deletedKeys.map((key) => [key, null] as const);
-      }
-      case 'txn':
-        return result && 'results' in result ? txnChanges(operation.value, result, keys) : [];
-    }
-  });
-}
-
 function keysIn(key: string, end: string | undefined, keys: readonly string[]): readonly string[] {
   if (end === undefined) return [key];
   return keys.filter((item) => item >= key && (end === '\0' || item < end));
@@ -147,12 +102,9 @@ function mayDelete(operation: Operation, key: string): boolean {
     return isUncertain && keysIn(operation.key ?? '', end, [key]).includes(key);
   }
   if (f !== 'txn' || outcome !== 'info') return false;
-  const deletes = ({ success, failure }: TxnInput): boolean =>
-    [...success, ...failure].some((item) => {
-      if (item.f === 'txn') return deletes(item.value);
-      return item.f === 'delete' && keysIn(item.key, item.value.end, [key]).includes(key);
-    });
-  return deletes(input as TxnInput);
+  return leavesOf({ f, value: input as TxnInput }).some(
+    (leaf) => leaf.f === 'delete' && keysIn(leaf.key, leaf.value.end, [key]).includes(key),
+  );
 }
 
 /** Returns the states in which the reads found each key, in the order of the reads. */
@@ -186,35 +138,24 @@ export interface DurabilityInput {
   readonly keys: readonly string[];
 }
 
-/** Finds the first acknowledged change missing from the final reads, and counts all changes. */
-function findLostChange({ operations, finalReads, keys }: DurabilityInput): {
-  readonly changes: number;
-  readonly keysRead: number;
-  readonly lost: LostChange | undefined;
-} {
-  const newest = new Map<string, AcknowledgedChange>();
-  let changes = 0;
-  for (const operation of operations) {
-    if (operation.outcome !== 'ok' || !operation.rev) continue;
-    for (const change of acknowledgedChangesOf(operation, keys)) {
-      changes += 1;
-      const newestSoFar = newest.get(change.key);
-      if (!newestSoFar || change.rev > newestSoFar.rev) newest.set(change.key, change);
-    }
-  }
-  const states = finalStates(finalReads, keys);
-  let lost: LostChange | undefined;
-  for (const [key, change] of newest) {
-    for (const state of states.get(key) ?? []) {
+/** Finds a change that the final reads lack, preferably one missing even if revisions are wrong. */
+function findLoss(
+  changes: Iterable<AcknowledgedChange>,
+  states: ReadonlyMap<string, readonly FinalState[]>,
+  operations: readonly Operation[],
+): Violation | undefined {
+  let unproven: Violation | undefined;
+  for (const change of changes) {
+    for (const state of states.get(change.key) ?? []) {
       const why = lossReason(change, state, operations);
       if (why === undefined) continue;
-      const isProven = !mayShowOrReplace(state, change, operations);
-      if (isProven || lost === undefined)
-        lost = { change: change.operation, read: state.operation, why, isProven };
-      if (isProven) return { changes, keysRead: states.size, lost };
+      const violation = blame(why, change.operation, state.operation);
+      const kind = state.rev > 0 && state.rev < change.rev ? findingKinds.revisionsBack : undefined;
+      if (!mayShowOrReplace(state, change, operations)) return { ...violation, kind };
+      unproven ??= { ...violation, kind: kind ?? findingKinds.wrongRevisions };
     }
   }
-  return { changes, keysRead: states.size, lost };
+  return unproven;
 }
 
 /** Whether the final value can come from this change, or from one that did not precede it. */
@@ -242,52 +183,42 @@ function lossReason(
   state: FinalState,
   operations: readonly Operation[],
 ): string | undefined {
-  if (state.rev !== 0 && state.rev < rev) {
-    return `${key} was changed at revision ${rev}, but the final read is at revision ${state.rev}`;
-  }
+  const read = `${key} was changed at revision ${rev}, but the final read`;
+  if (state.rev !== 0 && state.rev < rev) return `${read} is at revision ${state.rev}`;
   if (state.mod > rev) return undefined;
   if (state.mod === rev) {
-    if (value === undefined || sameValue(value, state.value)) {
-      return undefined;
+    const isSame = value === undefined || sameValue(value, state.value);
+    return isSame ? undefined : `${read} shows a different value`;
+  }
+  if (state.mod > 0) return `${read} shows it as it was at revision ${state.mod}`;
+  if (state.value !== null || value === null) return undefined;
+  return operations.some((one) => mayDelete(one, key)) ? undefined : `${read} does not find it`;
+}
+
+const rule = defineRule({
+  id: 'durable',
+  title: 'Every acknowledged write is present at the end, unless a later write replaced it',
+  ...findingKinds.missing,
+  evidence: { 'acknowledged changes': 1, 'keys read back': 1 },
+  needsResponses: true,
+  onLoss: 'counts',
+  seesOnlyTheEnd: true,
+});
+
+export function checkDurability({ operations, finalReads, keys }: DurabilityInput): RuleResult {
+  const newest = new Map<string, AcknowledgedChange>();
+  let changes = 0;
+  for (const operation of operations) {
+    if (operation.outcome !== 'ok' || !operation.rev) continue;
+    for (const change of acknowledgedChangesOf(operation, keys)) {
+      changes += 1;
+      if (change.rev > (newest.get(change.key)?.rev ?? -Infinity)) newest.set(change.key, change);
     }
-    return `${key} was changed at revision ${rev}, but the final read shows a different value`;
   }
-  if (state.mod > 0) {
-    return (
-      `${key} was changed at revision ${rev}, but the final read shows it as it was ` +
-      `at revision ${state.mod}`
-    );
-  }
-  const isPresent = state.value !== null;
-  if (isPresent || value === null || operations.some((operation) => mayDelete(operation, key))) {
-    return undefined;
-  }
-  return `${key} was changed at revision ${rev}, but the final read does not find it`;
-}
-
-function violationOf({ change, read, why, isProven }: LostChange): Violation {
-  const { rev = 0 } = read;
-  const usual = isProven ? undefined : findingKinds.wrongRevisions;
-  const kind = rev > 0 && rev < change.rev! ? findingKinds.revisionsBack : usual;
-  return { message: why, operations: [change, read], culprit: read, kind };
-}
-
-const rule = defineRule(
-  {
-    id: 'durable',
-    title: 'Every acknowledged write is present at the end, unless a later write replaced it',
-    ...findingKinds.missing,
-    evidence: { 'acknowledged changes': 1, 'keys read back': 1 },
-    needsResponses: true,
-  },
-  { onLoss: 'counts', seesOnlyTheEnd: true },
-);
-
-export function checkDurability(input: DurabilityInput): RuleResult {
-  const { changes, keysRead, lost } = findLostChange(input);
-  const checkedCount = keysRead === 0 ? 0 : changes;
+  const states = finalStates(finalReads, keys);
+  const checkedCount = states.size === 0 ? 0 : changes;
   const emptyReason = changes === 0 ? 'no acknowledged change has a revision' : 'no final read';
-  const violation = lost && violationOf(lost);
-  const counts = { 'acknowledged changes': changes, 'keys read back': keysRead };
+  const violation = findLoss(newest.values(), states, operations);
+  const counts = { 'acknowledged changes': changes, 'keys read back': states.size };
   return { ...ruleResult(rule, checkedCount, violation, emptyReason), looked: changes, counts };
 }

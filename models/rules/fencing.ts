@@ -15,53 +15,47 @@
 
 import { groupBy, firstResult } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
-import { defineRule, opName, precedes, ruleResult, responseEvidence } from './rule';
+import { CLOCK_DRIFT } from '../etcd/lease';
+import { blame, defineRule, opName, precedes, ruleResult } from './rule';
 import type { RuleResult, Violation } from './rule';
 import type { FindingKind } from '../check';
+import { seconds } from './watchLines';
 
 export interface FencingOptions {
   /** Lease TTL for acquires that return no `ttlSeconds`. Without either, locks never expire. */
   readonly ttlMs?: number;
 }
 
-/** Fraction by which the store's clock may run faster than the clients'. */
-const CLOCK_DRIFT = 0.01;
+const aboutLocks = { needs: 'acquire', onLoss: 'consequence' } as const;
 
-const exclusive = defineRule(
-  {
-    id: 'lock-exclusive',
-    title: 'Two clients never hold a lock at once',
-    kind: 'twoHolders',
-    category: 'locks',
-    failureTitle: 'Two clients held the same lock at the same time',
-    effect: 'Work that the lock protects runs twice.',
-    ...responseEvidence,
-  },
-  { needs: 'acquire', onLoss: 'consequence' },
-);
+const exclusive = defineRule({
+  id: 'lock-exclusive',
+  title: 'Two clients never hold a lock at once',
+  kind: 'twoHolders',
+  category: 'locks',
+  failureTitle: 'Two clients held the same lock at the same time',
+  effect: 'Work that the lock protects runs twice.',
+  ...aboutLocks,
+});
 const fencingFailure: FindingKind = {
   kind: 'fences',
   category: 'locks',
   failureTitle: 'Fencing tokens did not keep out a former holder of a lock',
 };
-const rising = defineRule(
-  {
-    id: 'lock-fence-rises',
-    title: 'A later holder of a lock gets a higher fencing token',
-    ...fencingFailure,
-    ...responseEvidence,
-  },
-  { needs: 'acquire', onLoss: 'consequence' },
-);
-const fenced = defineRule(
-  {
-    id: 'lock-fenced',
-    title: 'Writes with an outdated fencing token are rejected',
-    ...fencingFailure,
-    ...responseEvidence,
-  },
-  { needs: 'acquire', onLoss: 'consequence' },
-);
+const rising = defineRule({
+  id: 'lock-fence-rises',
+  title: 'A later holder of a lock gets a higher fencing token',
+  ...fencingFailure,
+  ...aboutLocks,
+});
+const fenced = defineRule({
+  id: 'lock-fenced',
+  title: 'Writes with an outdated fencing token are rejected',
+  ...fencingFailure,
+  ...aboutLocks,
+});
+
+const NO_WRITES = 'no write with a fencing token was accepted';
 
 interface Hold {
   readonly acquire: Operation;
@@ -78,24 +72,14 @@ export function checkFencing(
 ): readonly RuleResult[] {
   const locks = byKey(operations.filter(({ f }) => f === 'acquire' || f === 'release'));
   const guarded = byKey(operations.filter(({ f, outcome }) => f === 'guarded' && outcome === 'ok'));
-  const acquired = [...locks.values()].map((list) => list.filter(isAcquired));
-  const count = acquired.reduce((sum, list) => sum + list.length, 0);
-  const writes = [...guarded.values()].reduce((sum, list) => sum + list.length, 0);
-  const overlap = firstResult([...locks.values()], (list) => findOverlap(list, options));
+  const acquired = locks.map((list) => list.filter(isAcquired));
+  const count = acquired.flat().length;
+  const overlap = firstResult(locks, (list) => findOverlap(list, options));
+  const outdated = firstResult(guarded, findDecrease);
   return [
     ruleResult(exclusive, count, overlap, 'no lock was acquired'),
-    ruleResult(
-      rising,
-      count,
-      firstResult(acquired, findDecrease('acquired')),
-      'no lock was acquired',
-    ),
-    ruleResult(
-      fenced,
-      writes,
-      firstResult([...guarded.values()], findDecrease('wrote')),
-      'no write with a fencing token was accepted',
-    ),
+    ruleResult(rising, count, firstResult(acquired, findDecrease), 'no lock was acquired'),
+    ruleResult(fenced, guarded.flat().length, outdated, NO_WRITES),
   ];
 }
 
@@ -103,8 +87,8 @@ function isAcquired({ f, outcome }: Operation): boolean {
   return f === 'acquire' && outcome === 'ok';
 }
 
-function byKey(operations: readonly Operation[]): ReadonlyMap<string, readonly Operation[]> {
-  return groupBy(operations, ({ key = '' }) => key);
+function byKey(operations: readonly Operation[]): readonly (readonly Operation[])[] {
+  return [...groupBy(operations, ({ key = '' }) => key).values()];
 }
 
 /** Returns the interval in which each acquired lock was certainly held. */
@@ -137,19 +121,11 @@ function findOverlap(
       const message =
         `${opName(b)} succeeded while process ${a.process} held the lock ` +
         `(since ${seconds(longest.from)}, until at least ${seconds(longest.to)})`;
-      return {
-        message,
-        operations: [a, b, ...(longest.release ? [longest.release] : [])],
-        culprit: b,
-      };
+      return { ...blame(message, a, b, longest.release), culprit: b };
     }
     if (longest === undefined || hold.to > longest.to) longest = hold;
   }
   return undefined;
-}
-
-function seconds(nanoseconds: number): string {
-  return nanoseconds === Infinity ? 'the end' : `${(nanoseconds / 1e9).toFixed(6)} s`;
 }
 
 /** Returns an operation's fencing token; undefined for 0, which means a missing header revision. */
@@ -159,32 +135,25 @@ function fenceOf({ f, input, output }: Operation): number | undefined {
   return fence === 0 ? undefined : fence;
 }
 
-/** Returns a function that finds a fencing token lower than that of an earlier operation. */
-function findDecrease(verb: string): (operations: readonly Operation[]) => Violation | undefined {
-  const participle = verb === 'wrote' ? 'written' : verb;
-  return (operations) => {
-    const list = operations.filter((operation) => fenceOf(operation) !== undefined);
-    const byReturn = [...list].sort((a, b) => a.return - b.return);
-    const byCall = [...list].sort((a, b) => a.call - b.call);
-    let next = 0;
-    let highest: Operation | undefined;
-    for (const later of byCall) {
-      while (next < byReturn.length && precedes(byReturn[next]!, later)) {
-        const ended = byReturn[next++]!;
-        if (highest === undefined || fenceOf(ended)! > fenceOf(highest)!) highest = ended;
-      }
-      const isAcquire = later.f === 'acquire';
-      if (highest === undefined) continue;
-      const isDecrease = isAcquire
-        ? fenceOf(later)! <= fenceOf(highest)!
-        : fenceOf(later)! < fenceOf(highest)!;
-      if (!isDecrease) continue;
-      const message =
-        `process ${later.process} ${verb} ${later.key ?? 'the lock'} with fencing token ` +
-        `${fenceOf(later)} after process ${highest.process} had ${participle} ` +
-        `with token ${fenceOf(highest)}`;
-      return { message, operations: [highest, later], culprit: later };
+/** Finds a fencing token below that of an earlier operation, or one that was handed out twice. */
+function findDecrease(operations: readonly Operation[]): Violation | undefined {
+  const list = operations.filter((operation) => fenceOf(operation) !== undefined);
+  const byReturn = list.toSorted((a, b) => a.return - b.return);
+  let next = 0;
+  let highest: Operation | undefined;
+  for (const later of list.sort((a, b) => a.call - b.call)) {
+    while (next < byReturn.length && precedes(byReturn[next]!, later)) {
+      const ended = byReturn[next++]!;
+      if (highest === undefined || fenceOf(ended)! > fenceOf(highest)!) highest = ended;
     }
-    return undefined;
-  };
+    if (highest === undefined) continue;
+    const [fence, top] = [fenceOf(later)!, fenceOf(highest)!];
+    if (!(later.f === 'acquire' ? fence <= top : fence < top)) continue;
+    const [did, done] = later.f === 'acquire' ? ['acquired', 'acquired'] : ['wrote', 'written'];
+    const message =
+      `process ${later.process} ${did} ${later.key ?? 'the lock'} with fencing token ${fence} ` +
+      `after process ${highest.process} had ${done} with token ${top}`;
+    return blame(message, highest, later);
+  }
+  return undefined;
 }

@@ -14,18 +14,14 @@
  * late to expire (the leader may have paused).
  */
 
-import { firstResult } from '../../src/basics/lists';
-import type {
-  EtcdKeyValue,
-  LeaseInput,
-  LeaseTimeToLiveOutput,
-  Operation,
-  RangeOutput,
-  TxnInput,
-  TxnOutput,
-} from '../../src/history';
-import { downgradeViolation } from './liveCluster';
-import { defineRule, opName, precedes, ruleResult, responseEvidence } from './rule';
+import { firstResult, sum } from '../../src/basics/lists';
+import { executedBy } from '../../src/history';
+import type { EtcdKeyValue, LeaseInput, LeaseTimeToLiveOutput, Operation } from '../../src/history';
+import { isSerializable } from '../etcd/etcdReplica';
+import { hasLease } from '../etcd/etcdStore';
+import { CLOCK_DRIFT, leaseIdOf } from '../etcd/lease';
+import { getOrInsert } from '../lookups';
+import { blame, defineRule, excusedIfLive, opName, precedes, ruleResult } from './rule';
 import type { RuleResult, Violation } from './rule';
 import { findingKinds } from '../findingKinds';
 
@@ -42,50 +38,39 @@ export interface LeaseRuleOptions {
 }
 
 const OUTLIVE_MS_MAX_DEFAULT = 10_000;
-const DRIFT_SHARE_DEFAULT = 0.01;
-const NANOSECONDS_PER_MS = 1e6;
+export const NANOSECONDS_PER_MS = 1e6;
 
-const alive = defineRule(
-  {
-    id: 'lease-alive',
-    title: 'A lease exists for at least its TTL after each renewal',
-    ...findingKinds.earlyExpiry,
-    ...responseEvidence,
-  },
-  { needs: 'leaseGrant', onLoss: 'consequence' },
-);
-const revoked = defineRule(
-  {
-    id: 'lease-revoked',
-    title: 'A revoked lease and its keys are gone',
-    kind: 'unrevoked',
-    category: 'locks',
-    failureTitle: 'A revoked lease or its keys remained',
-    effect: 'Locks that were released stay taken.',
-    ...responseEvidence,
-  },
-  { needs: 'leaseGrant', onLoss: 'consequence' },
-);
-const expires = defineRule(
-  {
-    id: 'lease-expires',
-    title: 'No key outlives its lease by more than the allowed delay',
-    ...findingKinds.noExpiry,
-    ...responseEvidence,
-  },
-  { needs: 'leaseGrant', onLoss: 'consequence' },
-);
-const attached = defineRule(
-  {
-    id: 'lease-attached',
-    title: 'A key shows the lease that it was put with',
-    kind: 'unattached',
-    category: 'locks',
-    failureTitle: 'A key did not have the lease that it was put with',
-    ...responseEvidence,
-  },
-  { needs: 'leaseGrant' },
-);
+const aboutLeases = { needs: 'leaseGrant', onLoss: 'consequence' } as const;
+
+const alive = defineRule({
+  id: 'lease-alive',
+  title: 'A lease exists for at least its TTL after each renewal',
+  ...findingKinds.earlyExpiry,
+  ...aboutLeases,
+});
+const revoked = defineRule({
+  id: 'lease-revoked',
+  title: 'A revoked lease and its keys are gone',
+  kind: 'unrevoked',
+  category: 'locks',
+  failureTitle: 'A revoked lease or its keys remained',
+  effect: 'Locks that were released stay taken.',
+  ...aboutLeases,
+});
+const expires = defineRule({
+  id: 'lease-expires',
+  title: 'No key outlives its lease by more than the allowed delay',
+  ...findingKinds.noExpiry,
+  ...aboutLeases,
+});
+const attached = defineRule({
+  id: 'lease-attached',
+  title: 'A key shows the lease that it was put with',
+  kind: 'unattached',
+  category: 'locks',
+  failureTitle: 'A key did not have the lease that it was put with',
+  needs: 'leaseGrant',
+});
 const NO_LEASES = 'no lease was granted';
 
 interface Lease {
@@ -144,8 +129,7 @@ export function checkAttached(operations: readonly Operation[]): RuleResult {
       const message =
         `${opName(operation)} shows ${key} with ${shown}, but at revision ${mod} it was put ` +
         `with ${expected}`;
-      const violation = { message, operations: [put.operation, operation], culprit: operation };
-      return ruleResult(attached, checked, violation, '');
+      return ruleResult(attached, checked, blame(message, put.operation, operation));
     }
   }
   return ruleResult(attached, checked, undefined, 'no key with a lease was read');
@@ -156,43 +140,33 @@ export function checkLeases(
   options: LeaseRuleOptions = {},
 ): readonly RuleResult[] {
   const leases = [...leasesOf(operations).values()].filter(({ renewals }) => renewals.length > 0);
-  const total = (count: (lease: Lease) => number): number =>
-    leases.reduce((sum, lease) => sum + count(lease), 0);
-  const sights = ({ sights: seen }: Lease): number => seen.length;
+  const renewals = sum(leases.map((lease) => lease.renewals.length));
+  const sights = sum(leases.map((lease) => lease.sights.length));
+  const early = firstResult(leases, (lease) => findEarlyExpiry(lease, options));
   const late = firstResult(leases, (lease) => findLateExpiry(lease, options));
-  const expiry = ruleResult(expires, total(sights), late, NO_LEASES);
   // Expiry can be late because elections reset every TTL and leases are revoked one at a time.
   const why = 'etcd sets no limit for lease expiry';
   return [
-    ruleResult(
-      alive,
-      total(({ renewals }) => renewals.length),
-      firstResult(leases, (lease) => findEarlyExpiry(lease, options)),
-      NO_LEASES,
-    ),
-    ruleResult(revoked, total(sights), firstResult(leases, seenAfterRevocation), NO_LEASES),
-    options.isInUse === true ? downgradeViolation(expiry, why) : expiry,
+    ruleResult(alive, renewals, early, NO_LEASES),
+    ruleResult(revoked, sights, firstResult(leases, seenAfterRevocation), NO_LEASES),
+    excusedIfLive(options.isInUse === true, ruleResult(expires, sights, late, NO_LEASES), why),
   ];
 }
 
 function leasesOf(operations: readonly Operation[]): ReadonlyMap<string, Lease> {
   const leases = new Map<string, Lease>();
   const puts = leasesOfPuts(operations);
-  const leaseOf = (id: string): Lease => {
-    const known = leases.get(id);
-    if (known !== undefined) return known;
-    const lists = { renewals: [], maybeRenewals: [], revocations: [], absences: [], sights: [] };
-    const lease: Lease = { id, ttlMs: 0, ...lists };
-    leases.set(id, lease);
-    return lease;
-  };
+  const leaseOf = (id: string): Lease =>
+    getOrInsert(leases, id, () => {
+      const lists = { renewals: [], maybeRenewals: [], revocations: [], absences: [], sights: [] };
+      return { id, ttlMs: 0, ...lists };
+    });
   for (const operation of operations) {
-    const { f, outcome, input, output, error } = operation;
-    const id =
-      (output as Partial<LeaseInput> | undefined)?.lease ?? (input as Partial<LeaseInput>)?.lease;
-    if (f.startsWith('lease') && id !== undefined && id !== '0') {
+    const { f, outcome, error } = operation;
+    const id = leaseIdOf(operation);
+    if (f.startsWith('lease') && hasLease(id)) {
       recordLeaseOperation(leaseOf(id), operation);
-    } else if (f === 'put' && id !== undefined && id !== '' && isLeaseNotFound(outcome, error)) {
+    } else if (f === 'put' && id !== '' && isLeaseNotFound(outcome, error)) {
       leaseOf(id).absences.push(operation);
     }
     for (const { key, mod, lease: shown = '0' } of returnedKeys(operation)) {
@@ -242,40 +216,22 @@ function recordLeaseOperation(lease: Lease, operation: Operation): void {
 }
 
 /** Returns the key-value pairs in the response to a linearizable read. */
-function returnedKeys({ f, outcome, input, output }: Operation): readonly EtcdKeyValue[] {
-  if (outcome !== 'ok') return [];
-  if (f === 'range') {
-    const { serializable = false, revision = 0 } = (input ?? {}) as Record<string, never>;
-    return serializable || revision > 0 ? [] : (output as RangeOutput).kvs;
-  }
-  return f === 'txn' ? txnKeys(input as TxnInput, output as TxnOutput) : [];
-}
-
-function txnKeys(
-  { success, failure }: TxnInput,
-  { succeeded, results }: TxnOutput,
-): readonly EtcdKeyValue[] {
-  const branch = succeeded ? success : failure;
-  return results.flatMap((result, i) => {
-    const request = branch[i];
-    if (request?.f === 'txn') return txnKeys(request.value, result as TxnOutput);
-    const isHistorical = request?.f === 'range' && (request.value.revision ?? 0) > 0;
-    return 'kvs' in result && !isHistorical ? result.kvs : [];
-  });
+function returnedKeys(operation: Operation): readonly EtcdKeyValue[] {
+  if (operation.outcome !== 'ok' || isSerializable(operation)) return [];
+  return executedBy(operation).flatMap(({ f, value, result }) =>
+    f === 'range' && (value.revision ?? 0) <= 0 ? (result.kvs ?? []) : [],
+  );
 }
 
 function findEarlyExpiry(lease: Lease, options: LeaseRuleOptions): Violation | undefined {
   const { id, renewals, revocations, absences, ttlMs } = lease;
-  const drift = options.driftShare ?? DRIFT_SHARE_DEFAULT;
+  const drift = options.driftShare ?? CLOCK_DRIFT;
   for (const absence of absences) {
     // A revocation that began before the response may explain the absence.
     if (revocations.some((op) => op !== absence && !precedes(absence, op))) continue;
     const earlier = renewals.filter((renewal) => precedes(renewal, absence));
-    const last = earlier.reduce<Operation | undefined>(
-      (best, op) => (best === undefined || op.call > best.call ? op : best),
-      undefined,
-    );
-    if (last === undefined) continue;
+    if (earlier.length === 0) continue;
+    const last = earlier.reduce((best, op) => (op.call > best.call ? op : best));
     const elapsedMs = (absence.return - last.call) / NANOSECONDS_PER_MS;
     if (elapsedMs >= ttlMs * (1 - drift)) continue;
     const message =
@@ -284,10 +240,6 @@ function findEarlyExpiry(lease: Lease, options: LeaseRuleOptions): Violation | u
     return { message, operations: [last, absence], culprit: absence };
   }
   return undefined;
-}
-
-function describeSighting({ key }: LeaseSighting): string {
-  return key === undefined ? 'it' : `its key ${key}`;
 }
 
 function seenAfterRevocation(lease: Lease): Violation | undefined {
@@ -305,32 +257,27 @@ function seenAfterRevocation(lease: Lease): Violation | undefined {
     if (sight === undefined) continue;
     const message =
       `lease ${id} was revoked by process ${revocation.process}, but ${opName(sight.operation)}, ` +
-      `which began afterwards, shows ${describeSighting(sight)}`;
-    const { put, operation } = sight;
-    return {
-      message,
-      operations: [...(put ? [put] : []), revocation, operation],
-      culprit: operation,
-    };
+      `which began afterwards, shows ${sight.key === undefined ? 'it' : `its key ${sight.key}`}`;
+    return blame(message, sight.put, revocation, sight.operation);
   }
   return undefined;
 }
 
+/** How long a lease may last. A leader change renews every lease once, hence the second TTL. */
+export function lifetimeMsMax(ttlMs: number, outliveMsMax?: number, drift = CLOCK_DRIFT): number {
+  return 2 * ttlMs * (1 + drift) + (outliveMsMax ?? OUTLIVE_MS_MAX_DEFAULT);
+}
+
 function findLateExpiry(lease: Lease, options: LeaseRuleOptions): Violation | undefined {
   const { id, renewals, maybeRenewals, sights, ttlMs } = lease;
-  const drift = options.driftShare ?? DRIFT_SHARE_DEFAULT;
-  // A leader change renews every lease once, hence the second TTL.
-  const allowedMs = 2 * ttlMs * (1 + drift) + (options.outliveMsMax ?? OUTLIVE_MS_MAX_DEFAULT);
+  const allowedMs = lifetimeMsMax(ttlMs, options.outliveMsMax, options.driftShare);
   for (const sight of sights) {
     const seen = sight.operation;
     if (seen.f === 'leaseKeepAlive') continue;
     if (maybeRenewals.some((renewal) => renewal.call < seen.return)) continue;
     const possible = renewals.filter((renewal) => !precedes(seen, renewal));
-    const last = possible.reduce<Operation | undefined>(
-      (best, op) => (best === undefined || op.return > best.return ? op : best),
-      undefined,
-    );
-    if (last === undefined) continue;
+    if (possible.length === 0) continue;
+    const last = possible.reduce((best, op) => (op.return > best.return ? op : best));
     const elapsedMs = (seen.call - last.return) / NANOSECONDS_PER_MS;
     if (elapsedMs <= allowedMs) continue;
     const message =

@@ -2,12 +2,12 @@
 import type { History, Operation, WatchLog } from '../../src/history';
 import { checkDurability } from './durability';
 import { checkFencing } from './fencing';
-import { isLiveCluster } from './liveCluster';
 import { checkAttached, checkLeases } from './leases';
 import { Replay } from './replay';
 import { checkHeaders, checkRevisions } from './revisions';
 import { checkEtcdRules } from './rules';
 import { checkSerializable } from './serializable';
+import { isLiveCluster } from './subject';
 import { violationMessages, operation, progress, put, response, watch } from './testing';
 import { checkWatches } from './watch';
 import { checkCompactedWatch } from './watchGuarantees';

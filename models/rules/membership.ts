@@ -10,7 +10,7 @@
  */
 
 import type { ListedMember, MemberInput, MemberListOutput, Operation } from '../../src/history';
-import { defineRule, opName, precedes, ruleResult, responseEvidence } from './rule';
+import { blame, checkEach, defineRule, opName, precedes, ruleResult } from './rule';
 import type { RuleResult, Violation } from './rule';
 
 const memberChangesRule = defineRule({
@@ -18,14 +18,12 @@ const memberChangesRule = defineRule({
   title: 'Member lists show every acknowledged change of the membership',
   category: 'reads',
   failureTitle: 'A member list did not show an acknowledged membership change',
-  ...responseEvidence,
 });
 const listsRule = defineRule({
   id: 'membership-lists',
   title: 'A member list has at least one voter and no duplicates',
   category: 'reads',
   failureTitle: 'A member list had no voter, or had a member twice',
-  ...responseEvidence,
 });
 
 const NO_LISTS = 'no member list was read';
@@ -40,7 +38,10 @@ export function checkMembership(operations: readonly Operation[]): readonly Rule
   const changes = operations.filter(({ f }) => /^member(?:Add|Remove|Promote)$/.test(f));
   return [
     ruleResult(memberChangesRule, lists.length, findMissedChange(lists, changes), NO_LISTS),
-    ruleResult(listsRule, lists.length, findMalformed(lists), NO_LISTS),
+    checkEach(listsRule, lists, NO_LISTS, (list) => {
+      const why = malformation(membersOf(list));
+      return why === undefined ? undefined : blame(`${opName(list)} ${why}`, list);
+    }),
   ];
 }
 
@@ -97,15 +98,6 @@ function contradiction(
   if (listed.isLearner !== true || (!isPromoted && !isVoterAdded)) return undefined;
   const action = isPromoted ? 'promotion' : 'addition as a voter';
   return `shows member ${id} as a learner despite its ${action}`;
-}
-
-function findMalformed(lists: readonly Operation[]): Violation | undefined {
-  for (const list of lists) {
-    const why = malformation(membersOf(list));
-    if (why !== undefined)
-      return { message: `${opName(list)} ${why}`, operations: [list], culprit: list };
-  }
-  return undefined;
 }
 
 function malformation(members: readonly ListedMember[]): string | undefined {

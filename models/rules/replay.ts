@@ -8,7 +8,7 @@
 import { jsonOf } from '../../src/history';
 import type { EtcdKeyValue, History, WatchEvent } from '../../src/history';
 import type { WatchedChange, WatchLog } from '../../src/history';
-import { SortedKeys } from '../etcd/sortedKeys';
+import { ExistingKeys } from '../etcd/sortedKeys';
 import { countWhile } from '../../src/basics/countWhile';
 import type { FindingKind } from '../check';
 import { findingKinds } from '../findingKinds';
@@ -24,7 +24,7 @@ export interface ReplayedEvent {
   readonly before: ReplayedValue | undefined;
 }
 
-export type ReplayedValue = Required<Omit<EtcdKeyValue, 'lease'>>;
+type ReplayedValue = Required<Omit<EtcdKeyValue, 'lease'>>;
 
 interface KeyVersion {
   readonly rev: number;
@@ -42,9 +42,7 @@ export class Replay {
   readonly problemAt: number = 0;
   readonly problemKind: FindingKind | undefined;
   private readonly versions = new Map<string, KeyVersion[]>();
-  /** The keys that exist after the first `appliedCount` events; a cursor for range queries. */
-  private readonly existing = new SortedKeys();
-  private appliedCount = 0;
+  private existing: ExistingKeys<ReplayedEvent> | undefined;
   private lastLookup = -1;
 
   constructor(changes: readonly WatchedChange[], initialRevision = 1) {
@@ -73,7 +71,9 @@ export class Replay {
       const text = isDeletion ? undefined : storedValueOf(value);
       const isCreate = !isDeletion && before === undefined;
       events.push({ type: isDeletion ? 'delete' : 'put', key, value: text, rev, isCreate, before });
-      versions.push({ rev, kv: text === undefined ? undefined : afterPut(key, text, rev, before) });
+      const [create, version] = [before?.create ?? rev, (before?.version ?? 0) + 1];
+      const kv = text === undefined ? undefined : { key, value: text, mod: rev, create, version };
+      versions.push({ rev, kv });
       this.versions.set(key, versions);
       revision = Math.max(revision, rev);
     }
@@ -83,8 +83,7 @@ export class Replay {
 
   /** Returns the replay truncated at a revision. */
   upTo(revision: number): Replay {
-    const changes = this.events.slice(0, this.firstFrom(revision + 1));
-    return new Replay(changes.map(({ rev, key, value = null }) => ({ rev, key, value })));
+    return new Replay(this.events.slice(0, this.firstFrom(revision + 1)).map(changeOf));
   }
 
   /** Returns the key at a revision; undefined if it was missing then. */
@@ -132,22 +131,13 @@ export class Replay {
       const kv = this.at(from, revision);
       return kv === undefined ? [] : [kv];
     }
-    this.moveTo(this.firstFrom(revision + 1));
-    return this.existing.range(from, end).map((key) => this.at(key, revision)!);
-  }
-
-  /** Updates `existing` to the state after `position` events; cheap for nearby positions. */
-  private moveTo(position: number): void {
-    while (this.appliedCount < position) {
-      const { key, type, before } = this.events[this.appliedCount++]!;
-      if (type === 'delete' && before !== undefined) this.existing.delete(key);
-      if (type === 'put' && before === undefined) this.existing.add(key);
-    }
-    while (this.appliedCount > position) {
-      const { key, type, before } = this.events[--this.appliedCount]!;
-      if (type === 'delete' && before !== undefined) this.existing.add(key);
-      if (type === 'put' && before === undefined) this.existing.delete(key);
-    }
+    this.existing ??= new ExistingKeys(
+      this.events,
+      (_, i) => i,
+      ({ type }) => type === 'put',
+    );
+    const keys = this.existing.before(this.firstFrom(revision + 1), from, end);
+    return keys.map((key) => this.at(key, revision)!);
   }
 
   /** Position of the first event at or after a revision. */
@@ -159,16 +149,6 @@ export class Replay {
 /** Converts a workload's value to the string that the store holds. */
 export function storedValueOf(value: unknown): string {
   return typeof value === 'string' ? value : jsonOf(value);
-}
-
-function afterPut(
-  key: string,
-  value: string,
-  rev: number,
-  before: ReplayedValue | undefined,
-): ReplayedValue {
-  const version = (before?.version ?? 0) + 1;
-  return { key, value, mod: rev, create: before?.create ?? rev, version };
 }
 
 function watchesAllKeys({ request }: WatchLog): boolean {
@@ -186,7 +166,7 @@ export function changesOfWatch({ responses }: WatchLog): readonly WatchedChange[
   return responses.flatMap(({ events }) => events.map(changeOf));
 }
 
-function changeOf({ type, key, value, rev }: WatchEvent): WatchedChange {
+export function changeOf({ type, key, value, rev }: WatchEvent | ReplayedEvent): WatchedChange {
   return { rev, key, value: type === 'delete' ? null : (value ?? '') };
 }
 
@@ -214,8 +194,7 @@ export function replayOf(
   watch: readonly WatchedChange[] | undefined,
   logs: readonly WatchLog[],
 ): Replay | undefined {
-  if (watch !== undefined) return new Replay(watch);
-  const watched = shownByWatches(logs);
+  const watched = watch ?? shownByWatches(logs);
   return watched === undefined ? undefined : new Replay(watched);
 }
 
@@ -230,7 +209,9 @@ export function orderOfChanges(
   if (history.watch !== undefined) return history.watch;
   const { watches = [] } = history;
   const watched = shownByWatches(watches);
-  if (watched === undefined || watched.length === 0 || !hasNoGaps(watched)) return undefined;
+  if (watched === undefined || watched.length === 0) return undefined;
+  const steps = watched.map(({ rev }, i) => rev - (watched[i - 1]?.rev ?? 1));
+  if (steps.some((step) => step !== 0 && step !== 1)) return undefined;
   const agree = watches
     .filter(isFullWatch)
     .map(changesOfWatch)
@@ -239,15 +220,6 @@ export function orderOfChanges(
   // The last revision may have had more changes than were delivered before the watch ended.
   const last = watched.at(-1)!.rev;
   return watched.filter(({ rev }) => rev < last);
-}
-
-function hasNoGaps(changes: readonly WatchedChange[]): boolean {
-  let last = 1;
-  for (const { rev } of changes) {
-    if (rev !== last && rev !== last + 1) return false;
-    last = rev;
-  }
-  return true;
 }
 
 function isSameChange(a: WatchedChange, b: WatchedChange): boolean {

@@ -17,8 +17,7 @@ import {
 import { describeSpan, quoted } from '../etcd/etcdDescribe';
 import { isInRange } from '../etcd/keyRanges';
 import { COMPACTION_KEY } from './kubernetes/requests';
-import { indeterminate, defineRule, opName, ruleResult, responseEvidence } from './rule';
-import type { RuleResult } from './rule';
+import { defineRule, indeterminate, opName, ruleResult, type RuleResult } from './rule';
 
 interface Mismatch {
   readonly expected: string;
@@ -69,7 +68,10 @@ interface Shape {
 }
 
 const bare: Shape = { mayBeEmpty: true };
-const range: Shape = { marker: 'kvs', contents: rangeMismatch };
+const range: Shape = {
+  marker: 'kvs',
+  contents: (key, { end }, { kvs }) => keysMismatch(key, end, kvs),
+};
 const lease: Shape = { marker: 'ttlSeconds', contents: leaseMismatch };
 const memberChange: Shape = { marker: 'members', mayBeEmpty: true };
 
@@ -196,10 +198,6 @@ function describeResponse(output: unknown): string {
   return output === undefined ? 'no response data' : quoted(output, false);
 }
 
-function rangeMismatch(key: unknown, { end }: Fields, { kvs }: Fields): Mismatch | undefined {
-  return keysMismatch(key, end, kvs);
-}
-
 function putMismatch(key: unknown, _: Fields, { prevKv }: Fields): Mismatch | undefined {
   return prevKv === null ? undefined : keysMismatch(key, undefined, [prevKv]);
 }
@@ -286,17 +284,14 @@ function listMismatch(list: unknown): Mismatch | undefined {
   return Array.isArray(list) ? undefined : { expected: 'a list', actual: describeResponse(list) };
 }
 
-const rule = defineRule(
-  {
-    id: 'response-shape',
-    title: 'Each response matches its request in structure',
-    failureTitle: 'The structure of a response did not match its request',
-    category: 'data',
-    effect: 'A client can receive the response to another request, and act on it.',
-    ...responseEvidence,
-  },
-  { isSameInAllRuns: true },
-);
+const rule = defineRule({
+  id: 'response-shape',
+  title: 'Each response matches its request in structure',
+  failureTitle: 'The structure of a response did not match its request',
+  category: 'data',
+  effect: 'A client can receive the response to another request, and act on it.',
+  isSameInAllRuns: true,
+});
 
 /** The check that each response matches its request in structure. It runs before all others. */
 export function checkResponseShapes({ looked, malformed }: ResponseShapes): RuleResult {

@@ -7,25 +7,20 @@
  */
 
 import type { FaultRecord, Operation, TxnInput, TxnOperation } from '../../src/history';
-import { downgradeViolation } from './liveCluster';
-import { defineRule, opName, ruleResult, responseEvidence } from './rule';
-import type { RuleResult, Violation } from './rule';
+import { blame, defineRule, excusedIfLive, opName, ruleResult } from './rule';
+import type { Rule, RuleResult } from './rule';
 import { findingKinds } from '../findingKinds';
 
-interface Decrease {
-  readonly group: string;
-  /** The operation with the higher revision, which returned first. */
-  readonly earlier: Operation;
-  /** The operation with the lower revision, called after `earlier` had returned. */
-  readonly later: Operation;
-}
+const CLUSTER = 'the cluster';
 
-/** Finds the first response whose revision is below an earlier one in the same group. */
-function findDecrease(
+/** Fails with the first response whose revision is below an earlier one in the same group. */
+function checkGroups(
+  rule: Rule,
   operations: readonly Operation[],
+  faults: readonly FaultRecord[],
   groupOf: (operation: Operation) => string | undefined,
   isExcused: (earlier: Operation, later: Operation) => boolean = () => false,
-): { readonly checked: number; readonly decrease: Decrease | undefined } {
+): RuleResult {
   const calls = operations.filter((operation) => {
     const { rev = 0, return: end } = operation;
     return rev !== 0 && end !== Infinity && groupOf(operation) !== undefined;
@@ -34,7 +29,7 @@ function findDecrease(
   const returns = [...calls].sort(inOrderOfReturns);
   const highest = new Map<string, Operation>();
   let returned = 0;
-  let decrease: Decrease | undefined;
+  let decrease: { group: string; earlier: Operation; later: Operation } | undefined;
   for (const later of calls) {
     for (; returned < returns.length; returned++) {
       const earliest = returns[returned]!;
@@ -48,7 +43,15 @@ function findDecrease(
     if (decrease && inOrderOfReturns(decrease.later, later) <= 0) continue;
     decrease = { group, earlier, later };
   }
-  return { checked: calls.length, decrease };
+  if (!decrease) return ruleResult(rule, calls.length, undefined, 'no response carried a revision');
+  const { group, earlier, later } = decrease;
+  const between = faults.find(({ phase, targets, time }) => {
+    const isRelevant = targets.length === 0 || group === CLUSTER || targets.includes(group);
+    return phase === 'injected' && isRelevant && time >= earlier.return && time <= later.return;
+  });
+  const after = between === undefined ? '' : ` (with the fault ${between.fault} in between)`;
+  const message = `${group} responded with revision ${later.rev} after revision ${earlier.rev}`;
+  return ruleResult(rule, calls.length, blame(message + after, earlier, later));
 }
 
 export function inOrderOfReturns(a: Operation, b: Operation): number {
@@ -61,59 +64,41 @@ function isCalledBefore(call: Operation, returned: Operation): boolean {
   return (call.callIndex ?? 0) <= (returned.returnIndex ?? 0);
 }
 
-const memberRule = defineRule(
-  {
-    id: 'revisions',
-    title: "The revision in a member's responses never decreases",
-    ...findingKinds.revisionsBack,
-    ...responseEvidence,
-  },
-  { onLoss: 'shows at a member' },
-);
-const clusterRule = defineRule(
-  {
-    id: 'revisions-cluster',
-    title: 'The revision of linearizable responses never decreases, across all members',
-    ...findingKinds.revisionsBack,
-    ...responseEvidence,
-  },
-  { onLoss: 'shows' },
-);
+const memberRule = defineRule({
+  id: 'revisions',
+  title: "The revision in a member's responses never decreases",
+  ...findingKinds.revisionsBack,
+  onLoss: 'shows at a member',
+});
+const clusterRule = defineRule({
+  id: 'revisions-cluster',
+  title: 'The revision of linearizable responses never decreases, across all members',
+  ...findingKinds.revisionsBack,
+  onLoss: 'shows',
+});
 
-const headerRule = defineRule(
-  {
-    id: 'headers',
-    title: 'Each response carries a header with the revision of the store',
-    ...findingKinds.headers,
-    ...responseEvidence,
-  },
-  { isSameInAllRuns: true },
-);
-
-export interface RevisionRuleOptions {
-  /** Whether this is a live cluster, possibly behind a load balancer or proxy. Default false. */
-  readonly isInUse?: boolean;
-}
+const headerRule = defineRule({
+  id: 'headers',
+  title: 'Each response carries a header with the revision of the store',
+  ...findingKinds.headers,
+  isSameInAllRuns: true,
+});
 
 /** Checks that responses have a revision. Only for runs that record every header. */
 export function checkHeaders(
   operations: readonly Operation[],
-  { isInUse = false }: RevisionRuleOptions = {},
+  { isInUse = false } = {},
 ): RuleResult {
   const succeeded = operations.filter(({ outcome }) => outcome === 'ok');
   const headerless = succeeded.filter(({ rev }) => rev === undefined);
   const first = headerless.find((op) => !isLeaseRequest(op)) ?? headerless[0];
-  const violation = first && {
-    message: `the response to ${opName(first)} has no header, or revision 0 in it`,
-    operations: [first],
-    culprit: first,
-  };
+  const violation =
+    first && blame(`the response to ${opName(first)} has no header, or revision 0 in it`, first);
   const result = ruleResult(headerRule, succeeded.length, violation, 'no operation succeeded');
   // Clients need no header in lease responses, and some stores, such as kine, send none.
   const isHeaderNeeded = first === undefined || !isLeaseRequest(first);
-  return isInUse && !isHeaderNeeded
-    ? downgradeViolation(result, 'clients do not use the header revision of lease responses')
-    : result;
+  const why = 'clients do not use the header revision of lease responses';
+  return excusedIfLive(isInUse && !isHeaderNeeded, result, why);
 }
 
 function isLeaseRequest({ f, input }: Operation): boolean {
@@ -124,48 +109,23 @@ function isLeaseRequest({ f, input }: Operation): boolean {
 export function checkRevisions(
   operations: readonly Operation[],
   faults: readonly FaultRecord[] = [],
-  { isInUse = false }: RevisionRuleOptions = {},
+  { isInUse = false } = {},
 ): RuleResult {
-  if (isInUse) {
-    return checkMemberRevisions(operations, faults, (_, later) => !isLinearizable(later));
-  }
   // A restarted member may serve older revisions to non-linearizable requests while it catches up.
-  const isExcused = (earlier: Operation, later: Operation): boolean =>
-    !isLinearizable(later) &&
-    faults.some(
-      ({ targets, time }) =>
-        targets.includes(later.member!) && time >= earlier.call && time <= later.return,
-    );
-  return checkMemberRevisions(operations, faults, isExcused);
-}
-
-function checkMemberRevisions(
-  operations: readonly Operation[],
-  faults: readonly FaultRecord[],
-  isExcused: (earlier: Operation, later: Operation) => boolean,
-): RuleResult {
-  const { checked, decrease } = findDecrease(operations, ({ member }) => member, isExcused);
-  return ruleResult(
-    memberRule,
-    checked,
-    violationOf(decrease, faults),
-    'no response carried a revision',
-  );
+  const isExcused = (earlier: Operation, later: Operation): boolean => {
+    const isBetween = ({ targets, time }: FaultRecord): boolean =>
+      targets.includes(later.member!) && time >= earlier.call && time <= later.return;
+    return !isLinearizable(later) && (isInUse || faults.some(isBetween));
+  };
+  return checkGroups(memberRule, operations, faults, ({ member }) => member, isExcused);
 }
 
 export function checkClusterRevisions(
   operations: readonly Operation[],
   faults: readonly FaultRecord[] = [],
 ): RuleResult {
-  const { checked, decrease } = findDecrease(operations, (op) =>
-    isLinearizable(op) ? 'the cluster' : undefined,
-  );
-  return ruleResult(
-    clusterRule,
-    checked,
-    violationOf(decrease, faults),
-    'no response carried a revision',
-  );
+  const groupOf = (operation: Operation) => (isLinearizable(operation) ? CLUSTER : undefined);
+  return checkGroups(clusterRule, operations, faults, groupOf);
 }
 
 /** Whether a request is serializable; a transaction is if it has only serializable reads. */
@@ -186,34 +146,4 @@ export function isLinearizable(operation: Operation): boolean {
   // Membership calls, renewals and queries of leases may be served by a member that lags.
   if (/^(?:member|leaseKeepAlive|leaseTimeToLive|leaseLeases)/.test(operation.f)) return false;
   return !isSerializable(operation);
-}
-
-function violationOf(
-  decrease: Decrease | undefined,
-  faults: readonly FaultRecord[],
-): Violation | undefined {
-  if (decrease === undefined) return undefined;
-  const { group, earlier, later } = decrease;
-  const isClusterWide = group === 'the cluster';
-  const between = faultBetween(faults, earlier, later, isClusterWide ? undefined : group);
-  const after = between === undefined ? '' : ` (with the fault ${between.fault} in between)`;
-  const [high, low] = [earlier.rev, later.rev];
-  const message = `${group} responded with revision ${low} after revision ${high}${after}`;
-  return { message, operations: [earlier, later], culprit: later };
-}
-
-/** Returns the first fault injected between two responses, optionally at one member. */
-export function faultBetween(
-  faults: readonly FaultRecord[],
-  earlier: Pick<Operation, 'return'>,
-  later: Pick<Operation, 'return'>,
-  member?: string,
-): FaultRecord | undefined {
-  return faults.find(
-    ({ phase, targets, time }) =>
-      phase === 'injected' &&
-      time >= earlier.return &&
-      time <= later.return &&
-      (targets.length === 0 || member === undefined || targets.includes(member)),
-  );
 }

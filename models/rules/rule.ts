@@ -1,7 +1,8 @@
 /** Types and helpers for rules about etcd histories. A rule with nothing to check is `unknown`. */
 
+import { firstResult } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
-import { defineCheck } from '../check';
+import type { RequiredEvidence } from '../check';
 import type { Check, CheckDefinition, FindingDetails, FindingKind } from '../check';
 
 /** A response of a watch, as the offending step of a violation. */
@@ -54,20 +55,26 @@ export interface Rule {
 
 type RuleOptions = Omit<Rule, 'check' | 'rule' | 'promise'>;
 
-export function defineRule(definition: CheckDefinition, options: RuleOptions = {}): Rule {
-  const check = defineCheck(definition);
-  return { check, rule: check.id, promise: check.title, ...options };
+type RuleDefinition = Omit<CheckDefinition, 'evidence'> & Partial<RequiredEvidence> & RuleOptions;
+
+/** Defines a rule. Without `evidence`, it needs `responseEvidence` in order to pass. */
+export function defineRule(definition: RuleDefinition): Rule {
+  const { id, title, kind = id, category, failureTitle, effect, ...rest } = definition;
+  const { evidence, needsResponses, ...options } = rest;
+  const needed = evidence
+    ? { evidence, ...(needsResponses && { needsResponses }) }
+    : responseEvidence;
+  const check = { kind, id, title, category, failureTitle, ...(effect && { effect }), ...needed };
+  return { check, rule: id, promise: title, ...options };
 }
 
-/** Minimum evidence for a pass: one checked response (for `watchEvidence`, one watch event). */
+/** Minimum evidence for a pass: one checked response. */
 export const responseEvidence = { evidence: { operations: 1 }, needsResponses: true } as const;
-export const watchEvidence = {
-  evidence: { watches: 1, 'watched events': 1 },
-  needsResponses: true,
-} as const;
 
 /** The options that all rules about watches share. */
 export const watchRuleOptions = {
+  evidence: { watches: 1, 'watched events': 1 },
+  needsResponses: true,
   needs: 'watches',
   isAboutWatches: true,
   isSameInAllRuns: true,
@@ -92,13 +99,29 @@ export function ruleResult(
   rule: Rule,
   looked: number,
   violation: Violation | undefined,
-  emptyReason: string,
+  emptyReason = '',
 ): RuleResult {
   const base = { ...rule, looked };
   if (violation !== undefined) return { ...base, verdict: 'fail', violation };
   return looked === 0
     ? { ...base, verdict: 'unknown', reason: emptyReason }
     : { ...base, verdict: 'ok' };
+}
+
+/** Checks items in order, and fails with the first violation that `find` returns. */
+export function checkEach<Item>(
+  rule: Rule,
+  items: readonly Item[],
+  emptyReason: string,
+  find: (item: Item) => Violation | undefined,
+): RuleResult {
+  return ruleResult(rule, items.length, firstResult(items, find), emptyReason);
+}
+
+/** Builds a violation from the operations that prove it. The last one is the wrong one. */
+export function blame(message: string, ...proof: readonly (Operation | undefined)[]): Violation {
+  const operations = proof.filter((operation) => operation !== undefined);
+  return { message, operations, culprit: operations.at(-1) };
 }
 
 /** Whether one operation had certainly ended before the other one began. */
@@ -119,4 +142,14 @@ export function opName({ f, key, process, member }: Operation): string {
 export function indeterminate(operation: Operation): Operation {
   const response = { output: undefined, rev: undefined, mod: undefined, return: Infinity };
   return { ...operation, ...response, outcome: 'info' };
+}
+
+/**
+ * A live cluster has other writers and compactions, and may be behind a proxy. A violation is
+ * inconclusive there if etcd sets no limit for it or a proxy can explain it, as `why` says.
+ */
+export function excusedIfLive(isInUse: boolean, result: RuleResult, why: string): RuleResult {
+  const { violation, ...rest } = result;
+  if (!isInUse || violation === undefined) return result;
+  return { ...rest, verdict: 'unknown', reason: `${violation.message}; ${why}` };
 }

@@ -1,9 +1,10 @@
 /** Runs the rules that a history's meta line lists, or else all that apply to the history. */
 
 import type { History } from '../../src/history';
-import { catalogue, ruleNames, type RuleName } from './catalogue';
+import { catalogue, ruleNames, type CatalogueEntry, type RuleName } from './catalogue';
+import type { Suspect } from './causes/defect';
 import { ruleInputOf, type RulesOptions, type RuleInput } from './subject';
-import { attributeFailures, type EntryResults } from './causes/causes';
+import { attributeFailures, type AttributedResults } from './causes/causes';
 import type { RuleResult } from './rule';
 
 /**
@@ -15,41 +16,32 @@ export function checkEtcdRules(
   options: RulesOptions = {},
   findsCauses = true,
 ): readonly RuleResult[] {
-  const subject = ruleInputOf(history, {}, options);
-  const entries = runApplicableRules(subject);
-  return withoutEmptyResults(
-    findsCauses ? attributeFailures(entries, subject).attributed : entries,
-  );
-}
-
-export function runApplicableRules(subject: RuleInput): readonly EntryResults[] {
-  return ruleNames.flatMap((name) => runIfApplicable(name, subject));
-}
-
-/** Flattens the results, omitting optional rules (`isQuiet`) that found nothing to check. */
-export function withoutEmptyResults(entries: readonly EntryResults[]): readonly RuleResult[] {
-  return entries.flatMap(({ name, results }) =>
-    name !== undefined && 'isQuiet' in catalogue[name]
-      ? results.filter(({ looked }) => looked > 0)
-      : results,
-  );
+  return runRules(ruleInputOf(history, {}, options), undefined, findsCauses ? [] : undefined).rules;
 }
 
 /** Rules that the others depend on; they run even if the history does not list them. */
 const baseRules = ['response-shape', 'full-history'] as const;
 
-/** Runs the named rules in order, including those with nothing to check. */
-export function runNamedRules(
+/**
+ * Runs the named rules in order, or else all that apply. If `suspects` (failed models) is given,
+ * also finds the cause of each failure.
+ */
+export function runRules(
   subject: RuleInput,
-  names: readonly RuleName[],
-): readonly EntryResults[] {
-  return [
-    ...baseRules.flatMap((name) => (names.includes(name) ? [] : runIfApplicable(name, subject))),
-    ...names.map((name) => ({ name, results: catalogue[name].check(subject) })),
+  names: readonly RuleName[] | undefined,
+  suspects: readonly Suspect[] | undefined,
+): { readonly rules: readonly RuleResult[]; readonly models?: AttributedResults['models'] } {
+  const entries: Readonly<Record<RuleName, CatalogueEntry>> = catalogue;
+  const optional = names ? baseRules.filter((name) => !names.includes(name)) : ruleNames;
+  const selected = [
+    ...optional.filter((name) => entries[name].applies?.(subject)),
+    ...(names ?? []),
   ];
-}
-
-function runIfApplicable(name: RuleName, subject: RuleInput): readonly EntryResults[] {
-  const entry = catalogue[name];
-  return entry.applies(subject) ? [{ name, results: entry.check(subject) }] : [];
+  const found = selected.map((name) => ({ name, results: entries[name].check(subject) }));
+  const causes = suspects && attributeFailures(found, subject, suspects);
+  const rules = (causes?.attributed ?? found).flatMap(({ name, results }) => {
+    const isQuiet = names === undefined && name !== undefined && entries[name].isQuiet;
+    return isQuiet ? results.filter(({ looked }) => looked > 0) : results;
+  });
+  return { rules, ...(causes && { models: causes.models }) };
 }

@@ -6,11 +6,11 @@
  */
 
 import { counted } from '../../src/basics/words';
-import { covers, type Operation, type RangeInput, type RangeOutput } from '../../src/history';
+import { covers, requestedRevisionOf } from '../../src/history';
+import type { Operation, RangeInput, RangeOutput } from '../../src/history';
 import { writerOf } from './durability';
-import type { Replay, ReplayedValue } from './replay';
-import { defineRule, opName, ruleResult, responseEvidence } from './rule';
-import type { RuleResult, Violation } from './rule';
+import type { Replay } from './replay';
+import { blame, defineRule, opName, ruleResult, type RuleResult, type Violation } from './rule';
 import { describeHistory } from './watchLines';
 import { findingKinds } from '../findingKinds';
 
@@ -18,7 +18,6 @@ const rule = defineRule({
   id: 'serializable',
   title: 'Every read, current or historical, returns exactly what the store held at its revision',
   ...findingKinds.snapshots,
-  ...responseEvidence,
 });
 
 export function checkSerializable(
@@ -27,18 +26,13 @@ export function checkSerializable(
 ): RuleResult {
   if (replay === undefined) return ruleResult(rule, 0, undefined, 'no watch saw the full history');
   if (replay.problem !== undefined) return ruleResult(rule, 0, undefined, replay.problem);
-  const reads: { readonly operation: Operation; readonly revision: number }[] = [];
-  for (const operation of operations) {
-    const revision = revisionRead(operation);
-    if (revision !== undefined) reads.push({ operation, revision });
-  }
+  const reads = operations.filter((operation) => revisionRead(operation) !== 0);
   // The replay is fastest when it is queried in revision order.
-  const inOrder = [...reads].sort((a, b) => a.revision - b.revision);
+  reads.sort((a, b) => revisionRead(a) - revisionRead(b));
   let first: { readonly operation: Operation; readonly message: string } | undefined;
-  for (const { operation, revision } of inOrder) {
-    const message = mismatchOf(operation, revision, replay);
-    if (message === undefined) continue;
-    if (first === undefined || operation.call < first.operation.call)
+  for (const operation of reads) {
+    const message = mismatchOf(operation, revisionRead(operation), replay);
+    if (message && operation.call < (first?.operation.call ?? Infinity))
       first = { operation, message };
   }
   const violation = first && violationOf(first.operation, first.message, operations, replay);
@@ -54,24 +48,18 @@ function violationOf(
 ): Violation {
   const { key = '', input } = read;
   const { end } = (input ?? {}) as RangeInput;
-  const earlier = replay.events.slice(0, replay.firstFrom((revisionRead(read) ?? 0) + 1));
+  const earlier = replay.events.slice(0, replay.firstFrom(revisionRead(read) + 1));
   const relevant = earlier.filter((event) => covers({ key, ...(end && { end }) }, event.key));
   const last = relevant.at(-1);
   const writer = last && writerOf(last, operations);
-  return {
-    message: `${opName(read)} ${why}`,
-    operations: writer === undefined || writer === read ? [read] : [writer, read],
-    culprit: read,
-    lines: [describeHistory(relevant)],
-  };
+  const violation = blame(`${opName(read)} ${why}`, writer === read ? undefined : writer, read);
+  return { ...violation, lines: [describeHistory(relevant)] };
 }
 
-/** Returns the revision that a successful range must reflect; undefined if unknown (0). */
-function revisionRead({ f, outcome, input, rev }: Operation): number | undefined {
-  if (f !== 'range' || outcome !== 'ok') return undefined;
-  const { revision = 0 } = (input ?? {}) as RangeInput;
-  if (revision > 0) return revision;
-  return rev === 0 ? undefined : rev;
+/** Returns the revision that a successful range must reflect; 0 if there is none. */
+function revisionRead(read: Operation): number {
+  if (read.f !== 'range' || read.outcome !== 'ok') return 0;
+  return requestedRevisionOf(read) > 0 ? requestedRevisionOf(read) : (read.rev ?? 0);
 }
 
 function mismatchOf(operation: Operation, revision: number, replay: Replay): string | undefined {
@@ -96,21 +84,13 @@ function mismatchOf(operation: Operation, revision: number, replay: Replay): str
     if (want === undefined || want.key !== got.key) {
       return `returned the key ${got.key} at ${at}; expected ${want?.key ?? 'no more keys'}`;
     }
-    const field = differentField(want, got, keysOnly);
+    const field = (['value', 'mod', 'version', 'create'] as const).find((name) => {
+      const isAbsent = name === 'value' ? keysOnly : name !== 'mod' && got[name] === undefined;
+      return !isAbsent && want[name] !== got[name];
+    });
     if (field === undefined) continue;
     const shown = `${JSON.stringify(got[field])}, not ${JSON.stringify(want[field])}`;
     return `returned the wrong ${field} for ${got.key} at ${at}: ${shown}`;
   }
   return undefined;
-}
-
-function differentField(
-  want: ReplayedValue,
-  got: RangeOutput['kvs'][number],
-  keysOnly: boolean,
-): 'value' | 'mod' | 'version' | 'create' | undefined {
-  if (!keysOnly && want.value !== got.value) return 'value';
-  if (want.mod !== got.mod) return 'mod';
-  if (got.version !== undefined && want.version !== got.version) return 'version';
-  return got.create !== undefined && want.create !== got.create ? 'create' : undefined;
 }

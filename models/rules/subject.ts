@@ -2,11 +2,10 @@
 
 import type { History } from '../../src/history';
 import type { FencingOptions } from './fencing';
-import { isLiveCluster } from './liveCluster';
 import type { LeaseRuleOptions } from './leases';
 import { replayOf, type Replay } from './replay';
 import { findMalformed, withoutMalformed, type ResponseShapes } from './responseShape';
-import type { WatchRuleOptions } from './watch';
+import type { WatchRuleOptions } from './watchHistory';
 
 /** Metadata about a run that the recording tool provides in addition to the operations. */
 export interface RunMetadata {
@@ -54,4 +53,10 @@ export function ruleInputOf(
   const replay = replayOf(history.watch, isRecorded ? [] : (history.watches ?? []));
   const wellFormed = withoutMalformed(history, shapes.malformed);
   return { ...wellFormed, facts, options, isInUse: isLiveCluster(history), replay, shapes };
+}
+
+/** Whether the history was recorded on a live cluster, judging by its target. */
+export function isLiveCluster({ meta }: { readonly meta?: History['meta'] }): boolean {
+  const { target, isOwn } = Object(meta?.['target']) as Readonly<Record<string, unknown>>;
+  return target === 'endpoints' && isOwn !== true;
 }

@@ -12,20 +12,18 @@ import { countWhile } from '../../src/basics/countWhile';
 import { findingKinds } from '../findingKinds';
 import { writerOf } from './durability';
 import type { Replay } from './replay';
-import { watchRuleOptions, defineRule, ruleResult, watchEvidence } from './rule';
+import { defineRule, ruleResult, watchRuleOptions } from './rule';
 import type { Rule, RuleResult, Violation } from './rule';
-import { findInEvents } from './watchCheck';
-import type {
-  WatchCheck,
-  WatchContext,
-  ReclassifiedViolation,
-  WatchRuleOptions,
-} from './watchCheck';
 import { eventsOf, eventName, startOf, matchesWatch } from './watchExpectations';
-import { isCreateCheck, prevKvCheck, reliableCheck, resumableCheck } from './watchHistory';
-import { describeHistory, describeWatch, lastStepOf } from './watchLines';
-
-export type { WatchRuleOptions } from './watchCheck';
+import {
+  findInEvents,
+  isCreateCheck,
+  prevKvCheck,
+  reliableCheck,
+  resumableCheck,
+} from './watchHistory';
+import type { WatchCheck, WatchContext, WatchProblem, WatchRuleOptions } from './watchHistory';
+import { blameWatch, describeHistory, watchName } from './watchLines';
 
 interface WatchRule {
   readonly rule: Rule;
@@ -48,16 +46,9 @@ const ordered: WatchCheck = (log) => {
   });
 };
 
-/** Whether revisions strictly increase, which rules out duplicates. */
-function isAscending(events: readonly WatchEvent[]): boolean {
-  for (let i = 1; i < events.length; i++) {
-    if (events[i]!.rev <= events[i - 1]!.rev) return false;
-  }
-  return true;
-}
-
 const unique: WatchCheck = (log, { options }) => {
-  if (isAscending(eventsOf(log))) return undefined;
+  // Revisions that strictly increase rule out duplicates.
+  if (eventsOf(log).every(({ rev }, i, all) => i === 0 || rev > all[i - 1]!.rev)) return undefined;
   const seen = new Set<string>();
   return findInEvents(log, ({ rev, key, type }) => {
     const identity = options.expectUniqueRevisions === true ? `${rev}` : `${rev} ${key}`;
@@ -85,7 +76,7 @@ const atomic: WatchCheck = (log) => {
   return undefined;
 };
 
-const regression = (why: string): ReclassifiedViolation => ({ why, kind: findingKinds.regress });
+const regression = (why: string): WatchProblem => ({ why, kind: findingKinds.regress });
 
 const bookmarkable: WatchCheck = (log) => {
   let notified = 0;
@@ -133,22 +124,16 @@ const notCompacted: WatchCheck = (log, { options: { compactedMax = Infinity } })
       }
     }
     compacted = Math.max(compacted, response.compacted ?? 0);
+    const { isCanceled, error = '', compacted: at = 0 } = response;
     const start = startOf(log);
-    const isRejected = response.isCanceled === true && COMPACTED_ERROR.test(response.error ?? '');
-    if (isRejected && start !== undefined && start >= compactedMax) {
-      return (
-        `a watch from revision ${start} was rejected as compacted, and no client asked to ` +
-        `compact more than revision ${compactedMax}`
-      );
+    if (isCanceled !== true || start === undefined) continue;
+    const was = `a watch from revision ${start} was`;
+    if (COMPACTED_ERROR.test(error) && start >= compactedMax) {
+      const limit = `no client asked to compact more than revision ${compactedMax}`;
+      return `${was} rejected as compacted, and ${limit}`;
     }
-    if (response.isCanceled === true && start !== undefined && (response.compacted ?? 0) > 0) {
-      if (start >= response.compacted!) {
-        return (
-          `a watch from revision ${start} was canceled because of compaction ` +
-          `at ${response.compacted}, which does not affect that revision`
-        );
-      }
-    }
+    if (at > 0 && start >= at)
+      return `${was} canceled because of compaction at ${at}, which does not affect that revision`;
   }
   return undefined;
 };
@@ -166,7 +151,7 @@ const ended: WatchCheck = (log) => {
 type Definition = Omit<CheckDefinition, 'evidence'>;
 
 function watchRule(check: WatchCheck, definition: Definition): WatchRule {
-  const rule = defineRule({ ...definition, ...watchEvidence }, watchRuleOptions);
+  const rule = defineRule({ ...definition, ...watchRuleOptions });
   return { rule, check, needsReplay: false };
 }
 
@@ -250,7 +235,15 @@ export function checkWatches(
   const context = { replay, options };
   const events = logs.reduce((sum, log) => sum + eventsOf(log).length, 0);
   const count = logs.reduce((sum, { responses }) => sum + responses.length, 0);
-  const violations = firstViolations(logs, context);
+  const usable = rules.filter(({ needsReplay }) => !needsReplay || replay !== undefined);
+  const violations = new Map<Rule, Violation>();
+  // Going watch by watch keeps the events in the CPU cache.
+  for (const log of logs) {
+    for (const one of usable) {
+      if (violations.has(one.rule) || one.check(log, context) === undefined) continue;
+      violations.set(one.rule, violationOf(log, one, context));
+    }
+  }
   return rules.map(({ rule, needsReplay }) => {
     if (needsReplay && replay === undefined) {
       return ruleResult(rule, 0, undefined, 'no watch saw the full history');
@@ -260,44 +253,16 @@ export function checkWatches(
   });
 }
 
-/** Finds each rule's first violation. Goes watch by watch, so events stay in the CPU cache. */
-function firstViolations(
-  logs: readonly WatchLog[],
-  context: WatchContext,
-): ReadonlyMap<Rule, Violation> {
-  const violations = new Map<Rule, Violation>();
-  let pending = rules.filter(({ needsReplay }) => !needsReplay || context.replay !== undefined);
-  for (const log of logs) {
-    const violated = pending.filter(({ check }) => check(log, context) !== undefined);
-    if (violated.length === 0) continue;
-    for (const { rule, check } of violated) violations.set(rule, violationOf(log, check, context));
-    pending = pending.filter(({ rule }) => !violations.has(rule));
-  }
-  return violations;
-}
-
-function violationOf(log: WatchLog, check: WatchCheck, context: WatchContext): Violation {
-  const shortest = shortestViolating(log, check, context);
-  const place = log.member === undefined ? '' : ` at ${log.member}`;
-  const result = check(shortest, context)!;
-  const watchLines = describeWatch(shortest);
-  const culprit = lastStepOf(shortest);
-  if (typeof result === 'string' || 'kind' in result) {
-    const { why, kind } = typeof result === 'string' ? { why: result, kind: undefined } : result;
-    const message = `watch ${log.name}${place}: ${why}`;
-    return { message, operations: [], culprit, lines: watchLines, kind };
-  }
-  const { why, evidence } = result;
-  const { replay, options } = context;
-  const writer = evidence && writerOf(evidence, options.operations ?? []);
-  const at = eventsOf(shortest).at(-1)?.rev ?? 0;
-  const nearby = evidence === undefined ? replay!.near(at) : [evidence];
-  return {
-    message: `watch ${log.name}${place}: ${why}`,
-    operations: writer === undefined ? [] : [writer],
-    culprit,
-    lines: [...watchLines, describeHistory(nearby)],
-  };
+function violationOf(log: WatchLog, rule: WatchRule, context: WatchContext): Violation {
+  const shortest = shortestViolating(log, rule.check, context);
+  const problem = rule.check(shortest, context)!;
+  const { why, kind, evidence } = typeof problem === 'string' ? { why: problem } : problem;
+  const violation = { ...blameWatch(`${watchName(log)}: ${why}`, shortest), kind };
+  if (!rule.needsReplay) return violation;
+  const writer = evidence && writerOf(evidence, context.options.operations ?? []);
+  const nearby = evidence ? [evidence] : context.replay!.near(eventsOf(shortest).at(-1)?.rev ?? 0);
+  const lines = [...violation.lines!, describeHistory(nearby)];
+  return { ...violation, operations: writer ? [writer] : [], lines };
 }
 
 /** Truncates the watch after the first response that violates the rule. */

@@ -48,6 +48,12 @@ export function expectedStart(log: WatchLog): number | undefined {
   return firstResponse.events.length > 0 ? first : Math.min(first, firstResponse.rev + 1);
 }
 
+/** Returns a test for changes that are in the range of a watch, but that it did not deliver. */
+export function absentFrom(log: WatchLog): (change: Pick<WatchEvent, 'key' | 'rev'>) => boolean {
+  const seen = new Set(eventsOf(log).map(({ rev, key }) => `${rev} ${key}`));
+  return ({ key, rev }) => covers(log.request, key) && !seen.has(`${rev} ${key}`);
+}
+
 /** Returns the events up to a revision that the watch should have delivered but did not. */
 export function missedBy(
   log: WatchLog,
@@ -56,10 +62,7 @@ export function missedBy(
 ): readonly ReplayedEvent[] {
   const start = expectedStart(log);
   if (start === undefined) return [];
-  const seen = new Set(eventsOf(log).map(({ rev, key }) => `${rev} ${key}`));
-  return expectedEvents(log, replay, start, revision).filter(
-    ({ rev, key }) => !seen.has(`${rev} ${key}`),
-  );
+  return expectedEvents(log, replay, start, revision).filter(absentFrom(log));
 }
 
 /** Returns the highest revision in the watch's events and progress notifications. */
@@ -78,24 +81,13 @@ export function expectedEvents(
   replay: Replay,
   from: number,
   upTo: number,
+  countMax = Infinity,
 ): readonly ReplayedEvent[] {
   const events: ReplayedEvent[] = [];
-  for (let i = replay.firstFrom(from); i < replay.events.length; i++) {
+  for (let i = replay.firstFrom(from); i < replay.events.length && events.length < countMax; i++) {
     const event = replay.events[i]!;
     if (event.rev > upTo) break;
     if (matchesWatch(log, event)) events.push(event);
   }
   return events;
-}
-
-/** Returns the first event from a revision on that matches the watch. */
-export function firstExpectedEvent(
-  log: WatchLog,
-  replay: Replay,
-  from: number,
-): ReplayedEvent | undefined {
-  for (let i = replay.firstFrom(from); i < replay.events.length; i++) {
-    if (matchesWatch(log, replay.events[i]!)) return replay.events[i];
-  }
-  return undefined;
 }

@@ -15,53 +15,57 @@ import { jsonOf } from '../../src/history';
 import type { CompactInput, FaultRecord, Operation, WatchLog } from '../../src/history';
 import { attemptsOf } from './causes/observations';
 import { acknowledgedChangesOf, writerOf } from './durability';
-import { downgradeViolation } from './liveCluster';
-import type { Replay } from './replay';
-import { watchRuleOptions, defineRule, opName, ruleResult, watchEvidence } from './rule';
-import type { RuleResult, Violation } from './rule';
-import { missedBy } from './watchExpectations';
-import { describeHistory, describeReceipt, describeWatch, lastStepOf } from './watchLines';
+import type { Replay, ReplayedEvent } from './replay';
+import {
+  blame,
+  checkEach,
+  defineRule,
+  excusedIfLive,
+  opName,
+  ruleResult,
+  watchRuleOptions,
+} from './rule';
+import type { RuleResult } from './rule';
+import type { RuleInput } from './subject';
+import { eventName, missedBy } from './watchExpectations';
+import {
+  blameWatch,
+  describeHistory,
+  describeReceipt,
+  describeWatch,
+  watchName,
+} from './watchLines';
 import { findingKinds } from '../findingKinds';
 
-const completeRule = defineRule(
-  {
-    id: 'watch-complete',
-    title: 'A watch on all keys delivers each acknowledged change at its revision',
-    ...findingKinds.missed,
-    ...watchEvidence,
-  },
-  watchRuleOptions,
-);
-const causalRule = defineRule(
-  {
-    id: 'watch-early',
-    title: 'No watch delivers a change before a client has requested that change',
-    category: 'events',
-    failureTitle: 'A watch delivered a change before any client had requested it',
-    ...watchEvidence,
-  },
-  watchRuleOptions,
-);
-const livenessRule = defineRule(
-  {
-    id: 'watch-live',
-    title: 'A watch that stays open eventually delivers every event',
-    ...findingKinds.stalled,
-    ...watchEvidence,
-  },
-  { ...watchRuleOptions, needsLuck: true },
-);
-const compactRule = defineRule(
-  {
-    id: 'watch-refused',
-    title: 'A watch from a compacted revision is canceled, and reports the compaction revision',
-    category: 'events',
-    failureTitle: 'A watch from a compacted revision was not canceled as compacted',
-    evidence: { watches: 1 },
-    needsResponses: true,
-  },
-  { ...watchRuleOptions, needsLuck: true },
-);
+const completeRule = defineRule({
+  id: 'watch-complete',
+  title: 'A watch on all keys delivers each acknowledged change at its revision',
+  ...findingKinds.missed,
+  ...watchRuleOptions,
+});
+const causalRule = defineRule({
+  id: 'watch-early',
+  title: 'No watch delivers a change before a client has requested that change',
+  category: 'events',
+  failureTitle: 'A watch delivered a change before any client had requested it',
+  ...watchRuleOptions,
+});
+const livenessRule = defineRule({
+  id: 'watch-live',
+  title: 'A watch that stays open eventually delivers every event',
+  ...findingKinds.stalled,
+  ...watchRuleOptions,
+  needsLuck: true,
+});
+const compactRule = defineRule({
+  id: 'watch-refused',
+  title: 'A watch from a compacted revision is canceled, and reports the compaction revision',
+  category: 'events',
+  failureTitle: 'A watch from a compacted revision was not canceled as compacted',
+  ...watchRuleOptions,
+  evidence: { watches: 1 },
+  needsLuck: true,
+});
 
 const NO_HISTORY_REASON = 'no watch saw the full history';
 
@@ -93,10 +97,7 @@ export function checkWatchComplete(
 }
 
 /** Describes how an event differs from a write's `value` (null: deletion, undefined: unknown). */
-function mismatchOf(
-  event: { readonly type: 'put' | 'delete'; readonly value: string | undefined } | undefined,
-  value: unknown,
-): string | undefined {
+function mismatchOf(event: ReplayedEvent | undefined, value: unknown): string | undefined {
   if (event === undefined) return 'does not show';
   if (value === undefined) return undefined;
   if ((value === null) !== (event.type === 'delete')) return `shows as a ${event.type}`;
@@ -133,23 +134,12 @@ export function checkWatchEarly(
           `watch ${log.name} showed the ${type} of ${key} at revision ${rev} before ` +
           `${opName(change)} was called`;
         const lines = [describeReceipt(log, time, event)];
-        return ruleResult(
-          causalRule,
-          checked,
-          { message, operations: [change], lines, culprit: undefined },
-          '',
-        );
+        const violation = { message, operations: [change], lines, culprit: undefined };
+        return ruleResult(causalRule, checked, violation);
       }
     }
   }
   return ruleResult(causalRule, checked, undefined, 'no watch saw an acknowledged write');
-}
-
-export interface WatchGuaranteeOptions {
-  /** Whether this is a live cluster. Default false. */
-  readonly isInUse?: boolean;
-  /** The history's operations, used to report which write caused a missed event. Default: none. */
-  readonly operations?: readonly Operation[];
 }
 
 /** Checks that the watches that were still open delivered everything up to `revision`. */
@@ -157,37 +147,25 @@ export function checkWatchLive(
   open: readonly WatchLog[],
   replay: Replay | undefined,
   revision: number,
-  { isInUse = false, operations = [] }: WatchGuaranteeOptions = {},
+  { isInUse = false, operations = [] }: Partial<RuleInput> = {},
 ): RuleResult {
   if (replay === undefined) return ruleResult(livenessRule, 0, undefined, NO_HISTORY_REASON);
-  let violation: Violation | undefined;
-  for (const log of open) {
+  const result = checkEach(livenessRule, open, 'no watch was open at the end', (log) => {
     const [first, ...others] = missedBy(log, replay, revision);
-    if (first === undefined) continue;
-    const place = log.member === undefined ? '' : ` at ${log.member}`;
+    if (first === undefined) return undefined;
     const more = others.length === 0 ? '' : ` and ${counted(others.length, 'later event')}`;
-    const message =
-      `watch ${log.name}${place} was open to the end and never showed the ${first.type} of ` +
-      `${first.key} at revision ${first.rev}${more}`;
-    const writer = writerOf(first, operations);
-    violation ??= {
-      message,
-      operations: writer === undefined ? [] : [writer],
-      culprit: undefined,
-      lines: [...describeWatch(log), describeHistory([first])],
-    };
-  }
-  const result = ruleResult(livenessRule, open.length, violation, 'no watch was open at the end');
-  return isInUse
-    ? downgradeViolation(result, 'etcd sets no limit for the delay of a watch')
-    : result;
+    const message = `${watchName(log)} was open to the end and never showed ${eventName(first)}`;
+    const lines = [...describeWatch(log), describeHistory([first])];
+    return { ...blame(message + more, writerOf(first, operations)), culprit: undefined, lines };
+  });
+  return excusedIfLive(isInUse, result, 'etcd sets no limit for the delay of a watch');
 }
 
 export function checkCompactedWatch(
   logs: readonly WatchLog[],
   operations: readonly Operation[],
   faults: readonly FaultRecord[],
-  { isInUse = false }: WatchGuaranteeOptions = {},
+  { isInUse = false }: Partial<RuleInput> = {},
 ): RuleResult {
   const compactions = operations.filter(({ f, outcome }) => f === 'compact' && outcome === 'ok');
   let checked = 0;
@@ -217,16 +195,9 @@ export function checkCompactedWatch(
       `${delivered ? 'served' : 'canceled without a compact revision'}, although ` +
       `${opName(before)} had compacted revision ${(before.input as CompactInput).revision}`;
     const kind = delivered ? findingKinds.compactionIgnored : undefined;
-    const violation = {
-      message,
-      operations: [before],
-      lines: describeWatch(log),
-      culprit: lastStepOf(log),
-      kind,
-    };
-    const result = ruleResult(compactRule, checked, violation, '');
+    const result = ruleResult(compactRule, checked, { ...blameWatch(message, log, before), kind });
     const why = 'a load balancer may have chosen a member that had not compacted yet';
-    return isInUse ? downgradeViolation(result, why) : result;
+    return excusedIfLive(isInUse, result, why);
   }
   return ruleResult(compactRule, checked, undefined, 'no watch began at a compacted revision');
 }

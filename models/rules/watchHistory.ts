@@ -1,27 +1,66 @@
 /** The watch rules that compare delivered events with the full history of the store. */
 
-import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
+import { firstResult } from '../../src/basics/lists';
+import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
+import type { FindingKind } from '../check';
 import type { Replay, ReplayedEvent } from './replay';
-import { findInEvents } from './watchCheck';
-import type { WatchCheck, WatchContext, ReplayMismatch } from './watchCheck';
 import {
   deliveredUpTo,
+  eventName,
+  eventsOf,
   expectedEvents,
   expectedStart,
-  eventsOf,
-  firstExpectedEvent,
-  eventName,
   startOf,
 } from './watchExpectations';
+
+export interface WatchRuleOptions {
+  /** Whether no revision changes more than one key, as in Kubernetes. Default false. */
+  readonly expectUniqueRevisions?: boolean;
+  /** Whether nothing was compacted, so every previous value is available. Default false. */
+  readonly expectPreviousValues?: boolean;
+  /** The newest revision that any client asked to compact. Default: unknown. */
+  readonly compactedMax?: number;
+  /** The store's changes are known up to this revision; later events are ignored. Default: all. */
+  readonly knownUpTo?: number;
+  /** The operations of the history, to name the write behind a missed event. Default: none. */
+  readonly operations?: readonly Operation[];
+}
+
+/** A violation of a watch rule. A string stands for one with only `why`. */
+export interface WatchProblem {
+  readonly why: string;
+  /** The event from the store's full history that proves the violation. */
+  readonly evidence?: ReplayedEvent | undefined;
+  /** Set if the violation proves a different kind of defect than the rule's own. */
+  readonly kind?: FindingKind;
+}
+
+export type WatchCheck = (
+  log: WatchLog,
+  context: WatchContext,
+) => string | WatchProblem | undefined;
+
+export interface WatchContext {
+  readonly replay: Replay | undefined;
+  readonly options: WatchRuleOptions;
+}
+
+/** Returns the first result that `check` gives for an event of the watch. */
+export function findInEvents<Found>(
+  log: WatchLog,
+  check: (event: WatchEvent, response: WatchResponse) => Found | undefined,
+): Found | undefined {
+  return firstResult(log.responses, (response) =>
+    firstResult(response.events, (event) => check(event, response)),
+  );
+}
 
 export const resumableCheck: WatchCheck = (log, { replay, options: { knownUpTo = Infinity } }) => {
   const start = startOf(log);
   const first = eventsOf(log)[0];
   if (start === undefined || first === undefined || first.rev > knownUpTo) return undefined;
-  const expected = firstExpectedEvent(log, replay!, start);
-  if (expected === undefined) {
-    return { why: `${eventName(first)} is not in the full history`, evidence: undefined };
-  }
+  const [expected] = expectedEvents(log, replay!, start, Infinity, 1);
+  if (expected === undefined) return `${eventName(first)} is not in the full history`;
   if (expected.rev === first.rev && expected.key === first.key) return undefined;
   const description = `a watch from revision ${start} began with ${eventName(first)}`;
   return { why: `${description}, not with ${eventName(expected)}`, evidence: expected };
@@ -62,13 +101,11 @@ export const reliableCheck: WatchCheck = (log, { replay, options: { knownUpTo = 
 };
 
 /** Describes an unexpected event. Duplicate and unrequested events also fail their own rules. */
-function unexpectedEvent(event: WatchEvent, replay: Replay): ReplayMismatch {
+function unexpectedEvent(event: WatchEvent, replay: Replay): WatchProblem {
   const recorded = replay.change(event.key, event.rev);
   const isRecorded = recorded?.type === event.type;
-  const why =
-    `${eventName(event)} ` +
-    `${isRecorded ? 'was not expected here' : 'is not in the full history'}`;
-  return { why, evidence: recorded };
+  const why = isRecorded ? 'was not expected here' : 'is not in the full history';
+  return { why: `${eventName(event)} ${why}`, evidence: recorded };
 }
 
 function wrongField(want: ReplayedEvent, got: WatchEvent, replay: Replay): string | undefined {
@@ -92,7 +129,7 @@ function show(value: unknown): string {
 export const prevKvCheck: WatchCheck = (log, { replay, options }) =>
   findInEvents(log, (event, response) => {
     const why = wrongPrevious(log, event, response, { replay, options });
-    return why === undefined ? undefined : { why, evidence: lastBefore(replay!, event) };
+    return why && { why: `${eventName(event)} ${why}`, evidence: lastBefore(replay!, event) };
   });
 
 function wrongPrevious(
@@ -108,22 +145,13 @@ function wrongPrevious(
     const isWanted = log.request.prevKv === true && time < (log.cancelCall ?? Infinity);
     const isRequired = options.expectPreviousValues === true && isWanted;
     if (!isRequired || before === undefined) return undefined;
-    const old = show(before.value);
-    return `${eventName(event)} has no previous value, although it was requested and is ${old}`;
+    return `has no previous value, although it was requested and is ${show(before.value)}`;
   }
-  if (before === undefined) {
-    return (
-      `${eventName(event)} has the previous value ` +
-      `${show(prev.value)} of a key that was missing`
-    );
-  }
+  if (!before) return `has the previous value ${show(prev.value)} of a key that was missing`;
   for (const field of ['value', 'mod', 'version'] as const) {
     if (prev[field] === undefined || prev[field] === before[field]) continue;
     const [actual, expected] = [show(prev[field]), show(before[field])];
-    return (
-      `${eventName(event)} has ${actual} as ${field} ` +
-      `of the previous value, which was ${expected}`
-    );
+    return `has ${actual} as ${field} of the previous value, which was ${expected}`;
   }
   return undefined;
 }

@@ -1,8 +1,8 @@
 /** Formats a watch's request and its last responses for counterexamples. */
 
 import { counted } from '../../src/basics/words';
-import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
-import type { WatchStep } from './rule';
+import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
+import type { Violation, WatchStep } from './rule';
 
 const RESPONSES_MAX = 5;
 const EVENTS_MAX = 4;
@@ -34,7 +34,7 @@ export function describeWatch(log: WatchLog | WatchContinuation): readonly strin
 }
 
 /** Describes the watch's last response. Callers truncate the log to end at the faulty one. */
-export function lastStepOf({ name, member, responses }: WatchLog): WatchStep | undefined {
+function lastStepOf({ name, member, responses }: WatchLog): WatchStep | undefined {
   const last = responses.at(-1);
   if (last === undefined) return undefined;
   const { time, ...untimed } = last;
@@ -89,13 +89,21 @@ function describeEvent({ type, key, rev, value, prev }: ShownEvent): string {
 
 /** Describes an event used as evidence: when it was received, and by which watch. */
 export function describeReceipt(
-  { name, member }: Pick<WatchLog, 'name' | 'member'>,
+  log: WatchLog,
   time: number | undefined,
   event: WatchEvent,
 ): string {
   const when = time === undefined ? '' : `${seconds(time)}  `;
-  const place = member === undefined ? '' : ` at ${member}`;
-  return `${when}watch ${name}${place} received: ${describeEvent(event)}`;
+  return `${when}${watchName(log)} received: ${describeEvent(event)}`;
+}
+
+export function watchName({ name, member }: WatchLog): string {
+  return member === undefined ? `watch ${name}` : `watch ${name} at ${member}`;
+}
+
+/** Builds a violation whose offending step is the last response of a watch. */
+export function blameWatch(message: string, log: WatchLog, ...proof: Operation[]): Violation {
+  return { message, operations: proof, culprit: lastStepOf(log), lines: describeWatch(log) };
 }
 
 /** Describes the last few of these changes of the store in one line. */
@@ -104,6 +112,6 @@ export function describeHistory(events: readonly ShownEvent[]): string {
   return `the full history has ${shown.join('; ') || 'no such changes'}`;
 }
 
-function seconds(nanoseconds: number): string {
-  return `${(nanoseconds / 1e9).toFixed(6)} s`;
+export function seconds(nanoseconds: number): string {
+  return nanoseconds === Infinity ? 'the end' : `${(nanoseconds / 1e9).toFixed(6)} s`;
 }

@@ -6,11 +6,14 @@ import type {
   EtcdKeyValue,
   EtcdOutput,
   EtcdRequest,
+  OutputOf,
   PutInput,
   RangeInput,
   RequestOf,
   TxnInput,
+  TxnOutput,
 } from './etcd';
+import type { Operation } from './types';
 
 export const op = {
   range: (key: string, value: RangeInput = {}): RequestOf<'range'> => ({ f: 'range', key, value }),
@@ -36,6 +39,32 @@ export const op = {
 export function leavesOf(request: EtcdRequest): readonly Exclude<EtcdRequest, { f: 'txn' }>[] {
   if (request.f !== 'txn') return [request];
   return [...request.value.success, ...request.value.failure].flatMap(leavesOf);
+}
+
+/** A request with its response, which a faulty store may have omitted or malformed. */
+type Executed = {
+  [F in 'range' | 'put' | 'delete']: RequestOf<F> & { readonly result: Partial<OutputOf<F>> };
+}['range' | 'put' | 'delete'];
+
+/** Returns the ranges, puts and deletes that an operation ran, following the branches of txns. */
+export function executedBy(
+  { f, key = '', input, output }: Pick<Operation, 'f' | 'key' | 'input' | 'output'>,
+  executed: Executed[] = [],
+): readonly Executed[] {
+  if (f === 'range' || f === 'put' || f === 'delete')
+    executed.push({ f, key, value: input ?? {}, result: output ?? {} } as Executed);
+  if (f !== 'txn') return executed;
+  const { succeeded, results } = (output ?? {}) as Partial<TxnOutput>;
+  const branch = (input as Partial<TxnInput> | null)?.[succeeded ? 'success' : 'failure'];
+  branch?.forEach(({ f, key, value }, i) =>
+    executedBy({ f, key, input: value, output: results?.[i] }, executed),
+  );
+  return executed;
+}
+
+/** Returns the revision that a range or a compaction asks for; 0 for none. */
+export function requestedRevisionOf({ input }: Operation): number {
+  return (input as RangeInput | null | undefined)?.revision ?? 0;
 }
 
 const readRequests = new Set(['range', 'rangeStream', 'leaseTimeToLive', 'leaseLeases']);

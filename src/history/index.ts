@@ -1,17 +1,7 @@
 /** The history types, the recorder, and the readers and writers of every format. */
 
 export type { Invocation } from './pairing';
-export type {
-  EventType,
-  FaultRecord,
-  History,
-  HistoryEvent,
-  HistoryMeta,
-  Operation,
-  Outcome,
-  WatchedChange,
-  RecordedCompletion,
-} from './types';
+export type * from './types';
 export { jsonOf, parseJson } from './exactJson';
 export { isEdnLiteral, isFields, sameValue, formatValue, valueKey, valueText } from './values';
 export { HistoryError } from './errors';
@@ -29,37 +19,10 @@ export {
 } from './read';
 export type { HistoryFormat, ReadOptions } from './read';
 export { inferInitialState, withInitial } from './initial';
-export type {
-  Compare,
-  CompactInput,
-  DeleteInput,
-  DeleteOutput,
-  EtcdKeyValue,
-  EtcdOutput,
-  EtcdRequest,
-  LeaseGrantInput,
-  LeaseGrantOutput,
-  LeaseInput,
-  LeaseKeepAliveOutput,
-  LeaseTimeToLiveInput,
-  LeaseTimeToLiveOutput,
-  ListedMember,
-  MemberInput,
-  MemberListOutput,
-  OutputOf,
-  PutInput,
-  PutOutput,
-  RangeInput,
-  RangeOutput,
-  RequestOf,
-  TxnInput,
-  TxnOperation,
-  TxnOutput,
-  Write,
-} from './etcd';
+export type * from './etcd';
 export { mapFields } from './etcdNames';
 export type { FieldMappings } from './etcdNames';
-export { isReadOnly, kvsOf, leavesOf, op } from './etcdRequests';
+export { executedBy, isReadOnly, kvsOf, leavesOf, op, requestedRevisionOf } from './etcdRequests';
 export { covers, prefixEnd } from './watches';
 export type { WatchEvent, WatchFilter, WatchLog, WatchRequest, WatchResponse } from './watches';
 export { EtcdReport, mergeHistories, robustnessMetaOf } from './foreign/robustness/etcdReport';

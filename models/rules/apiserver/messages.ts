@@ -1,7 +1,7 @@
 /** Describes violations in Kubernetes terms, together with the underlying etcd requests. */
 
 import type { Operation } from '../../../src/history';
-import type { Violation } from '../rule';
+import { blame, type Violation } from '../rule';
 import { isObjectWrite, type ObjectChange } from './objects';
 import type { ApiWrite } from './operations';
 import type { FindingKind } from '../../check';
@@ -45,17 +45,10 @@ export function apiViolation(
   response?: Operation,
   request?: string,
 ): Violation {
-  const operations = new Set([
-    ...changes.map(({ operation }) => operation),
-    ...(response ? [response] : []),
-  ]);
+  const operations = [...changes.map(({ operation }) => operation), response];
   const lines = [...changes.flatMap(storeRequestOf), ...(request ? [`store: ${request}`] : [])];
-  return {
-    message,
-    operations: [...operations],
-    culprit: response ?? changes.at(-1)?.operation,
-    lines,
-  };
+  const culprit = response ?? changes.at(-1)?.operation;
+  return { ...blame(message, ...new Set(operations)), culprit, lines };
 }
 
 export const informersMissed: FindingKind = {

@@ -2,8 +2,7 @@
 
 import { firstResult } from '../../../src/basics/lists';
 import type { Operation } from '../../../src/history';
-import { defineRule, ruleResult, responseEvidence } from '../rule';
-import type { Rule, RuleResult, Violation } from '../rule';
+import { defineRule, ruleResult, type Rule, type RuleResult, type Violation } from '../rule';
 import type { ObjectChange, KnownObjects } from './objects';
 import type { ApiObject, ApiView } from './operations';
 import {
@@ -20,7 +19,6 @@ const freshnessRule = defineRule({
   category: 'reads',
   failureTitle: 'An API server did not return an acknowledged change',
   effect: 'kubectl and controllers miss an object that was just created, or get an old one.',
-  ...responseEvidence,
 });
 const snapshotRule = defineRule({
   id: 'apiserver-pages',
@@ -29,13 +27,11 @@ const snapshotRule = defineRule({
   category: 'reads',
   failureTitle: 'A list from an API server did not match its resourceVersion',
   effect: 'An informer that starts with such a list misses changes, or gets them twice.',
-  ...responseEvidence,
 });
 const informersRule = defineRule({
   id: 'apiserver-informers',
   title: 'Informer caches converge to the stored objects',
   ...informersMissed,
-  ...responseEvidence,
 });
 
 export function checkViews(known: KnownObjects): readonly RuleResult[] {

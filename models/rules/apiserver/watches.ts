@@ -2,8 +2,7 @@
 
 import { firstResult } from '../../../src/basics/lists';
 import type { Operation } from '../../../src/history';
-import { defineRule, ruleResult, responseEvidence } from '../rule';
-import type { RuleResult, Violation } from '../rule';
+import { checkEach, defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import type { KnownObjects } from './objects';
 import type { ApiWatch } from './operations';
 import {
@@ -17,20 +16,16 @@ const eventsRule = defineRule({
   id: 'apiserver-events',
   title: 'A watch on an API server delivers each change once and in order',
   ...informersMissed,
-  ...responseEvidence,
 });
-const relists = defineRule(
-  {
-    id: 'apiserver-relists',
-    title: 'No informer has to relist while the store has no fault and keeps its leader',
-    kind: 'apiRelists',
-    category: 'resources',
-    failureTitle: 'An informer had to relist although there was no fault',
-    effect: 'Every controller and kubelet reads all of its objects again at the same moment.',
-    ...responseEvidence,
-  },
-  { needsLuck: true },
-);
+const relists = defineRule({
+  id: 'apiserver-relists',
+  title: 'No informer has to relist while the store has no fault and keeps its leader',
+  kind: 'apiRelists',
+  category: 'resources',
+  failureTitle: 'An informer had to relist although there was no fault',
+  effect: 'Every controller and kubelet reads all of its objects again at the same moment.',
+  needsLuck: true,
+});
 
 export function checkApiWatches(known: KnownObjects): readonly RuleResult[] {
   const watches = known.succeeded.filter(({ f }) => f === 'watchObjects');
@@ -44,7 +39,7 @@ export function checkApiWatches(known: KnownObjects): readonly RuleResult[] {
   const emptyReason = 'no watch ended before the first fault or election';
   return [
     ruleResult(eventsRule, count, violation, 'no watch delivered an event'),
-    ruleResult(relists, earlyWatches.length, firstResult(earlyWatches, findExpiry), emptyReason),
+    checkEach(relists, earlyWatches, emptyReason, findExpiry),
   ];
 }
 

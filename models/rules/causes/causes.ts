@@ -1,6 +1,7 @@
 /** Rewrites the results of rules and models so that each defect is reported only once. */
 
 import type { Operation } from '../../../src/history';
+import { getOrInsert } from '../../lookups';
 import { catalogue, type RuleName } from '../catalogue';
 import { precedes, type RuleResult, type Violation } from '../rule';
 import type { RuleInput } from '../subject';
@@ -12,7 +13,7 @@ import { proofOfRollbacks } from './loss';
 import { segmentsOf } from './segments';
 
 /** The results of one entry of the rule catalogue, with the name needed to rerun it. */
-export interface EntryResults {
+interface EntryResults {
   /** Undefined for extra results, such as `linearizable-2`, that report a second defect. */
   readonly name: RuleName | undefined;
   readonly results: readonly RuleResult[];
@@ -34,7 +35,9 @@ export function attributeFailures(
   subject: RuleInput,
   models: readonly Suspect[] = [],
 ): AttributedResults {
-  const runEntry = memoizedCatalogue();
+  const cache = new WeakMap<Segments, Partial<Record<RuleName, (readonly RuleResult[])[]>>>();
+  const runEntry = (name: RuleName, segments: Segments): (readonly RuleResult[])[] =>
+    (getOrInsert(cache, segments, () => ({}))[name] ??= segments.map(catalogue[name].check));
   const suspects = new Map<RuleResult, Suspect>();
   for (const { name, results } of entries) {
     for (const [i, result] of results.entries()) {
@@ -65,17 +68,6 @@ export function attributeFailures(
   }));
   const extraEntries = extras.length === 0 ? [] : [{ name: undefined, results: extras }];
   return { attributed: [...rewritten, ...extraEntries], models: attributions };
-}
-
-/** Returns a function that runs a catalogue entry on history segments and caches the results. */
-function memoizedCatalogue() {
-  const cache = new WeakMap<Segments, Map<RuleName, readonly (readonly RuleResult[])[]>>();
-  return (name: RuleName, segments: Segments): readonly (readonly RuleResult[])[] => {
-    const byName = cache.get(segments) ?? new Map<RuleName, (readonly RuleResult[])[]>();
-    cache.set(segments, byName);
-    if (!byName.has(name)) byName.set(name, segments.map(catalogue[name].check));
-    return byName.get(name)!;
-  };
 }
 
 /** Merges a rule's results on all history segments; a failure wins, then an inconclusive one. */

@@ -7,7 +7,7 @@
 
 import type { Operation, WatchedChange } from '../../../src/history';
 import type { Check, FindingKind } from '../../check';
-import { Replay } from '../replay';
+import { changeOf, Replay } from '../replay';
 import { indeterminate, type Violation } from '../rule';
 import type { RuleInput } from '../subject';
 import { mayWrite } from './observations';
@@ -38,7 +38,7 @@ export interface ProvenDefect {
   readonly isShownBy?: (subject: RuleInput) => boolean;
 }
 
-export interface Investigation {
+interface Investigation {
   /** The history, without the effects of the defects found so far. */
   readonly segments: Segments;
   /** The checks that still fail on `segments`, with their violations. */
@@ -87,17 +87,13 @@ export function withoutResponses<T extends Pick<RuleInput, 'operations'>>(
   return { ...subject, operations };
 }
 
-function changesIn({ events }: Replay): readonly WatchedChange[] {
-  return events.map(({ rev, key, value = null }) => ({ rev, key, value }));
-}
-
-/** Rewrites the store's full watch history in both forms: `replay` and `watch`. */
+/** Rewrites and sorts the store's full watch history in both forms: `replay` and `watch`. */
 export function mapFullHistory(
   subject: RuleInput,
-  change: (changes: readonly WatchedChange[]) => readonly WatchedChange[],
+  change: (changes: readonly WatchedChange[]) => readonly WatchedChange[] = (all) => all,
 ): RuleInput {
   const { replay, watch } = subject;
   if (replay === undefined) return subject;
-  const changes = change(watch ?? changesIn(replay)).toSorted((a, b) => a.rev - b.rev);
+  const changes = change(watch ?? replay.events.map(changeOf)).toSorted((a, b) => a.rev - b.rev);
   return { ...subject, replay: new Replay(changes), ...(watch && { watch: changes }) };
 }

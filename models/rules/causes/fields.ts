@@ -13,8 +13,8 @@ import type {
   TxnInput,
   TxnOperation,
   TxnOutput,
-  WatchEvent,
 } from '../../../src/history';
+import { getOrInsert } from '../../lookups';
 import type { RuleInput } from '../subject';
 import {
   mapResponses,
@@ -24,7 +24,7 @@ import {
   withCorrectedRevisions,
 } from './responses';
 import type { ResponseRewrite } from './responses';
-import type { ProvenDefect, Detector, Investigation, Segments, Suspect } from './defect';
+import type { Detector, ProvenDefect, Segments, Suspect } from './defect';
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';
 
@@ -44,29 +44,22 @@ function omit<T extends object>(source: T, ...names: readonly (keyof T)[]): T {
   return rest;
 }
 
+/** Removes a field of keys from all responses, comparisons and events. */
+function withoutField(subject: RuleInput, field: 'version' | 'create'): RuleInput {
+  const stripped = mapResponses(subject.operations, { mapKey: (kv) => omit(kv, field) });
+  const operations = stripped.map((operation) => withoutCompares(operation, field, subject.replay));
+  const watches = mapEvents(subject.watches, (event) => {
+    if (field === 'create') return omit(event, field, 'isCreate');
+    return { ...omit(event, field), ...(event.prev && { prev: omit(event.prev, field) }) };
+  });
+  return { ...subject, operations, watches };
+}
+
 const suspectFields: readonly SuspectField[] = [
-  {
-    kind: findingKinds.versions,
-    without: (subject) => ({
-      ...subject,
-      operations: mapResponses(subject.operations, { mapKey: (kv) => omit(kv, 'version') }).map(
-        (operation) => withoutCompares(operation, 'version', subject.replay),
-      ),
-      watches: mapEvents(subject.watches, ({ prev, ...event }) => ({
-        ...omit<WatchEvent>(event, 'version'),
-        ...(prev === undefined ? {} : { prev: omit(prev, 'version') }),
-      })),
-    }),
-  },
+  { kind: findingKinds.versions, without: (subject) => withoutField(subject, 'version') },
   {
     kind: apiDetail('creationRevisions', 'The store got the creation revision of a key wrong'),
-    without: (subject) => ({
-      ...subject,
-      operations: mapResponses(subject.operations, { mapKey: (kv) => omit(kv, 'create') }).map(
-        (operation) => withoutCompares(operation, 'create', subject.replay),
-      ),
-      watches: mapEvents(subject.watches, (event) => omit(event, 'create', 'isCreate')),
-    }),
+    without: (subject) => withoutField(subject, 'create'),
   },
   {
     kind: apiDetail('keyCounts', 'A range response had the wrong count of keys'),
@@ -111,11 +104,16 @@ export const wrongFields: Detector = ({ segments, failing }) => {
   const variants = new Map<string, Segments>();
   const without = (removed: readonly SuspectField[]): Segments => {
     const name = removed.map((field) => suspectFields.indexOf(field)).join();
-    const variant =
-      variants.get(name) ??
-      segments.map((subject) => removed.reduce((rest, field) => field.without(rest), subject));
-    variants.set(name, variant);
-    return variant;
+    return getOrInsert(variants, name, () =>
+      segments.map((subject) => removed.reduce((rest, field) => field.without(rest), subject)),
+    );
+  };
+  const proofOf = (kind: FindingKind, suspect: Suspect, isolated: Segments) => {
+    // For wrong create revisions, prefer a watch that confuses creations and updates as proof.
+    const [events, proof] = [...failing].find(([, one]) => one.kind.kind === 'creations') ?? [];
+    if (proof && kind.kind === 'creationRevisions') return { proof, checks: [events!.check.id] };
+    const found = suspect.minimize?.(isolated) ?? suspect.recheck(isolated) ?? suspect.violation;
+    return { proof: { ...found, kind }, checks: [suspect.check.id] };
   };
   const suspects = [...failing].filter(([, { kind }]) => explainableKinds.has(kind.kind));
   let wrongSoFar: readonly SuspectField[] = [];
@@ -132,7 +130,7 @@ export const wrongFields: Detector = ({ segments, failing }) => {
     for (const [i, field] of needed.entries()) {
       const isolated = without(all.filter((other) => other !== field));
       const repaired = without([...before, ...needed.slice(0, i + 1)]);
-      defects.push(defectOf(field, suspect, isolated, repaired, failing));
+      defects.push({ ...proofOf(field.kind, suspect, isolated), repaired });
     }
     wrongSoFar = all;
   }
@@ -152,22 +150,6 @@ function minimalFields(
     if (fewer.length > 0 && passes(fewer)) needed = fewer;
   }
   return needed;
-}
-
-function defectOf(
-  { kind }: SuspectField,
-  suspect: Suspect,
-  isolated: Segments,
-  repaired: Segments,
-  open: Investigation['failing'],
-): ProvenDefect {
-  // For wrong create revisions, prefer a watch that confuses creations and updates as proof.
-  const [events, confused] = [...open].find(([, proof]) => proof.kind.kind === 'creations') ?? [];
-  if (events !== undefined && kind.kind === 'creationRevisions') {
-    return { proof: confused!, checks: [events.check.id], repaired };
-  }
-  const violation = suspect.minimize?.(isolated) ?? suspect.recheck(isolated) ?? suspect.violation;
-  return { proof: { ...violation, kind }, checks: [suspect.check.id], repaired };
 }
 
 /** Removes the matching reads, including those inside transactions. */

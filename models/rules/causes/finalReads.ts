@@ -23,9 +23,8 @@ export function isFinalRead({ process }: Operation, { facts }: RuleInput): boole
 }
 
 function finalViewsOf(subject: RuleInput): readonly ReadView[] {
-  return knownChangesOf(subject).sightings.views.filter(
-    ({ operation, state }) => isFinalRead(operation, subject) && state === 'current',
-  );
+  const { currentViews } = knownChangesOf(subject).sightings;
+  return currentViews.filter(({ operation }) => isFinalRead(operation, subject));
 }
 
 function lastAtEachMember(views: readonly ReadView[], key: string): readonly ReadView[] {

@@ -1,12 +1,11 @@
 /** Detects responses with correct data but a wrong header revision. */
 
-import type { Operation, RangeInput } from '../../../src/history';
+import { requestedRevisionOf, type Operation } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
 import { isLinearizable } from '../revisions';
 import { opName } from '../rule';
 import type { RuleInput } from '../subject';
 import type { SegmentDefect, Proof } from './defect';
-import { floorsOf } from './floors';
 import { knownChangesOf, type KnownChanges } from './knownChanges';
 import type { ReturnedKey, ReadView } from './observations';
 import { describeKey, operationsProving } from './messages';
@@ -41,7 +40,6 @@ export function findFutureHeaders(subject: RuleInput): SegmentDefect | undefined
 
 export function findWrongHeaders(subject: RuleInput): SegmentDefect | undefined {
   const known = knownChangesOf(subject);
-  const minRevisionOf = floorsOf(subject, known);
   const proofs = new Map<Operation, Proof>();
   for (const view of known.sightings.views) {
     const proof = known.corrected.has(view.operation) ? undefined : checkReadHeader(view, known);
@@ -49,11 +47,11 @@ export function findWrongHeaders(subject: RuleInput): SegmentDefect | undefined 
   }
   const olderProofs: Proof[] = [];
   for (const operation of subject.operations) {
-    const { rev = 0, f, input } = operation;
+    const { rev = 0, f } = operation;
     // Clients ignore the header of a compaction or of a read of a past revision.
-    const targetsOldRevision = f === 'compact' || ((Object(input) as RangeInput).revision ?? 0) > 0;
+    const targetsOldRevision = f === 'compact' || requestedRevisionOf(operation) > 0;
     if (rev === 0 || !isLinearizable(operation)) continue;
-    const floor = minRevisionOf(operation);
+    const floor = known.floorOf(operation);
     // Require a preceding operation, or any negative revision would count as a decrease.
     const isOlder = rev < floor.rev && floor.operation !== undefined;
     const proof = isOlder ? staleProof(operation, floor) : checkWriteHeader(operation, known);
@@ -67,10 +65,8 @@ export function findWrongHeaders(subject: RuleInput): SegmentDefect | undefined 
     if (!areAllWrong && !proofs.has(op)) return op;
     return { ...(areAllWrong ? withoutFence(op) : op), rev: known.corrected.get(op) };
   });
-  return {
-    proof: { ...proof, counts: { responses: proofs.size } },
-    repaired: { ...subject, operations },
-  };
+  const counts = { responses: proofs.size };
+  return { proof: { ...proof, counts }, repaired: { ...subject, operations } };
 }
 
 const { revisionsBack, wrongRevisions } = findingKinds;
@@ -115,9 +111,7 @@ function checkReadHeader(view: ReadView, known: KnownChanges): Proof | undefined
   const newer = kvs.find(({ mod }) => mod > rev);
   const [miss] = newer || state === 'any' ? [] : known.missedUpTo(view, rev);
   const isReal = ({ key, mod, value }: ReturnedKey): boolean =>
-    known.changes
-      .between(mod - 1, mod)
-      .some((other) => other.key === key && (value ?? other.value) === other.value);
+    known.changes.at(mod, key).some((other) => (value ?? other.value) === other.value);
   if ((!newer && !miss) || !kvs.every(isReal) || known.omittedIn(view).length > 0) return undefined;
   if (newer) return proofOf(operation, `it read ${describeKey(newer.key, newer)}`);
   const { change, shown } = miss!;

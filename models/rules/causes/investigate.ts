@@ -4,6 +4,7 @@
  * The detectors run in order. Each proves one kind of defect and repairs the history; checks that
  * pass afterwards are its symptoms. A check that still fails at the end is a separate defect.
  */
+import { countWhile } from '../../../src/basics/countWhile';
 import type { Operation } from '../../../src/history';
 import { rankOf } from '../../check';
 import type { Violation } from '../rule';
@@ -14,12 +15,17 @@ import { wrongFields } from './fields';
 import { findDivergence } from './finalReads';
 import { proofOfGaps } from './gaps';
 import { findFutureHeaders, findWrongHeaders } from './headers';
-import { findIgnoredCompaction } from './ignoredCompactions';
 import { asProven } from './loss';
 import { findLostWrites } from './lostWrites';
 import { contentDetectors, deliveryDetectors, gapDetectors } from './streams';
 import { ValueProofs } from './valueProofs';
-import { findFutureReads, findOmissions, findStaleReads, findWrongValues } from './wrongReads';
+import {
+  findFutureReads,
+  findIgnoredCompaction,
+  findOmissions,
+  findStaleReads,
+  findWrongValues,
+} from './wrongReads';
 import { findDoubledWrites, findRejectedWrites, findTornTransactions } from './wrongWrites';
 
 /** A defect, and the failed checks that pass once it is removed from the history. */
@@ -168,7 +174,8 @@ export class Investigator {
     if (remaining === undefined) return;
     // The defect is still in the history, so rechecking cannot reveal its symptoms. Infer them.
     for (const other of this.failing.keys()) {
-      if (sameCulprit.includes(other) || isImplied(other, suspect)) this.close(other, cause);
+      const isImplied = impliedFailures[suspect.check.id]?.includes(other.check.id);
+      if (sameCulprit.includes(other) || isImplied) this.close(other, cause);
     }
   }
 }
@@ -215,10 +222,6 @@ const impliedFailures: Readonly<Record<string, readonly string[]>> = {
   'revisions-cluster': ['linearizable-revisions'],
 };
 
-function isImplied({ check }: Suspect, by: Suspect): boolean {
-  return impliedFailures[by.check.id]?.includes(check.id) ?? false;
-}
-
 const ADDITIONS_MAX = 6;
 /** Each check reads the events of the whole history, so a long one allows fewer of them. */
 const CHECKED_OPERATIONS_MAX = 400_000;
@@ -249,12 +252,7 @@ export function selfContained(
     if (shown.length - proof.operations.length === ADDITIONS_MAX || !suffices(nearest))
       return { ...proof, lines: [NEEDS_HISTORY, ...(proof.lines ?? [])] };
     // The last operation of the shortest list that suffices is needed.
-    let [low, high] = [0, nearest.length];
-    while (high - low > 1) {
-      const middle = (low + high) >> 1;
-      if (suffices(nearest.slice(0, middle))) high = middle;
-      else low = middle;
-    }
+    const low = countWhile([...nearest.keys()].slice(1), (n) => !suffices(nearest.slice(0, n)));
     shown.push(nearest[low]!);
     nearest = nearest.slice(0, low);
   }

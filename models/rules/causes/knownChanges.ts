@@ -9,7 +9,9 @@
 import { addTo, groupBy } from '../../../src/basics/lists';
 import { covers, type Operation } from '../../../src/history';
 import { countWhile } from '../../../src/basics/countWhile';
+import { getOrInsert, highestBefore } from '../../lookups';
 import { ChangeIndex } from '../changeIndex';
+import { isLinearizable } from '../revisions';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { coversKey } from './observations';
@@ -65,9 +67,7 @@ class WritesByTime {
 const cache = new WeakMap<RuleInput, KnownChanges>();
 
 export function knownChangesOf(input: RuleInput): KnownChanges {
-  let known = cache.get(input);
-  if (known === undefined) cache.set(input, (known = new KnownChanges(input)));
-  return known;
+  return getOrInsert(cache, input, () => new KnownChanges(input));
 }
 
 export class KnownChanges {
@@ -90,8 +90,9 @@ export class KnownChanges {
   private readonly suffixMinRevs: readonly number[];
   /** Whether some long transaction was recorded with part of its operations omitted. */
   private readonly isAbridged: boolean;
+  private floors: ((time: number) => Operation | undefined) | undefined;
 
-  constructor(input: RuleInput) {
+  constructor(private readonly input: RuleInput) {
     this.sightings = new SightingIndex(input);
     const { attempts, all: sightings } = this.sightings;
     this.keys = [...new Set([...attempts, ...sightings].map(({ key }) => key))].sort();
@@ -141,9 +142,21 @@ export class KnownChanges {
   rivalsOf({ rev, writer }: KnownChange): readonly KnownChange[] {
     const isRival = (change: KnownChange): boolean =>
       change.writer?.operation !== writer?.operation;
-    return this.changes
-      .between(rev - 1, rev)
-      .filter((change) => change.isConfirmed && isRival(change));
+    return this.changes.at(rev).filter((change) => change.isConfirmed && isRival(change));
+  }
+
+  /** The highest plausible revision that a response had reported when an operation was sent. */
+  floorOf({ call }: Operation): { readonly rev: number; readonly operation?: Operation } {
+    this.floors ??= highestBefore(
+      this.input.operations.filter((op) => {
+        const rev = this.revisionOf(op);
+        return op.return < Infinity && isLinearizable(op) && rev > 0 && rev <= this.ceilingOf(op);
+      }),
+      (op) => op.return,
+      (op) => this.revisionOf(op),
+    );
+    const operation = this.floors(call);
+    return operation ? { rev: this.revisionOf(operation), operation } : { rev: 0 };
   }
 
   /** The highest revision that the store can have had when an operation returned. */
@@ -154,14 +167,10 @@ export class KnownChanges {
 
   /** Returns the changes that were known before the read was sent but that it misses. */
   missedBefore(view: ReadView): readonly MissedChange[] {
-    const { call } = view.operation;
-    const misses =
-      this.missed.get(view) ??
-      this.missesOf(view, this.ceilingOf(view.operation), (key) =>
-        this.changes.lastKnownBefore(key, call),
-      );
-    this.missed.set(view, misses);
-    return misses;
+    const lastKnown = (key: string) => this.changes.lastKnownBefore(key, view.operation.call);
+    return getOrInsert(this.missed, view, () =>
+      this.missesOf(view, this.ceilingOf(view.operation), lastKnown),
+    );
   }
 
   /** Number of linearizable reads that missed a change which a later read returned. */
@@ -170,11 +179,9 @@ export class KnownChanges {
       const sightings = (change.writer && this.sightings.sightingsOf(change.writer)) ?? [];
       return sightings.some(({ source, from }) => source === 'read' && from > operation.return);
     };
-    return this.sightings.views.filter((view) => {
-      return (
-        view.state === 'current' && this.missedBefore(view).some((miss) => isReadLater(view, miss))
-      );
-    }).length;
+    const isStale = (view: ReadView) =>
+      this.missedBefore(view).some((one) => isReadLater(view, one));
+    return this.sightings.currentViews.filter(isStale).length;
   }
 
   /** Returns the changes up to a revision that the read misses. */
@@ -217,7 +224,7 @@ export class KnownChanges {
   /** Whether the read returned a real version of the key from before the change. */
   private isOlder({ key, value, mod }: ReturnedKey, change: KnownChange): boolean {
     if (mod >= change.rev || (value !== undefined && value === change.value)) return false;
-    const changes = mod === 0 ? this.changes.ofKey(key) : this.changes.between(mod - 1, mod, key);
+    const changes = mod === 0 ? this.changes.ofKey(key) : this.changes.at(mod, key);
     const version = changes.findLast(
       (other) =>
         (mod > 0 && (value === undefined || other.value === undefined)) || other.value === value,

@@ -37,8 +37,7 @@ interface Loss {
 export function findLostWrites(subject: RuleInput): SegmentDefect | undefined {
   const known = knownChangesOf(subject);
   const absences = new Map<KnownChange, MissingRead[]>();
-  for (const view of known.sightings.views) {
-    if (view.state !== 'current') continue;
+  for (const view of known.sightings.currentViews) {
     for (const miss of known.missedBefore(view)) addTo(absences, miss.change, { ...miss, view });
   }
   const atEnd = missingFromFinalReads(subject);
@@ -119,12 +118,8 @@ function findRevisionReuse(
   const later = competitors
     .flatMap(({ writer }) => writer?.operation ?? [])
     .find((op) => op.call > change.knownAt);
-  return (
-    later && {
-      because: `${opName(later)} was then assigned revision ${change.rev}`,
-      others: [later],
-    }
-  );
+  if (later === undefined) return undefined;
+  return { because: `${opName(later)} was then assigned revision ${change.rev}`, others: [later] };
 }
 
 /** Returns a function that proves a write lost by its absence from a complete watch history. */
@@ -164,13 +159,8 @@ function proofOf(losses: readonly Loss[]): Proof {
   const [absence] = absences;
   if (absence === undefined) {
     const message = `${describeKnownChange(change)}, but ${because}`;
-    const culprit = change.writer!.operation;
-    return {
-      ...loss,
-      message,
-      operations: [...new Set([...operationsProving(change), ...others])],
-      culprit,
-    };
+    const operations = [...new Set([...operationsProving(change), ...others])];
+    return { ...loss, message, operations, culprit: change.writer!.operation };
   }
   const { message, operations, ...rest } = proofOfMiss(loss.kind, absence.view, absence);
   const involved = [...new Set([...operations, ...others])];
@@ -196,7 +186,7 @@ function repairLosses(subject: RuleInput, losses: readonly Loss[], known: KnownC
   const neverApplied = new Map(unseen.map((change) => [change.writer!.operation, change]));
   const placeholders = new Map<Operation, WatchedChange>();
   for (const [operation, { rev }] of neverApplied) {
-    const isTaken = known.changes.between(rev - 1, rev).some(({ isConfirmed }) => isConfirmed);
+    const isTaken = known.changes.at(rev).some(({ isConfirmed }) => isConfirmed);
     if (!isTaken) placeholders.set(operation, { rev, key: UNUSED_KEY, value: `${rev}` });
   }
   const operations = subject.operations.flatMap((op): readonly Operation[] => {

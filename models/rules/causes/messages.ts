@@ -3,7 +3,7 @@
 import { shortened } from '../../../src/basics/words';
 import type { Operation } from '../../../src/history';
 import type { FindingKind } from '../../check';
-import { opName } from '../rule';
+import { blame, opName } from '../rule';
 import type { Proof } from './defect';
 import type { KnownChange, MissedChange } from './knownChanges';
 import type { ReturnedKey, ReadView } from './observations';
@@ -40,14 +40,8 @@ export function proofOfMiss(kind: FindingKind, { operation }: ReadView, miss: Mi
   const isAcknowledged = writer?.outcome === 'done' && writer.operation.return < operation.call;
   const seenBy = knownBy === undefined ? 'a watch' : opName(knownBy);
   const seenClause = isAcknowledged ? '' : `, which ${seenBy} had seen`;
-  return {
-    kind,
-    message:
-      `${opName(operation)} returned ${actual} after ` +
-      `${describeKnownChange(change)}${seenClause}`,
-    operations: [...operationsProving(change), operation],
-    culprit: operation,
-    actual,
-    expected: describeKey(key, value === null ? undefined : { value, mod }),
-  };
+  const message = `${opName(operation)} returned ${actual} after ${describeKnownChange(change)}`;
+  const violation = blame(message + seenClause, ...operationsProving(change), operation);
+  const expected = describeKey(key, value === null ? undefined : { value, mod });
+  return { ...violation, kind, actual, expected };
 }

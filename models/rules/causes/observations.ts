@@ -1,15 +1,16 @@
 /** Extracts the writes and reads of an operation in one form, whichever workload sent it. */
 
-import {
-  covers,
-  type DeleteOutput,
-  type EtcdOutput,
-  type Operation,
-  type RangeInput,
-  type RangeOutput,
-  type TxnInput,
-  type TxnOperation,
-  type TxnOutput,
+import { covers, executedBy } from '../../../src/history';
+import type {
+  DeleteOutput,
+  EtcdOutput,
+  Operation,
+  RangeInput,
+  RangeOutput,
+  RequestOf,
+  TxnInput,
+  TxnOperation,
+  TxnOutput,
 } from '../../../src/history';
 import { writeOf } from '../kubernetes/requests';
 import { storedValueOf } from '../replay';
@@ -125,37 +126,29 @@ export function viewsOf(operation: Operation): readonly ReadView[] {
   }
   if (f !== 'txn' && !f.startsWith('range')) return [];
   if (f === 'txn' && isDeclinedCompaction(input, output)) return [];
-  const request = { f: f === 'txn' ? f : 'range', key, value: input ?? {} } as TxnOperation;
-  return readViewsIn(operation, request, output as EtcdOutput | undefined, state);
+  return executedBy({ f: f === 'txn' ? f : 'range', key, input, output }).flatMap((one) =>
+    one.f === 'range' && Array.isArray(one.result.kvs) ? rangeView(single, one, one.result) : [],
+  );
 }
 
 const filters = ['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'];
 
-function readViewsIn(
-  operation: Operation,
-  request: TxnOperation,
-  output: EtcdOutput | undefined,
-  state: ReadView['state'],
-): readonly ReadView[] {
-  if (request.f === 'txn') {
-    const { succeeded, results = [] } = Object(output) as Partial<TxnOutput>;
-    const branch = (succeeded ? request.value.success : request.value.failure) ?? [];
-    return branch.flatMap((inner, i) => readViewsIn(operation, inner, results[i], state));
-  }
-  const { kvs, more } = Object(output) as Partial<RangeOutput>;
-  if (request.f !== 'range' || !Array.isArray(kvs)) return [];
-  const { key, value: input } = request;
+function rangeView(
+  { operation, state }: Pick<ReadView, 'operation' | 'state'>,
+  { key, value: input }: RequestOf<'range'>,
+  { kvs = [], more }: Partial<RangeOutput>,
+): ReadView {
   const { end, limit = 0, revision = 0, keysOnly, countOnly, sortOrder = 'none' } = input;
   const isTruncated = more === true || (limit > 0 && kvs.length >= limit);
   const isFiltered = countOnly || filters.some((name) => input[name as keyof RangeInput]);
   const isSorted = sortOrder !== 'none' || (input.sortTarget ?? 'key') !== 'key';
-  const returned = (kvs as RangeOutput['kvs']).map((kv) => {
+  const returned = kvs.map((kv) => {
     return { key: kv.key, value: keysOnly ? undefined : kv.value, mod: kv.mod };
   });
   const last = isTruncated ? (returned.at(-1)?.key ?? '') : null;
   const completeUpTo = isFiltered || (isTruncated && isSorted) ? '' : last;
   const view = { operation, key, end: end || undefined, kvs: returned, completeUpTo };
-  return [{ ...view, state: revision > 0 ? 'past' : state }];
+  return { ...view, state: revision > 0 ? 'past' : state };
 }
 
 /** Whether the response reveals if the key exists: it is in range and not cut off by a limit. */

@@ -1,10 +1,10 @@
 /** Helpers that rewrite fields of responses and events, e.g. to match the full watch history. */
 
+import { covers } from '../../../src/history';
 import type {
   Compare,
   DeleteInput,
   EtcdKeyValue,
-  EtcdOutput,
   Operation,
   RangeInput,
   RangeOutput,
@@ -17,15 +17,9 @@ import type {
 import type { RuleInput } from '../subject';
 import { storedValueOf, type Replay } from '../replay';
 
-/** Maps one key-value pair of a response; `rev` is the response's header revision. */
-export type KeyMapper = (
-  kv: EtcdKeyValue,
-  range: RangeInput,
-  rev: number | undefined,
-) => EtcdKeyValue;
-
 export interface ResponseRewrite {
-  readonly mapKey?: KeyMapper;
+  /** Maps one key-value pair of a response; `rev` is the response's header revision. */
+  readonly mapKey?: (kv: EtcdKeyValue, range: RangeInput, rev?: number) => EtcdKeyValue;
   readonly mapRange?: (output: RangeOutput) => RangeOutput;
 }
 
@@ -44,37 +38,24 @@ export function mapEvents(
 
 export function mapResponses(
   operations: readonly Operation[],
-  change: ResponseRewrite,
+  { mapKey = (kv) => kv, mapRange = (range) => range }: ResponseRewrite,
 ): readonly Operation[] {
+  const rewrite = (request: TxnOperation | undefined, output: unknown, rev?: number): unknown => {
+    if (request?.f === 'range') {
+      const range = output as RangeOutput;
+      return mapRange({ ...range, kvs: range.kvs.map((kv) => mapKey(kv, request.value, rev)) });
+    }
+    if (request?.f !== 'txn') return output;
+    const { succeeded, results } = output as TxnOutput;
+    const branch = succeeded ? request.value.success : request.value.failure;
+    return { succeeded, results: results.map((result, i) => rewrite(branch[i], result, rev)) };
+  };
   return operations.map((operation) => {
     const { f, input, output, outcome, rev } = operation;
     if (outcome !== 'ok' || (f !== 'txn' && !f.startsWith('range'))) return operation;
     const request = { f: f === 'txn' ? f : 'range', value: input ?? {} } as TxnOperation;
-    return { ...operation, output: rewrite(request, output as EtcdOutput, rev, change) };
+    return { ...operation, output: rewrite(request, output, rev) };
   });
-}
-
-function rewrite(
-  request: TxnOperation,
-  output: EtcdOutput,
-  rev: number | undefined,
-  change: ResponseRewrite,
-): EtcdOutput {
-  if (request.f === 'txn') {
-    const { succeeded, results } = output as TxnOutput;
-    const branch = succeeded ? request.value.success : request.value.failure;
-    return {
-      succeeded,
-      results: results.map((result, i) => {
-        const inner = branch[i];
-        return inner === undefined ? result : rewrite(inner, result, rev, change);
-      }),
-    };
-  }
-  if (request.f !== 'range') return output;
-  const { mapKey = (kv: EtcdKeyValue) => kv, mapRange = (result: RangeOutput) => result } = change;
-  const range = output as RangeOutput;
-  return mapRange({ ...range, kvs: range.kvs.map((kv) => mapKey(kv, request.value, rev)) });
 }
 
 /** A comparison that is always false: no revision is below 0. */
@@ -104,7 +85,7 @@ export function withoutCompares(
 /** Sets each returned key's mod revision to that of its put in the full watch history. */
 export function withCorrectedRevisions({ operations, replay }: RuleInput): readonly Operation[] {
   if (replay === undefined) return operations;
-  const mapKey: KeyMapper = (kv, { keysOnly = false, revision = 0 }, rev = 0) => {
+  const mapKey: ResponseRewrite['mapKey'] = (kv, { keysOnly, revision = 0 }, rev = 0) => {
     const at = revision > 0 ? revision : rev;
     const mod = keysOnly ? replay.at(kv.key, at)?.mod : replay.revisionOf(kv.key, kv.value);
     return mod === undefined ? kv : { ...kv, mod };
@@ -128,11 +109,8 @@ export function withCorrectedDeleteCounts({ operations, replay }: RuleInput): re
   const endOf = ({ input }: Operation): string | undefined => (input as DeleteInput | null)?.end;
   const countDeleted = (operation: Operation): number => {
     const { key = '', rev = 0 } = operation;
-    const end = endOf(operation);
-    const isInRange = (name: string): boolean =>
-      end === undefined ? name === key : name >= key && (end === '\0' || name < end);
-    return replay.eventsAt(rev).filter((event) => event.type === 'delete' && isInRange(event.key))
-      .length;
+    const deleted = replay.eventsAt(rev).filter(({ type }) => type === 'delete');
+    return deleted.filter((event) => covers({ key, end: endOf(operation) }, event.key)).length;
   };
   const owners = new Map<number, Operation>();
   for (const op of operations) {

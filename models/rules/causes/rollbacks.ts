@@ -64,13 +64,10 @@ export function findRollbacks(subject: RuleInput): readonly Rollback[] {
       });
       const evidence = evidenceOf(lost, changes, after, finalReadWithout);
       if (evidence !== undefined) {
-        rollbacks.push({
-          after,
-          to,
-          from: lastObservedAt(lost, from, after, known),
-          lost,
-          evidence,
-        });
+        // A watch may deliver a rolled-back change later than any response has shown it.
+        const events = lost.flatMap((change) => eventTimesOf(change, known));
+        const last = events.reduce((max, at) => (at < after.call ? Math.max(max, at) : max), from);
+        rollbacks.push({ after, to, from: last, lost, evidence });
         peaks = [observed];
         refuted.clear();
         continue;
@@ -82,20 +79,10 @@ export function findRollbacks(subject: RuleInput): readonly Rollback[] {
   return rollbacks;
 }
 
-/** Returns the last time at which a rolled-back change was observed, even by a late watch event. */
-function lastObservedAt(
-  lost: readonly KnownChange[],
-  from: number,
-  after: Operation,
-  { sightings }: KnownChanges,
-): number {
-  const events = lost.flatMap(({ writer, rev }) => {
-    return (
-      (writer && sightings.sightingsOf(writer))?.filter((seen) => seen.watch && seen.rev === rev) ??
-      []
-    );
-  });
-  return events.reduce((last, { to }) => (to < after.call ? Math.max(last, to) : last), from);
+/** Returns the times at which watches delivered a change. */
+function eventTimesOf({ writer, rev }: KnownChange, known: KnownChanges): readonly number[] {
+  const sightings = (writer && known.sightings.sightingsOf(writer)) ?? [];
+  return sightings.filter((seen) => seen.watch && seen.rev === rev).map(({ to }) => to);
 }
 
 /** Lists observed revisions in time order. Skips watch events that precede their write's call. */

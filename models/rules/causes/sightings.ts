@@ -28,6 +28,8 @@ export interface Sighting {
 export class SightingIndex {
   readonly attempts: readonly WriteAttempt[];
   readonly views: readonly ReadView[];
+  /** The views of linearizable reads. */
+  readonly currentViews: readonly ReadView[];
   readonly all: Sighting[] = [];
   private readonly writers = new Map<string, WriteAttempt[]>();
   private readonly byText = new Map<string, Sighting[]>();
@@ -37,6 +39,7 @@ export class SightingIndex {
   constructor(subject: RuleInput) {
     this.attempts = subject.operations.flatMap(attemptsOf);
     this.views = subject.operations.flatMap(viewsOf);
+    this.currentViews = this.views.filter(({ state }) => state === 'current');
     for (const attempt of this.attempts) {
       if (attempt.text !== null)
         addTo(this.writers, identityOf(attempt.key, attempt.text), attempt);
@@ -94,14 +97,8 @@ export class SightingIndex {
         for (const { type, key, value = '', rev, prev } of events) {
           const seen = { key, from, to, watch };
           this.record({ ...seen, value: type === 'put' ? value : null, rev, source: 'event' });
-          if (prev?.mod)
-            this.record({
-              ...seen,
-              value: prev.value,
-              rev: prev.mod,
-              source: 'previous',
-              successor: value,
-            });
+          const replaced = { ...seen, source: 'previous', successor: value } as const;
+          if (prev?.mod) this.record({ ...replaced, value: prev.value, rev: prev.mod });
         }
       }
     }

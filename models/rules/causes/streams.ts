@@ -10,8 +10,8 @@ import { reliableCheck } from '../watchHistory';
 import { mapResponses, mapEvents } from './responses';
 import { SYSTEMATIC_MIN, mapFullHistory, withoutResponses } from './defect';
 import type { ProvenDefect, Detector, Proof, Suspect } from './defect';
-import { withoutCompactions } from './ignoredCompactions';
 import { knownChangesOf } from './knownChanges';
+import { withoutCompactions } from './wrongReads';
 
 type Repair = (subject: RuleInput) => RuleInput;
 
@@ -207,10 +207,7 @@ export const deliveryDetectors: readonly Detector[] = [
   whenReported(['duplicates'], withoutDuplicates),
   whenReported(['unasked'], withoutUnrequestedEvents),
   whenReported(['disorder'], (subject) =>
-    mapFullHistory(
-      withResponses(subject, (log) => regrouped(log, true)),
-      (changes) => changes,
-    ),
+    mapFullHistory(withResponses(subject, (log) => regrouped(log, true))),
   ),
   whenReported(['split'], (subject) => withResponses(subject, withoutSplits)),
   whenReported(['progress', 'regress'], withoutProgress),

@@ -5,6 +5,7 @@
 import { countWhile } from '../../../src/basics/countWhile';
 import { groupBy } from '../../../src/basics/lists';
 import { covers, type Operation } from '../../../src/history';
+import { getOrInsert } from '../../lookups';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
 import { eventsOf } from '../watchExpectations';
@@ -126,14 +127,13 @@ export class ValueProofs {
 
   /** Whether a write took effect at an unknown time, because it was rejected or applied twice. */
   private isUntimely(write: WriteAttempt): boolean {
-    if (!this.untimely.has(write)) {
+    return getOrInsert(this.untimely, write, () => {
       const seen = this.sightings.sightingsOf(write) ?? [];
       const events = seen.filter(({ source }) => source === 'log' || source === 'event');
       const streams = [...groupBy(events, ({ watch }) => watch).values()];
       const isDoubled = streams.some((all) => all.some(({ rev }) => rev !== all[0]!.rev));
-      this.untimely.set(write, isDoubled || (write.outcome === 'rejected' && seen.length > 0));
-    }
-    return this.untimely.get(write)!;
+      return isDoubled || (write.outcome === 'rejected' && seen.length > 0);
+    });
   }
 
   private appliedAt(write: WriteAttempt): number {
@@ -162,7 +162,7 @@ export class ValueProofs {
   }
 
   private observationsOf(key: string): KeyObservations {
-    if (!this.byKey.has(key)) {
+    return getOrInsert(this.byKey, key, () => {
       let oldest: Observation | undefined;
       const { reads, overwrites } = this.observe(key);
       const newestFirst = [...reads, ...overwrites].sort(
@@ -173,9 +173,8 @@ export class ValueProofs {
         return [one.operation.call, oldest] as const;
       });
       const finals = reads.filter(({ operation }) => isFinalRead(operation, this.subject));
-      this.byKey.set(key, { oldestSince: entries.reverse(), finals, overwrites });
-    }
-    return this.byKey.get(key)!;
+      return { oldestSince: entries.reverse(), finals, overwrites };
+    });
   }
 
   private observe(key: string): Record<'reads' | 'overwrites', readonly Observation[]> {

@@ -2,7 +2,7 @@
 import { groupBy } from '../../../src/basics/lists';
 import type { Operation, TxnInput } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
-import { indeterminate, opName } from '../rule';
+import { blame, indeterminate, opName } from '../rule';
 import type { RuleInput } from '../subject';
 import { SYSTEMATIC_MIN, type SegmentDefect, type Proof } from './defect';
 import { knownChangesOf } from './knownChanges';
@@ -72,15 +72,9 @@ export function findDoubledWrites(subject: RuleInput): SegmentDefect | undefined
 }
 
 /** Whether another write created this revision, so the event merely has a wrong value. */
-function hasOtherWriter(
-  { key, operation }: WriteAttempt,
-  rev: number,
-  subject: RuleInput,
-): boolean {
-  const changes = knownChangesOf(subject).changes.between(rev - 1, rev);
-  return changes.some(({ key: changed, writer }) => {
-    return changed === key && writer?.outcome === 'done' && writer.operation !== operation;
-  });
+function hasOtherWriter({ key, operation }: WriteAttempt, rev: number, input: RuleInput): boolean {
+  const changes = knownChangesOf(input).changes.at(rev, key);
+  return changes.some(({ writer }) => writer?.outcome === 'done' && writer.operation !== operation);
 }
 
 /** Builds an indeterminate operation that repeats the given puts without their conditions. */
@@ -134,16 +128,8 @@ export function findTornTransactions(subject: RuleInput): SegmentDefect | undefi
     .map((write) => `${write.key} at revision ${loggedAt(write)[0]}`)
     .join(' and ');
   const message = `${opName(culprit)} wrote ${places}`;
-  return {
-    proof: {
-      kind: notAtomic,
-      message,
-      operations: [culprit],
-      culprit,
-      counts: { torn: torn.length },
-    },
-    repaired: { ...subject, operations },
-  };
+  const proof = { ...blame(message, culprit), kind: notAtomic, counts: { torn: torn.length } };
+  return { proof, repaired: { ...subject, operations } };
 }
 
 /** Turns one write of a transaction into a separate indeterminate request. */

@@ -2,7 +2,6 @@
  * Checks the compaction protocol of Kubernetes: compactors race to increment the version of one
  * key, and the winner compacts. Reads below that revision must be rejected or fully correct.
  */
-import { countWhile } from '../../../src/basics/countWhile';
 import { firstResult } from '../../../src/basics/lists';
 import type {
   History,
@@ -11,30 +10,25 @@ import type {
   TxnInput,
   TxnOutput,
   WatchLog,
-  CompactInput,
 } from '../../../src/history';
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';
 import { isDeclinedCompaction } from '../responseShape';
-import { defineRule, opName, precedes, ruleResult, responseEvidence } from '../rule';
+import { blame, defineRule, opName, precedes, ruleResult } from '../rule';
 import type { RuleResult, Violation } from '../rule';
-import { describeWatch, lastStepOf } from '../watchLines';
+import { blameWatch } from '../watchLines';
 import type { ObjectLedger } from './ledger';
-import { findMalformedList } from './lists';
+import { findMalformedList, findSnapshotMismatch } from './lists';
 import { COMPACTION_KEY, type ObjectView } from './requests';
-import { findSnapshotMismatch } from './snapshot';
 
-const rule = defineRule(
-  {
-    id: 'kubernetes-compaction',
-    title:
-      'A read of a compacted revision fails or is correct, and only one client compacts at a time',
-    category: 'reads',
-    failureTitle: 'The store broke the compaction protocol of Kubernetes',
-    ...responseEvidence,
-  },
-  { needsLuck: true },
-);
+const rule = defineRule({
+  id: 'kubernetes-compaction',
+  title:
+    'A read of a compacted revision fails or is correct, and only one client compacts at a time',
+  category: 'reads',
+  failureTitle: 'The store broke the compaction protocol of Kubernetes',
+  needsLuck: true,
+});
 
 const twoCompactors: FindingKind = {
   kind: 'compactors',
@@ -92,12 +86,12 @@ export function checkCompaction(
   const rounds = operations.flatMap((op) => compactAttemptOf(op) ?? []);
   const pastReads = ledger.views.filter(isPast);
   const checked = rounds.length + pastReads.length;
-  for (const view of pastReads) {
-    const violation = findMalformedList(view) ?? findSnapshotMismatch(view, ledger)?.violation;
-    if (violation !== undefined) return ruleResult(rule, checked, violation, '');
-  }
   const versionReads = operations.flatMap((op) => versionReadOf(op) ?? []);
   const violation =
+    firstResult(
+      pastReads,
+      (view) => findMalformedList(view) ?? findSnapshotMismatch(view, ledger)?.violation,
+    ) ??
     findWrongRound(rounds) ??
     findDecrease(rounds, [...rounds, ...versionReads]) ??
     firstResult(watches, (log) => findSkippedRound(log, rounds));
@@ -135,13 +129,7 @@ function findSkippedRound(log: WatchLog, rounds: readonly CompactAttempt[]): Vio
     }) ?? {};
   if (operation === undefined) return undefined;
   const message = `watch ${log.name} of ${key} missed the update at revision ${operation.rev}`;
-  return {
-    message,
-    operations: [operation],
-    lines: describeWatch(log),
-    culprit: lastStepOf(log),
-    kind: findingKinds.missed,
-  };
+  return { ...blameWatch(message, log, operation), kind: findingKinds.missed };
 }
 
 function findWrongRound(rounds: readonly CompactAttempt[]): Violation | undefined {
@@ -150,12 +138,11 @@ function findWrongRound(rounds: readonly CompactAttempt[]): Violation | undefine
     const attempt = `${opName(operation)} compared the version with ${version}`;
     if (!succeeded) {
       if (shown !== version) continue;
-      return {
-        message: `${attempt} and failed, although the key had that version`,
-        operations: [operation],
-        culprit: operation,
-        kind: rounds.some((round) => round.succeeded) ? undefined : declined,
-      };
+      const violation = blame(
+        `${attempt} and failed, although the key had that version`,
+        operation,
+      );
+      return rounds.some((round) => round.succeeded) ? violation : { ...violation, kind: declined };
     }
     const other = winners.get(version);
     winners.set(version, operation);
@@ -164,26 +151,4 @@ function findWrongRound(rounds: readonly CompactAttempt[]): Violation | undefine
     return { message, operations: [other, operation], culprit: operation, kind: twoCompactors };
   }
   return undefined;
-}
-
-/** Upper bound on the compact revision over time, from the compactions that were requested. */
-export class Compactions {
-  /** Compaction requests in call order, keeping only those that raised the highest revision. */
-  private readonly requested: { readonly call: number; readonly revision: number }[] = [];
-
-  /** Collects the compaction requests, including indeterminate ones, which may have applied. */
-  constructor(operations: readonly Operation[]) {
-    const requests = operations.filter(({ f, outcome }) => f === 'compact' && outcome !== 'fail');
-    for (const { call, input } of requests.sort((a, b) => a.call - b.call)) {
-      const { revision } = input as CompactInput;
-      if (revision > (this.requested.at(-1)?.revision ?? 0))
-        this.requested.push({ call, revision });
-    }
-  }
-
-  /** Returns the highest compaction revision requested before `time`; 0 for none. */
-  before(time: number): number {
-    const requested = countWhile(this.requested, ({ call }) => call < time);
-    return this.requested[requested - 1]?.revision ?? 0;
-  }
 }

@@ -6,9 +6,8 @@
  */
 
 import type { TxnOutput } from '../../../src/history';
-import { defineRule, opName, ruleResult, responseEvidence } from '../rule';
-import type { RuleResult, Violation } from '../rule';
-import { describeLedgerChange, proofOf, type LedgerChange, type ObjectLedger } from './ledger';
+import { blame, checkEach, defineRule, opName, type RuleResult, type Violation } from '../rule';
+import { contradicts, describeLedgerChange, type ObjectLedger } from './ledger';
 import type { ObjectWrite } from './requests';
 
 const rule = defineRule({
@@ -18,7 +17,6 @@ const rule = defineRule({
   category: 'data',
   failureTitle: 'A write that was guarded by a revision had the wrong outcome',
   effect: 'Kubernetes relies on these guards to detect conflicts and missing objects.',
-  ...responseEvidence,
 });
 
 export function checkGuards(ledger: ObjectLedger): RuleResult {
@@ -26,12 +24,9 @@ export function checkGuards(ledger: ObjectLedger): RuleResult {
     return guard !== undefined && outcome !== 'unknown';
   });
   const winners = new Map<string, ObjectWrite>();
-  for (const write of guarded) {
-    const violation =
-      write.outcome === 'refused' ? checkFailure(write) : checkSuccess(write, ledger, winners);
-    if (violation !== undefined) return ruleResult(rule, guarded.length, violation, '');
-  }
-  return ruleResult(rule, guarded.length, undefined, 'no guarded write got a response');
+  return checkEach(rule, guarded, 'no guarded write got a response', (write) =>
+    write.outcome === 'refused' ? checkFailure(write) : checkSuccess(write, ledger, winners),
+  );
 }
 
 function describe({ operation, key, guard, value }: ObjectWrite): string {
@@ -46,11 +41,7 @@ function checkFailure(write: ObjectWrite): Violation | undefined {
   if (shown === undefined || !('kvs' in shown)) return undefined;
   const mod = shown.kvs[0]?.mod ?? 0;
   if (mod !== guard) return undefined;
-  return {
-    message: `${describe(write)}, and failed although that condition held`,
-    operations: [operation],
-    culprit: operation,
-  };
+  return blame(`${describe(write)}, and failed although that condition held`, operation);
 }
 
 function checkSuccess(
@@ -79,16 +70,12 @@ function checkSuccess(
           return change.rev < rev || change.knownAt < operation.call;
         });
   if (between !== undefined) {
-    return violationWith(`${base} it was ${describeLedgerChange(between)}`, between, write);
+    return contradicts(`${base} it was ${describeLedgerChange(between)}`, operation, between);
   }
   const seen = ledger.changes.last(key, guard);
   const existed = seen?.rev === guard && seen.value !== null;
   if (existed || ledger.mayBeRecreated(key, operation.return)) return undefined;
-  return {
-    message: `${base} it never had that revision`,
-    operations: [operation],
-    culprit: operation,
-  };
+  return blame(`${base} it never had that revision`, operation);
 }
 
 function checkCreation(write: ObjectWrite, ledger: ObjectLedger): Violation | undefined {
@@ -99,14 +86,5 @@ function checkCreation(write: ObjectWrite, ledger: ObjectLedger): Violation | un
   if (ledger.mayBeGone(before, operation.return)) return undefined;
   const message =
     `${describe(write)}, and succeeded although ` + `it was ${describeLedgerChange(before)}`;
-  return violationWith(`${message} and never deleted`, before, write);
-}
-
-function violationWith(
-  message: string,
-  change: LedgerChange,
-  { operation }: ObjectWrite,
-): Violation {
-  const { operations, lines = [] } = proofOf(change);
-  return { message, operations: [...operations, operation], lines, culprit: operation };
+  return contradicts(`${message} and never deleted`, operation, before);
 }

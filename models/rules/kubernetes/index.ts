@@ -1,8 +1,10 @@
 /** The checks of the guarantees that Kubernetes needs from etcd. */
 
+import { requestedRevisionOf, type CompactInput } from '../../../src/history';
+import { highestBefore } from '../../lookups';
 import type { RuleInput } from '../subject';
 import type { RuleResult } from '../rule';
-import { checkCompaction, Compactions } from './compaction';
+import { checkCompaction } from './compaction';
 import { checkGuards } from './guards';
 import { checkObjectLeases } from './leases';
 import { ObjectLedger } from './ledger';
@@ -12,31 +14,21 @@ import { checkObjectRevisions } from './revisions';
 import { checkWatchCache } from './watchCache';
 
 export function checkKubernetes(subject: RuleInput): readonly RuleResult[] {
-  const { operations, watches = [], faults, facts, isInUse } = subject;
+  const { operations, watches = [], faults } = subject;
   const ledger = new ObjectLedger(operations, watches);
-  const compactions = new Compactions(operations);
+  // Indeterminate compactions count too, since they may have applied.
+  const compactions = operations.filter(({ f, outcome }) => f === 'compact' && outcome !== 'fail');
+  const highest = highestBefore(compactions, ({ call }) => call, requestedRevisionOf);
+  const compactedBefore = (time: number): number =>
+    (highest(time)?.input as CompactInput | undefined)?.revision ?? 0;
   const mayBeCompacted = ({ operation, revision, isNewest }: ObjectView): boolean =>
-    !isNewest && compactions.before(operation.return) > revision;
-  // A store reads an event's previous value at send time, when it may already be compacted.
-  const isPrevCompacted = ({ rev }: { readonly rev: number }, time: number): boolean =>
-    compactions.before(time) >= rev;
+    !isNewest && compactedBefore(operation.return) > revision;
   return [
-    ...checkWatchCache(watches, ledger, {
-      isPrevCompacted,
-      isInUse,
-      open: facts.openWatches ?? [],
-      upTo: facts.readUpTo ?? 0,
-    }),
+    ...checkWatchCache(subject, ledger, compactedBefore),
     checkPages(ledger, mayBeCompacted),
     checkObjectRevisions(operations, faults, ledger),
     checkGuards(ledger),
-    checkObjectLeases(ledger, {
-      operations,
-      watches,
-      faults,
-      isInUse,
-      outliveMsMax: facts.leaseOutliveMsMax,
-    }),
+    checkObjectLeases(ledger, subject),
     checkCompaction(subject, ledger, mayBeCompacted),
     checkDurable(ledger),
   ];

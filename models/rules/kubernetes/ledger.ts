@@ -6,20 +6,30 @@
  * through an indeterminate write or a lease expiry.
  */
 import { addTo } from '../../../src/basics/lists';
-import type { Operation, WatchLog } from '../../../src/history';
+import type { Operation, WatchEvent, WatchLog } from '../../../src/history';
+import { ExistingKeys } from '../../etcd/sortedKeys';
+import { getOrInsert } from '../../lookups';
 import { ChangeIndex } from '../changeIndex';
-import type { Violation } from '../rule';
+import { blame, type Violation } from '../rule';
+import { eventsOf } from '../watchExpectations';
 import { describeReceipt } from '../watchLines';
-import { ExistingObjects, type LedgerChange } from './existingObjects';
 import { COMPACTION_KEY, objectViewOf, writeOf } from './requests';
 import type { ObjectView, ObjectWrite } from './requests';
 
-export type { LedgerChange };
-
-/** Two sources that give different values for the same revision of an object. */
-export interface ValueConflict {
-  readonly one: LedgerChange;
-  readonly other: LedgerChange;
+/** One known change of a Kubernetes object, with the best available evidence for it. */
+export interface LedgerChange {
+  readonly key: string;
+  readonly rev: number;
+  /** The new value of the object; null for a deletion. */
+  readonly value: string | null;
+  /** The acknowledged write, or else the read that revealed the change. */
+  readonly operation?: Operation;
+  /** The watch that delivered the change, and its event. */
+  readonly log?: WatchLog;
+  readonly event?: WatchEvent;
+  /** When a client first learned of the change. */
+  readonly knownAt: number;
+  readonly isAcknowledged: boolean;
 }
 
 function byRevision(a: LedgerChange, b: LedgerChange): number {
@@ -30,11 +40,14 @@ export class ObjectLedger {
   readonly writes: readonly ObjectWrite[];
   readonly views: readonly ObjectView[];
   readonly changes: ChangeIndex<LedgerChange>;
-  contradiction: ValueConflict | undefined;
+  /** Two sources that give different values for the same revision of an object. */
+  contradiction: Readonly<Record<'one' | 'other', LedgerChange>> | undefined;
   /** A write whose header revision differs from the object's mod revision. */
   wrongHeader: { readonly write: ObjectWrite; readonly rev: number } | undefined;
-  private byRevision: ExistingObjects | undefined;
-  private byTime: ExistingObjects | undefined;
+  /** The changes by revision and key. */
+  private readonly noted = new Map<string, LedgerChange>();
+  private byRevision: ExistingKeys<LedgerChange> | undefined;
+  private byTime: ExistingKeys<LedgerChange> | undefined;
   /** Per key: the writes that may have taken effect at an unknown revision. */
   private readonly unknown = new Map<string, ObjectWrite[]>();
   /** Maps each written value to its lease; a value identifies its write. */
@@ -42,32 +55,33 @@ export class ObjectLedger {
 
   constructor(operations: readonly Operation[], watches: readonly WatchLog[]) {
     this.views = operations.flatMap((op) => objectViewOf(op) ?? []);
-    const shown = new ObservedRevisions(this.views, watches);
+    const shown = observedRevisions(this.views, watches);
     this.writes = operations.flatMap((op) => {
       const write = writeOf(op);
       if (write === undefined) return [];
-      const rev = write.outcome === 'done' ? (shown.revisionOf(write) ?? write.rev) : write.rev;
+      const rev = write.outcome === 'done' ? (shown(write) ?? write.rev) : write.rev;
       if (rev !== write.rev) this.wrongHeader ??= { write, rev };
       return { ...write, rev };
     });
-    const changes = new Map<string, LedgerChange>();
-    const note = (change: LedgerChange): void => this.note(changes, change);
-    const deletions = this.noteWrites(note);
-    for (const log of watches) this.noteEvents(log, note);
-    for (const view of this.views) this.noteObjects(view, note);
-    this.noteDeletions(deletions, changes, note);
-    this.changes = new ChangeIndex([...changes.values()].sort(byRevision));
+    const deletions = this.noteWrites();
+    for (const log of watches) this.noteEvents(log);
+    for (const { operation, output } of this.views) {
+      const seen = { operation, knownAt: operation.return, isAcknowledged: false };
+      for (const { key, mod, value } of output.kvs) this.note({ key, rev: mod, value, ...seen });
+    }
+    this.noteDeletions(deletions);
+    this.changes = new ChangeIndex([...this.noted.values()].sort(byRevision));
   }
 
   /** Returns the keys of a range that must exist at a revision; without `end`, just `from`. */
   existingAt(revision: number, from: string, end: string | undefined): readonly string[] {
-    this.byRevision ??= new ExistingObjects(this.changes.all, ({ rev }) => rev, this.existsAfter);
+    this.byRevision ??= new ExistingKeys(this.changes.all, ({ rev }) => rev, this.existsAfter);
     return this.byRevision.before(revision + 1, from, end);
   }
 
   /** Returns the keys of a range that must exist, going by the changes known before `time`. */
   knownBefore(time: number, from: string, end: string | undefined): readonly string[] {
-    this.byTime ??= new ExistingObjects(
+    this.byTime ??= new ExistingKeys(
       this.changes.keys.flatMap((key) => this.changes.newestOf(key)),
       ({ knownAt }) => knownAt,
       this.existsAfter,
@@ -86,9 +100,10 @@ export class ObjectLedger {
   /** Whether the object may have been deleted or expired unobserved after this change. */
   mayBeGone(change: LedgerChange, before: number): boolean {
     if (this.leaseOf(change) !== undefined) return true;
-    return this.possibleWritesAfter(change, before).some(
-      ({ value, lease }) => value === null || lease !== undefined,
-    );
+    return (this.unknown.get(change.key) ?? []).some(({ guard = 0, value, lease, operation }) => {
+      const mayFollow = (guard === 0 || guard >= change.rev) && operation.call < before;
+      return mayFollow && (value === null || lease !== undefined);
+    });
   }
 
   /** Whether an indeterminate delete may explain a deletion that a watch delivered. */
@@ -109,16 +124,8 @@ export class ObjectLedger {
     return writes.some(({ value, operation }) => value !== null && operation.call < before);
   }
 
-  /** Returns the indeterminate writes whose guards allow them to have applied after a change. */
-  private possibleWritesAfter({ key, rev }: LedgerChange, before: number): readonly ObjectWrite[] {
-    return (this.unknown.get(key) ?? []).filter(({ guard, operation }) => {
-      const isPossible = guard === undefined || guard === 0 || guard >= rev;
-      return isPossible && operation.call < before;
-    });
-  }
-
   /** Records acknowledged puts and returns the deletions, which must be recorded last. */
-  private noteWrites(note: (change: LedgerChange) => void): ObjectWrite[] {
+  private noteWrites(): ObjectWrite[] {
     const deletions: ObjectWrite[] = [];
     for (const write of this.writes) {
       const { operation, key, value, lease, outcome, rev } = write;
@@ -128,63 +135,47 @@ export class ObjectLedger {
       } else if (outcome === 'done' && value === null) {
         if (!write.deletedNothing) deletions.push(write);
       } else if (outcome === 'done') {
-        note({ key, rev, value, operation, knownAt: operation.return, isAcknowledged: true });
+        this.note({ key, rev, value, operation, knownAt: operation.return, isAcknowledged: true });
       }
     }
     return deletions;
   }
 
   /** Records only the first deletion of each existing object version; others changed nothing. */
-  private noteDeletions(
-    deletions: ObjectWrite[],
-    changes: ReadonlyMap<string, LedgerChange>,
-    note: (change: LedgerChange) => void,
-  ): void {
+  private noteDeletions(deletions: ObjectWrite[]): void {
     const deleted = new Set<string>();
     deletions.sort((a, b) => a.rev - b.rev);
     for (const { operation, key, guard, rev } of deletions) {
       const identity = `${guard} ${key}`;
-      const isKnown = changes.has(identity) || this.mayBeRecreated(key, operation.return);
+      const isKnown = this.noted.has(identity) || this.mayBeRecreated(key, operation.return);
       if (guard !== undefined && (deleted.has(identity) || !isKnown)) continue;
       deleted.add(identity);
       const knownAt = operation.return;
-      note({ key, rev, value: null, operation, knownAt, isAcknowledged: true });
+      this.note({ key, rev, value: null, operation, knownAt, isAcknowledged: true });
     }
   }
 
-  private noteEvents(log: WatchLog, note: (change: LedgerChange) => void): void {
+  private noteEvents(log: WatchLog): void {
     for (const { events, time = Infinity } of log.responses) {
       for (const event of events) {
         const { key, rev, type, value = '', prev } = event;
         if (key === COMPACTION_KEY) continue;
         const seen = { log, event, knownAt: time, isAcknowledged: false };
-        note({ key, rev, value: type === 'delete' ? null : value, ...seen });
+        this.note({ key, rev, value: type === 'delete' ? null : value, ...seen });
         const { mod = 0 } = prev ?? {};
-        if (prev !== undefined && mod > 0) note({ key, rev: mod, value: prev.value, ...seen });
+        if (prev !== undefined && mod > 0) this.note({ key, rev: mod, value: prev.value, ...seen });
       }
     }
   }
 
-  private noteObjects(
-    { operation, output }: ObjectView,
-    note: (change: LedgerChange) => void,
-  ): void {
-    const seen = { operation, knownAt: operation.return, isAcknowledged: false };
-    for (const { key, mod, value } of output.kvs) note({ key, rev: mod, value, ...seen });
-  }
-
-  private note(changes: Map<string, LedgerChange>, change: LedgerChange): void {
+  private note(change: LedgerChange): void {
     const identity = `${change.rev} ${change.key}`;
-    const known = changes.get(identity);
-    if (known === undefined) {
-      changes.set(identity, change);
-      return;
-    }
+    const known = getOrInsert(this.noted, identity, () => change);
     if (known.value !== change.value) this.contradiction ??= { one: known, other: change };
     const knownAt = Math.min(known.knownAt, change.knownAt);
     // The acknowledged write is the best evidence of a change.
     const best = change.isAcknowledged && !known.isAcknowledged ? change : known;
-    if (best !== known || knownAt < known.knownAt) changes.set(identity, { ...best, knownAt });
+    if (best !== known || knownAt < known.knownAt) this.noted.set(identity, { ...best, knownAt });
   }
 }
 
@@ -211,38 +202,30 @@ export function proofOf(
 }
 
 /**
- * The mod revisions seen in reads and watches, to compare with the headers of the writes. A put is
- * identified by its unique value, and a deletion by the revision that it removed.
+ * Looks up the revision at which reads and watches show a write, to compare with its header. A put
+ * is identified by its unique value, and a deletion by the revision that it removed.
  */
-class ObservedRevisions {
-  private readonly byValue = new Map<string, number>();
-  private readonly byDeletion = new Map<string, number>();
-
-  constructor(views: readonly ObjectView[], watches: readonly WatchLog[]) {
-    for (const { output } of views) {
-      for (const { key, value, mod } of output.kvs) this.note(key, value, mod);
-    }
-    for (const { responses } of watches) {
-      for (const { events } of responses) {
-        for (const { type, key, value = '', rev, prev } of events) {
-          const { mod = 0 } = prev ?? {};
-          if (prev !== undefined && mod > 0) this.note(key, prev.value, mod);
-          if (type === 'put') this.note(key, value, rev);
-          else if (mod > 0) this.byDeletion.set(`${mod} ${key}`, rev);
-        }
-      }
-    }
+function observedRevisions(
+  views: readonly ObjectView[],
+  watches: readonly WatchLog[],
+): (write: ObjectWrite) => number | undefined {
+  const [byValue, byDeletion] = [new Map<string, number>(), new Map<string, number>()];
+  // The first observed revision is kept; other rules report conflicting ones.
+  const note = (key: string, value: string, mod: number): number =>
+    getOrInsert(byValue, `${key} ${value}`, () => mod);
+  for (const { output } of views) for (const kv of output.kvs) note(kv.key, kv.value, kv.mod);
+  for (const { type, key, value = '', rev, prev } of watches.flatMap(eventsOf)) {
+    const { mod = 0 } = prev ?? {};
+    if (mod > 0) note(key, prev!.value, mod);
+    if (type === 'put') note(key, value, rev);
+    else if (mod > 0) byDeletion.set(`${mod} ${key}`, rev);
   }
+  return ({ key, value, guard }) =>
+    value === null ? byDeletion.get(`${guard} ${key}`) : byValue.get(`${key} ${value}`);
+}
 
-  /** Returns the observed revision of a write; undefined if it was never observed. */
-  revisionOf({ key, value, guard }: ObjectWrite): number | undefined {
-    if (value === null) return this.byDeletion.get(`${guard} ${key}`);
-    return this.byValue.get(`${key} ${value}`);
-  }
-
-  /** Keeps the first observed revision; other rules report conflicting ones. */
-  private note(key: string, value: string, mod: number): void {
-    const identity = `${key} ${value}`;
-    if (!this.byValue.has(identity)) this.byValue.set(identity, mod);
-  }
+/** Blames an operation for contradicting a known change. */
+export function contradicts(message: string, culprit: Operation, change?: LedgerChange): Violation {
+  const { operations, lines = [] } = proofOf(change);
+  return { ...blame(message, ...operations.filter((op) => op !== culprit), culprit), lines };
 }

@@ -1,9 +1,8 @@
 /** Checks that each page of a list is a snapshot, and that its pages contain each object once. */
 
-import { defineRule, ruleResult, responseEvidence, type RuleResult, type Violation } from '../rule';
-import type { ObjectLedger } from './ledger';
-import { nameOfView, type ObjectView } from './requests';
-import { findSnapshotMismatch, findMissedChange } from './snapshot';
+import { blame, checkEach, defineRule, type RuleResult, type Violation } from '../rule';
+import { contradicts, describeLedgerChange, type LedgerChange, type ObjectLedger } from './ledger';
+import { nameOfView, viewCoversKey, type ObjectView } from './requests';
 import { findingKinds } from '../../findingKinds';
 
 const pagesRule = defineRule({
@@ -13,17 +12,13 @@ const pagesRule = defineRule({
   category: 'reads',
   failureTitle: 'A list did not return the objects of the revision that it named',
   effect: 'An informer that lists and then watches from that revision has a wrong cache.',
-  ...responseEvidence,
 });
-const durableRule = defineRule(
-  {
-    id: 'kubernetes-durable',
-    title: 'Every response reflects all earlier acknowledged changes',
-    ...findingKinds.incomplete,
-    ...responseEvidence,
-  },
-  { onLoss: 'counts' },
-);
+const durableRule = defineRule({
+  id: 'kubernetes-durable',
+  title: 'Every response reflects all earlier acknowledged changes',
+  ...findingKinds.incomplete,
+  onLoss: 'counts',
+});
 const NO_LISTS = 'no list succeeded';
 
 /** Checks the pages of lists, except those whose revision may have been compacted. */
@@ -33,28 +28,20 @@ export function checkPages(
 ): RuleResult {
   const views = ledger.views.filter((view) => !mayBeCompacted(view));
   const nextPages = continuations(ledger.views);
-  for (const view of views) {
-    const violation =
-      findMalformedList(view) ??
-      wrongCount(view, nextPages) ??
-      findSnapshotMismatch(view, ledger)?.violation;
-    if (violation !== undefined) return ruleResult(pagesRule, views.length, violation, '');
-  }
-  return ruleResult(pagesRule, views.length, undefined, NO_LISTS);
+  const findMismatch = (view: ObjectView): Violation | undefined =>
+    findMalformedList(view) ??
+    wrongCount(view, nextPages) ??
+    findSnapshotMismatch(view, ledger)?.violation;
+  return checkEach(pagesRule, views, NO_LISTS, findMismatch);
 }
 
 export function checkDurable(ledger: ObjectLedger): RuleResult {
-  const { views } = ledger;
-  for (const view of views) {
-    const violation = findMissedChange(view, ledger)?.violation;
-    if (violation !== undefined) return ruleResult(durableRule, views.length, violation, '');
-  }
-  return ruleResult(durableRule, views.length, undefined, NO_LISTS);
+  const findMiss = (view: ObjectView) => findMissedChange(view, ledger)?.violation;
+  return checkEach(durableRule, ledger.views, NO_LISTS, findMiss);
 }
 
-function violationOf(view: ObjectView, why: string, others: readonly ObjectView[] = []): Violation {
-  const operations = [...others, view].map(({ operation }) => operation);
-  return { message: `${nameOfView(view)} ${why}`, operations, culprit: view.operation };
+function violationOf(view: ObjectView, why: string, earlier?: ObjectView): Violation {
+  return blame(`${nameOfView(view)} ${why}`, earlier?.operation, view.operation);
 }
 
 /** Finds a list response that is inconsistent in itself. */
@@ -105,9 +92,62 @@ function wrongCount(
   const expected = output.kvs.length + next.output.count;
   if (output.count === expected) return undefined;
   const details = `${output.kvs.length} objects on that page, ${next.output.count} after it`;
-  return violationOf(
-    next,
-    `does not continue the page before it, whose count is ${output.count} (${details})`,
-    [view],
-  );
+  const why = `does not continue the page before it, whose count is ${output.count} (${details})`;
+  return violationOf(next, why, view);
+}
+
+/** An object that is missing or outdated in a response; too new if there is no missed `change`. */
+type Mismatch = { readonly violation: Violation; readonly change?: LedgerChange };
+
+/** Returns the first object of a response that does not match its revision. */
+export function findSnapshotMismatch(view: ObjectView, ledger: ObjectLedger): Mismatch | undefined {
+  const { revision } = view;
+  for (const { key, mod } of view.output.kvs) {
+    if (mod <= revision) continue;
+    const why = `shows ${key} as of revision ${mod}, which is newer`;
+    return { violation: contradicts(`${nameOfView(view)} ${why}`, view.operation) };
+  }
+  const existing = ledger.existingAt(revision, view.key, view.end);
+  return compareWithExpected(view, ledger, existing, (key) => ledger.changes.last(key, revision));
+}
+
+/** Finds a change that was known before a read was sent, but that its response misses. */
+function findMissedChange(view: ObjectView, ledger: ObjectLedger): Mismatch | undefined {
+  const { operation, isNewest } = view;
+  if (!isNewest) return undefined;
+  const existing = ledger.knownBefore(operation.call, view.key, view.end);
+  const changeOf = (key: string) => ledger.changes.lastKnownBefore(key, operation.call);
+  const mayDelete = (later: LedgerChange): boolean =>
+    later.value === null && (!later.isAcknowledged || later.operation!.call < operation.return);
+  const isGone = (change: LedgerChange) => Boolean(ledger.changes.firstAfter(change, mayDelete));
+  return compareWithExpected(view, ledger, existing, changeOf, isGone);
+}
+
+/** Finds an object that the response omits, or else one that it shows outdated. */
+function compareWithExpected(
+  view: ObjectView,
+  ledger: ObjectLedger,
+  existing: readonly string[],
+  /** Returns the last change of a key that the response must reflect. */
+  changeOf: (key: string) => LedgerChange | undefined,
+  /** Whether an object that the response omits may have been deleted after `change`. */
+  isGone: (change: LedgerChange) => boolean = () => false,
+): Mismatch | undefined {
+  const { operation, output } = view;
+  const returnedKeys = new Set(output.kvs.map(({ key }) => key));
+  for (const key of existing) {
+    if (returnedKeys.has(key) || !viewCoversKey(view, key)) continue;
+    const change = changeOf(key);
+    if (change === undefined || change.value === null || isGone(change)) continue;
+    if (ledger.mayBeGone(change, operation.return)) continue;
+    const why = `omits ${key}, which was ${describeLedgerChange(change)} and never deleted`;
+    return { change, violation: contradicts(`${nameOfView(view)} ${why}`, operation, change) };
+  }
+  for (const { key, mod } of output.kvs) {
+    const change = changeOf(key);
+    if (change === undefined || mod >= change.rev || !viewCoversKey(view, key)) continue;
+    const why = `shows ${key} as of revision ${mod}, but it was ${describeLedgerChange(change)}`;
+    return { change, violation: contradicts(`${nameOfView(view)} ${why}`, operation, change) };
+  }
+  return undefined;
 }

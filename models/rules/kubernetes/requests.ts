@@ -1,6 +1,7 @@
 /** Interprets operations as Kubernetes requests: conditional writes, and reads of objects. */
 
 import type {
+  DeleteOutput,
   Operation,
   PutInput,
   RangeInput,
@@ -42,106 +43,60 @@ export interface ObjectView {
 /** The key that API servers use to coordinate compaction. It is not checked as an object. */
 export const COMPACTION_KEY = 'compact_rev_key';
 
-const RANGE_OPERATION = /^range(?:Stream)?$/;
-
 /** Whether the operation is a range request, streamed or not. */
 export function isList({ f }: Operation): boolean {
-  return RANGE_OPERATION.test(f);
+  return f === 'range' || f === 'rangeStream';
 }
 
+/** Parses a write of one object; undefined if Kubernetes would not send it. */
 export function writeOf(operation: Operation): ObjectWrite | undefined {
-  const { f, key, input, outcome } = operation;
-  if (outcome === 'fail') return undefined;
-  if (f === 'txn') return guardedWrite(operation, input as TxnInput);
-  if ((f !== 'put' && f !== 'delete') || key === undefined) return undefined;
-  const { value, lease, end } = input as Partial<PutInput & RangeInput>;
-  if (end !== undefined || (f === 'put' && value === undefined)) return undefined;
-  if (key === COMPACTION_KEY) return undefined;
-  const deletedNothing = (operation.output as { deleted?: number } | undefined)?.deleted === 0;
-  return {
-    operation,
-    key,
-    value: f === 'put' ? value! : null,
-    lease,
-    guard: undefined,
-    deletedNothing,
-    outcome: outcome === 'ok' ? 'done' : 'unknown',
-    rev: operation.rev ?? 0,
-  };
-}
-
-/** Parses a transaction that writes one object; undefined if Kubernetes would not send it. */
-function guardedWrite(operation: Operation, input: TxnInput): ObjectWrite | undefined {
-  const { compare, success } = input;
-  const [action, ...others] = success;
-  if (action === undefined || others.length > 0) return undefined;
-  if (action.f !== 'put' && action.f !== 'delete') return undefined;
+  const { f, input, output, outcome, rev = 0 } = operation;
+  const txn = f === 'txn' ? (input as TxnInput) : undefined;
+  const [action, another] = txn?.success ?? [{ f, key: operation.key, value: input }];
+  if (outcome === 'fail' || another || (action?.f !== 'put' && action?.f !== 'delete'))
+    return undefined;
   const { key } = action;
-  if (key === COMPACTION_KEY) return undefined;
-  const output = operation.output as TxnOutput | undefined;
-  const [comparison] = compare;
-  const isModRevisionGuard =
-    compare.length === 1 &&
-    comparison!.target === 'mod' &&
-    comparison!.result === 'equal' &&
-    comparison!.key === key;
-  const put = action.f === 'put' ? action.value : undefined;
-  const [result] = output?.results ?? [];
+  const { value = null, lease, end } = (action.value ?? {}) as Partial<PutInput & RangeInput>;
+  if (key === undefined || key === COMPACTION_KEY) return undefined;
+  if (!txn && (end !== undefined || (f === 'put' && value === null))) return undefined;
+  const [test, second] = txn?.compare ?? [];
+  const isGuard = !second && test?.target === 'mod' && test.result === 'equal' && test.key === key;
+  const { succeeded = !txn, results = [output] } = (output ?? {}) as Partial<TxnOutput>;
   return {
     operation,
     key,
-    value: put?.value ?? null,
-    lease: put?.lease,
-    guard: isModRevisionGuard ? Number(comparison!.value) : undefined,
-    outcome: output === undefined ? 'unknown' : output.succeeded ? 'done' : 'refused',
-    rev: operation.rev ?? 0,
-    deletedNothing: result !== undefined && 'deleted' in result && result.deleted === 0,
+    value,
+    lease,
+    rev,
+    guard: isGuard ? Number(test.value) : undefined,
+    outcome: outcome === 'info' ? 'unknown' : succeeded ? 'done' : 'refused',
+    deletedNothing: (results[0] as DeleteOutput | null | undefined)?.deleted === 0,
   };
 }
 
 /** Returns the objects that a response shows; undefined if it shows no complete values. */
 export function objectViewOf(operation: Operation): ObjectView | undefined {
-  const { key, input, output, outcome, rev = 0 } = operation;
-  if (outcome !== 'ok') return undefined;
-  if (operation.f === 'txn') return viewOfFailedGuard(operation);
-  if (!isList(operation) || key === undefined || key === COMPACTION_KEY) return undefined;
-  const { end, limit = 0, revision = 0, ...flags } = (input ?? {}) as RangeInput;
-  if (flags.serializable === true || flags.keysOnly === true || flags.countOnly === true) {
+  if (operation.outcome !== 'ok') return undefined;
+  const isTxn = operation.f === 'txn';
+  const { key, input, output } = isTxn ? readOfFailedGuard(operation) : operation;
+  if (!(isTxn || isList(operation)) || key === undefined || key === COMPACTION_KEY)
     return undefined;
-  }
-  const at = revision > 0 ? revision : rev;
-  if (at === 0) return undefined;
-  return {
-    operation,
-    key,
-    end,
-    limit,
-    revision: at,
-    isNewest: revision === 0,
-    output: output as RangeOutput,
-  };
+  const { end, limit = 0, revision: requested = 0, ...flags } = (input ?? {}) as RangeInput;
+  const isUnusable = isTxn
+    ? requested > 0
+    : flags.serializable || flags.keysOnly || flags.countOnly;
+  const revision = requested > 0 ? requested : (operation.rev ?? 0);
+  if (isUnusable || revision === 0) return undefined;
+  const isNewest = isTxn || requested === 0;
+  return { operation, key, end, limit, revision, isNewest, output: output as RangeOutput };
 }
 
-/** Returns the current object from the response to a transaction whose comparison failed. */
-function viewOfFailedGuard(operation: Operation): ObjectView | undefined {
-  const { input, output, rev = 0 } = operation;
-  const { failure } = input as TxnInput;
+/** Returns the read of the current object in a transaction whose comparison failed. */
+function readOfFailedGuard({ input, output }: Operation): Partial<Operation> {
+  const [read, another] = (input as TxnInput).failure;
   const { succeeded, results } = output as TxnOutput;
-  const [read, ...others] = failure;
-  const [result] = results;
-  if (succeeded || others.length > 0 || read?.f !== 'range' || rev === 0) return undefined;
-  if (read.key === COMPACTION_KEY) return undefined;
-  const { end, limit = 0, revision = 0 } = read.value;
-  if (result === undefined || !('kvs' in result) || revision > 0) return undefined;
-  return {
-    operation,
-    key: read.key,
-    end,
-    limit,
-    revision: rev,
-    isNewest: true,
-    output: result,
-  };
+  if (succeeded || another || read?.f !== 'range' || !('kvs' in (results[0] ?? {}))) return {};
+  return { key: read.key, input: read.value, output: results[0] };
 }
 
 /** Whether a response reveals if the key exists; a truncated list ends at its last object. */

@@ -3,28 +3,24 @@
  * that each revision of an object identifies one value. Gaps are allowed.
  */
 
-import type { CompactInput, FaultRecord, Operation, RangeInput } from '../../../src/history';
+import { requestedRevisionOf, type FaultRecord, type Operation } from '../../../src/history';
 import { checkClusterRevisions } from '../revisions';
-import { defineRule, ruleResult, responseEvidence, type RuleResult, type Violation } from '../rule';
+import { defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import { describeLedgerChange, proofOf, type LedgerChange, type ObjectLedger } from './ledger';
 import { isList } from './requests';
 import { findingKinds } from '../../findingKinds';
 
-const rule = defineRule(
-  {
-    id: 'kubernetes-revisions',
-    title: 'Revisions never decrease, and no two versions of an object share a revision',
-    ...findingKinds.wrongRevisions,
-    ...responseEvidence,
-  },
-  { onLoss: 'shows' },
-);
+const rule = defineRule({
+  id: 'kubernetes-revisions',
+  title: 'Revisions never decrease, and no two versions of an object share a revision',
+  ...findingKinds.wrongRevisions,
+  onLoss: 'shows',
+});
 
 /** Whether the operation's header revision matters to clients: writes and current reads. */
 function hasHeader(operation: Operation): boolean {
-  const { f, input } = operation;
-  if (isList(operation)) return !((input as (RangeInput & CompactInput) | null)?.revision ?? 0);
-  return f === 'txn' || f === 'put' || f === 'delete';
+  if (isList(operation)) return requestedRevisionOf(operation) === 0;
+  return /^(?:txn|put|delete)$/.test(operation.f);
 }
 
 export function checkObjectRevisions(

@@ -7,54 +7,43 @@
  * the previous value, which Kubernetes needs as the object of a deletion.
  */
 
-import { addTo } from '../../../src/basics/lists';
+import { groupBy, sum } from '../../../src/basics/lists';
 import { covers } from '../../../src/history';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../../src/history';
-import { downgradeViolation } from '../liveCluster';
-import { defineRule, ruleResult, responseEvidence, type RuleResult, type Violation } from '../rule';
-import { describeWatch, lastStepOf } from '../watchLines';
-import { describeLedgerChange, proofOf, type LedgerChange, type ObjectLedger } from './ledger';
+import { defineRule, excusedIfLive, ruleResult, type RuleResult, type Violation } from '../rule';
+import type { RuleInput } from '../subject';
+import { absentFrom, eventName, eventsOf } from '../watchExpectations';
+import { blameWatch, watchName } from '../watchLines';
+import { describeLedgerChange, proofOf, type ObjectLedger } from './ledger';
+import { findSnapshotMismatch } from './lists';
 import { COMPACTION_KEY, type ObjectView } from './requests';
-import { findSnapshotMismatch } from './snapshot';
 import { findingKinds } from '../../findingKinds';
 import type { FindingKind } from '../../check';
 
-const listWatchRule = defineRule(
-  {
-    id: 'kubernetes-list-watch',
-    title: 'A list and the watch that follows it deliver each change once, in order, and miss none',
-    ...findingKinds.missed,
-    ...responseEvidence,
-  },
-  { needs: 'watches' },
-);
-const progressRule = defineRule(
-  {
-    id: 'kubernetes-progress',
-    title: 'A watch delivers no older event after a progress notification',
-    ...findingKinds.progress,
-    ...responseEvidence,
-  },
-  { needs: 'watches' },
-);
-const progressOrderRule = defineRule(
-  {
-    id: 'kubernetes-progress-order',
-    title: 'A progress notification is never older than an event that the watch delivered',
-    ...findingKinds.regress,
-    ...responseEvidence,
-  },
-  { needs: 'watches' },
-);
-const eventsRule = defineRule(
-  {
-    id: 'kubernetes-events',
-    title: 'Events for an existing object include its previous value',
-    ...findingKinds.previous,
-    ...responseEvidence,
-  },
-  { needs: 'watches' },
-);
+const listWatchRule = defineRule({
+  id: 'kubernetes-list-watch',
+  title: 'A list and the watch that follows it deliver each change once, in order, and miss none',
+  ...findingKinds.missed,
+  needs: 'watches',
+});
+const progressRule = defineRule({
+  id: 'kubernetes-progress',
+  title: 'A watch delivers no older event after a progress notification',
+  ...findingKinds.progress,
+  needs: 'watches',
+});
+const progressOrderRule = defineRule({
+  id: 'kubernetes-progress-order',
+  title: 'A progress notification is never older than an event that the watch delivered',
+  ...findingKinds.regress,
+  needs: 'watches',
+});
+const eventsRule = defineRule({
+  id: 'kubernetes-events',
+  title: 'Events for an existing object include its previous value',
+  ...findingKinds.previous,
+  needs: 'watches',
+});
 const NO_PROGRESS = 'no watch received a progress notification';
 const NO_EVENTS = 'no watch showed an event';
 
@@ -71,72 +60,42 @@ interface Problem {
 
 type WatchTest = (log: WatchLog) => Problem | undefined;
 
-export interface WatchCheckInput {
-  /** Whether the event's previous value may have been compacted when it was sent. */
-  readonly isPrevCompacted: (event: WatchEvent, time: number) => boolean;
-  /** Names of the watches that stayed open long enough to reach revision `upTo`. */
-  readonly open: readonly string[];
-  readonly upTo: number;
-  readonly isInUse: boolean;
-}
-
+/** `compactedBefore` gives the highest revision that may have been compacted before a time. */
 export function checkWatchCache(
-  watches: readonly WatchLog[],
+  { watches = [], facts, isInUse }: RuleInput,
   ledger: ObjectLedger,
-  input: WatchCheckInput,
+  compactedBefore: (time: number) => number,
 ): readonly RuleResult[] {
   const logs = watches.filter(({ request }) => request.key !== COMPACTION_KEY);
-  const lists = new ListIndex(ledger);
-  const events = logs.reduce((sum, log) => sum + countOf(log), 0);
-  const progress = logs.flatMap(({ responses }) => responses.filter((reply) => reply.isProgress));
-  const gap = firstProblem(logs, (log) => findDisorder(log) ?? findSkipped(log, ledger, lists));
-  const early = firstProblem(logs, findLateEvent);
-  const wrongPrevious = firstProblem(logs, (log) =>
-    checkPrevValues(log, ledger, input.isPrevCompacted),
+  const listBefore = listFinder(ledger);
+  const events = sum(logs.map((log) => eventsOf(log).length));
+  const progress = sum(logs.map((log) => log.responses.filter((one) => one.isProgress).length));
+  const gap = firstProblem(
+    logs,
+    (log) => findDisorder(log) ?? findSkipped(log, ledger, listBefore(log)),
   );
-  const open = logs.filter(({ name: watch }) => input.open.includes(watch));
-  const late =
-    gap === undefined ? firstProblem(open, (log) => findStalled(log, ledger, input.upTo)) : gap;
+  const wrongPrevious = firstProblem(logs, (log) => checkPrevValues(log, ledger, compactedBefore));
+  const open = logs.filter(({ name }) => facts.openWatches?.includes(name));
+  const late = gap ?? firstProblem(open, (log) => findStalled(log, ledger, facts.readUpTo ?? 0));
   const listWatch = ruleResult(listWatchRule, events, late, NO_EVENTS);
-  const isInconclusive = gap === undefined && input.isInUse;
   return [
-    isInconclusive
-      ? downgradeViolation(listWatch, 'etcd sets no limit for the delay of a watch')
-      : listWatch,
-    ruleResult(progressRule, progress.length, early, NO_PROGRESS),
-    ruleResult(
-      progressOrderRule,
-      progress.length,
-      firstProblem(logs, findOldProgress),
-      NO_PROGRESS,
-    ),
+    excusedIfLive(isInUse && !gap, listWatch, 'etcd sets no limit for the delay of a watch'),
+    ruleResult(progressRule, progress, firstProblem(logs, findLateEvent), NO_PROGRESS),
+    ruleResult(progressOrderRule, progress, firstProblem(logs, findOldProgress), NO_PROGRESS),
     ruleResult(eventsRule, events, wrongPrevious, NO_EVENTS),
   ];
-}
-
-function countOf({ responses }: WatchLog): number {
-  return responses.reduce((sum, { events }) => sum + events.length, 0);
 }
 
 function firstProblem(logs: readonly WatchLog[], check: WatchTest): Violation | undefined {
   for (const log of logs) {
     const problem = check(log);
     if (problem === undefined) continue;
-    const place = log.member === undefined ? '' : ` at ${log.member}`;
-    const shown = { ...log, responses: log.responses.slice(0, problem.responses) };
-    return {
-      message: `watch ${log.name}${place} ${problem.why}`,
-      operations: problem.operations ?? [],
-      culprit: lastStepOf(shown),
-      kind: problem.kind,
-      lines: [...describeWatch(shown), ...(problem.lines ?? [])],
-    };
+    const { why, responses, kind, operations = [], lines = [] } = problem;
+    const shown = { ...log, responses: log.responses.slice(0, responses) };
+    const violation = blameWatch(`${watchName(log)} ${why}`, shown, ...operations);
+    return { ...violation, kind, lines: [...violation.lines!, ...lines] };
   }
   return undefined;
-}
-
-function nameOf({ type, key, rev }: WatchEvent): string {
-  return `the ${type} of ${key} at revision ${rev}`;
 }
 
 function findDisorder({ request, responses }: WatchLog): Problem | undefined {
@@ -158,11 +117,11 @@ function findDisorder({ request, responses }: WatchLog): Problem | undefined {
       const { key, rev } = event;
       const identity = `${rev} ${key}`;
       if (!covers(request, key)) return problem(unasked, `shows ${key}, which it did not request`);
-      if (seen.has(identity)) return problem(duplicates, `shows ${nameOf(event)} twice`);
+      if (seen.has(identity)) return problem(duplicates, `shows ${eventName(event)} twice`);
       if (rev < revision)
-        return problem(wrongStart, `from revision ${revision} shows ${nameOf(event)}`);
+        return problem(wrongStart, `from revision ${revision} shows ${eventName(event)}`);
       if (rev < last)
-        return problem(disorder, `shows ${nameOf(event)} after one at revision ${last}`);
+        return problem(disorder, `shows ${eventName(event)} after one at revision ${last}`);
       seen.add(identity);
       last = event.rev;
     }
@@ -170,91 +129,61 @@ function findDisorder({ request, responses }: WatchLog): Problem | undefined {
   return undefined;
 }
 
-/** Returns the revision and key of each event of a watch. */
-function deliveredEventsOf({ responses }: WatchLog): ReadonlySet<string> {
-  const events = responses.flatMap((response) => response.events);
-  return new Set(events.map(({ rev, key }) => `${rev} ${key}`));
-}
-
 /** Finds a change that the watch skipped, or that its list had already missed. */
-function findSkipped(log: WatchLog, ledger: ObjectLedger, lists: ListIndex): Problem | undefined {
+function findSkipped(log: WatchLog, ledger: ObjectLedger, list?: ObjectView): Problem | undefined {
   const { request, responses } = log;
   const { revision = 0 } = request;
   if (revision === 0) return undefined;
   // Count late events as delivered, since other rules report events that are out of order.
-  const seen = deliveredEventsOf(log);
+  const isMissed = absentFrom(log);
   let passed = revision - 1;
   for (const [i, { events, rev, isProgress, isFragment }] of responses.entries()) {
     const lastRev = events.at(-1)?.rev ?? (isProgress === true ? rev : 0);
     const upTo = isFragment === true ? lastRev - 1 : lastRev;
     if (upTo <= passed) continue;
-    const lost = ledger.changes
-      .between(passed, upTo)
-      .find(({ key, rev: at }) => covers(request, key) && !seen.has(`${at} ${key}`));
-    if (lost !== undefined) return skippedChange(lost, upTo, i + 1, lists.before(log));
+    const lost = ledger.changes.between(passed, upTo).find(isMissed);
     passed = upTo;
+    if (lost === undefined) continue;
+    const afterList = list === undefined ? '' : `, after the list at revision ${list.revision},`;
+    const change = `${lost.key} was ${describeLedgerChange(lost)}${afterList}`;
+    const why = `never showed that ${change} and went on to revision ${upTo}`;
+    const { operations: proof, lines = [] } = proofOf(lost);
+    return { why, responses: i + 1, operations: list ? [list.operation, ...proof] : proof, lines };
   }
-  return findStaleList(log, lists, ledger);
+  return list && findStaleList(log, list, ledger);
 }
 
 /** Finds a change that a watch never delivered, although it stayed open long enough. */
 function findStalled(log: WatchLog, ledger: ObjectLedger, upTo: number): Problem | undefined {
   const { request, responses } = log;
-  const seen = deliveredEventsOf(log);
   const lost = ledger.changes
     .between((request.revision ?? Infinity) - 1, upTo)
-    .find(({ key, rev }) => covers(request, key) && !seen.has(`${rev} ${key}`));
+    .find(absentFrom(log));
   if (lost === undefined) return undefined;
-  const why =
-    `stayed open but never reported that ` + `${lost.key} was ${describeLedgerChange(lost)}`;
+  const why = `stayed open but never reported that ${lost.key} was ${describeLedgerChange(lost)}`;
   return { why, responses: responses.length, kind: findingKinds.stalled, ...proofOf(lost) };
 }
 
-function skippedChange(
-  lost: LedgerChange,
-  upTo: number,
-  responses: number,
-  list: ObjectView | undefined,
-): Problem | undefined {
-  const { key } = lost;
-  const afterList = list === undefined ? '' : `, after the list at revision ${list.revision},`;
-  const change = `${key} was ${describeLedgerChange(lost)}${afterList}`;
-  const why = `never showed that ${change} and went on to revision ${upTo}`;
-  const { operations, lines = [] } = proofOf(lost);
-  return { why, responses, operations: [...(list ? [list.operation] : []), ...operations], lines };
-}
-
 /** Finds a change that a stale list missed, so that neither list nor watch has it. */
-function findStaleList(log: WatchLog, lists: ListIndex, ledger: ObjectLedger): Problem | undefined {
-  if (countOf(log) === 0 && !log.responses.some(({ isProgress }) => isProgress)) return undefined;
-  const list = lists.before(log);
-  const mismatch = list === undefined ? undefined : findSnapshotMismatch(list, ledger);
-  if (list === undefined || mismatch?.change === undefined) return undefined;
-  const { change, violation } = mismatch;
+function findStaleList(log: WatchLog, list: ObjectView, ledger: ObjectLedger): Problem | undefined {
+  if (!log.responses.some((one) => one.isProgress || one.events.length > 0)) return undefined;
+  const { change, violation } = findSnapshotMismatch(list, ledger) ?? {};
+  if (change === undefined || violation === undefined) return undefined;
   const why =
     `begins after a list that does not show that ` +
-    `${change.key} was ${describeLedgerChange(change)}: ` +
-    `${violation.message}`;
+    `${change.key} was ${describeLedgerChange(change)}: ${violation.message}`;
   const { operations, lines = [] } = violation;
   return { why, responses: 1, operations, lines };
 }
 
-/** Index of list responses, to find the list that a client made before it started a watch. */
-class ListIndex {
-  private readonly byPlace = new Map<string, ObjectView[]>();
-
-  constructor(ledger: ObjectLedger) {
-    for (const view of ledger.views) {
-      if (view.end === undefined) continue;
-      const place = `${view.revision} ${view.end}`;
-      addTo(this.byPlace, place, view);
-    }
-  }
-
-  before({ request, call = Infinity }: WatchLog): ObjectView | undefined {
-    const views = this.byPlace.get(`${(request.revision ?? 0) - 1} ${request.end}`) ?? [];
-    return views.find(({ key, operation }) => key === request.key && operation.return <= call);
-  }
+/** Returns a lookup of the list that a client made before it started a watch. */
+function listFinder({ views }: ObjectLedger): (log: WatchLog) => ObjectView | undefined {
+  const lists = views.filter(({ end }) => end !== undefined);
+  const byStart = groupBy(lists, ({ revision, end }) => `${revision + 1} ${end}`);
+  return ({ request: { key, end, revision = 0 }, call = Infinity }) =>
+    byStart
+      .get(`${revision} ${end}`)
+      ?.find((one) => one.key === key && one.operation.return <= call);
 }
 
 function findLateEvent({ responses }: WatchLog): Problem | undefined {
@@ -262,7 +191,7 @@ function findLateEvent({ responses }: WatchLog): Problem | undefined {
   for (const [i, { events, rev, isProgress }] of responses.entries()) {
     const late = events.find((event) => event.rev <= notified);
     if (late !== undefined) {
-      const why = `shows ${nameOf(late)} after progress was notified up to revision ${notified}`;
+      const why = `shows ${eventName(late)} after progress was notified up to revision ${notified}`;
       return { why, responses: i + 1 };
     }
     if (isProgress === true) notified = Math.max(notified, rev);
@@ -274,7 +203,7 @@ function findOldProgress({ responses }: WatchLog): Problem | undefined {
   let shown: WatchEvent | undefined;
   for (const [i, { events, rev, isProgress }] of responses.entries()) {
     if (isProgress === true && shown !== undefined && rev < shown.rev) {
-      const why = `is notified of progress up to revision ${rev} after ${nameOf(shown)}`;
+      const why = `is notified of progress up to revision ${rev} after ${eventName(shown)}`;
       return { why, responses: i + 1 };
     }
     shown = events.at(-1) ?? shown;
@@ -285,16 +214,23 @@ function findOldProgress({ responses }: WatchLog): Problem | undefined {
 function checkPrevValues(
   { request, responses }: WatchLog,
   ledger: ObjectLedger,
-  isPrevCompacted: (event: WatchEvent, time: number) => boolean,
+  compactedBefore: (time: number) => number,
 ): Problem | undefined {
   if (request.prevKv !== true) return undefined;
   for (const [i, { events, time = 0 }] of responses.entries()) {
     for (const event of events) {
-      const why = isPrevCompacted(event, time) ? undefined : prevValueError(event, ledger, time);
+      // A store reads an event's previous value at send time, when it may already be compacted.
+      if (compactedBefore(time) >= event.rev) continue;
+      const why = prevValueError(event, ledger, time);
       if (why === undefined) continue;
       const before = ledger.changes.last(event.key, event.rev - 1);
       const kind = event.isCreate === true ? findingKinds.creations : findingKinds.previous;
-      return { why: `shows ${nameOf(event)} ${why}`, responses: i + 1, kind, ...proofOf(before) };
+      return {
+        why: `shows ${eventName(event)} ${why}`,
+        responses: i + 1,
+        kind,
+        ...proofOf(before),
+      };
     }
   }
   return undefined;

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { ExistingObjects } from './existingObjects';
+import { ExistingKeys } from '../../etcd/sortedKeys';
 import type { LedgerChange } from './ledger';
 
 const keys = ['a', 'b', 'c', 'd'];
@@ -11,13 +11,13 @@ const change = fc.record({
   isAcknowledged: fc.constant(true),
 });
 
-test('ExistingObjects lists the keys that existed just before a given revision', () => {
+test('ExistingKeys lists the keys that existed just before a given revision', () => {
   const query = fc.record({ point: fc.nat({ max: 32 }), from: fc.constantFrom(...keys) });
   const changes = fc.uniqueArray(change, { selector: ({ key, rev }) => `${rev} ${key}` });
   fc.assert(
     fc.property(changes, fc.array(query), (generated, queries) => {
       const ordered: readonly LedgerChange[] = [...generated].sort((a, b) => a.rev - b.rev);
-      const objects = new ExistingObjects(
+      const objects = new ExistingKeys(
         ordered,
         ({ rev }) => rev,
         ({ value }) => value !== null,
