@@ -6,6 +6,7 @@ export { Budget } from './checker/budget';
 export type { BudgetOptions, SearchProgress } from './checker/budget';
 export type { Explanation, Partition, Rejection } from './checker/decider';
 export { plainDescription } from './checker/explain';
+export { withOriginals } from './deciders';
 export { ILLEGAL } from './model';
 export type { Effect, Model } from './model';
 export { checkModel } from './authoring/checkModel';
@@ -20,28 +21,19 @@ export { etcd } from './etcd/etcd';
 export { kv } from './objects/kv';
 export { Dependence, type Moment } from './judge/dependence';
 export { findLostWrites } from './judge/lostWrites';
-export {
-  builtInModelLike,
-  modelFor,
-  modelNamed,
-  registeredModels,
-  registerModel,
-} from './registry';
-export type { RegisteredModel } from './registry';
+export * from './registry';
 export { set } from './objects/set';
 export { multiRegister } from './objects/multiRegister';
 export { versionedRegister } from './objects/versionedRegister';
 export { listAppend } from './listAppend/listAppend';
 export { longFork } from './jepsen/longFork';
-export { revisionedKv } from './objects/revisionedKv';
-export { versionedKv } from './objects/versionedKv';
+export { revisionedKv, versionedKv } from './objects/versionedKv';
 export { queue } from './objects/queue';
 export { bank } from './jepsen/bank';
 export { counter } from './jepsen/counter';
 export { setFull } from './jepsen/setFull';
 export { totalQueue } from './jepsen/totalQueue';
-export { lock, mutex } from './objects/lock';
-export { reentrantLock } from './objects/reentrantLock';
+export { lock, mutex, reentrantLock } from './objects/lock';
 export { monotonicReads, readYourWrites, sequential } from './sessions/sessionModels';
 export { matchersWith } from './matcher';
 export type { LinearizabilityMatchers } from './matcher';
@@ -62,14 +54,7 @@ export type { RunMetadata, RulesOptions } from './rules/subject';
 export { linearizable, violationOfModel } from './judge/modelChecks';
 export { withoutMembers } from './rules/causes/finalReads';
 export { judgeRules, modelsOf } from './judge/selection';
-export { EXPLAIN_MS_DEFAULT, judge, judgeAsync } from './judge/judge';
-export type {
-  Judgement,
-  JudgeLimits,
-  ModelResult,
-  SearchRequest,
-  StricterResult,
-} from './judge/judge';
+export * from './judge/judge';
 export { JudgeOptionsError } from './judge/options';
 export type { JudgeOptions } from './judge/options';
 export { lease } from './etcd/lease';

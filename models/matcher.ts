@@ -8,10 +8,10 @@
 import { counted } from '../src/basics/words';
 import { requireHistory, requireModel, withNormalizedOutputs } from '../src/history';
 import type { History, Operation } from '../src/history';
-import type { CheckOptions } from './checker/linearizability';
+import type { CheckOptions, Verdict } from './checker/linearizability';
 import { explainFailure } from './explain/counterexample';
+import { vacuousReason } from './judge/uncheckedResponses';
 import type { Model } from './model';
-import { vacuousReason } from './judge/vacuous';
 
 export interface LinearizabilityMatchers<Result> {
   toBeLinearizable<State>(model: Model<State>, options?: CheckOptions): Result;
@@ -37,47 +37,33 @@ type Matcher = <State>(
 export function matchersWith(defaults: CheckOptions): { readonly toBeLinearizable: Matcher } {
   return {
     toBeLinearizable(history, model, options) {
-      return matchLinearizable(this, history, model, { ...defaults, ...options });
+      const { verdict, text } = assess(history, model, { ...defaults, ...options });
+      const pass = verdict === 'unknown' ? this.isNot === true : verdict === 'ok';
+      return { pass, message: () => text };
     },
   };
 }
 
-function listOf(history: History | readonly Operation[]): readonly Operation[] {
-  return 'operations' in history ? history.operations : history;
-}
-
-function matchLinearizable<State>(
-  { isNot }: MatcherContext,
+function assess<State>(
   history: History | readonly Operation[],
   model: Model<State>,
   options: CheckOptions,
-): MatcherResult {
+): { readonly verdict: Verdict['verdict']; readonly text: string } {
   const normalized = withNormalizedOutputs(requireHistory(history));
+  const list = 'operations' in normalized ? normalized.operations : normalized;
   const result = explainFailure(normalized, requireModel(model), options);
   const { verdict: rawVerdict, operations, explanation } = result.verdict;
-  const vacuous = rawVerdict === 'ok' ? vacuousReason(listOf(normalized), model) : undefined;
+  const vacuous = rawVerdict === 'ok' ? vacuousReason(list, model) : undefined;
   const verdict = vacuous === undefined ? rawVerdict : 'unknown';
   const reason = vacuous ?? result.verdict.reason;
   const why = result.counterexamples[0]?.message ?? explanation?.message;
   const subject = `the history of ${counted(operations, 'operation')}`;
   const quality = model.guarantee === undefined ? 'linearizable' : 'valid per key';
-  switch (verdict) {
-    case 'ok':
-      return {
-        pass: true,
-        message: () =>
-          `${subject} is ${quality} for the model ${model.name}, but was expected not to be`,
-      };
-    case 'fail':
-      return {
-        pass: false,
-        message: () => `${subject} is not ${quality} for the model ${model.name}: ${why}`,
-      };
-    case 'unknown':
-      return {
-        pass: isNot === true,
-        // The manual documents this prefix, so tests may match it.
-        message: () => `undecided: the check of ${subject} was inconclusive: ${reason}`,
-      };
-  }
+  const texts = {
+    ok: `${subject} is ${quality} for the model ${model.name}, but was expected not to be`,
+    fail: `${subject} is not ${quality} for the model ${model.name}: ${why}`,
+    // The manual documents this prefix, so tests may match it.
+    unknown: `undecided: the check of ${subject} was inconclusive: ${reason}`,
+  };
+  return { verdict, text: texts[verdict] };
 }

@@ -5,7 +5,7 @@
  * the meta line, or else gets the strictest model that supports all its operations.
  */
 
-import { sameValue, type History, type Operation } from '../src/history';
+import { isFields, sameValue, type History, type Operation } from '../src/history';
 import type { Check } from './check';
 import { checkLinearizable, splitCheck } from './checker/linearizability';
 import type { CheckOptions, SplitCheck, Verdict } from './checker/linearizability';
@@ -24,19 +24,29 @@ import { totalQueue } from './jepsen/totalQueue';
 import { isLongForkWorkload, longFork } from './jepsen/longFork';
 import { kv } from './objects/kv';
 import { lease } from './etcd/lease';
-import { hasKnownOwner, lock, mutex, valuesAreOwners } from './objects/lock';
+import {
+  hasKnownOwner,
+  isReentrant,
+  lock,
+  mutex,
+  reentrantLock,
+  valuesAreOwners,
+} from './objects/lock';
 import { map, writesReturningOldValues } from './objects/map';
 import type { Model } from './model';
 import { isMultiRegisterOperation, multiRegister } from './objects/multiRegister';
 import { queue } from './objects/queue';
-import { isReentrant, reentrantLock } from './objects/reentrantLock';
 import { register } from './objects/register';
-import { hasRevisions, revisionedKv } from './objects/revisionedKv';
 import { set } from './objects/set';
 import { monotonicReads, readYourWrites, sequential } from './sessions/sessionModels';
-import { vacuousReason } from './judge/vacuous';
-import { uncheckedResponses } from './judge/uncheckedResponses';
-import { hasVersions, isVersionedOperation, versionedKv } from './objects/versionedKv';
+import { uncheckedResponses, vacuousReason } from './judge/uncheckedResponses';
+import {
+  hasRevisions,
+  hasVersions,
+  isVersionedOperation,
+  revisionedKv,
+  versionedKv,
+} from './objects/versionedKv';
 import { hasVersion, versionedRegister } from './objects/versionedRegister';
 
 export interface RegisteredModel {
@@ -87,12 +97,10 @@ export interface StricterModel {
   readonly applies?: (operations: readonly Operation[]) => boolean;
 }
 
-interface Registration {
-  readonly summary: string;
-  readonly easy?: string;
-  readonly tooStrict?: string;
-  /** A stricter model to run as well. Set only for the models that mirror Jepsen's checkers. */
-  readonly stricter?: StricterModel;
+interface Registration extends Pick<
+  RegisteredModel,
+  'summary' | 'easy' | 'tooStrict' | 'stricter'
+> {
   readonly needs?: (operation: Operation) => boolean;
   /** A condition that the history as a whole must meet for this model to be selected. */
   readonly historyNeeds?: (operations: readonly Operation[]) => boolean;
@@ -106,16 +114,13 @@ export function registerModel<State>(
   model: Model<State>,
   registration: Registration,
 ): RegisteredModel {
-  const { summary, needs, historyNeeds, stricter, easy, tooStrict } = registration;
+  const { needs, historyNeeds, ...description } = registration;
   const { guarantee } = model;
   const knownNames = new Set(model.operations);
   const registered: RegisteredModel = {
     name: model.name,
-    summary,
+    ...description,
     operations: model.operations ?? [],
-    ...(easy === undefined ? {} : { easy }),
-    ...(tooStrict === undefined ? {} : { tooStrict }),
-    ...(stricter === undefined ? {} : { stricter }),
     ...(guarantee === undefined ? {} : { guarantee }),
     // A weaker guarantee applies only on request, never because the operations fit.
     fits: (history) =>
@@ -158,10 +163,8 @@ function hasAllChanges(operations: readonly Operation[]): boolean {
 
 /** Whether the operation has the shape of an etcd request, not that of a string kv store. */
 function isEtcdRequest({ f, input, output, outcome }: Operation): boolean {
-  const isObject = (value: unknown): boolean =>
-    typeof value === 'object' && value !== null && !Array.isArray(value);
-  if (f === 'delete' && outcome === 'ok') return isObject(output);
-  return !/^(?:put|leaseGrant|leaseRevoke)$/.test(f) || isObject(input);
+  if (f === 'delete' && outcome === 'ok') return isFields(output);
+  return !/^(?:put|leaseGrant|leaseRevoke)$/.test(f) || isFields(input);
 }
 
 /** Whether a put's or get's value is a string. Appends are validated later, by the model. */

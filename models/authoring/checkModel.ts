@@ -9,7 +9,7 @@
 import type { Operation } from '../../src/history';
 import { describeOperation, describeState } from '../checker/explain';
 import { partitionHistory } from '../checker/partitions';
-import type { Effect, Model } from '../model';
+import type { Model } from '../model';
 import { stateText } from './stateText';
 
 export interface CheckModelOptions {
@@ -108,28 +108,17 @@ class ModelTester<State> {
     if (nextText !== (secondResult === undefined ? undefined : this.textOf(secondResult))) {
       this.mistakes.push(`${name()} is not deterministic in state ${this.describe(state)}`);
     }
-    this.checkEffect(state, text, operation, nextText);
+    const effect = this.model.effect?.(operation);
+    const report = (problem: string): number =>
+      this.mistakes.push(
+        `${name()} has the effect "${effect}" but ${problem} ${this.describe(state)}`,
+      );
+    if (next === undefined && (effect === 'update' || effect === 'overwrite'))
+      report('is not allowed in');
+    if (next !== undefined && effect === 'observe' && nextText !== text) report('changes');
     if (next === undefined) return undefined;
     this.visit(next);
     return this.hash(this.reduceState(next));
-  }
-
-  private checkEffect(
-    state: State,
-    text: StateKey,
-    operation: Operation,
-    nextText: StateKey | undefined,
-  ): void {
-    const effect = this.model.effect?.(operation) ?? 'any';
-    const report = (problem: string): void => {
-      const name = describeOperation(this.model, operation);
-      this.mistakes.push(
-        `${name} has the effect "${effect}" but ${problem} ${this.describe(state)}`,
-      );
-    };
-    const neverFails = ({ update: true, overwrite: true } as Partial<Record<Effect, true>>)[effect];
-    if (neverFails && nextText === undefined) report('is not allowed in');
-    if (effect === 'observe' && nextText !== undefined && nextText !== text) report('changes');
   }
 
   /** Checks that an operation declared as an overwrite always leads to the same state. */

@@ -13,6 +13,7 @@ import type { Operation } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import type { Decision, Partition } from '../checker/decider';
 import { decideBySearch } from '../checker/searchDecider';
+import { getOrInsert } from '../lookups';
 import type { Model } from '../model';
 import { stateText } from './stateText';
 
@@ -21,14 +22,18 @@ class AccessedFields {
   private readonly fields = new Map<string, Set<string>>();
   size = 0;
 
-  has(name: string, field: string): boolean {
-    return this.fields.get(name)?.has(field) === true;
-  }
-
-  add(name: string, field: string): void {
-    if (field === 'f' || this.has(name, field)) return;
-    this.fields.set(name, (this.fields.get(name) ?? new Set()).add(field));
-    this.size++;
+  /** Returns a proxy that records the fields that are read. If `isStrict`, a new one throws. */
+  track(operation: Operation, isStrict: boolean): Operation {
+    const fields = getOrInsert(this.fields, operation.f, () => new Set());
+    const get = (_: Operation, field: string | symbol): unknown => {
+      if (typeof field === 'string' && field !== 'f' && !fields.has(field)) {
+        fields.add(field);
+        this.size++;
+        if (isStrict) throw new Error(`the labels of ${operation.f} do not include "${field}"`);
+      }
+      return Reflect.get(operation, field);
+    };
+    return new Proxy(operation, { get });
   }
 
   /** Builds a label from the operation's name and the values of the accessed fields. */
@@ -74,7 +79,7 @@ function probeFieldReads<State>(
     const kind = `${operation.f} ${operation.outcome}`;
     if (seenKinds.has(kind)) continue;
     seenKinds.add(kind);
-    const tracked = trackedOperation(operation, (field) => accessedFields.add(operation.f, field));
+    const tracked = accessedFields.track(operation, false);
     try {
       model.effect?.(tracked);
       model.step(model.init(), tracked);
@@ -87,19 +92,8 @@ function probeFieldReads<State>(
 /** Wraps the model so that reading an unrecorded field in `step` or `effect` aborts the search. */
 function trackingModel<State>(model: Model<State>, accessedFields: AccessedFields): Model<State> {
   const proxies = new Map<Operation, Operation>();
-  const track = (operation: Operation): Operation => {
-    let proxy = proxies.get(operation);
-    if (proxy === undefined) {
-      const { f } = operation;
-      proxy = trackedOperation(operation, (field) => {
-        if (field === 'f' || accessedFields.has(f, field)) return;
-        accessedFields.add(f, field);
-        throw new Error(`the labels of ${f} do not include "${field}"`);
-      });
-      proxies.set(operation, proxy);
-    }
-    return proxy;
-  };
+  const track = (operation: Operation): Operation =>
+    getOrInsert(proxies, operation, () => accessedFields.track(operation, true));
   const { effect, step } = model;
   return {
     ...model,
@@ -107,13 +101,4 @@ function trackingModel<State>(model: Model<State>, accessedFields: AccessedField
     ...(effect === undefined ? {} : { effect: (operation) => effect(track(operation)) }),
     label: (operation) => accessedFields.labelOf(operation),
   };
-}
-
-function trackedOperation(operation: Operation, onAccess: (field: string) => void): Operation {
-  return new Proxy(operation, {
-    get: (target, field) => {
-      if (typeof field === 'string') onAccess(field);
-      return Reflect.get(target, field) as unknown;
-    },
-  });
 }

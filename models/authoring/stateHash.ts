@@ -6,6 +6,7 @@
  * instances may have hidden fields, so they are rejected, as in `stateText`.
  */
 
+import type { Fields } from '../../src/history';
 import { isPlainObject, rejectState, stateText } from './stateText';
 
 const seeds = {
@@ -123,8 +124,6 @@ export function isSameState(a: unknown, b: unknown): boolean {
   if (Array.isArray(b) || b instanceof Set || b instanceof Map) return false;
   return isSameObject(a as Fields, b as Fields);
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
   if (a.length !== b.length) return false;

@@ -7,26 +7,24 @@
  * is not modeled. Histories with revisions are decided in one sweep, others by search.
  */
 
-import { jsonOf, type DeleteInput, type PutInput } from '../../src/history';
+import { executedBy, jsonOf, leavesOf, requestedRevisionOf } from '../../src/history';
+import type { DeleteInput, PutInput } from '../../src/history';
 import type {
   DeleteOutput,
-  EtcdOutput,
   History,
+  LeaseInput,
   Operation,
   RangeInput,
-  RangeOutput,
-  TxnInput,
   TxnOperation,
-  TxnOutput,
   WatchedChange,
 } from '../../src/history';
 import { decideBySearch } from '../checker/searchDecider';
-import { branchOf, type Unchecked } from './etcdResponses';
+import { getOrInsert } from '../lookups';
+import type { Unchecked } from './etcdResponses';
 import { describeEtcdOperation } from './etcdDescribe';
-import { compactionConflict, compactionRevisionOf } from './etcdCompactions';
+import { compactionConflict } from './etcdCompactions';
 import { describeEtcdState, EtcdReplica, isSerializable, checkResponse } from './etcdReplica';
 import { EtcdGapReplica } from './etcdGapReplica';
-import { AttachedKeys, leaseExpiries } from './etcdLeases';
 import { inferInitialContents, type EtcdInitialContents } from './etcdInitialContents';
 import { commit, initialState, txnOf, type EtcdState, type Version } from './etcdStore';
 import { orderOfChanges } from '../rules/replay';
@@ -51,7 +49,7 @@ export interface EtcdOptions {
 
 function step(state: EtcdState, operation: Operation): EtcdState | undefined {
   if (operation.f === 'compact') {
-    const revision = compactionRevisionOf(operation);
+    const revision = requestedRevisionOf(operation);
     const isAllowed = revision > state.compacted && revision <= state.revision;
     if (isAllowed) return { ...state, compacted: revision };
     return operation.outcome === 'info' ? state : undefined;
@@ -62,47 +60,19 @@ function step(state: EtcdState, operation: Operation): EtcdState | undefined {
 
 /** Whether the response shows that the operation changed the store. */
 function isChange(operation: Operation): boolean {
-  switch (operation.f) {
-    case 'put':
-      return true;
-    case 'delete':
-      return deletedCountOf(operation) > 0;
-    case 'txn':
-      return txnChanged(txnOf(operation), operation.output as TxnOutput);
-    default:
-      return false;
-  }
-}
-
-function deletedCountOf(operation: Operation): number {
-  const deleted = (operation.output as Partial<DeleteOutput> | null | undefined)?.deleted;
-  if (typeof deleted === 'number') return deleted;
-  throw new ModelError(operation, 'the delete response has no "deleted" count');
-}
-
-function txnChanged(txn: TxnInput, output: Unchecked<TxnOutput>): boolean {
-  return branchOf(txn, output).some((operation, i) =>
-    operationChanged(operation, output?.results?.[i]),
-  );
-}
-
-function operationChanged(operation: TxnOperation, output: EtcdOutput | undefined): boolean {
-  if (operation.f === 'put') return true;
-  if (operation.f === 'delete') return ((output as DeleteOutput | undefined)?.deleted ?? 0) > 0;
-  if (operation.f !== 'txn') return false;
-  return output !== undefined && txnChanged(operation.value, output as TxnOutput);
-}
-
-/** All operations inside a transaction, in both branches and at all depths. */
-function operationsIn(txn: TxnInput): readonly TxnOperation[] {
-  return [...txn.success, ...txn.failure].flatMap((operation) =>
-    operation.f === 'txn' ? operationsIn(operation.value) : [operation],
+  const { f, output } = operation;
+  if (f !== 'txn' && f !== 'delete') return f === 'put';
+  if (f === 'txn') txnOf(operation);
+  else if (typeof (output as Unchecked<DeleteOutput>)?.deleted !== 'number')
+    throw new ModelError(operation, 'the delete response has no "deleted" count');
+  return executedBy(operation).some(
+    (one) => one.f === 'put' || (one.f === 'delete' && one.result.deleted! > 0),
   );
 }
 
 function requestsOf(operation: Operation): readonly TxnOperation[] {
   const { f, key = '', input } = operation;
-  if (f === 'txn') return operationsIn(txnOf(operation));
+  if (f === 'txn') return leavesOf({ f, value: txnOf(operation) }) as readonly TxnOperation[];
   if (f === 'compact' || f.startsWith('lease')) return [];
   return [{ f, key, value: input ?? {} } as TxnOperation];
 }
@@ -172,11 +142,16 @@ function roleOf(operation: Operation, leaseKeys: AttachedKeys | undefined): Revi
 }
 
 function observationsOf(operation: Operation): readonly KeyObservation[] {
-  if (operation.f === 'range') {
-    const request = { f: 'range', key: operation.key ?? '', value: operation.input ?? {} } as const;
-    return rangeReads(request, operation.output as RangeOutput);
+  const observations: KeyObservation[] = [];
+  for (const { f, key, value, result } of executedBy(operation)) {
+    if (f !== 'range' || value.keysOnly === true || value.countOnly === true) continue;
+    const kvs = result.kvs ?? [];
+    const at = (value.revision ?? 0) > 0 ? { at: value.revision! } : {};
+    if (kvs.length === 0 && value.end === undefined)
+      observations.push({ key, value: undefined, mod: 0, ...at });
+    for (const kv of kvs) observations.push({ key: kv.key, value: kv.value, mod: kv.mod, ...at });
   }
-  return operation.f === 'txn' ? txnReads(txnOf(operation), operation.output as TxnOutput) : [];
+  return observations;
 }
 
 /** Returns the past revision that a successful, non-serializable range requested, if any. */
@@ -186,34 +161,12 @@ function pastRevision({ f, outcome, input }: Operation): number | undefined {
   return revision > 0 && !serializable ? revision : undefined;
 }
 
-function rangeReads(
-  { key, value }: Extract<TxnOperation, { f: 'range' }>,
-  output: Unchecked<RangeOutput>,
-): readonly KeyObservation[] {
-  const kvs = output?.kvs ?? [];
-  if (value.keysOnly === true || value.countOnly === true) return [];
-  const at = (value.revision ?? 0) > 0 ? { at: value.revision! } : {};
-  if (kvs.length === 0 && value.end === undefined) {
-    return [{ key, value: undefined, mod: 0, ...at }];
-  }
-  return kvs.map((kv) => ({ key: kv.key, value: kv.value, mod: kv.mod, ...at }));
-}
-
-function txnReads(txn: TxnInput, output: Unchecked<TxnOutput>): readonly KeyObservation[] {
-  return branchOf(txn, output).flatMap((operation, i) => {
-    const result = output?.results?.[i];
-    if (result === undefined) return [];
-    if (operation.f === 'range') return rangeReads(operation, result as RangeOutput);
-    return operation.f === 'txn' ? txnReads(operation.value, result as TxnOutput) : [];
-  });
-}
-
 function possibleChanges(
   operation: Operation,
   leaseKeys: AttachedKeys | undefined,
 ): readonly KeyChange[] {
   if (operation.f === 'leaseRevoke') {
-    return [...(leaseKeys?.keysOf(operation) ?? [])].map((key) => ({ key, value: undefined }));
+    return [...(leaseKeys?.(operation) ?? [])].map((key) => ({ key, value: undefined }));
   }
   return requestsOf(operation).flatMap((request): readonly KeyChange[] => {
     if (request.f === 'put') return [{ key: request.key, value: request.value.value }];
@@ -222,7 +175,7 @@ function possibleChanges(
 }
 
 function mayDelete(operation: Operation, key: string, leaseKeys: AttachedKeys): boolean {
-  if (operation.f === 'leaseRevoke') return leaseKeys.keysOf(operation).has(key);
+  if (operation.f === 'leaseRevoke') return leaseKeys(operation).has(key);
   return requestsOf(operation).some(({ f, key: from, value }) => {
     if (f !== 'delete') return false;
     const { end } = value ?? {};
@@ -232,30 +185,14 @@ function mayDelete(operation: Operation, key: string, leaseKeys: AttachedKeys): 
 
 /** Returns the changes that the operation certainly made; undefined if the keys are unknown. */
 function definiteChanges(operation: Operation): readonly KeyChange[] | undefined {
-  const { f, key = '', input, output } = operation;
-  if (f === 'leaseRevoke') return undefined;
-  const request = { f, key, value: input ?? {} } as TxnOperation;
+  if (operation.f === 'leaseRevoke') return undefined;
   const changes: KeyChange[] = [];
-  return collectChanges(request, output as EtcdOutput, changes) ? changes : undefined;
-}
-
-function collectChanges(
-  request: TxnOperation,
-  output: EtcdOutput | undefined,
-  changes: KeyChange[],
-): boolean {
-  if (request.f === 'put') changes.push({ key: request.key, value: request.value.value });
-  if (request.f === 'delete') {
-    if (request.value.end !== undefined) return false;
-    if ((output as DeleteOutput | undefined)?.deleted === 1) {
-      changes.push({ key: request.key, value: undefined });
-    }
+  for (const { f, key, value, result } of executedBy(operation)) {
+    if (f === 'put') changes.push({ key, value: value.value });
+    if (f === 'delete' && value.end !== undefined) return undefined;
+    if (f === 'delete' && result.deleted === 1) changes.push({ key, value: undefined });
   }
-  if (request.f !== 'txn') return true;
-  const response = output as Unchecked<TxnOutput>;
-  return branchOf(request.value, response).every((inner, i) =>
-    collectChanges(inner, response?.results?.[i], changes),
-  );
+  return changes;
 }
 
 /** Drops old versions of keys from the state, unless some operation reads a past revision. */
@@ -312,7 +249,6 @@ function etcdWith(options: EtcdOptions, leaseKeys?: AttachedKeys): Model<EtcdSta
     ...(leaseKeys && { mayDelete: (operation, key) => mayDelete(operation, key, leaseKeys) }),
     hasDeletes: true,
     missingValue: undefined,
-    hasPastReads: true,
     ...(past && { past: past.isWhole ? ('whole' as const) : ('partial' as const) }),
     pastRevision,
     describe: describeEtcdOperation,
@@ -328,10 +264,7 @@ function etcdWith(options: EtcdOptions, leaseKeys?: AttachedKeys): Model<EtcdSta
     label: labelByResponse,
     quotient: stateReducerFor,
     hash,
-    unasked: (operations) =>
-      operations.some(({ f }) => f === 'leaseGrant')
-        ? leaseExpiries(operations, new AttachedKeys(operations, requestsOf))
-        : [],
+    unasked: leaseExpiries,
     deciders: [revisionsDecider(store, options.watch)],
     forHistory: (history: History) => {
       history.operations.forEach(requireModelled);
@@ -344,8 +277,7 @@ function etcdWith(options: EtcdOptions, leaseKeys?: AttachedKeys): Model<EtcdSta
       const { operations } = history;
       const usesLeases = operations.some(({ f }) => f === 'leaseRevoke' || f === 'leaseGrant');
       // The keys of a lease granted before the history are unknown.
-      const leases =
-        usesLeases && contents === undefined ? new AttachedKeys(operations, requestsOf) : undefined;
+      const leases = usesLeases && contents === undefined ? attachedKeysIn(operations) : undefined;
       if (watch === undefined && contents === undefined && leases === undefined) return undefined;
       return etcdWith(
         { ...options, ...(watch && { watch }), ...(contents && { past: contents }) },
@@ -356,4 +288,45 @@ function etcdWith(options: EtcdOptions, leaseKeys?: AttachedKeys): Model<EtcdSta
     describeState: describeEtcdState,
   };
   return model;
+}
+
+/** Returns the keys that any put attaches to the lease of a request. */
+type AttachedKeys = (request: Operation) => ReadonlySet<string>;
+
+function attachedKeysIn(operations: readonly Operation[]): AttachedKeys {
+  const keys = new Map<string, Set<string>>();
+  const keysOf = (lease: string): Set<string> => getOrInsert(keys, lease, () => new Set());
+  for (const { f, key, value } of operations.flatMap(requestsOf))
+    if (f === 'put' && (value.lease ?? '0') !== '0') keysOf(value.lease!).add(key);
+  return ({ input }) => keysOf((input as LeaseInput).lease);
+}
+
+/** The time unit is guessed: a median latency of at least this value implies that unit. */
+const NANOSECONDS_MIN = 500_000;
+const MICROSECONDS_MIN = 500;
+
+/** Returns one second in the history's time unit; 0 if unknown, so leases may expire at once. */
+function ticksPerSecond(operations: readonly Operation[]): number {
+  const latencies = operations.flatMap((operation) =>
+    operation.outcome === 'info' ? [] : [operation.return - operation.call],
+  );
+  const median = latencies.sort((a, b) => a - b)[latencies.length >> 1] ?? 0;
+  return median >= NANOSECONDS_MIN ? 1e9 : median >= MICROSECONDS_MIN ? 1e6 : 0;
+}
+
+/** Models each possible lease expiry as an indeterminate revocation that no client sent. */
+function leaseExpiries(operations: readonly Operation[]): readonly Operation[] {
+  const grants = operations.filter(({ f, outcome }) => f === 'leaseGrant' && outcome !== 'fail');
+  if (grants.length === 0) return [];
+  const keysOf = attachedKeysIn(operations);
+  const oneSecond = ticksPerSecond(operations);
+  const lastCall = operations.reduce((latest, { call }) => Math.max(latest, call), 0);
+  return grants.flatMap((grant, i): readonly Operation[] => {
+    const { lease, ttlSeconds = Infinity } = grant.input as LeaseInput & { ttlSeconds?: number };
+    const call = grant.call + (ttlSeconds === Infinity ? Infinity : ttlSeconds * oneSecond);
+    if (call > lastCall || keysOf(grant).size === 0) return [];
+    const synthetic = { id: -1 - i, process: -1, key: undefined, output: undefined };
+    const indeterminate = { call, return: Infinity, outcome: 'info' } as const;
+    return [{ ...synthetic, ...indeterminate, f: 'leaseRevoke', input: { lease } }];
+  });
 }

@@ -3,14 +3,12 @@
  * compaction, the store is at least at that revision and older ones cannot be read or compacted.
  */
 
+import { requestedRevisionOf } from '../../src/history';
 import type { Operation, RangeInput, TxnInput, TxnOutput } from '../../src/history';
+import type { Conflict } from '../checker/conflict';
 import type { Partition } from '../checker/decider';
+import { highestBefore } from '../lookups';
 import { isSerializable } from './etcdReplica';
-import type { RevisionConflict } from '../revisions/revisionedStore';
-
-export function compactionRevisionOf(operation: Operation): number {
-  return (operation.input as { readonly revision: number }).revision;
-}
 
 /** Returns the oldest past revision that the operation read; Infinity if it read none. */
 function oldestRevisionRead({ f, outcome, input, output }: Operation): number {
@@ -34,54 +32,36 @@ function isAcknowledgedCompaction({ f, outcome }: Operation): boolean {
   return f === 'compact' && outcome === 'ok';
 }
 
-/** Finds a compaction above the revision that a later linearizable response reported. */
-function findFutureCompaction(
-  { operations, call, ret }: Partition,
-  compactions: readonly number[],
-  byCall: readonly number[],
-): RevisionConflict | undefined {
+export function compactionConflict({ operations, call, ret }: Partition): Conflict | undefined {
+  const all = [...operations.keys()];
+  const compactions = all.filter((i) => isAcknowledgedCompaction(operations[i]!));
+  if (compactions.length === 0) return undefined;
+  const revisionOf = (i: number): number => requestedRevisionOf(operations[i]!);
   const isKvRequest = (op: Operation): boolean =>
     /^(?:range|put|delete|txn)$/.test(op.f) && op.outcome === 'ok' && !isSerializable(op);
+  // No compaction may be above the revision that a later linearizable response reported.
   let minRevision = Infinity;
-  let next = byCall.length - 1;
-  for (const i of compactions.toReversed()) {
-    for (; next >= 0 && call[byCall[next]!]! > ret[i]!; next--) {
-      const operation = operations[byCall[next]!]!;
+  let next = operations.length - 1;
+  for (const i of compactions.sort((a, b) => ret[b]! - ret[a]!)) {
+    for (; next >= 0 && call[next]! > ret[i]!; next--) {
+      const operation = operations[next]!;
       if (isKvRequest(operation)) minRevision = Math.min(minRevision, operation.rev ?? Infinity);
     }
-    if (minRevision >= compactionRevisionOf(operations[i]!)) continue;
+    if (minRevision >= revisionOf(i)) continue;
     const why = `a later response shows the store only at revision ${minRevision}`;
-    return { operation: i, involved: [], why };
+    return { culprit: i, involved: [], why };
   }
-  return undefined;
-}
-
-export function compactionConflict(part: Partition): RevisionConflict | undefined {
-  const { operations, call, ret } = part;
-  const compactions = [...operations.keys()]
-    .filter((i) => isAcknowledgedCompaction(operations[i]!))
-    .sort((a, b) => ret[a]! - ret[b]!);
-  if (compactions.length === 0) return undefined;
-  const revisionOf = (i: number): number => compactionRevisionOf(operations[i]!);
-  const byCall = [...operations.keys()].sort((a, b) => call[a]! - call[b]!);
-  const futureCompaction = findFutureCompaction(part, compactions, byCall);
-  if (futureCompaction !== undefined) return futureCompaction;
-  let next = 0;
-  let highest: number | undefined;
-  for (const i of byCall) {
-    for (; next < compactions.length && ret[compactions[next]!]! <= call[i]!; next++) {
-      const compaction = compactions[next]!;
-      if (highest === undefined || revisionOf(compaction) > revisionOf(highest))
-        highest = compaction;
-    }
-    if (highest === undefined || highest === i) continue;
+  const compactionBefore = highestBefore(compactions, (i) => ret[i]!, revisionOf);
+  for (const i of all) {
+    const highest = compactionBefore(call[i]!);
+    if (highest === undefined) continue;
     const revision = revisionOf(highest);
     const readRevision = oldestRevisionRead(operations[i]!);
     const isRepeated = isAcknowledgedCompaction(operations[i]!) && revisionOf(i) <= revision;
     if (readRevision >= revision && !isRepeated) continue;
-    const compacted = readRevision < revision ? readRevision : revision;
+    const compacted = Math.min(readRevision, revision);
     const why = `revision ${compacted} had been compacted before this request was sent`;
-    return { operation: i, involved: [highest], why };
+    return { culprit: i, involved: [highest], why };
   }
   return undefined;
 }

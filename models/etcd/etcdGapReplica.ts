@@ -1,23 +1,15 @@
 /** An etcd replica that also says which keys each response depends on, for a backjumping search. */
 
-import { valueText } from '../../src/history';
 import type { Compare, EtcdKeyValue, Operation, PutInput, RangeInput } from '../../src/history';
-import type { RangeOutput, TxnInput, TxnOperation, TxnOutput } from '../../src/history';
+import { valueText, type RangeOutput, type TxnOperation, type TxnOutput } from '../../src/history';
 import type { GapReplica } from '../revisions/revisionedStore';
 import type { EtcdInitialContents } from './etcdInitialContents';
 import { EtcdReplica } from './etcdReplica';
 import { sameKv, type Unchecked } from './etcdResponses';
 import { evaluate, txnOf } from './etcdStore';
 
-/** A request or a comparison, reduced to the keys and the revision that it refers to. */
-type Access = Pick<Compare, 'key' | 'end'> & Pick<RangeInput, 'revision'>;
-
-function comparesIn({ compare, success, failure }: TxnInput): readonly Compare[] {
-  const nested = [...success, ...failure].flatMap((request) => {
-    return request.f === 'txn' ? comparesIn(request.value) : [];
-  });
-  return [...compare, ...nested];
-}
+/** A request or a comparison. Only a comparison has a `target`. */
+type Access = Partial<Compare> & { readonly key: string } & Pick<RangeInput, 'revision'>;
 
 function accessesOf(request: TxnOperation): readonly Access[] {
   if (request.f !== 'txn') return [{ ...request.value, key: request.key }];
@@ -44,7 +36,8 @@ export class EtcdGapReplica extends EtcdReplica implements GapReplica {
     for (const operation of operations) {
       this.hasLifetimes ||= operation.f === 'leaseRevoke' || showsLifetime(operation.output);
       if (operation.f !== 'txn') continue;
-      for (const { target, result, value } of comparesIn(txnOf(operation))) {
+      for (const { target, result, value } of accessesOf({ f: 'txn', value: txnOf(operation) })) {
+        if (target === undefined) continue;
         if (target !== 'value') this.hasLifetimes ||= target !== 'mod';
         else if (result === 'greater' || result === 'less') this.comparedValues = undefined;
         else this.comparedValues?.add(String(value));

@@ -173,7 +173,6 @@ export function etcdRegister(options: EtcdRegisterOptions = {}): Model<EtcdRegis
     isConditional: ({ f }) => f === 'cas',
     hasDeletes: false,
     missingValue: null,
-    hasPastReads: false,
     describe: describeRegisterOperation,
     search: (part, budget) => decideBySearch(part, model, budget, 'revisions and search'),
   };

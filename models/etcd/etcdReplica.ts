@@ -1,5 +1,6 @@
 /** Checks responses against the etcd model's state, either immutable or updated in place. */
 
+import { addTo } from '../../src/basics/lists';
 import type { Operation, RangeInput } from '../../src/history';
 import { responseDifference } from './etcdResponses';
 import type { EtcdInitialContents } from './etcdInitialContents';
@@ -78,13 +79,10 @@ export class EtcdReplica implements Replica {
     if (changes.size === 0) return;
     const revision = this.state.revision + 1;
     for (const [key, kv] of changes) {
-      const versions = this.keys.get(key);
-      const existed = versions?.at(-1)?.kv !== undefined;
-      if (versions === undefined) this.keys.set(key, [{ mod: revision, kv }]);
-      else versions.push({ mod: revision, kv });
+      const existed = this.keys.get(key)?.at(-1)?.kv !== undefined;
+      addTo(this.keys, key, { mod: revision, kv });
       this.changedKeys.push(key);
-      if (existed && kv === undefined) this.existing.delete(key);
-      if (!existed && kv !== undefined) this.existing.add(key);
+      this.existing.update(key, existed, kv !== undefined);
     }
     this.state = this.stateAt(revision);
   }
@@ -97,8 +95,7 @@ export class EtcdReplica implements Replica {
       const existed = versions.pop()!.kv !== undefined;
       const exists = versions.at(-1)?.kv !== undefined;
       if (versions.length === 0) this.keys.delete(key);
-      if (existed && !exists) this.existing.delete(key);
-      if (!existed && exists) this.existing.add(key);
+      this.existing.update(key, existed, exists);
     }
     this.state = this.stateAt(revision);
   }

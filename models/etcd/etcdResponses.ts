@@ -21,24 +21,16 @@ export function branchOf(txn: TxnInput, output: Unchecked<TxnOutput>): readonly 
   return output?.succeeded ? txn.success : txn.failure;
 }
 
-export function isRange(output: EtcdOutput): output is RangeOutput {
-  return 'kvs' in output;
-}
-
-export function isTxn(output: EtcdOutput): output is TxnOutput {
-  return 'succeeded' in output;
-}
-
 /** Describes how a response first differs from the expected one; undefined if they match. */
 export function responseDifference(expected: EtcdOutput, actual: unknown): string | undefined {
   if (typeof actual !== 'object' || actual === null) return `its response is ${format(actual)}`;
-  if (isRange(expected)) return rangeDifference(expected, actual);
+  if ('kvs' in expected) return rangeDifference(expected, actual);
   if ('deleted' in expected) {
     const { deleted } = actual as { readonly deleted?: number };
     if (deleted === expected.deleted) return undefined;
     return `it would delete ${counted(expected.deleted, 'key')}, not ${format(deleted)}`;
   }
-  if (isTxn(expected)) return txnDifference(expected, actual);
+  if ('succeeded' in expected) return txnDifference(expected, actual);
   return undefined;
 }
 

@@ -122,22 +122,13 @@ function currentOf({ keys }: EtcdState, key: string): EtcdKeyValue | undefined {
   return keys.get(key)?.at(-1)?.kv;
 }
 
-/** The key as it was at a revision. */
-function keyAt({ keys }: EtcdState, key: string, revision: number): EtcdKeyValue | undefined {
-  const versions = keys.get(key) ?? [];
-  for (let i = versions.length - 1; i >= 0; i--) {
-    if (versions[i]!.mod <= revision) return versions[i]!.kv;
-  }
-  return undefined;
-}
-
 /** Returns the store at a revision; undefined for a compacted or future revision. */
 export function storeAt(state: EtcdState, revision: number): EtcdState | undefined {
   if (revision > state.revision || revision < state.compacted || revision < 0) return undefined;
   if (revision === state.revision) return state;
   const keys = new Map<string, readonly Version[]>();
   for (const [key, versions] of state.keys) {
-    const kv = keyAt(state, key, revision);
+    const kv = versions.findLast(({ mod }) => mod <= revision)?.kv;
     if (kv !== undefined) keys.set(key, [{ mod: kv.mod, kv }]);
     else if (versions[0]!.mod <= revision) keys.set(key, []);
   }
@@ -206,16 +197,12 @@ function evaluateRange(draft: Draft, key: string, input: RangeInput): RangeOutpu
     view = new Draft(past);
   }
   const allKvs = view.range(key, end);
-  // The count is unknown: the store may hold pre-existing keys that no response showed.
-  if (draft.state.past?.isWhole === false && (countOnly || limit > 0)) {
-    const shownKvs = countOnly ? [] : allKvs.slice(0, limit);
-    const returnedKvs = keysOnly ? shownKvs.map((kv) => ({ ...kv, value: '' })) : shownKvs;
-    return { kvs: returnedKvs, count: Number.NaN, more: true };
-  }
-  if (countOnly) return { kvs: [], count: allKvs.length, more: false };
-  const limitedKvs = limit > 0 ? allKvs.slice(0, limit) : allKvs;
+  const limitedKvs = countOnly ? [] : limit > 0 ? allKvs.slice(0, limit) : allKvs;
   const kvs = keysOnly ? limitedKvs.map((kv) => ({ ...kv, value: '' })) : limitedKvs;
-  return { kvs, count: allKvs.length, more: allKvs.length > limitedKvs.length };
+  // The count is unknown: the store may hold pre-existing keys that no response showed.
+  if (draft.state.past?.isWhole === false && (countOnly || limit > 0))
+    return { kvs, count: Number.NaN, more: true };
+  return { kvs, count: allKvs.length, more: !countOnly && allKvs.length > kvs.length };
 }
 
 function evaluateOperation(

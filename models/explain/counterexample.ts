@@ -15,7 +15,7 @@ import { checkLinearizable, type Verdict } from '../checker/linearizability';
 import { NEVER, type Explanation, type Partition } from '../checker/decider';
 import { partitionHistory } from '../checker/partitions';
 import type { Model } from '../model';
-import { canChange, truncateAt, type RelaxedSearch } from './relaxedSearch';
+import { canChange, truncateAt } from './relaxedSearch';
 import { growConflictingSet, type ConflictingSet } from './grow';
 import { longestOrders, type PossibleOrder } from './orders';
 import { valueOriginOf } from './origin';
@@ -64,12 +64,10 @@ export function counterexamples<State>(
   const wanted = failed.slice(0, options.partsMax ?? PARTS_MAX_DEFAULT);
   const parts = new Map(partitionHistory(operations, model).map((part) => [part.key, part]));
   const budget = new Budget(options);
-  return wanted
-    .map(({ key, explanation }) =>
-      new Minimizer(parts.get(key)!, model, budget, explanation?.involved ?? []).run(explanation),
-    )
-    .map((example) => withOrigin(example, operations, model))
-    .map((example) => withModelExplanation(example, operations, model));
+  return wanted.map(({ key, explanation }) => {
+    const example = minimized(parts.get(key)!, model, budget, explanation!);
+    return withModelExplanation(withOrigin(example, operations, model), operations, model);
+  });
 }
 
 /** Replaces the counterexample with the model's own explanation (`retell`), if it has one. */
@@ -112,162 +110,92 @@ function withOrigin<State>(
   return { ...example, message, context: [...example.context, ...context] };
 }
 
-class Minimizer<State> {
-  private search: RelaxedSearch<State> | undefined;
-  private smallestCore: readonly number[] = [];
-  private isConclusive = true;
-  private checks = 0;
-  /** Number of operations in the partition before it was truncated at the culprit's return. */
-  private readonly totalOperations: number;
-
-  constructor(
-    private part: Partition,
-    private readonly model: Model<State>,
-    private readonly budget: Budget,
-    private readonly suspects: readonly Operation[],
-  ) {
-    this.totalOperations = part.operations.length;
-  }
-
-  run(explanation: Explanation | undefined): Counterexample {
-    const whole = this.part;
-    const index = explanation === undefined ? -1 : whole.operations.indexOf(explanation.operation);
-    const operation =
-      whole.operations[
-        index === -1 ? pickCulprit(this.model, whole, [...whole.operations.keys()]) : index
-      ]!;
-    const isTooLong = explanation !== undefined && this.totalOperations > OPERATIONS_MAX;
-    const isShrunk = explanation?.isMinimal === true || explanation?.context !== undefined;
-    if (isShrunk || isTooLong) return this.fromExplanation(explanation);
-    // Try the history up to the failing operation's return first; it usually holds the conflict.
-    const grown =
-      this.growIn(truncateAt(whole, whole.ret[whole.operations.indexOf(operation)]!), operation) ??
-      this.growIn(whole, operation);
-    const indexOf = (op: Operation): number => this.part.operations.indexOf(op);
-    const culprit = indexOf(operation);
-    if (grown === undefined) return this.fromExplanation(explanation, culprit);
-    const { part, model } = this;
-    this.search = grown.search;
-    this.smallestCore = grown.core;
-    // QuickXplain prefers to keep earlier candidates, so put those near the failure first.
-    this.quickXplain([], false, [...grown.core].reverse());
-    if (this.smallestCore.length > 2) this.quickXplain([], false, this.smallestCore);
-    const core = this.inOrder(this.smallestCore);
-    const blamed = core.includes(culprit) ? culprit : pickCulprit(model, part, core);
+function minimized<State>(
+  whole: Partition,
+  model: Model<State>,
+  budget: Budget,
+  explanation: Explanation,
+): Counterexample {
+  const { key, operations: all } = whole;
+  const index = all.indexOf(explanation.operation);
+  const failedAt = index === -1 ? pickCulprit(model, whole, [...all.keys()]) : index;
+  const failed = all[failedAt]!;
+  const fieldsOf = (core: readonly Operation[], others: readonly Operation[] = []) => {
+    const inOrder = (wanted: ReadonlySet<Operation>) => all.filter((one) => wanted.has(one));
+    const [operations, context] = [inOrder(new Set(core)), inOrder(new Set(others))];
+    return { key, operations, context, others: all.length - operations.length - context.length };
+  };
+  const { message, involved, isMinimal = false } = explanation;
+  const isFinal = isMinimal || explanation.context !== undefined || all.length > OPERATIONS_MAX;
+  // Try the history up to the failing operation's return first; it usually holds the conflict.
+  for (const part of isFinal ? [] : [truncateAt(whole, whole.ret[failedAt]!), whole]) {
+    const at = (i: number): Operation => part.operations[i]!;
+    const suspects = involved.map((one) => part.operations.indexOf(one)).filter((i) => i !== -1);
+    const grown = growConflictingSet(part, model, suspects, failedAt, () => budget.look());
+    if (grown === undefined) continue;
+    const { core, checks, isConclusive } = shrunk(grown, budget);
+    const blamed = core.includes(failedAt) ? failedAt : pickCulprit(model, part, core);
     const { orders, context } = longestOrders(part, model, grown.search, core, blamed);
     return {
-      ...this.commonFields(core, context, blamed, orders[0]),
+      ...fieldsOf(core.map(at), context.map(at)),
+      message: messageOf(model, core.map(at), at(blamed), all.length, orders[0]),
+      culprit: at(blamed),
+      checks,
       orders,
-      isMinimal: this.isConclusive && orders.length === core.length,
+      isMinimal: isConclusive && orders.length === core.length,
     };
   }
+  // The checker's explanation is minimal already, or nothing better was found.
+  const fields = fieldsOf([...involved, failed], explanation.context);
+  return { ...fields, message, culprit: failed, checks: 0, orders: [], isMinimal };
+}
 
-  private growIn(part: Partition, culprit: Operation): ConflictingSet<State> | undefined {
-    this.part = part;
-    const indexOf = (op: Operation): number => part.operations.indexOf(op);
-    const suspects = this.suspects.map(indexOf).filter((i) => i !== -1);
-    const isTimeLeft = (): boolean => this.budget.look();
-    return growConflictingSet(part, this.model, suspects, indexOf(culprit), isTimeLeft);
-  }
-
-  /** Falls back to the checker's explanation, when it is minimal or nothing better was found. */
-  private fromExplanation(
-    explanation: Explanation | undefined,
-    culprit = this.part.operations.indexOf(explanation!.operation),
-  ): Counterexample {
-    const { operations } = this.part;
-    const indexesOf = (list: readonly Operation[] = []): readonly number[] => {
-      const wanted = new Set(list);
-      return [...operations.keys()].filter((i) => wanted.has(operations[i]!));
-    };
-    const involved = [...indexesOf(explanation?.involved), culprit];
-    const core = this.inOrder([...new Set(involved)].filter((i) => i !== -1));
-    const context = indexesOf(explanation?.context);
-    const { message, ...commonFields } = this.commonFields(core, context, culprit, undefined);
-    const index = explanation?.message ?? message;
-    const isMinimal = explanation?.isMinimal === true;
-    return { ...commonFields, message: index, orders: [], isMinimal };
-  }
-
-  private commonFields(
-    core: readonly number[],
-    context: readonly number[],
-    culprit: number,
-    order: PossibleOrder | undefined,
-  ): Omit<Counterexample, 'orders' | 'isMinimal'> {
-    const { part } = this;
-    const operations = core.map((i) => part.operations[i]!);
-    return {
-      key: part.key,
-      message: this.message(operations, part.operations[culprit]!, order),
-      culprit: part.operations[culprit]!,
-      operations,
-      context: this.inOrder(context).map((i) => part.operations[i]!),
-      others: this.totalOperations - core.length - context.length,
-      checks: this.checks,
-    };
-  }
-
-  private inOrder(indexes: readonly number[]): readonly number[] {
-    return [...indexes].sort((a, b) => this.part.call[a]! - this.part.call[b]!);
-  }
-
+/** Reduces a conflicting set. It is minimal if every search was conclusive. */
+function shrunk<State>({ core, search }: ConflictingSet<State>, budget: Budget) {
+  const result = { core, checks: 0, isConclusive: true };
+  const inCallOrder = (indexes: readonly number[]): number[] => indexes.toSorted((a, b) => a - b);
+  const fails = (constrained: readonly number[]): boolean => {
+    const hasTime = budget.look();
+    if (hasTime) result.checks++;
+    const verdict = hasTime ? search.run(inCallOrder(constrained)).verdict : 'unknown';
+    if (verdict === 'unknown') result.isConclusive = false;
+    if (verdict === 'fail' && constrained.length < result.core.length) result.core = constrained;
+    return verdict === 'fail';
+  };
   /**
    * QuickXplain: returns a minimal subset of `candidates` that makes `background` non-linearizable,
    * preferring earlier ones. `hasGrown` says whether `background` has grown since it last passed.
    */
-  private quickXplain(
-    background: readonly number[],
-    hasGrown: boolean,
-    candidates: readonly number[],
-  ): readonly number[] {
-    if (hasGrown && this.isNonLinearizable(background)) return [];
+  const quickXplain = (background: number[], hasGrown: boolean, candidates: number[]): number[] => {
+    if (hasGrown && fails(background)) return [];
     if (candidates.length <= 1) return candidates;
     const half = candidates.length >> 1;
     const [first, second] = [candidates.slice(0, half), candidates.slice(half)];
-    const fromSecond = this.quickXplain([...background, ...first], true, second);
-    const fromFirst = this.quickXplain(
-      [...background, ...fromSecond],
-      fromSecond.length > 0,
-      first,
-    );
-    return [...fromFirst, ...fromSecond];
-  }
+    const needed = quickXplain([...background, ...first], true, second);
+    return [...quickXplain([...background, ...needed], needed.length > 0, first), ...needed];
+  };
+  // QuickXplain prefers to keep earlier candidates, so put those near the failure first.
+  quickXplain([], false, core.toReversed());
+  if (result.core.length > 2) quickXplain([], false, [...result.core]);
+  return { ...result, core: inCallOrder(result.core) };
+}
 
-  private isNonLinearizable(constrained: readonly number[]): boolean {
-    if (!this.budget.look()) {
-      this.isConclusive = false;
-      return false;
-    }
-    this.checks++;
-    const { verdict } = this.search!.run(this.inOrder(constrained));
-    if (verdict === 'unknown') this.isConclusive = false;
-    if (verdict !== 'fail') return false;
-    if (constrained.length < this.smallestCore.length) this.smallestCore = constrained;
-    return true;
-  }
-
-  private message(
-    operations: readonly Operation[],
-    culprit: Operation,
-    order: PossibleOrder | undefined,
-  ): string {
-    const { model } = this;
-    const name = (operation: Operation): string => nameOperation(model, operation);
-    const others = operations.filter((operation) => operation !== culprit);
-    const count = this.totalOperations - operations.length;
-    const otherOperations = plural(count, 'one other operation', `the ${count} other operations`);
-    const othersClause = count === 0 ? '' : `, whatever ${otherOperations} did`;
-    if (others.length === 0) {
-      return (
-        `${name(culprit)} cannot be linearized: no order of the operations called ` +
-        `before its return produces its response`
-      );
-    }
-    const why = order === undefined ? '' : `: ${order.why}`;
-    const otherNames = listed(others.map(name), LISTED_MAX);
-    return `${name(culprit)} cannot be linearized together with ${otherNames}${othersClause}${why}`;
-  }
+function messageOf<State>(
+  model: Model<State>,
+  operations: readonly Operation[],
+  culprit: Operation,
+  total: number,
+  order: PossibleOrder | undefined,
+): string {
+  const claim = `${nameOperation(model, culprit)} cannot be linearized`;
+  const others = operations.filter((op) => op !== culprit).map((op) => nameOperation(model, op));
+  if (others.length === 0)
+    return `${claim}: no order of the operations called before its return produces its response`;
+  const count = total - operations.length;
+  const otherOperations = plural(count, 'one other operation', `the ${count} other operations`);
+  const othersClause = count === 0 ? '' : `, whatever ${otherOperations} did`;
+  const why = order === undefined ? '' : `: ${order.why}`;
+  return `${claim} together with ${listed(others, LISTED_MAX)}${othersClause}${why}`;
 }
 
 const LISTED_MAX = 6;

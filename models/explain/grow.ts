@@ -89,7 +89,10 @@ function misfits<State>(
     const [from, to] = allowedPositions(part, steps, index);
     const isRequired = part.ret[index] !== NEVER;
     if (canChange(model, operation)) {
-      if (!isUsedOnce(steps, index, [from, to], isRequired)) writers.push(index);
+      // A write must occur once, where real time allows it, unless it may not have happened.
+      const [use, another] = steps.flatMap((step, at) => (step.index === index ? [at] : []));
+      const isRight = use === undefined ? !isRequired : !another && use >= from && use <= to;
+      if (!isRight) writers.push(index);
       continue;
     }
     if (!isRequired) continue;
@@ -107,16 +110,4 @@ function misfits<State>(
     ...misused.slice(0, 1),
   ];
   return chosen.length > 0 ? chosen : unused.slice(0, 1);
-}
-
-/** Whether the operation occurs once in `steps`, within [from, to], or is optional and absent. */
-function isUsedOnce(
-  steps: readonly OrderEntry[],
-  index: number,
-  [from, to]: readonly [number, number],
-  isRequired: boolean,
-): boolean {
-  const uses = steps.flatMap((step, at) => (step.index === index ? [at] : []));
-  if (uses.length === 0) return !isRequired;
-  return uses.length === 1 && uses[0]! >= from && uses[0]! <= to;
 }

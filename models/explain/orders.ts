@@ -67,19 +67,13 @@ function describeOrder<State>(
     isFree,
   }));
   const operation = part.operations[omitted]!;
-  return { without: operation, steps: orderSteps, why: explainMisfit(part, model, steps, omitted) };
+  const [from, to] = allowedPositions(part, steps, omitted);
+  const why = explainMisfit(model, operation, states.slice(from, to + 1));
+  return { without: operation, steps: orderSteps, why };
 }
 
-/** Explains why the operation is invalid at every position that real time allows. */
-function explainMisfit<State>(
-  part: Partition,
-  model: Model<State>,
-  steps: readonly OrderEntry[],
-  omitted: number,
-): string {
-  const operation = part.operations[omitted]!;
-  const [from, to] = allowedPositions(part, steps, omitted);
-  const states = statesOf(part, model, steps).slice(from, to + 1);
+/** Explains why the operation is invalid in each of the states that real time allows. */
+function explainMisfit<State>(model: Model<State>, operation: Operation, states: State[]): string {
   if (states.length === 0) return 'no position among the other operations respects real time';
   const texts = [...new Set(states.map((state) => describeState(model, state)))];
   const shown =

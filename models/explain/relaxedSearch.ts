@@ -15,6 +15,7 @@
 
 import { valueText, type Operation } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
+import { getOrInsert } from '../lookups';
 import type { Model } from '../model';
 import { StateIds } from '../checker/stateIds';
 
@@ -99,7 +100,7 @@ export class RelaxedSearch<State> {
       return { verdict: 'unknown', reason: `more than ${CONSTRAINED_MAX} constrained operations` };
     }
     try {
-      const steps = new DepthFirstSearch(this, this.part, constrained).run();
+      const steps = this.findOrder(constrained);
       return steps === undefined ? { verdict: 'fail' } : { verdict: 'ok', steps };
     } catch (error) {
       if (error instanceof LimitExceeded) return { verdict: 'unknown', reason: error.message };
@@ -107,25 +108,60 @@ export class RelaxedSearch<State> {
     }
   }
 
-  get initial(): number {
-    return this.intern(this.model.init());
+  /** Searches depth first. `left` are the constrained operations that are not in the order yet. */
+  private findOrder(constrained: readonly number[]): readonly OrderEntry[] | undefined {
+    const { operations, call, ret } = this.part;
+    const visited = new Set<string>();
+    const pathsByState = new Map<number, Paths>();
+    const step = (state: number, i: number): number =>
+      this.after(this.constrainedCache, state, i, operations[i]!);
+    const searchFrom = (
+      state: number,
+      left: readonly number[],
+      doneMask: number,
+    ): OrderEntry[] | undefined => {
+      const firstReturn = left.reduce((first, i) => Math.min(first, ret[i]!), NEVER);
+      if (firstReturn === NEVER) return [];
+      const configuration = `${state} ${doneMask}`;
+      if (visited.has(configuration)) return undefined;
+      if (visited.add(configuration).size > NODES_MAX)
+        throw new LimitExceeded(`more than ${NODES_MAX} configurations`);
+      const place = (index: number, next: number): OrderEntry[] | undefined => {
+        const mask = doneMask + 2 ** constrained.indexOf(index);
+        const rest = searchFrom(next, left.toSpliced(left.indexOf(index), 1), mask);
+        return rest && [{ index, isFree: false }, ...rest];
+      };
+      const candidates = left.filter((i) => call[i]! < firstReturn);
+      // A read that matches the current state can be linearized at once, without branching.
+      for (const i of candidates)
+        if (!canChange(this.model, operations[i]!) && step(state, i) === state)
+          return place(i, state);
+      const paths = getOrInsert(pathsByState, state, () => this.pathsFrom(state, constrained));
+      for (const [reached, path] of paths) {
+        for (const i of candidates) {
+          const next = step(reached, i);
+          const rest = next === ILLEGAL ? undefined : place(i, next);
+          if (rest !== undefined) return [...path, ...rest];
+        }
+      }
+      return undefined;
+    };
+    return searchFrom(this.intern(this.model.init()), constrained, 0);
   }
 
-  get freeCount(): number {
-    return this.freeOperations.length;
-  }
-
-  isReadOnly(index: number): boolean {
-    return !canChange(this.model, this.part.operations[index]!);
-  }
-
-  stepFree(state: number, index: number): number {
-    const operation = this.freeOperations[index];
-    return operation === undefined ? ILLEGAL : this.after(this.freeCache, state, index, operation);
-  }
-
-  stepConstrained(state: number, index: number): number {
-    return this.after(this.constrainedCache, state, index, this.part.operations[index]!);
+  private pathsFrom(start: number, constrained: readonly number[]): Paths {
+    const excluded = new Set(constrained);
+    const paths = new Map<number, readonly OrderEntry[]>([[start, []]]);
+    // The loop also visits the states that it adds, which makes it breadth first.
+    for (const [state, path] of paths) {
+      this.freeOperations.forEach((operation, index) => {
+        if (operation === undefined || excluded.has(index)) return;
+        const next = this.after(this.freeCache, state, index, operation);
+        if (next !== ILLEGAL && !paths.has(next))
+          paths.set(next, [...path, { index, isFree: true }]);
+      });
+    }
+    return paths;
   }
 
   private after(rows: Int32Array[], state: number, index: number, operation: Operation): number {
@@ -157,119 +193,5 @@ export function canChange<State>(model: Model<State>, operation: Operation): boo
   return model.effect?.(operation) !== 'observe';
 }
 
-/** States that unconstrained operations can reach, nearest first, with their predecessors. */
-interface ReachableStates {
-  readonly states: readonly number[];
-  readonly from: ReadonlyMap<number, { readonly state: number; readonly index: number }>;
-}
-
-class DepthFirstSearch<State> {
-  private readonly done: boolean[];
-  private readonly deadEnds = new Set<string>();
-  private readonly reachableCache = new Map<number, ReachableStates>();
-  private readonly constrainedSet: ReadonlySet<number>;
-  private readonly steps: OrderEntry[] = [];
-  private nodes = 0;
-  private doneMask = 0;
-
-  constructor(
-    private readonly search: RelaxedSearch<State>,
-    private readonly part: Partition,
-    private readonly constrained: readonly number[],
-  ) {
-    this.done = constrained.map(() => false);
-    this.constrainedSet = new Set(constrained);
-  }
-
-  run(): readonly OrderEntry[] | undefined {
-    return this.searchFrom(this.search.initial) ? this.steps : undefined;
-  }
-
-  private isRequired(at: number): boolean {
-    return this.part.ret[this.constrained[at]!] !== NEVER;
-  }
-
-  /** Returns the constrained operations that no unfinished one precedes in real time. */
-  private candidates(): readonly number[] {
-    const { call, ret } = this.part;
-    let firstReturn = Infinity;
-    this.constrained.forEach((index, at) => {
-      if (!this.done[at]) firstReturn = Math.min(firstReturn, ret[index]!);
-    });
-    return this.constrained.flatMap((index, at) =>
-      !this.done[at] && call[index]! < firstReturn ? [at] : [],
-    );
-  }
-
-  private searchFrom(state: number): boolean {
-    if (this.constrained.every((_, at) => this.done[at] || !this.isRequired(at))) return true;
-    const configuration = `${this.doneMask} ${state}`;
-    if (this.deadEnds.has(configuration)) return false;
-    if (++this.nodes > NODES_MAX) throw new LimitExceeded(`more than ${NODES_MAX} configurations`);
-    const isFound = this.tryAll(state, this.candidates());
-    if (!isFound) this.deadEnds.add(configuration);
-    return isFound;
-  }
-
-  private tryAll(state: number, candidates: readonly number[]): boolean {
-    // A read that matches the current state can be linearized at once, without branching.
-    for (const at of candidates) {
-      if (!this.search.isReadOnly(this.constrained[at]!)) continue;
-      if (this.search.stepConstrained(state, this.constrained[at]!) === state) {
-        return this.place(at, state, []);
-      }
-    }
-    const reachable = this.reachable(state);
-    for (const reached of reachable.states) {
-      for (const at of candidates) {
-        const next = this.search.stepConstrained(reached, this.constrained[at]!);
-        if (next === ILLEGAL) continue;
-        if (this.place(at, next, pathTo(reachable, reached))) return true;
-      }
-    }
-    return false;
-  }
-
-  private place(at: number, next: number, free: readonly number[]): boolean {
-    const length = this.steps.length;
-    for (const index of free) this.steps.push({ index, isFree: true });
-    this.steps.push({ index: this.constrained[at]!, isFree: false });
-    this.done[at] = true;
-    this.doneMask += 2 ** at;
-    if (this.searchFrom(next)) return true;
-    this.done[at] = false;
-    this.doneMask -= 2 ** at;
-    this.steps.length = length;
-    return false;
-  }
-
-  private reachable(start: number): ReachableStates {
-    const cached = this.reachableCache.get(start);
-    if (cached !== undefined) return cached;
-    const from = new Map<number, { state: number; index: number }>();
-    const states = [start];
-    const seenStates = new Set(states);
-    for (let next = 0; next < states.length; next++) {
-      const state = states[next]!;
-      for (let index = 0; index < this.search.freeCount; index++) {
-        if (this.constrainedSet.has(index)) continue;
-        const reached = this.search.stepFree(state, index);
-        if (reached === ILLEGAL || seenStates.has(reached)) continue;
-        seenStates.add(reached);
-        states.push(reached);
-        from.set(reached, { state, index });
-      }
-    }
-    const reachable = { states, from };
-    this.reachableCache.set(start, reachable);
-    return reachable;
-  }
-}
-
-function pathTo({ from }: ReachableStates, state: number): readonly number[] {
-  const path: number[] = [];
-  for (let step = from.get(state); step !== undefined; step = from.get(step.state)) {
-    path.push(step.index);
-  }
-  return path.reverse();
-}
+/** The states that free operations can reach, nearest first, each with the steps that lead there. */
+type Paths = ReadonlyMap<number, readonly OrderEntry[]>;

@@ -3,9 +3,11 @@
  * account counts as 0. Without the `total` option, the most common total is the expected one.
  */
 
+import { groupBy } from '../../src/basics/lists';
 import { formatValue, type Operation } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
+import type { NameOf } from '../deciders';
 import { abbreviatedJson } from '../objects/elements';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
@@ -24,7 +26,7 @@ export function bank(options: BankOptions = {}): Model<null> {
     name: options.negativeBalances === true ? 'bank-overdrawn' : 'bank',
     operations: ['transfer', 'read'],
     describeOperation,
-    judge: (part) => checkBank(part, options),
+    judge: (part, name) => checkBank(part, name, options),
   });
 }
 
@@ -55,6 +57,7 @@ interface Read {
 
 function checkBank(
   { operations }: Partition,
+  name: NameOf,
   { total: configuredTotal, negativeBalances = false }: BankOptions,
 ): Conflict | InconclusiveResult | undefined {
   const reads: Read[] = [];
@@ -76,15 +79,22 @@ function checkBank(
   }
   if (reads.length === 0) return { reason: 'the accounts were never read' };
   const change = configuredTotal === undefined ? findTotalChange(reads) : undefined;
-  if (change !== undefined) return conflictOf(operations, change);
+  if (change !== undefined) {
+    const [last, next] = change;
+    const transfers = operations.flatMap(({ f, outcome }, i) =>
+      f === 'transfer' && outcome !== 'fail' && i > last.at && i < next.at ? i : [],
+    );
+    const why = `the balances add up to ${next.total}, but added up to ${last.total} until`;
+    const involved = [last.at, ...transfers.slice(-TRANSFERS_SHOWN_MAX)];
+    return { culprit: next.at, involved, why: `${why} ${name(last.at)}`, isMinimal: false };
+  }
   const usualRead = readWithCommonTotal(reads);
   const expectedTotal = configuredTotal ?? usualRead.total;
   const wrongRead = reads.find(({ total }) => !isSameAmount(total, expectedTotal));
   if (wrongRead === undefined) return undefined;
   const why = `the balances add up to ${wrongRead.total} instead of ${expectedTotal}`;
   if (configuredTotal !== undefined) return { culprit: wrongRead.at, involved: [], why };
-  const { process } = operations[usualRead.at]!;
-  const evidence = `${describeOperation(operations[usualRead.at]!)} by process ${process} shows`;
+  const evidence = `${name(usualRead.at)} shows`;
   return { culprit: wrongRead.at, involved: [usualRead.at], why: `${why}, as ${evidence}` };
 }
 
@@ -103,28 +113,8 @@ function findTotalChange(reads: readonly Read[]): readonly [Read, Read] | undefi
 
 const TRANSFERS_SHOWN_MAX = 3;
 
-function conflictOf(
-  operations: readonly Operation[],
-  [last, next]: readonly [Read, Read],
-): Conflict {
-  const transfers = [...operations.keys()].filter((i) => {
-    const { f, outcome } = operations[i]!;
-    return f === 'transfer' && outcome !== 'fail' && i > last.at && i < next.at;
-  });
-  const why =
-    `the balances add up to ${next.total}, but added up to ${last.total} until ` +
-    `${describeOperation(operations[last.at]!)} by process ${operations[last.at]!.process}`;
-  const between = transfers.slice(-TRANSFERS_SHOWN_MAX);
-  return { culprit: next.at, involved: [last.at, ...between], why, isMinimal: false };
-}
-
 /** Returns the first read that shows the most common total. */
 function readWithCommonTotal(reads: readonly Read[]): Read {
-  const counts = new Map<string, number>();
-  for (const { total } of reads) {
-    counts.set(String(total), (counts.get(String(total)) ?? 0) + 1);
-  }
-  let maxCount = 0;
-  for (const count of counts.values()) maxCount = Math.max(maxCount, count);
-  return reads.find(({ total }) => counts.get(String(total)) === maxCount)!;
+  const groups = [...groupBy(reads, ({ total }) => String(total)).values()];
+  return groups.reduce((largest, group) => (group.length > largest.length ? group : largest))[0]!;
 }

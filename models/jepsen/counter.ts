@@ -54,23 +54,6 @@ function countOf(operation: Operation, value: unknown): Amount {
   throw new ModelError(operation, `the value of a ${operation.f} of a counter is not a number`);
 }
 
-/** Running totals of the added amounts, in the order of the events from which they count. */
-class PrefixSums {
-  private readonly ranks: number[] = [];
-  private readonly totals: Amount[] = [0];
-
-  constructor(amounts: readonly (readonly [rank: number, amount: Amount])[]) {
-    for (const [rank, amount] of [...amounts].sort((a, b) => a[0] - b[0])) {
-      this.ranks.push(rank);
-      this.totals.push(sumOf(this.totals.at(-1)!, amount));
-    }
-  }
-
-  before(rank: number): Amount {
-    return this.totals[countWhile(this.ranks, (other) => other < rank)]!;
-  }
-}
-
 const COMPARISONS_MAX = 50_000_000;
 /** Subset sums are tried for at most this many concurrent adds; usually a few hundred sums. */
 const CONCURRENT_ADDS_MAX = 12;
@@ -134,10 +117,14 @@ function checkCounter(
     const { f, outcome, input } = operation;
     return f !== 'add' || outcome === 'fail' ? [] : [[i, countOf(operation, input)] as const];
   });
-  const sums = (isPositive: boolean, ranks: Float64Array): PrefixSums =>
-    new PrefixSums(
-      amounts.flatMap(([i, by]) => (by > 0 === isPositive ? [[ranks[i]!, by] as const] : [])),
-    );
+  /** Returns the sum of the positive or negative amounts whose events precede a given one. */
+  const sums = (isPositive: boolean, ranks: Float64Array): ((rank: number) => Amount) => {
+    const own = amounts.filter(([, by]) => by > 0 === isPositive);
+    own.sort(([a], [b]) => ranks[a]! - ranks[b]!);
+    const totals: Amount[] = [0];
+    for (const [, by] of own) totals.push(sumOf(totals.at(-1)!, by));
+    return (rank) => totals[countWhile(own, ([i]) => ranks[i]! < rank)]!;
+  };
   // An add may be visible once it is called, and must be visible once it has returned.
   const [mayRaise, mayLower] = [sums(true, call), sums(false, call)];
   const [raised, lowered] = [sums(true, ret), sums(false, ret)];
@@ -150,8 +137,8 @@ function checkCounter(
     if (f !== 'read' || outcome !== 'ok') continue;
     readCount++;
     const value = countOf(operations[i]!, output);
-    const least = sumOf(raised.before(call[i]!), mayLower.before(ret[i]!));
-    const most = sumOf(mayRaise.before(ret[i]!), lowered.before(call[i]!));
+    const least = sumOf(raised(call[i]!), mayLower(ret[i]!));
+    const most = sumOf(mayRaise(ret[i]!), lowered(call[i]!));
     if (!isLess(value, least) && !isLess(most, value)) {
       const why = checksSums ? subsetSumMismatch(part, amounts, i, value) : undefined;
       if (why === undefined) continue;

@@ -2,7 +2,8 @@
 
 import type { Operation } from '../../src/history';
 import type { Decision, Partition } from '../checker/decider';
-import { conflictDecision, type Conflict } from '../checker/conflict';
+import type { Conflict } from '../checker/conflict';
+import { failureOf, namesIn, type NameOf } from '../deciders';
 import type { Model } from '../model';
 
 export interface Criterion {
@@ -10,7 +11,7 @@ export interface Criterion {
   readonly operations: readonly string[];
   readonly describeOperation: (operation: Operation) => string;
   /** Returns a conflict, the reason for an inconclusive result, or undefined for a pass. */
-  readonly judge: (part: Partition) => Conflict | InconclusiveResult | undefined;
+  readonly judge: (part: Partition, name: NameOf) => Conflict | InconclusiveResult | undefined;
 }
 
 export interface InconclusiveResult {
@@ -19,31 +20,28 @@ export interface InconclusiveResult {
   readonly isUnseen?: true;
 }
 
-export function criterionModel({
-  name,
-  operations,
-  describeOperation,
-  judge,
-}: Criterion): Model<null> {
+/** The members of a model that has a `criterion` for each key instead of states. */
+export const stateless = {
+  init: () => null,
+  step: (state) => state,
+  // Failed operations are kept, because some stores apply writes that they report as failed.
+  observesFailure: () => true,
+  partition: (operation) => operation.key ?? '',
+} satisfies Partial<Model<null>>;
+
+export function criterionModel({ judge, ...members }: Criterion): Model<null> {
+  const { name, describeOperation } = members;
   return {
-    name,
-    operations,
-    describeOperation,
-    init: () => null,
-    step: (state) => state,
-    // Failed operations are kept, because some stores apply writes that they report as failed.
-    observesFailure: () => true,
-    partition: (operation) => operation.key ?? '',
+    ...members,
+    ...stateless,
     criterion(part): Decision {
-      const result = judge(part);
+      const result = judge(part, namesIn(part, describeOperation));
       if (result === undefined) return { verdict: 'ok', method: name };
       if ('reason' in result) {
         const prefix = part.key === undefined || part.key === '' ? '' : `key ${part.key}: `;
         return { ...result, verdict: 'unknown', method: name, reason: `${prefix}${result.reason}` };
       }
-      const involved = [...result.involved, result.culprit];
-      const conflict = { isMinimal: true, ...result, involved };
-      return conflictDecision(name, part, conflict, describeOperation);
+      return failureOf(name, part, { isMinimal: true, ...result }, describeOperation);
     },
   };
 }

@@ -7,13 +7,12 @@
  */
 
 import { listed } from '../../src/basics/words';
-import { formatValue, type Operation } from '../../src/history';
+import { formatValue, isNullish, type Operation } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
 import type { Model } from '../model';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
-import { describeSetOperation } from '../objects/elements';
-import { elementsOf, isNullish } from '../objects/setOrder';
+import { describeSetOperation, elementSetOf, elementsOf } from '../objects/elements';
 import { criterionModel, LISTED_ELEMENTS_MAX, type InconclusiveResult } from './criterion';
 
 export interface SetFullOptions {
@@ -78,15 +77,14 @@ function missingIn(
   read: number,
   isLast: boolean,
 ): Conflict | undefined {
-  const readElements = new Set(elementsOf(operations[read]!).map(registerValue));
-  const missing: KnownElement[] = [];
+  const shown = elementSetOf(operations[read]!);
   const names: string[] = [];
+  let first: KnownElement | undefined;
   for (const [element, known] of elements) {
-    if (known.since > call[read]! || readElements.has(element)) continue;
-    missing.push(known);
+    if (known.since > call[read]! || shown.has(element)) continue;
+    first ??= known;
     names.push(formatValue(element));
   }
-  const [first] = missing;
   if (first === undefined) return undefined;
   const { process } = operations[first.by]!;
   const evidence = `${describeSetOperation(operations[first.by]!)} by process ${process}`;
@@ -97,11 +95,8 @@ function missingIn(
   return { culprit: read, involved: [first.by], why };
 }
 
-function isList(value: unknown): boolean {
-  return Array.isArray(value) || value instanceof Set;
-}
-
 /** Whether the operation fits this model: a read must return a list, a set or nothing. */
 export function isSetOperation({ f, outcome, output }: Operation): boolean {
-  return f !== 'read' || outcome !== 'ok' || isList(output) || isNullish(output);
+  const isList = Array.isArray(output) || output instanceof Set;
+  return f !== 'read' || outcome !== 'ok' || isList || isNullish(output);
 }

@@ -55,25 +55,16 @@ const queueAliases: Aliases = {
   receive: 'dequeue',
   consume: 'dequeue',
 };
+
+const registerNames: Aliases = { get: 'read', put: 'write', delete: 'write' };
+
 /** Aliases that treat each key as a register, for stores of numbers or with compare-and-set. */
-const registerAliases: Aliases = {
-  ...mapAliases,
-  get: 'read',
-  load: 'read',
-  fetch: 'read',
-  lookup: 'read',
-  put: 'write',
-  set: 'write',
-  store: 'write',
-  delete: 'write',
-  del: 'write',
-  remove: 'write',
-  getset: 'write',
-  getandset: 'write',
-  swap: 'write',
-  exchange: 'write',
-  replace: 'write',
-};
+const registerAliases: Aliases = Object.fromEntries(
+  Object.entries({ ...mapAliases, ...registerNames }).map(([alias, name]) => [
+    alias,
+    registerNames[name] ?? name,
+  ]),
+);
 
 /** Names of operations that are expected to return a value. */
 const RETURNS_VALUE = /incr|decr|^inc$|^dec$|add|getset|getandset|swap|exchange/;

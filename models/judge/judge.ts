@@ -114,10 +114,14 @@ function* judgeSteps(recorded: History, limits: JudgeLimits): SearchSteps<Judgem
   const { explains = true, findsCauses = true } = limits;
   const shapeCheck = findMalformed(recorded);
   const history = withoutMalformed(recorded, shapeCheck.malformed);
-  const results = (yield* runModels(history, limits)).map((result) =>
-    explains ? withCounterexamples(history, result, limits) : result,
-  );
-  const limitsNow = limitsLeft(limits);
+  const { now, heap, explainMs: budgetMs = EXPLAIN_MS_DEFAULT } = limits;
+  const explaining = { budgetMs, ...(now && { now }), ...(heap && { heap }) };
+  const results = (yield* runModels(history, limits)).map((result) => {
+    if (!explains || !fails(result)) return result;
+    const counterexamples = result.model.counterexamples(history, result.verdict, explaining);
+    return { ...result, counterexamples };
+  });
+  const limitsNow = limitsLeft(explaining);
   const suspects = results.filter(fails).map((result) => suspectOf(result, history, limitsNow));
   // The rules and the search for root causes assume a linearizable store.
   const isWeak = results.some(({ model }) => model.guarantee !== undefined);
@@ -169,16 +173,13 @@ function withLostWrites(judgement: Judgement): Judgement {
 }
 
 /** Returns a function that gives the limits for re-running a model; all share one deadline. */
-function limitsLeft({
-  now,
-  heap,
-  explainMs = EXPLAIN_MS_DEFAULT,
-}: JudgeLimits): () => CheckOptions {
+function limitsLeft(limits: CheckOptions & { readonly budgetMs: number }): () => CheckOptions {
+  const { now, budgetMs } = limits;
   let endMs: number | undefined;
   return () => {
     if (now === undefined) return { nodesMax: RECHECK_NODES_MAX };
-    endMs ??= now() + explainMs;
-    return { now, ...(heap && { heap }), budgetMs: Math.max(RECHECK_MS_MIN, endMs - now()) };
+    endMs ??= now() + budgetMs;
+    return { ...limits, budgetMs: Math.max(RECHECK_MS_MIN, endMs - now()) };
   };
 }
 
@@ -205,28 +206,19 @@ function* runModels(history: History, limits: JudgeLimits): SearchSteps<readonly
       model.guarantee ?? (id === linearizable.id ? linearizable : linearizableRevisions);
     const common = { id: check.id, check, model, counterexamples: [] };
     const resultOf = (verdict: Verdict) => ({ ...common, verdict });
+    const operations = history.operations.length;
+    const noSearch = { model: model.name, operations, partitions: [], nodes: 0, ms: 0 };
     if (settled !== undefined) {
-      const verdict = { ...withoutSearch(history, model, 'unknown'), reason: settled.reason };
-      results.unshift({
-        ...resultOf(verdict),
-        ...(settled.verdict === 'skipped' && { isSkipped: true }),
-      });
+      const result = resultOf({ verdict: 'unknown', ...noSearch, reason: settled.reason });
+      results.unshift(settled.verdict === 'skipped' ? { ...result, isSkipped: true } : result);
     } else if (results[0]?.verdict.verdict === 'ok') {
-      results.unshift(resultOf(withoutSearch(history, model, 'ok')));
+      results.unshift(resultOf({ verdict: 'ok', ...noSearch }));
     } else {
       results.unshift(resultOf(inconclusiveIfTruncated(history, yield { history, model, limits })));
       if (limits.explains === false && fails(results[0]!)) break;
     }
   }
   return results;
-}
-
-function withoutSearch(
-  { operations }: History,
-  { name }: RegisteredModel,
-  verdict: Verdict['verdict'],
-): Verdict {
-  return { verdict, model: name, operations: operations.length, partitions: [], nodes: 0, ms: 0 };
 }
 
 /** Makes a failure inconclusive if the file is truncated: a missing operation may explain it. */
@@ -272,15 +264,4 @@ function* withStricter(
     ...(verdict.explanation && { explanation: verdict.explanation.message }),
   };
   return { ...result, stricter: stricterResult };
-}
-
-function withCounterexamples(
-  history: History,
-  result: ModelResult,
-  { now, heap, explainMs = EXPLAIN_MS_DEFAULT }: JudgeLimits,
-): ModelResult {
-  if (!fails(result)) return result;
-  const limits = { budgetMs: explainMs, ...(now && { now }), ...(heap && { heap }) };
-  const counterexamples = result.model.counterexamples(history, result.verdict, limits);
-  return { ...result, counterexamples };
 }

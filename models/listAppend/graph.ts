@@ -45,9 +45,10 @@ export class DependencyGraph<Label> {
     this.labels.push(label);
   }
 
-  shortestCycle(): Cycle<Label> | undefined {
+  shortestCycle(
+    visitsMax = VISITS_BASE + VISITS_PER_EDGE * this.targets.length,
+  ): Cycle<Label> | undefined {
     const components = this.components();
-    const visitsMax = VISITS_BASE + VISITS_PER_EDGE * this.targets.length;
     let edges: readonly Edge<Label>[] | undefined;
     for (let start = 0; start < this.transactionCount && edges?.length !== 2; start++) {
       if (components[start] === NONE) continue;

@@ -10,6 +10,7 @@ import { formatValue, type Operation } from '../../src/history';
 import type { FindingKind } from '../check';
 import { conflictDecision } from '../checker/conflict';
 import type { Decision, Partition } from '../checker/decider';
+import { stateless } from '../jepsen/criterion';
 import type { Model } from '../model';
 import { DependencyGraph, type Edge } from './graph';
 import { isAppend, isTransaction, listsOf, shortValue } from './lists';
@@ -30,17 +31,7 @@ type Graph = DependencyGraph<List | undefined>;
 
 /** Lists that transactions append to and read: `[["append", key, 1], ["r", key, null]]`. */
 export function listAppend(): Model<null> {
-  return {
-    name: NAME,
-    operations: ['txn'],
-    describeOperation,
-    init: () => null,
-    step: (state) => state,
-    // Failed transactions are kept to recognize aborted reads.
-    observesFailure: () => true,
-    partition: ({ key }) => key ?? '',
-    criterion: decide,
-  };
+  return { ...stateless, name: NAME, operations: ['txn'], describeOperation, criterion: decide };
 }
 
 export function isListAppendWorkload(operations: readonly Operation[]): boolean {

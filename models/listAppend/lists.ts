@@ -5,6 +5,7 @@
 
 import { shortened } from '../../src/basics/words';
 import { formatValue, sameValue, valueKey, type Operation } from '../../src/history';
+import { getOrInsert } from '../lookups';
 import { ModelError } from '../modelError';
 
 export type MicroOperation = readonly [f: string, key: unknown, value: unknown];
@@ -181,9 +182,7 @@ export function listsOf(operations: readonly Operation[]): readonly List[] {
   const lists = new Map<unknown, List>();
   for (const [by, operation] of operations.entries()) {
     for (const step of stepsOf(operation)) {
-      const identity = valueKey(step[1]);
-      if (!lists.has(identity)) lists.set(identity, new List(step[1], operations));
-      lists.get(identity)!.add(by, step);
+      getOrInsert(lists, valueKey(step[1]), () => new List(step[1], operations)).add(by, step);
     }
   }
   return [...lists.values()];

@@ -20,11 +20,6 @@ export interface MemorySample {
 }
 
 export interface MemoryCriterion {
-  /**
-   * Memory counts as growing above this many bytes per byte written. Default 0.25: we measured at
-   * least 1.7 with the log in memory, and at most 0.03 for bounded stores.
-   */
-  readonly slopeMax?: number;
   /** Samples before this many bytes are ignored, while caches fill. Default 256 MiB. */
   readonly warmUpBytes?: number;
   /** Samples after this many bytes are ignored. Default: no limit. */
@@ -33,8 +28,6 @@ export interface MemoryCriterion {
   readonly levelMaxBytes?: number;
   /** Minimum number of samples after the warm-up for a verdict. Default 24. */
   readonly samplesMin?: number;
-  /** Seed for the bootstrap resampling. Default 1. */
-  readonly seed?: number;
 }
 
 /** Initial amount of data to write. With less, 128 MiB of noise could look like memory growth. */
@@ -43,6 +36,7 @@ export const BUDGET_BYTES_DEFAULT = 1.25 * GIB;
 export const BUDGET_BYTES_MAX = 4 * GIB;
 
 export const memoryDefaults = {
+  // Bytes per byte written. Measured: at least 1.7 with the log in memory, at most 0.03 if bounded.
   slopeMax: 0.25,
   warmUpBytes: 256 * MIB,
   levelMaxBytes: GIB,
@@ -66,13 +60,13 @@ export function judgeMemory(
   criterion: MemoryCriterion = {},
 ): MemoryJudgement {
   const { slopeMax, warmUpBytes, levelMaxBytes, samplesMin } = { ...memoryDefaults, ...criterion };
-  const { budgetBytes = Infinity, seed = 1 } = criterion;
+  const { budgetBytes = Infinity } = criterion;
   const counted = samples.filter(
     ({ writtenBytes }) => writtenBytes >= warmUpBytes && writtenBytes <= budgetBytes,
   );
   const base = { samples: counted.length };
   const points = counted.map(({ writtenBytes, anonBytes }) => ({ x: writtenBytes, y: anonBytes }));
-  const estimate = counted.length < samplesMin ? undefined : estimateSlope(points, { seed });
+  const estimate = counted.length < samplesMin ? undefined : estimateSlope(points);
   if (estimate === undefined) {
     const because =
       `${counted.length} samples after the first ${formatMib(warmUpBytes)} are too few: ` +

@@ -19,11 +19,6 @@ export interface SlopeEstimate {
   readonly high: number;
 }
 
-export interface SlopeOptions {
-  /** Seed for the resampling. Default 1. */
-  readonly seed?: number;
-}
-
 /** Larger inputs are downsampled to this many points, since the cost is quadratic. */
 export const POINTS_MAX = 240;
 /** This many bootstrap resamples make the bounds stable to a few %. */
@@ -73,12 +68,11 @@ export function theilSen(points: readonly Point[]): number | undefined {
 /** Returns the slope and its confidence interval; undefined when all points have the same x. */
 export function estimateSlope(
   allPoints: readonly Point[],
-  options: SlopeOptions = {},
+  { seed = 1 } = {},
 ): SlopeEstimate | undefined {
   const points = downsample(allPoints);
   const slope = theilSen(points);
   if (slope === undefined) return undefined;
-  const { seed = 1 } = options;
   const intercept = median(points.map(({ x, y }) => y - slope * x));
   const fitted = points.map(({ x }) => intercept + slope * x);
   const residuals = points.map(({ y }, i) => y - fitted[i]!);

@@ -6,12 +6,13 @@
  */
 import { countWhile } from '../../src/basics/countWhile';
 import { formatValue, type Operation } from '../../src/history';
-import { conflictDecision } from '../checker/conflict';
-import type { Decider, Decision, Explanation, Partition } from '../checker/decider';
+import type { Decider, Partition } from '../checker/decider';
+import { failureOf, withOriginals } from '../deciders';
 import type { Effect, Model } from '../model';
 import { ModelError } from '../modelError';
 import { precheck } from '../registers/registerPrecheck';
 import { zones } from '../registers/registerZones';
+import { abbreviatedJson } from './elements';
 import { stringValueOf, piecesOf, type Pieces } from './kvStrings';
 
 /** The value of one key; null when the key is missing. */
@@ -79,18 +80,10 @@ function extensionOf(prefix: string, sorted: readonly string[]): string | undefi
 function describeOperation({ f, key, input, output, outcome }: Operation): string {
   const target = key === undefined ? '' : key;
   const end = outcome === 'ok' ? '' : outcome === 'fail' ? ' -> failed' : ' -> unknown';
-  if (f === 'get') return `get(${target}) -> ${outcome === 'ok' ? abbreviate(output) : outcome}`;
+  if (f === 'get')
+    return `get(${target}) -> ${outcome === 'ok' ? abbreviatedJson(output, formatValue) : outcome}`;
   if (f === 'delete') return `delete(${target})${end}`;
-  return `${f}(${target}, ${abbreviate(input)})${end}`;
-}
-
-const LENGTH_MAX = 80;
-
-/** Formats a value. Long strings keep both ends, where differences usually are. */
-function abbreviate(value: unknown): string {
-  const text = formatValue(value);
-  if (text.length <= LENGTH_MAX) return text;
-  return `${text.slice(0, LENGTH_MAX / 4)}...${text.slice(-LENGTH_MAX / 2)} (${text.length} long)`;
+  return `${f}(${target}, ${abbreviatedJson(input, formatValue)})${end}`;
 }
 
 const labels = { nothing: 0, unknown: 1 } as const;
@@ -130,7 +123,7 @@ const model: Model<KvState> = {
     (change.f === 'put' || change.f === 'append') &&
     (outputOf(seen) ?? '').includes(stringValueOf(change, change.input)),
   describeOperation,
-  describeState: (state) => abbreviate(state),
+  describeState: (state) => abbreviatedJson(state, formatValue),
 };
 
 export function kv(): Model<KvState> {
@@ -151,17 +144,14 @@ export function kvOrder(describe: (operation: Operation) => string): Decider {
   return (part, budget) => {
     const pieces = piecesOf(part);
     if (pieces === undefined) return undefined;
-    if ('culprit' in pieces) {
-      const involved = [...pieces.involved, pieces.culprit];
-      return conflictDecision(METHOD, part, { ...pieces, involved }, describe);
-    }
+    if ('culprit' in pieces) return failureOf(METHOD, part, pieces, describe);
     const operations = part.operations.map((_, i) => asRegister(part, pieces, i));
     const original = new Map(operations.map((operation, i) => [operation, part.operations[i]!]));
     const describeOriginal = (operation: Operation): string => describe(original.get(operation)!);
     const register = { ...part, operations };
     for (const decide of [precheck(null, describeOriginal), zones(null, describeOriginal)]) {
       const decision = decide(register, budget);
-      if (decision !== undefined) return restoreOps(decision, (op) => original.get(op)!);
+      if (decision !== undefined) return { ...withOriginals(decision, original), method: METHOD };
     }
     return undefined;
   };
@@ -179,28 +169,4 @@ function asRegister(
   const before = previousOf.get(i);
   if (operation.f === 'put' || before === undefined) return { ...operation, f: 'write' };
   return { ...operation, f: 'cas', input: [valueOf(before), operation.input] };
-}
-
-function restoreOps(decision: Decision, original: (operation: Operation) => Operation): Decision {
-  if (decision.verdict === 'unknown') return decision;
-  if (decision.verdict === 'ok') {
-    const { order } = decision;
-    return {
-      verdict: 'ok',
-      method: METHOD,
-      ...(order === undefined ? {} : { order: order.map(original) }),
-    };
-  }
-  const { explanation } = decision;
-  const mapped: Explanation = {
-    ...explanation,
-    operation: original(explanation.operation),
-    involved: explanation.involved.map(original),
-    linearized: explanation.linearized.map(original),
-    rejected: explanation.rejected.map(({ operation, why }) => ({
-      operation: original(operation),
-      why,
-    })),
-  };
-  return { verdict: 'fail', method: METHOD, explanation: mapped };
 }

@@ -5,10 +5,9 @@
  * release. If any client may release, consecutive acquires need some release between them.
  */
 
-import { addTo } from '../../src/basics/lists';
-import type { Operation } from '../../src/history';
-import { NEVER, type Decider, type Decision, type Partition } from '../checker/decider';
-import { conflictDecision } from '../checker/conflict';
+import { groupBy } from '../../src/basics/lists';
+import { NEVER, type Decider, type Partition } from '../checker/decider';
+import { deciderOf, failureOf, type Describe } from '../deciders';
 
 const METHOD = 'holders';
 
@@ -19,21 +18,15 @@ interface Hold {
   readonly until: number;
 }
 
-type Describe = (operation: Operation) => string;
-
-function failWith(part: Partition, first: number, second: number, why: string, describe: Describe) {
-  const conflict = { culprit: second, involved: [first, second], why, isMinimal: true };
-  return conflictDecision(METHOD, part, conflict, describe);
+function releasesIn({ operations }: Partition): readonly number[] {
+  return operations.flatMap(({ f, outcome }, i) =>
+    f === 'release' && outcome !== 'fail' ? i : [],
+  );
 }
 
 function holdsOf(part: Partition, ownerOf: Describe): Hold[] {
   const { operations, call, ret } = part;
-  const releases = new Map<string, number[]>();
-  operations.forEach((operation, i) => {
-    if (operation.f !== 'release' || operation.outcome === 'fail') return;
-    const owner = ownerOf(operation);
-    addTo(releases, owner, i);
-  });
+  const releases = groupBy(releasesIn(part), (i) => ownerOf(operations[i]!));
   const nextRelease = new Map<string, number>();
   return operations.flatMap((operation, by): readonly Hold[] => {
     if (operation.f !== 'acquire' || operation.outcome !== 'ok') return [];
@@ -58,8 +51,8 @@ export function lockHolders(ownerOf: Describe, describe: Describe): Decider {
       if (longest !== undefined && longest.owner !== hold.owner && hold.from < longest.until) {
         const { process } = part.operations[longest.by]!;
         const why = `process ${process} already held the lock and had not called release`;
-        const decision = failWith(part, longest.by, hold.by, why, describe);
-        return withState(decision, `held by ${longest.owner}`);
+        const conflict = { culprit: hold.by, involved: [longest.by], why, isMinimal: true };
+        return failureOf(METHOD, part, conflict, describe, { state: `held by ${longest.owner}` });
       }
       if (longest === undefined || hold.until > longest.until) longest = hold;
     }
@@ -67,18 +60,11 @@ export function lockHolders(ownerOf: Describe, describe: Describe): Decider {
   };
 }
 
-function withState(decision: Decision, state: string): Decision {
-  if (decision.verdict !== 'fail') return decision;
-  return { ...decision, explanation: { ...decision.explanation, state } };
-}
-
 /** Returns a check that finds two consecutive acquires with no release between them. */
 export function lockReleases(describe: Describe): Decider {
-  return (part) => {
+  return deciderOf(METHOD, describe, (part) => {
     const { operations, call, ret } = part;
-    const releases = [...operations.keys()].filter((i) => {
-      return operations[i]!.f === 'release' && operations[i]!.outcome !== 'fail';
-    });
+    const releases = releasesIn(part);
     let calledCount = 0;
     const isReleased = (since: number, until: number): boolean => {
       while (calledCount < releases.length && call[releases[calledCount]!]! < until) calledCount++;
@@ -96,8 +82,8 @@ export function lockReleases(describe: Describe): Decider {
       const end = Math.max(ret[first]!, ret[second]!);
       if (isReleased(call[first]!, end)) continue;
       const why = `process ${operations[first]!.process} acquired the lock, and nobody released it`;
-      return failWith(part, first, second, why, describe);
+      return { culprit: second, involved: [first], why, isMinimal: true };
     }
     return undefined;
-  };
+  });
 }

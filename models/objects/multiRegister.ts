@@ -6,7 +6,7 @@
  * histories, where it carries no information.
  */
 
-import { formatValue, type Operation } from '../../src/history';
+import { formatValue, isNullish, type Operation } from '../../src/history';
 import type { Effect, Model } from '../model';
 import { ModelError } from '../modelError';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
@@ -53,7 +53,7 @@ export function accesses(operation: Operation): readonly RegisterAccess[] {
     const why = `the value of a ${operation.f} is not a list of [read or write, key, value]`;
     throw new ModelError(operation, why);
   }
-  if (!hasOutput(operation) || outcome !== 'ok') return requested;
+  if (isNullish(output) || outcome !== 'ok') return requested;
   const returned = parseAccesses(output);
   const isSame =
     returned?.length === requested.length &&
@@ -64,23 +64,16 @@ export function accesses(operation: Operation): readonly RegisterAccess[] {
   throw new ModelError(operation, `the response of a ${operation.f} does not match its request`);
 }
 
-function hasOutput({ output }: Operation): boolean {
-  return output !== null && output !== undefined;
-}
-
 function stepRegisters(
   ignoresNullReads: boolean,
   state: Registers,
   operation: Operation,
 ): Registers | undefined {
+  const hasResults = operation.outcome === 'ok' && !isNullish(operation.output);
   let after: Record<string, RegisterValue> | undefined;
   for (const { isRead, register, value } of accesses(operation)) {
     if (!isRead) (after ??= { ...state })[register] = value;
-    else if (
-      operation.outcome === 'ok' &&
-      hasOutput(operation) &&
-      !(ignoresNullReads && value === null)
-    ) {
+    else if (hasResults && !(ignoresNullReads && value === null)) {
       if (((after ?? state)[register] ?? null) !== value) return undefined;
     }
   }
@@ -120,11 +113,9 @@ export function multiRegister({ isNullMute = false } = {}): Model<Registers> {
     effect,
     brings: (change, seen) => {
       const read = accesses(seen).filter(({ isRead }) => isRead);
-      return accesses(change).some(({ isRead, register, value }) => {
-        return (
-          !isRead && read.some((access) => access.register === register && access.value === value)
-        );
-      });
+      const isRead = ({ register, value }: RegisterAccess): boolean =>
+        read.some((one) => one.register === register && one.value === value);
+      return accesses(change).some((access) => !access.isRead && isRead(access));
     },
     describeOperation: describeAccesses,
     describeState,

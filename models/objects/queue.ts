@@ -31,7 +31,7 @@ export function queue(): Model<QueueState> {
     partition: (operation) => operation.key ?? '',
     effect,
     label: labelByValues,
-    deciders: [queueOrder(describeQueueOperation)],
+    deciders: [queueOrder],
     brings: ({ f, input }, { output }) =>
       f === 'enqueue' && registerValue(input) === registerValue(output),
     describeOperation: describeQueueOperation,

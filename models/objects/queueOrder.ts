@@ -12,12 +12,14 @@
  */
 
 import { counted } from '../../src/basics/words';
-import { formatValue, type Operation } from '../../src/history';
-import { NEVER, type Decider, type Partition } from '../checker/decider';
-import { conflictDecision, type Conflict } from '../checker/conflict';
+import { formatValue, isNullish } from '../../src/history';
+import { NEVER, type Partition } from '../checker/decider';
+import type { Conflict } from '../checker/conflict';
+import { deciderOf } from '../deciders';
+import { highestBefore } from '../lookups';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
+import { describeQueueOperation } from './elements';
 
-const METHOD = 'queue order';
 const INVOLVED_MAX = 6;
 
 /** The indexes of the operations that enqueued and dequeued one element. */
@@ -28,24 +30,12 @@ interface Element {
 
 type Elements = ReadonlyMap<RegisterValue, Element>;
 
-export function queueOrder(describe: (operation: Operation) => string): Decider {
-  return (part) => {
-    const puts = collectEnqueues(part);
-    if (puts === undefined) return undefined;
-    const conflict =
-      matchDequeues(part, puts) ??
-      findFifoViolation(part, puts, describe) ??
-      findSkippedElement(part, puts) ??
-      findFalseEmpty(part, puts);
-    if (conflict === undefined) return { verdict: 'ok', method: METHOD };
-    const involved = [...conflict.involved, conflict.culprit];
-    return conflictDecision(METHOD, part, { ...conflict, involved }, describe);
-  };
-}
-
-function hasElement(output: unknown): boolean {
-  return output !== null && output !== undefined;
-}
+export const queueOrder = deciderOf('queue order', describeQueueOperation, (part) => {
+  const puts = collectEnqueues(part);
+  if (puts === undefined) return undefined;
+  const disorder = matchDequeues(part, puts) ?? findFifoViolation(part, puts);
+  return disorder ?? findSkippedElement(part, puts) ?? findFalseEmpty(part, puts) ?? 'ok';
+});
 
 /** Indexes the enqueues by element; undefined if an element is enqueued twice. */
 function collectEnqueues({ operations }: Partition): Elements | undefined {
@@ -63,7 +53,7 @@ function collectEnqueues({ operations }: Partition): Elements | undefined {
 function matchDequeues({ operations, call, ret }: Partition, puts: Elements): Conflict | undefined {
   for (let i = 0; i < operations.length; i++) {
     const { f, outcome, output } = operations[i]!;
-    if (f === 'enqueue' || outcome !== 'ok' || !hasElement(output)) continue;
+    if (f === 'enqueue' || outcome !== 'ok' || isNullish(output)) continue;
     const queued = puts.get(registerValue(output));
     if (queued === undefined || call[queued.put]! > ret[i]!) {
       const why = `no enqueue of ${formatValue(output)} was called before this dequeue returned`;
@@ -80,27 +70,18 @@ function matchDequeues({ operations, call, ret }: Partition, puts: Elements): Co
 }
 
 /** Finds an element that was dequeued before one that was certainly ahead of it. */
-function findFifoViolation(
-  { operations, call, ret }: Partition,
-  puts: Elements,
-  describe: (operation: Operation) => string,
-): Conflict | undefined {
+function findFifoViolation(part: Partition, puts: Elements): Conflict | undefined {
+  const { operations, call, ret } = part;
   const taken = [...puts.values()].filter((queued) => queued.taken !== undefined);
   // An element is in the queue once its enqueue or its dequeue has returned.
   const arrivedAt = (queued: Element): number => Math.min(ret[queued.put]!, ret[queued.taken!]!);
-  const byArrival = [...taken].sort((a, b) => arrivedAt(a) - arrivedAt(b));
-  const byCall = taken.sort((a, b) => call[a.put]! - call[b.put]!);
-  let next = 0;
-  let lastOut: Element | undefined;
-  for (const queued of byCall) {
-    for (; next < byArrival.length && arrivedAt(byArrival[next]!) < call[queued.put]!; next++) {
-      const front = byArrival[next]!;
-      if (lastOut === undefined || call[front.taken!]! > call[lastOut.taken!]!) lastOut = front;
-    }
+  const lastOutBefore = highestBefore(taken, arrivedAt, (queued) => call[queued.taken!]!);
+  for (const queued of taken.sort((a, b) => call[a.put]! - call[b.put]!)) {
+    const lastOut = lastOutBefore(call[queued.put]!);
     if (lastOut === undefined || call[lastOut.taken!]! < ret[queued.taken!]!) continue;
     const why =
       `${formatValue(operations[lastOut.put]!.input)} was ahead of this element in the queue, ` +
-      `but was dequeued only by ${describe(operations[lastOut.taken!]!)}, called later`;
+      `but was dequeued only by ${describeQueueOperation(operations[lastOut.taken!]!)}, called later`;
     return { culprit: queued.taken!, involved: [lastOut.put, queued.put, lastOut.taken!], why };
   }
   return undefined;
@@ -162,7 +143,7 @@ function findFalseEmpty(part: Partition, puts: Elements): Conflict | undefined {
   let next = 0;
   for (let i = 0; i < operations.length; i++) {
     const { f, output, outcome } = operations[i]!;
-    if (f === 'enqueue' || outcome !== 'ok' || hasElement(output)) continue;
+    if (f === 'enqueue' || outcome !== 'ok' || !isNullish(output)) continue;
     // Only the last non-empty interval that began before this dequeue can contain it.
     while (next < intervals.length && intervals[next]![0] < call[i]!) next++;
     if (next === 0 || intervals[next - 1]![1] < ret[i]!) continue;

@@ -6,10 +6,10 @@
  */
 
 import { valueText, type Operation } from '../../src/history';
-import { describeSetOperation } from './elements';
+import { describeSetOperation, elementsOf } from './elements';
 import { labelByValues, type Effect, type Model } from '../model';
 import { registerValue } from '../registers/registerValue';
-import { elementsOf, setOrder } from './setOrder';
+import { setOrder } from './setOrder';
 import { setPlacement } from './setPlacement';
 import { setRemovals } from './setRemovals';
 
@@ -68,7 +68,7 @@ export function set(): Model<SetState> {
     effect,
     label: labelByValues,
     hash: (state) => state,
-    deciders: [setOrder(describeSetOperation), setRemovals(describeSetOperation), setPlacement],
+    deciders: [setOrder, setRemovals, setPlacement],
     brings: ({ f, input }, { output }) =>
       f === 'add' &&
       Array.isArray(output) &&

@@ -1,66 +1,37 @@
 /**
  * Checks linearizability of grow-only sets in time roughly linear in the size of their reads.
  *
- * Each element is absent and then present (`setArrivals.ts`), so reads are ordered by inclusion,
+ * Each element is absent and then present (`arrivalsOf`), so reads are ordered by inclusion,
  * and an element arrives between the last read without it and the first with it. This gives
  * alternating layers of arrivals and reads. The history is linearizable unless an operation
  * returned before one of an earlier layer was called.
  */
 
-import { formatValue, type Operation } from '../../src/history';
-import { NEVER, type Decider, type Partition } from '../checker/decider';
-import { conflictDecision, type Conflict } from '../checker/conflict';
-import { ModelError } from '../modelError';
+import { formatValue } from '../../src/history';
+import { NEVER, type Partition } from '../checker/decider';
+import type { Conflict } from '../checker/conflict';
+import { deciderOf, type NameOf } from '../deciders';
+import { getOrInsert } from '../lookups';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
-import { arrivalsOf, type Arrival, type Arrivals } from './setArrivals';
+import { describeSetOperation, elementSetOf, elementsOf } from './elements';
 
-const METHOD = 'set order';
 const LISTED_MAX = 8;
 
-type Describe = (operation: Operation) => string;
+export const setOrder = deciderOf('set order', describeSetOperation, (part, name) => {
+  if (part.operations.some(({ f }) => f === 'remove')) return undefined;
+  const conflict = conflictIn(part, name);
+  return conflict === undefined ? 'ok' : { ...conflict, isMinimal: true };
+});
 
-export function setOrder(describe: Describe): Decider {
-  return (part) => {
-    if (part.operations.some(({ f }) => f === 'remove')) return undefined;
-    const conflict = conflictIn(part, describe);
-    if (conflict === undefined) return { verdict: 'ok', method: METHOD };
-    const involved = [...conflict.involved, conflict.culprit];
-    return conflictDecision(METHOD, part, { isMinimal: true, ...conflict, involved }, describe);
-  };
-}
-
-function conflictIn(part: Partition, describe: Describe): Conflict | undefined {
+function conflictIn(part: Partition, name: NameOf): Conflict | undefined {
   const arrivals = arrivalsOf(part);
   if ('culprit' in arrivals) return arrivals;
   const reads = part.operations.flatMap(({ f }, i) => (f === 'read' ? [i] : []));
-  const name = (i: number): string =>
-    `${describe(part.operations[i]!)} by process ${part.operations[i]!.process}`;
   const conflict = findInvalidRead(part, reads, arrivals, name);
   if (conflict !== undefined) return conflict;
   const layers = layersOf(part, reads, arrivals, name);
   if ('culprit' in layers) return layers;
   return findShrinkingRead(part, layers, name) ?? findReorder(layers, [...arrivals.values()], name);
-}
-
-type NameOf = (i: number) => string;
-
-/** Whether the value is null or undefined, as a read of an unwritten set may return. */
-export function isNullish(value: unknown): boolean {
-  return value === null || value === undefined;
-}
-
-/** The elements that a read returned. */
-export function elementsOf(operation: Operation): readonly unknown[] {
-  const { output } = operation;
-  if (isNullish(output)) return [];
-  if (output instanceof Set) return [...(output as ReadonlySet<unknown>)];
-  if (!Array.isArray(output))
-    throw new ModelError(operation, 'a read of a set did not return a list');
-  return output as readonly unknown[];
-}
-
-function keysOf({ operations }: Partition, read: number): ReadonlySet<RegisterValue> {
-  return new Set(elementsOf(operations[read]!).map(registerValue));
 }
 
 /** Finds a read that contains an impossible element or misses one that was present. */
@@ -100,7 +71,7 @@ function findInvalidRead(
 
 /** Builds the conflict for a read that misses elements that were present before its call. */
 function missingIn(part: Partition, read: number, arrivals: Arrivals, name: NameOf): Conflict {
-  const readElements = keysOf(part, read);
+  const readElements = elementSetOf(part.operations[read]!);
   const missing: Arrival[] = [];
   for (const [element, arrival] of arrivals) {
     if (arrival.until < part.call[read]! && !readElements.has(element)) missing.push(arrival);
@@ -153,7 +124,7 @@ function layersOf(
 
 /** Returns an element that `read` contains and `other` does not. */
 function onlyIn(part: Partition, read: number, other: number): string {
-  const otherElements = keysOf(part, other);
+  const otherElements = elementSetOf(part.operations[other]!);
   const elements = elementsOf(part.operations[read]!);
   return formatValue(elements.find((element) => !otherElements.has(registerValue(element))));
 }
@@ -200,4 +171,109 @@ function findReorder(
     latest = latestSoFar;
   }
   return undefined;
+}
+
+interface Arrival {
+  /** The element, formatted for messages. */
+  readonly element: string;
+  /** Earliest event at which the element can have been added; `fromBy` is the operation. */
+  readonly from: number;
+  readonly fromBy: number;
+  /** Event by which the element must be in the set, or NEVER; `untilBy` is the operation. */
+  readonly until: number;
+  readonly untilBy: number;
+  /** With reads ordered by result size, the first group that has the element; NEVER if none. */
+  layer: number;
+  /** Index of the last read that returned the element; used to detect duplicates in a read. */
+  lastRead: number;
+}
+
+const NONE = -1;
+
+/** Indexes of the operations that bound the time at which one element was added. */
+interface Evidence {
+  /** The first `add` operation that may have inserted the element. */
+  add: number;
+  /** The add that reported inserting the element. */
+  inserter: number;
+  /** The earliest-returning operation that proves the element present. */
+  presentBy: number;
+  /** The last-called `contains` that did not find the element. */
+  absentBy: number;
+}
+
+const noEvidence = (): Evidence => ({ add: NONE, inserter: NONE, presentBy: NONE, absentBy: NONE });
+
+type Arrivals = ReadonlyMap<RegisterValue, Arrival>;
+
+/**
+ * Returns when each element can have been added, or a conflict about a single element. That is
+ * between the first call and the first return of its adds. Adds that report whether they changed
+ * the set, and `contains` operations, narrow that interval.
+ */
+function arrivalsOf(part: Partition): Arrivals | Conflict {
+  const evidenceByElement = new Map<RegisterValue, Evidence>();
+  for (let i = 0; i < part.operations.length; i++) {
+    const { f, input } = part.operations[i]!;
+    if (f === 'read') continue;
+    const evidence = getOrInsert(evidenceByElement, registerValue(input), noEvidence);
+    const conflict = record(part, evidence, i);
+    if (conflict !== undefined) return conflict;
+  }
+  const arrivals = new Map<RegisterValue, Arrival>();
+  for (const [element, evidence] of evidenceByElement) {
+    const arrival = arrivalOf(part, evidence);
+    if (arrival === undefined) continue;
+    if ('culprit' in arrival) return arrival;
+    arrivals.set(element, arrival);
+  }
+  return arrivals;
+}
+
+function record(
+  { operations, ret }: Partition,
+  evidence: Evidence,
+  i: number,
+): Conflict | undefined {
+  const { f, input, output, outcome } = operations[i]!;
+  if (f === 'contains' && typeof output !== 'boolean') {
+    return { culprit: i, involved: [], why: 'its response is neither true nor false' };
+  }
+  if (f === 'contains' && output === false) {
+    evidence.absentBy = i;
+    return undefined;
+  }
+  if (ret[i] !== NEVER && (evidence.presentBy === NONE || ret[i]! < ret[evidence.presentBy]!))
+    evidence.presentBy = i;
+  if (f === 'contains' || (outcome === 'ok' && output === false)) return undefined;
+  if (evidence.add === NONE) evidence.add = i;
+  if (outcome !== 'ok' || output !== true) return undefined;
+  if (evidence.inserter !== NONE) {
+    const why = `${formatValue(input)} had already been added and was never removed`;
+    return { culprit: i, involved: [evidence.inserter], why };
+  }
+  evidence.inserter = i;
+  return undefined;
+}
+
+/** Returns when the element can have been added; undefined if it was never added or seen. */
+function arrivalOf(part: Partition, evidence: Evidence): Arrival | Conflict | undefined {
+  const { operations, call, ret } = part;
+  const { add, inserter, presentBy, absentBy } = evidence;
+  const until = presentBy === NONE ? NEVER : ret[presentBy]!;
+  const first = inserter === NONE ? add : inserter;
+  if (first === NONE) {
+    if (presentBy === NONE) return undefined;
+    const why = `no operation adds ${formatValue(operations[presentBy]!.input)}`;
+    return { culprit: presentBy, involved: [], why };
+  }
+  const element = formatValue(operations[first]!.input);
+  const fromBy = absentBy !== NONE && call[absentBy]! > call[first]! ? absentBy : first;
+  const from = call[fromBy]!;
+  if (from > until) {
+    return fromBy === add
+      ? { culprit: presentBy, involved: [add], why: `${element} was added only later` }
+      : { culprit: fromBy, involved: [presentBy], why: `${element} was present before its call` };
+  }
+  return { element, from, fromBy, until, untilBy: presentBy, layer: NEVER, lastRead: NONE };
 }

@@ -6,12 +6,13 @@
  * of the old state go before it. If no order is found, there is no verdict.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { groupBy } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import { NEVER, type Decider, type Partition } from '../checker/decider';
 import { countWhile } from '../../src/basics/countWhile';
+import { getOrInsert } from '../lookups';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
-import { elementsOf } from './setOrder';
+import { elementSetOf } from './elements';
 
 const METHOD = 'set placement';
 
@@ -27,19 +28,11 @@ export const setPlacement: Decider = (part) => {
   if (part.operations.some(({ f, output }) => f === 'contains' && typeof output !== 'boolean')) {
     return undefined;
   }
-  const order = new Placement(part, changesIn(part)).run();
+  const writes = [...part.operations.keys()].filter((i) => !isObserver(part.operations[i]!));
+  const byElement = groupBy(writes, (i) => registerValue(part.operations[i]!.input));
+  const order = new Placement(part, byElement).run();
   return order && { verdict: 'ok', method: METHOD, order: order.map((i) => part.operations[i]!) };
 };
-
-function changesIn({ operations }: Partition): ReadonlyMap<RegisterValue, readonly number[]> {
-  const writes = new Map<RegisterValue, number[]>();
-  operations.forEach((operation, i) => {
-    if (isObserver(operation)) return;
-    const element = registerValue(operation.input);
-    addTo(writes, element, i);
-  });
-  return writes;
-}
 
 /** Whether the operation observes the set without changing it. */
 function isObserver({ f, output, outcome }: Operation): boolean {
@@ -106,17 +99,9 @@ class Placement {
   }
 
   private state(at: number): Checkpoint {
-    const observers = [...this.observers].map(
-      ([observer, diff]) => [observer, new Set(diff)] as const,
-    );
-    const { elements: held, changes, order } = this;
-    return {
-      at,
-      elements: new Set(held),
-      changes: new Set(changes),
-      observers,
-      placed: order.length,
-    };
+    const observers = [...this.observers].map(([i, diff]) => [i, new Set(diff)] as const);
+    const [elements, changes] = [new Set(this.elements), new Set(this.changes)];
+    return { at, elements, changes, observers, placed: this.order.length };
   }
 
   private restore({ elements, changes, observers, placed }: Checkpoint): void {
@@ -146,7 +131,7 @@ class Placement {
       const isPresent = f === 'contains' ? output === true : f === 'add';
       return new Set(this.elements.has(element) === isPresent ? [] : [element]);
     }
-    const shown = new Set(elementsOf(operation).map(registerValue));
+    const shown = elementSetOf(operation);
     const diff = new Set<RegisterValue>();
     for (const element of shown) if (!this.elements.has(element)) diff.add(element);
     for (const element of this.elements) if (!shown.has(element)) diff.add(element);
@@ -269,9 +254,7 @@ class Placement {
   private shows(observer: number, element: RegisterValue): boolean {
     const operation = this.part.operations[observer]!;
     if (operation.f === 'contains') return operation.output === true;
-    const shown = this.shown.get(observer) ?? new Set(elementsOf(operation).map(registerValue));
-    this.shown.set(observer, shown);
-    return shown.has(element);
+    return getOrInsert(this.shown, observer, () => elementSetOf(operation)).has(element);
   }
 
   /** Whether the read can be deferred, as a later write can restore the element's state in time. */

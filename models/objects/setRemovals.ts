@@ -5,14 +5,15 @@
  * element only if an add can have. This check can find violations but never proves correctness.
  */
 
-import { formatValue, type Operation } from '../../src/history';
-import { NEVER, type Decider, type Partition } from '../checker/decider';
-import { conflictDecision, type Conflict } from '../checker/conflict';
+import { formatValue } from '../../src/history';
+import { NEVER, type Partition } from '../checker/decider';
+import type { Conflict } from '../checker/conflict';
 import { countWhile } from '../../src/basics/countWhile';
+import { deciderOf, type NameOf } from '../deciders';
+import { getOrInsert } from '../lookups';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
-import { elementsOf } from './setOrder';
+import { describeSetOperation, elementSetOf } from './elements';
 
-const METHOD_NAME = 'single elements';
 /** Maximum number of (read, element) pairs to check. */
 const ELEMENT_CHECKS_MAX = 20_000_000;
 const NONE = -1;
@@ -65,10 +66,7 @@ function elementsIn(part: Partition): ReadonlyMap<RegisterValue, Element> {
   const lists = new Map<RegisterValue, Record<'add' | 'remove', number[]>>();
   part.operations.forEach(({ f, input, outcome }, i) => {
     if ((f !== 'add' && f !== 'remove') || outcome === 'fail') return;
-    const element = registerValue(input);
-    const found = lists.get(element) ?? { add: [], remove: [] };
-    lists.set(element, found);
-    found[f].push(i);
+    getOrInsert(lists, registerValue(input), () => ({ add: [], remove: [] }))[f].push(i);
   });
   return new Map(
     [...lists].map(([element, { add, remove }]) => {
@@ -79,14 +77,9 @@ function elementsIn(part: Partition): ReadonlyMap<RegisterValue, Element> {
 }
 
 /** Finds a read that is wrong about one element. Assumes that operations are in call order. */
-function conflictIn(
-  part: Partition,
-  describe: (operation: Operation) => string,
-): Conflict | undefined {
+function conflictIn(part: Partition, name: NameOf): Conflict | undefined {
   const elements = elementsIn(part);
   const { operations, call, ret } = part;
-  const name = (i: number): string =>
-    `${describe(operations[i]!)} by process ${operations[i]!.process}`;
   const checkElement = (read: number, element: Element, isShown: boolean): Conflict | undefined => {
     const [needed, opposed] = isShown
       ? [element.adds, element.removals]
@@ -111,7 +104,7 @@ function conflictIn(
     if (f !== 'read') continue;
     elementChecks += elements.size;
     if (elementChecks > ELEMENT_CHECKS_MAX) return undefined;
-    const readElements = new Set(elementsOf(operations[i]!).map(registerValue));
+    const readElements = elementSetOf(operations[i]!);
     for (const [key, element] of elements) {
       const conflict = checkElement(i, element, readElements.has(key));
       if (conflict !== undefined) return conflict;
@@ -120,15 +113,4 @@ function conflictIn(
   return undefined;
 }
 
-export function setRemovals(describe: (operation: Operation) => string): Decider {
-  return (part) => {
-    const conflict = conflictIn(part, describe);
-    if (conflict === undefined) return undefined;
-    return conflictDecision(
-      METHOD_NAME,
-      part,
-      { ...conflict, involved: [...conflict.involved, conflict.culprit] },
-      describe,
-    );
-  };
-}
+export const setRemovals = deciderOf('single elements', describeSetOperation, conflictIn);

@@ -5,24 +5,16 @@
  * created or a read found. An unwritten register has version 0 and reads as `[null, null]`.
  */
 
-import { formatValue, valueText, type Operation } from '../../src/history';
-import type { Decider, Partition } from '../checker/decider';
-import { conflictDecision, type Conflict } from '../checker/conflict';
+import { formatValue, isPair, valueText, type Operation, type Pair } from '../../src/history';
+import type { Partition } from '../checker/decider';
+import type { Conflict } from '../checker/conflict';
+import { deciderOf, type NameOf } from '../deciders';
+import { highestBefore } from '../lookups';
 import type { Effect, Model } from '../model';
 import { ModelError } from '../modelError';
 import { isObservedFailure } from './register';
 import { registerOperations, registerValue, type RegisterValue } from '../registers/registerValue';
-
-export interface CountedValue {
-  readonly value: RegisterValue;
-  readonly version: number;
-}
-
-type Pair = readonly [unknown, unknown];
-
-function isPair(value: unknown): value is Pair {
-  return Array.isArray(value) && value.length === 2;
-}
+import type { VersionedValue } from './versionedKv';
 
 function isVersion(value: unknown): boolean {
   return value === null || Number.isSafeInteger(value);
@@ -53,7 +45,7 @@ function casArguments(operation: Operation): Pair {
   throw new ModelError(operation, 'the value of a cas is not [version, [from, to]]');
 }
 
-function step(state: CountedValue, operation: Operation): CountedValue | undefined {
+function step(state: VersionedValue, operation: Operation): VersionedValue | undefined {
   const { f, outcome, output } = operation;
   const reported = outcome === 'ok' ? pairOf(operation, output)[0] : null;
   if (f === 'read') {
@@ -108,50 +100,31 @@ function observationsOf({ operations }: Partition): readonly VersionObservation[
 }
 
 /** Finds two responses in which the version decreases, or one version has two values. */
-function conflictIn(part: Partition): Conflict | undefined {
-  const { operations, call, ret } = part;
+function conflictIn(part: Partition, nameOf: NameOf): Conflict | undefined {
+  const { call, ret } = part;
   const reported = observationsOf(part);
-  const nameOf = (at: number): string =>
-    `${describeOperation(operations[at]!)} by process ${operations[at]!.process}`;
   const byNumber = new Map<number, VersionObservation>();
   for (const observation of reported) {
     const other = byNumber.get(observation.version);
     const isConflicting = other !== undefined && other.value !== observation.value;
     if (isConflicting) {
       const why = `${nameOf(other.at)} saw another value at the same version`;
-      return { culprit: observation.at, involved: [other.at], why };
+      return { culprit: observation.at, involved: [other.at], why, isMinimal: true };
     }
     byNumber.set(observation.version, observation);
   }
-  const byReturn = [...reported].sort((a, b) => ret[a.at]! - ret[b.at]!);
-  let next = 0;
-  let newest: VersionObservation | undefined;
+  const returnOf = ({ at }: VersionObservation): number => ret[at]!;
+  const newestBefore = highestBefore(reported, returnOf, ({ version }) => version);
   for (const observation of reported) {
-    while (next < byReturn.length && ret[byReturn[next]!.at]! < call[observation.at]!) {
-      const { version } = byReturn[next]!;
-      if (newest === undefined || version > newest.version) newest = byReturn[next];
-      next++;
-    }
+    const newest = newestBefore(call[observation.at]!);
     if (newest === undefined || newest.version <= observation.version) continue;
     const why = `${nameOf(newest.at)} saw a later version and returned before this call`;
-    return { culprit: observation.at, involved: [newest.at], why };
+    return { culprit: observation.at, involved: [newest.at], why, isMinimal: true };
   }
   return undefined;
 }
 
-const byVersion: Decider = (part) => {
-  const conflict = conflictIn(part);
-  if (conflict === undefined) return undefined;
-  const involved = [...conflict.involved, conflict.culprit];
-  return conflictDecision(
-    'versions',
-    part,
-    { isMinimal: true, ...conflict, involved },
-    describeOperation,
-  );
-};
-
-export function versionedRegister(): Model<CountedValue> {
+export function versionedRegister(): Model<VersionedValue> {
   return {
     name: 'versioned-register',
     operations: registerOperations,
@@ -161,7 +134,7 @@ export function versionedRegister(): Model<CountedValue> {
     partition: ({ key }) => key ?? '',
     effect,
     hash: ({ value, version }) => `${version} ${valueText(value)}`,
-    deciders: [byVersion],
+    deciders: [deciderOf('versions', describeOperation, conflictIn)],
     describeOperation,
     describeState: ({ value, version }) => `${formatValue(value)}, version ${version}`,
   };

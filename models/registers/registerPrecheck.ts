@@ -9,11 +9,9 @@
 import { formatValue, type Operation } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import type { Decider, Partition } from '../checker/decider';
-import { conflictDecision } from '../checker/conflict';
+import { deciderOf, type Describe } from '../deciders';
 import { casOf, registerValue, type RegisterValue } from './registerValue';
 import { countWhile } from '../../src/basics/countWhile';
-
-const METHOD = 'precheck';
 
 /** The writers of one value, in call order. */
 interface Writers {
@@ -22,11 +20,8 @@ interface Writers {
   readonly latest: number[];
 }
 
-export function precheck(
-  initial: RegisterValue,
-  describe: (operation: Operation) => string,
-): Decider {
-  return (part, budget) => {
+export function precheck(initial: RegisterValue, describe: Describe): Decider {
+  return deciderOf('precheck', describe, (part, name, budget) => {
     const writers = collectWriters(part, budget);
     if (writers === undefined) return undefined;
     const earliest = earliestChanges(part);
@@ -35,28 +30,23 @@ export function precheck(
       if (seen === undefined) continue;
       const latest = latestWriter(part, writers.get(seen), part.ret[i]!);
       if (latest === undefined && seen !== initial) {
-        return conflictDecision(
-          METHOD,
-          part,
-          { culprit: i, involved: [i], why: neverWrittenMessage(seen) },
-          describe,
-        );
+        const why = `no write of ${formatValue(seen)} was called before this operation returned`;
+        return { culprit: i, involved: [], why };
       }
       const lastWriteEnd = latest === undefined ? -1 : part.ret[latest]!;
       if (lastWriteEnd > part.call[i]!) continue;
       const change = earliestAfter(part, earliest, lastWriteEnd);
       if (change === undefined || part.ret[change]! > part.call[i]!) continue;
-      const before = latest === undefined ? [] : [latest];
-      const why = overwrittenMessage(part, describe, seen, latest, change);
-      return conflictDecision(
-        METHOD,
-        part,
-        { culprit: i, involved: [...before, change, i], why },
-        describe,
-      );
+      const value = formatValue(seen);
+      const why =
+        latest === undefined
+          ? `${value} is the initial value, but ${name(change)} had already overwritten it`
+          : `${name(change)} overwrote ${value}: it was called after every write of that value ` +
+            'had returned, and it returned before this operation was called';
+      return { culprit: i, involved: latest === undefined ? [change] : [latest, change], why };
     }
     return undefined;
-  };
+  });
 }
 
 /** Returns the value that the operation certainly observed, if any. */
@@ -115,24 +105,4 @@ function earliestAfter(part: Partition, earliest: Int32Array, moment: number): n
   const before = countWhile(part.call, (rank) => rank <= moment);
   const index = earliest[before]!;
   return index === -1 ? undefined : index;
-}
-
-function neverWrittenMessage(seen: RegisterValue): string {
-  return `no write of ${formatValue(seen)} was called before this operation returned`;
-}
-
-function overwrittenMessage(
-  part: Partition,
-  describe: (operation: Operation) => string,
-  seen: RegisterValue,
-  latest: number | undefined,
-  change: number,
-): string {
-  const value = formatValue(seen);
-  const { process } = part.operations[change]!;
-  const name = `${describe(part.operations[change]!)} by process ${process}`;
-  return latest === undefined
-    ? `${value} is the initial value, but ${name} had already overwritten it`
-    : `${name} overwrote ${value}: it was called after every write of that value had returned, ` +
-        `and it returned before this operation was called`;
 }

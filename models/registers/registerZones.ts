@@ -18,7 +18,7 @@ import { formatValue, type Operation } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import type { Decider, Partition } from '../checker/decider';
 import { conflictDecision, type Conflict } from '../checker/conflict';
-import { insertFailedCas } from './registerInsertion';
+import { namesIn, type NameOf } from '../deciders';
 import { casOf, registerValue, type RegisterValue } from './registerValue';
 import { countWhile } from '../../src/basics/countWhile';
 
@@ -54,9 +54,11 @@ export function zones(initial: RegisterValue, describe: (operation: Operation) =
     const blocks = chainBlocks(part, clusters, initial, budget);
     if (blocks === undefined) return undefined;
     if ('why' in blocks) return conflictDecision(METHOD, part, blocks, describe);
-    const conflict = innerConflict(part, blocks, describe) ?? findOverlap(part, blocks, describe);
+    const name = namesIn(part, describe);
+    const forwardZones = blocks.filter(({ f, s }) => f < s).sort((a, b) => a.f - b.f);
+    const conflict = innerConflict(part, blocks, name) ?? findOverlap(blocks, forwardZones, name);
     if (conflict !== undefined) return conflictDecision(METHOD, part, conflict, describe);
-    const order = insertFailedCas(part, initial, orderBlocks(blocks));
+    const order = insertFailedCas(part, initial, orderBlocks(blocks, forwardZones));
     if (order === undefined) return undefined;
     return { verdict: 'ok', method: METHOD, order: order.map((i) => part.operations[i]!) };
   };
@@ -187,7 +189,7 @@ function chainBlocks(
 function innerConflict(
   { operations, call, ret }: Partition,
   blocks: readonly Block[],
-  describe: (operation: Operation) => string,
+  nameOf: NameOf,
 ): Conflict | undefined {
   for (const { clusters } of blocks) {
     let latest = NONE;
@@ -199,7 +201,7 @@ function innerConflict(
       for (const i of members) {
         if (latest !== NONE && ret[i]! < call[latest]!) {
           const [culprit, other] = operations[latest]!.f === 'read' ? [latest, i] : [i, latest];
-          const name = `${describe(operations[other]!)} by process ${operations[other]!.process}`;
+          const name = nameOf(other);
           const why =
             culprit === latest
               ? `it must be ordered before ${name}, but started after that had returned`
@@ -215,21 +217,16 @@ function innerConflict(
 }
 
 /** Finds two value chains (blocks) whose time spans force each to precede the other. */
-function findOverlap(
-  part: Partition,
-  blocks: readonly Block[],
-  describe: (operation: Operation) => string,
-): Conflict | undefined {
-  const forwardZones = blocks.filter(({ f, s }) => f < s).sort((a, b) => a.f - b.f);
+function findOverlap(blocks: Block[], forwardZones: Block[], name: NameOf): Conflict | undefined {
   for (let i = 1; i < forwardZones.length; i++) {
     if (forwardZones[i]!.f < forwardZones[i - 1]!.s) {
-      return conflictOf(part, forwardZones[i - 1]!, forwardZones[i]!, describe);
+      return conflictOf(forwardZones[i - 1]!, forwardZones[i]!, name);
     }
   }
   for (const zone of blocks) {
     if (zone.f < zone.s || zone.order.length === 0) continue;
     const around = zoneBefore(forwardZones, zone.s);
-    if (around !== undefined && zone.f < around.s) return conflictOf(part, around, zone, describe);
+    if (around !== undefined && zone.f < around.s) return conflictOf(around, zone, name);
   }
   return undefined;
 }
@@ -241,15 +238,9 @@ function zoneBefore(forwardZones: readonly Block[], moment: number): Block | und
 }
 
 /** Builds the conflict for two blocks of operations that would each have to precede the other. */
-function conflictOf(
-  { operations }: Partition,
-  a: Block,
-  b: Block,
-  describe: (operation: Operation) => string,
-): Conflict {
+function conflictOf(a: Block, b: Block, nameOf: NameOf): Conflict {
   const [early, late] = a.s > b.s ? [b, a] : [a, b];
-  const name = (i: number): string =>
-    i === NONE ? 'the start' : `${describe(operations[i]!)} by process ${operations[i]!.process}`;
+  const name = (i: number): string => (i === NONE ? 'the start' : nameOf(i));
   const starts = [early.order[0], late.order[0]].filter((i) => i !== undefined);
   const involved = [...starts, early.first, early.last, late.first, late.last];
   return {
@@ -263,8 +254,7 @@ function conflictOf(
 }
 
 /** Sorts blocks by start time. A block that fits at any instant takes the first free instant. */
-function orderBlocks(blocks: readonly Block[]): number[] {
-  const forwardZones = blocks.filter(({ f, s }) => f < s).sort((a, b) => a.f - b.f);
+function orderBlocks(blocks: readonly Block[], forwardZones: readonly Block[]): number[] {
   const placed = blocks.map((block) => {
     if (block.f < block.s) return { block, at: block.f };
     const around = zoneBefore(forwardZones, block.s);
@@ -272,4 +262,52 @@ function orderBlocks(blocks: readonly Block[]): number[] {
     return { block, at: isCovered ? around.s : block.s };
   });
   return placed.sort((a, b) => a.at - b.at).flatMap(({ block }) => block.order);
+}
+
+/**
+ * Returns the order with the failed cas operations in it; undefined if one does not fit.
+ *
+ * A failed cas fits wherever real time allows and the value differs from the expected one. Placing
+ * them in call order, each as early as possible, also preserves real time among them.
+ */
+function insertFailedCas(
+  part: Partition,
+  initial: RegisterValue,
+  order: readonly number[],
+): readonly number[] | undefined {
+  const { operations, call, ret } = part;
+  const failed = [...operations.keys()].filter((i) => operations[i]!.outcome === 'fail');
+  if (failed.length === 0) return order;
+  const count = order.length;
+  // values[k] is the value of the register after the first k operations.
+  const values: RegisterValue[] = [initial];
+  const latestCall = new Float64Array(count + 1).fill(-Infinity);
+  const earliestReturn = new Float64Array(count + 1).fill(Infinity);
+  for (let k = 0; k < count; k++) {
+    const written = writtenBy(operations[order[k]!]!);
+    values.push(written === undefined ? values[k]! : written);
+    latestCall[k + 1] = Math.max(latestCall[k]!, call[order[k]!]!);
+  }
+  for (let k = count - 1; k >= 0; k--) {
+    earliestReturn[k] = Math.min(earliestReturn[k + 1]!, ret[order[k]!]!);
+  }
+  const inserted: number[][] = Array.from({ length: count + 1 }, () => []);
+  // Preserve real-time order among the failed cas operations themselves.
+  const byReturn = [...failed].sort((a, b) => ret[a]! - ret[b]!);
+  const placeOf = new Map<number, number>();
+  let returnedCount = 0;
+  let minPlace = 0;
+  for (const i of failed) {
+    while (returnedCount < byReturn.length && ret[byReturn[returnedCount]!]! < call[i]!) {
+      minPlace = Math.max(minPlace, placeOf.get(byReturn[returnedCount++]!)!);
+    }
+    const [from] = casOf(operations[i]!);
+    const afterReturned = countWhile(earliestReturn, (earliest) => earliest < call[i]!);
+    let place = Math.max(minPlace, afterReturned);
+    while (place <= count && latestCall[place]! <= ret[i]! && values[place] === from) place++;
+    if (place > count || latestCall[place]! > ret[i]!) return undefined;
+    placeOf.set(i, place);
+    inserted[place]!.push(i);
+  }
+  return inserted.flatMap((group, k) => (k < count ? [...group, order[k]!] : group));
 }

@@ -9,8 +9,10 @@
  * If it fails, a relaxed matching checks whether every choice leaves some revision unassigned.
  */
 
+import { countWhile } from '../../src/basics/countWhile';
 import { sameValue } from '../../src/history';
 import type { Partition } from '../checker/decider';
+import { getOrInsert } from '../lookups';
 import { Candidates, GapMatching } from './revisionMatching';
 import type { RevisionPlan } from './revisionPlan';
 import { NONE } from './revisionedStore';
@@ -77,31 +79,14 @@ export class GapAssignment {
 
   /** Returns the write chosen for each unexplained revision, or a conflict if none can exist. */
   assign(): Int32Array | RevisionConflict {
-    const reader = new TimelineReader(
-      this.part,
-      this.store,
-      this.plan,
-      (rev, change, before, isAdjacent) => this.writerOfObserved(rev, change, before, isAdjacent),
-    );
+    const choose = this.writerOfObserved.bind(this);
+    const reader = new TimelineReader(this.part, this.store, this.plan, choose);
     const timelines = reader.read();
     if ('why' in timelines) return timelines;
-    if (!reader.isUnusable && this.fillAllGaps(timelines)) return this.writers;
+    if (!reader.hasUnknownChange && this.fillAllGaps(timelines)) return this.writers;
     const unfilled = this.impossibleRevision(timelines.widestRanges);
     if (unfilled !== undefined) return this.tooFewWritesConflict(unfilled);
     return this.writers.fill(NONE);
-  }
-
-  private unused(list: Candidates | undefined, rev: number, fits?: (i: number) => boolean): number {
-    if (list === undefined) return NONE;
-    const { operations } = list;
-    // The list is ordered by gap, and `rev` is not a gap, so check each write's first revision too.
-    let at = list.lastUnused(list.countEligible(this.gapsUpTo[rev]!), this.used);
-    while (at >= 0) {
-      const i = operations[at]!;
-      if (this.unknowns.firstRevision[i]! <= rev && (fits === undefined || fits(i))) return i;
-      at = list.lastUnused(at, this.used);
-    }
-    return NONE;
   }
 
   /** Picks the indeterminate write behind an observed change, preferring an unconditional one. */
@@ -111,23 +96,19 @@ export class GapAssignment {
     before: unknown,
     isAdjacent: boolean,
   ): ChosenWriter | undefined {
-    const cas = this.unused(
-      this.unknowns.list(casFrom({ key: change.key, value: before })),
-      rev,
-      (i) => sameValue(this.changeOf(i).value, change.value),
-    );
-    const plain = isAdjacent && cas !== NONE ? NONE : this.plainWriteFor(rev, change);
-    let chosen = plain === NONE ? cas : plain;
-    chosen =
-      chosen === NONE ? this.unused(this.unknowns.list(anyWriteOfValue(change)), rev) : chosen;
+    const { unknowns, used } = this;
+    // A list is ordered by gap, and `rev` is not a gap, so check each write's first revision too.
+    const fits = (i: number): boolean => unknowns.firstRevision[i]! <= rev;
+    const unused = (name: string, test = fits): number =>
+      unknowns.list(name)?.latest(this.gapsUpTo[rev]!, used, test) ?? NONE;
+    const writesIt = (i: number) => fits(i) && sameValue(this.changeOf(i).value, change.value);
+    const cas = unused(casFrom({ key: change.key, value: before }), writesIt);
+    const plain = isAdjacent && cas !== NONE ? NONE : unused(plainWriteOfValue(change));
+    const chosen = [plain, cas].find((i) => i !== NONE) ?? unused(anyWriteOfValue(change));
     if (chosen === NONE) return undefined;
     this.used[chosen] = 1;
     this.writers[rev] = chosen;
     return { found: this.store.found?.(this.part.operations[chosen]!) };
-  }
-
-  private plainWriteFor(rev: number, change: KeyChange): number {
-    return this.unused(this.unknowns.list(plainWriteOfValue(change)), rev);
   }
 
   private fillAllGaps(timelines: Timelines): boolean {
@@ -272,11 +253,13 @@ export class GapAssignment {
     isExcluded: (i: number) => boolean,
   ): number {
     if (list === undefined) return NONE;
-    const ready = list.countEligible(from);
-    let at = list.lastUnused(ready, this.used);
-    while (at >= 0 && isExcluded(list.operations[at]!)) at = list.lastUnused(at, this.used);
-    if (at >= 0) return list.operations[at]!;
-    for (at = ready; at < list.operations.length && list.firstGap[at]! < to; at++) {
+    const ready = list.latest(from, this.used, (i) => !isExcluded(i));
+    if (ready !== NONE) return ready;
+    for (
+      let at = list.countEligible(from);
+      at < list.operations.length && list.firstGap[at]! < to;
+      at++
+    ) {
       const i = list.operations[at]!;
       if (this.used[i] === 0 && !isExcluded(i)) return i;
     }
@@ -306,7 +289,8 @@ export class GapAssignment {
       waiting[latest] = waiting.at(-1)!;
       waiting.pop();
       if (job.release > gap) return false;
-      matching.assignFinal(gap, job.operation);
+      matching.assign(gap, job.operation);
+      matching.pin(gap);
       this.openAround(job, gap, ranges);
     }
     return waiting.length === 0 && next === byEnd.length;
@@ -367,15 +351,9 @@ export class GapAssignment {
 
   private casExpecting(range: GapRange, value: unknown, gap: number): number {
     const list = this.unknowns.list(casFrom({ key: range.key, value }));
-    if (list === undefined) return NONE;
-    let at = list.lastUnused(list.countEligible(gap), this.used);
-    while (
-      at >= 0 &&
-      isRuledOutByCas(range.misses, gap, this.changeOf(list.operations[at]!).value)
-    ) {
-      at = list.lastUnused(at, this.used);
-    }
-    return at < 0 ? NONE : list.operations[at]!;
+    const fits = (i: number): boolean =>
+      !isRuledOutByCas(range.misses, gap, this.changeOf(i).value);
+    return list?.latest(gap, this.used, fits) ?? NONE;
   }
 
   /** Returns a revision that no indeterminate write can have created, if there is one. */
@@ -387,35 +365,21 @@ export class GapAssignment {
     }
     const first = this.unknowns.firstRevision;
     const lists = new Map<string, Candidates>();
-    const position = new Int32Array(plan.last + 2);
-    revisions.forEach((rev, at) => (position[rev + 1] = at + 1));
-    for (let rev = 1; rev < position.length; rev++) {
-      position[rev] = Math.max(position[rev]!, position[rev - 1]!);
-    }
-    const firstPosition = Int32Array.from(first, (rev) => position[Math.min(rev, plan.last + 1)]!);
-    const listNamed = (name: string): Candidates | undefined => {
-      const known = lists.get(name) ?? this.unknowns.list(name);
-      if (known === undefined) return undefined;
-      if (!lists.has(name)) lists.set(name, new Candidates(known.operations, firstPosition));
-      return lists.get(name);
+    const firstPosition = first.map((rev) => countWhile(revisions, (other) => other < rev));
+    const listNamed = (name: string): Candidates | [] => {
+      const { operations } = this.unknowns.list(name) ?? {};
+      if (operations === undefined) return [];
+      return getOrInsert(lists, name, () => new Candidates(operations, firstPosition));
     };
     const index = new OpenRangeIndex(widest);
-    const deleting = listNamed(DELETIONS);
     const listsOf = (at: number): Candidates[] => {
       const rev = revisions[at]!;
-      const trace = plan.traces.get(rev);
-      const found: Candidates[] = [];
-      const add = (list: Candidates | undefined): void => {
-        if (list !== undefined) found.push(list);
-      };
-      if (trace !== undefined) {
-        add(listNamed(anyWriteOfValue(trace[0]!)));
-        if (trace[0]!.value === undefined) add(deleting);
-        return found;
-      }
-      for (const { key } of index.at(this.gapsUpTo[rev]! - 1)) add(listNamed(anyWriteOfKey(key)));
-      if (store.hasDeletes) add(deleting);
-      return found;
+      const change = plan.traces.get(rev)?.[0];
+      const names = change
+        ? [anyWriteOfValue(change)]
+        : index.at(this.gapsUpTo[rev]! - 1).map(({ key }) => anyWriteOfKey(key));
+      if (change ? change.value === undefined : store.hasDeletes) names.push(DELETIONS);
+      return names.flatMap(listNamed);
     };
     const used = new Uint8Array(this.part.operations.length);
     const matching = new GapMatching(revisions.length, used, { listsOf }, this.visitsMax);
@@ -437,6 +401,6 @@ export class GapAssignment {
     const why =
       `it requires revision ${rev}, ${detail}, but too few indeterminate operations were ` +
       `called in time to create that revision and the earlier ones`;
-    return { operation: culprit, involved: [], why };
+    return { culprit, involved: [], why };
   }
 }

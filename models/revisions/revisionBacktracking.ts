@@ -61,7 +61,7 @@ interface Gap {
 export interface DeadEnd {
   readonly rev: number;
   /** The operation whose response is impossible, and why; undefined if no write fits the gap. */
-  readonly rejected: { readonly operation: number; readonly why: string } | undefined;
+  readonly rejected: { readonly culprit: number; readonly why: string } | undefined;
 }
 
 export interface BacktrackingResult {
@@ -119,7 +119,7 @@ export class GapBacktracking {
       const operation = this.part.operations[i]!;
       const why = this.replica.checkPastRead(operation);
       if (why === undefined) continue;
-      this.noteDeadEnd(rev, { operation: i, why: `at revision ${rev} ${why}` });
+      this.noteDeadEnd(rev, { culprit: i, why: `at revision ${rev} ${why}` });
       return new Nogood().addKeys(this.replica.keysAgainst(operation, true));
     }
     for (let at = starts[rev]!; at < starts[rev + 1]!; at++) {
@@ -133,7 +133,7 @@ export class GapBacktracking {
     const operation = this.part.operations[i]!;
     const why = this.replica.apply(operation);
     if (why === undefined) return undefined;
-    this.noteDeadEnd(rev, { operation: i, why });
+    this.noteDeadEnd(rev, { culprit: i, why });
     return new Nogood().addKeys(this.replica.keysAgainst(operation, false));
   }
 

@@ -8,6 +8,7 @@
 
 import { sameValue, valueKey } from '../../src/history';
 import type { Partition } from '../checker/decider';
+import { getOrInsert } from '../lookups';
 import type { RevisionPlan } from './revisionPlan';
 import { NONE, type KeyChange, type Replica, type RevisionedStore } from './revisionedStore';
 
@@ -26,32 +27,10 @@ class Writers {
   readonly groups = new Map<unknown, InterchangeableGroup>();
   /** Writes that fit no group: they change several keys, or depend on other keys. */
   readonly others: number[] = [];
-
-  add(i: number, group: unknown): void {
-    const peers = this.groups.get(group);
-    if (peers === undefined) this.groups.set(group, { operations: [i], next: 0 });
-    else peers.operations.push(i);
-  }
 }
 
 /** Key in `Writers.groups` for unconditional writes, which have no expected value. */
 const unconditional = Symbol('plain');
-
-/** Indexes operations by key and new value, where undefined means a deletion. */
-class WritersByChange {
-  /** Operations that delete keys. Any of them may explain the deletion of any key. */
-  readonly deletions: number[] = [];
-  private readonly writers = new Map<string, Map<unknown, Writers>>();
-
-  of({ key, value }: KeyChange): Writers {
-    let values = this.writers.get(key);
-    if (values === undefined) this.writers.set(key, (values = new Map<unknown, Writers>()));
-    const name = scalar(value);
-    let writers = values.get(name);
-    if (writers === undefined) values.set(name, (writers = new Writers()));
-    return writers;
-  }
-}
 
 function scalar(value: unknown): unknown {
   return value === undefined ? undefined : valueKey(value);
@@ -62,7 +41,10 @@ export class GapFiller {
   guessed: boolean;
   private visits = 0;
   private readonly used = new Set<number>();
-  private cachedIndex: WritersByChange | undefined;
+  /** The indeterminate operations by key and new value, where undefined means a deletion. */
+  private readonly writers = new Map<string, Map<unknown, Writers>>();
+  /** Operations that delete keys. Any of them may explain the deletion of any key. */
+  private readonly deletions: number[] = [];
 
   /** `assigned` has the writer of each revision, as far as it was determined in advance. */
   constructor(
@@ -74,6 +56,7 @@ export class GapFiller {
     private readonly assigned: Int32Array | undefined,
   ) {
     this.guessed = assigned?.some((writer) => writer !== NONE) ?? false;
+    for (const i of plan.traces.size > 0 ? plan.unknown : []) this.index(i);
   }
 
   /** Returns the writer of a revision; undefined when no operation fits. */
@@ -90,38 +73,37 @@ export class GapFiller {
   isImpossible(rev: number): boolean {
     const trace = this.plan.traces.get(rev);
     if (trace === undefined) return false;
-    const { groups, others } = this.writerIndex.of(trace[0]!);
-    const deletions = trace[0]!.value === undefined ? this.writerIndex.deletions : [];
+    const { groups, others } = this.writersOf(trace[0]!);
+    const deletions = trace[0]!.value === undefined ? this.deletions : [];
     const lists = [...groups.values()].map(({ operations }) => operations);
     return [...lists, others, deletions].every((list) =>
       list.every((i) => this.part.call[i]! > this.deadlines[rev]!),
     );
   }
 
-  private get writerIndex(): WritersByChange {
-    if (this.cachedIndex !== undefined) return this.cachedIndex;
-    const { store, part } = this;
-    this.cachedIndex = new WritersByChange();
-    for (const i of this.plan.unknown) {
-      const operation = part.operations[i]!;
-      const changes = store.possibleChanges(operation);
-      const found = store.found?.(operation);
-      const isBlind = found === undefined && !store.isConditional(operation);
-      for (const change of changes) {
-        const writers = this.cachedIndex.of(change);
-        if (changes.length !== 1 || (found === undefined && !isBlind)) writers.others.push(i);
-        else writers.add(i, isBlind ? unconditional : scalar(found!.value));
-      }
-      if (changes.some(({ value }) => value === undefined)) this.cachedIndex.deletions.push(i);
+  private writersOf({ key, value }: KeyChange): Writers {
+    const byValue = getOrInsert(this.writers, key, () => new Map<unknown, Writers>());
+    return getOrInsert(byValue, scalar(value), () => new Writers());
+  }
+
+  private index(i: number): void {
+    const operation = this.part.operations[i]!;
+    const changes = this.store.possibleChanges(operation);
+    const found = this.store.found?.(operation);
+    const isGrouped = changes.length === 1 && (found ?? !this.store.isConditional(operation));
+    const group = found === undefined ? unconditional : scalar(found.value);
+    for (const { groups, others } of changes.map((change) => this.writersOf(change))) {
+      if (!isGrouped) others.push(i);
+      else getOrInsert(groups, group, () => ({ operations: [], next: 0 })).operations.push(i);
     }
-    return this.cachedIndex;
+    if (changes.some(({ value }) => value === undefined)) this.deletions.push(i);
   }
 
   /** Returns writes that were called early enough and can make the change, one per group. */
   private candidates(rev: number, trace: readonly KeyChange[]): readonly number[] {
     const deadline = this.deadlines[rev]!;
     const isInTime = (i: number): boolean => this.part.call[i]! <= deadline;
-    const { groups, others } = this.writerIndex.of(trace[0]!);
+    const { groups, others } = this.writersOf(trace[0]!);
     const found = new Set<number>();
     for (const peers of groups.values()) {
       const { operations } = peers;
@@ -131,7 +113,7 @@ export class GapFiller {
     }
     for (const i of others) if (isInTime(i)) found.add(i);
     if (trace[0]!.value === undefined) {
-      for (const i of this.writerIndex.deletions) if (isInTime(i)) found.add(i);
+      for (const i of this.deletions) if (isInTime(i)) found.add(i);
     }
     return [...found];
   }

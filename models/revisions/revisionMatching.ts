@@ -7,6 +7,7 @@
  */
 
 import { countWhile } from '../../src/basics/countWhile';
+import { NONE } from './revisionedStore';
 
 /** Indeterminate writes that are interchangeable, sorted by the first revision gap each fits. */
 export class Candidates {
@@ -27,8 +28,15 @@ export class Candidates {
     return countWhile(this.firstGap, (first) => first <= gap);
   }
 
+  /** Returns the last unused write that can fill the gap and `fits`, or NONE. */
+  latest(gap: number, used: Uint8Array, fits: (operation: number) => boolean): number {
+    let at = this.lastUnused(this.countEligible(gap), used);
+    while (at >= 0 && !fits(this.operations[at]!)) at = this.lastUnused(at, used);
+    return at < 0 ? NONE : this.operations[at]!;
+  }
+
   /** The last unused entry before `end`; -1 when there is none. */
-  lastUnused(end: number, used: Uint8Array): number {
+  private lastUnused(end: number, used: Uint8Array): number {
     const { skipLinks: below, operations } = this;
     let at = end - 1;
     while (at >= 0 && (below[at] !== at || used[operations[at]!] === 1)) {
@@ -47,8 +55,6 @@ export interface GapConstraints {
   listsOf(gap: number): readonly Candidates[];
   isExcluded?(gap: number, operation: number): boolean;
 }
-
-const NONE = -1;
 
 export class GapMatching {
   /** The write assigned to each revision gap. */
@@ -72,12 +78,6 @@ export class GapMatching {
   /** Whether the search budget ran out, in which case a failure proves nothing. */
   get isBudgetExhausted(): boolean {
     return this.visitsLeft <= 0;
-  }
-
-  /** Assigns a write to a revision gap permanently. */
-  assignFinal(gap: number, operation: number): void {
-    this.writeOfGap[gap] = operation;
-    this.used[operation] = 1;
   }
 
   /** Makes the write assigned to this revision gap permanent, so that it is never reassigned. */
@@ -104,11 +104,8 @@ export class GapMatching {
 
   private findUnused(gap: number): number {
     for (const list of this.constraints.listsOf(gap)) {
-      let at = list.lastUnused(list.countEligible(gap), this.used);
-      while (at >= 0 && this.constraints.isExcluded?.(gap, list.operations[at]!) === true) {
-        at = list.lastUnused(at, this.used);
-      }
-      if (at >= 0) return list.operations[at]!;
+      const found = list.latest(gap, this.used, (i) => !this.constraints.isExcluded?.(gap, i));
+      if (found !== NONE) return found;
     }
     return NONE;
   }

@@ -3,9 +3,10 @@
  * created twice and that revisions respect real time.
  */
 
+import { addTo } from '../../src/basics/lists';
 import { sameValue, type WatchedChange } from '../../src/history';
 import type { Partition } from '../checker/decider';
-import { chooseWriters } from './revisionChoice';
+import { namesIn } from '../deciders';
 import { NONE } from './revisionedStore';
 import type { KeyChange, RevisionConflict, RevisionedStore, RevisionRole } from './revisionedStore';
 
@@ -60,7 +61,7 @@ export function makePlan(
   }
   if (last - store.initialRevision > 4 * count + watch.length) {
     const why = `it carries revision ${last}, but ${count} operations cannot create that many`;
-    return { operation: lastOperation, involved: [], why };
+    return { culprit: lastOperation, involved: [], why };
   }
   const writers = new Int32Array(last + 1).fill(NONE);
   const conflict = recordWriters(part, store, roles, writers);
@@ -88,14 +89,14 @@ function recordWriters(
     const rev = operations[i]!.rev!;
     const lowest = store.initialRevision + (roles[i] === 'change' ? 1 : 0);
     if (rev < lowest) {
-      return { operation: i, involved: [], why: `its revision ${rev} is below ${lowest}` };
+      return { culprit: i, involved: [], why: `its revision ${rev} is below ${lowest}` };
     }
     if (roles[i] !== 'change') continue;
     const writer = writers[rev]!;
     if (writer !== NONE) {
       const other = operations[writer]!;
       const name = `${store.describe(other)} by process ${other.process}`;
-      return { operation: i, involved: [writer], why: `revision ${rev} was created by ${name}` };
+      return { culprit: i, involved: [writer], why: `revision ${rev} was created by ${name}` };
     }
     writers[rev] = i;
   }
@@ -175,10 +176,9 @@ export function realTimeConflict(
 ): RevisionConflict | undefined {
   const { call, ret, operations } = part;
   const { writers, observers, starts, roles, last } = plan;
-  const describe = (i: number): string =>
-    `${store.describe(operations[i]!)} by process ${operations[i]!.process}`;
+  const describe = namesIn(part, (operation) => store.describe(operation));
   const conflictOf = (i: number, before: number): RevisionConflict => ({
-    operation: before,
+    culprit: before,
     involved: [i],
     why:
       `its response has revision ${operations[before]!.rev}, but ${describe(i)}, which has ` +
@@ -218,4 +218,77 @@ export function deadlinesOf({ ret }: Partition, plan: RevisionPlan): Float64Arra
     deadlines[rev] = earliest;
   }
   return deadlines;
+}
+
+export interface WriterChoice {
+  readonly part: Partition;
+  readonly store: RevisionedStore;
+  readonly watch: readonly WatchedChange[];
+  /** Whether each operation created or only read its revision; `chooseWriters` resolves ties. */
+  readonly roles: RevisionRole[];
+  readonly revs: Int32Array;
+  /** The operation that created each revision; `chooseWriters` adds its choices here. */
+  readonly writers: Int32Array;
+  /** The indeterminate operations. */
+  readonly unknown: readonly number[];
+}
+
+/**
+ * Chooses which operation created a revision if responses are ambiguous, as for revocations. Picks
+ * the `variant`th way to do so, and returns the number of ways, or Infinity.
+ */
+function chooseWriters(choice: WriterChoice, variant: number): number {
+  const { part, roles, revs, writers, store, unknown } = choice;
+  const first = roles.indexOf('either');
+  if (first === -1) return 1;
+  const deleted = deletionsOf(choice);
+  const mayDelete = (i: number, keys: readonly string[] = []): boolean =>
+    keys.every((key) => store.mayDelete?.(part.operations[i]!, key) ?? true);
+  const canBeWriter = (i: number, keys: readonly string[] | undefined): boolean => {
+    if (keys !== undefined) return keys.length > 0 && mayDelete(i, keys);
+    return !store.mayDelete || store.possibleChanges(part.operations[i]!).length > 0;
+  };
+  const candidates = new Map<number, number[]>();
+  for (let i = first; i < roles.length; i++) {
+    if (roles[i] !== 'either') continue;
+    roles[i] = 'observe';
+    const rev = revs[i]!;
+    const hasNoWriter = rev > store.initialRevision && writers[rev] === NONE;
+    if (!hasNoWriter || !canBeWriter(i, deleted(rev))) continue;
+    addTo(candidates, rev, i);
+  }
+  let variantCount = 1;
+  for (const [rev, eligible] of candidates) {
+    if (unknown.some((i) => mayDelete(i, deleted(rev)))) eligible.push(NONE);
+    const chosen = eligible[Math.floor(variant / variantCount) % eligible.length]!;
+    variantCount *= eligible.length;
+    if (chosen === NONE) continue;
+    roles[chosen] = 'change';
+    writers[rev] = chosen;
+  }
+  return store.mayDelete === undefined ? Infinity : variantCount;
+}
+
+/** Returns a lookup of the keys that a revision deleted: none for a put, undefined if unknown. */
+function deletionsOf({
+  part,
+  store,
+  watch,
+}: WriterChoice): (rev: number) => readonly string[] | undefined {
+  const byRevision = new Map<number, string[]>();
+  const puts = new Set<number>();
+  for (const operation of part.operations) {
+    if (operation.outcome !== 'ok') continue;
+    for (const { mod, value } of store.observations(operation))
+      if (value !== undefined) puts.add(mod);
+  }
+  for (const { rev, key, value } of watch) {
+    if (value !== null && value !== undefined) puts.add(rev);
+    addTo(byRevision, rev, key);
+  }
+  const last = watch.at(-1)?.rev ?? 0;
+  return (rev) => {
+    if (puts.has(rev)) return [];
+    return rev > last ? undefined : (byRevision.get(rev) ?? []);
+  };
 }

@@ -91,7 +91,8 @@ export class TimelineReader {
   private readonly keys = new Map<string, KeyState>();
   private readonly timelines: Timelines = { ranges: [], demands: [], widestRanges: [] };
   private gapsSoFar = 0;
-  private hasUnknownChange = false;
+  /** Whether some change could not be determined, so that the result of `read` is unreliable. */
+  hasUnknownChange = false;
 
   constructor(
     private readonly part: Partition,
@@ -100,14 +101,13 @@ export class TimelineReader {
     private readonly choose: ChooseWriter,
   ) {}
 
-  /** Whether some change could not be determined, so that the result of `read` is unreliable. */
-  get isUnusable(): boolean {
-    return this.hasUnknownChange;
-  }
-
   read(): Timelines | RevisionConflict {
     const { plan, store } = this;
-    const past = this.pastObservations();
+    const past = new Map<number, [operation: number, read: KeyObservation][]>();
+    for (const i of store.pastRevision === undefined ? [] : plan.observers) {
+      for (const read of store.observations(this.part.operations[i]!))
+        if (read.at !== undefined) addTo(past, read.at, [i, read]);
+    }
     for (let rev = store.initialRevision; rev <= plan.last; rev++) {
       if (rev > store.initialRevision) {
         const conflict = this.change(rev);
@@ -117,7 +117,7 @@ export class TimelineReader {
         const conflict = this.observe(plan.observers[at]!, rev);
         if (conflict !== undefined) return conflict;
       }
-      for (const { operation, observation: read } of past.get(rev) ?? []) {
+      for (const [operation, read] of past.get(rev) ?? []) {
         const conflict = this.applyRead(operation, read, rev);
         if (conflict !== undefined) return conflict;
       }
@@ -138,25 +138,6 @@ export class TimelineReader {
       this.keys.set(key, (state = { key, ...start, writer: NONE, misses: [] }));
     }
     return state;
-  }
-
-  /** Groups the reads of past revisions by the revision that they read. */
-  private pastObservations(): Map<
-    number,
-    { readonly operation: number; readonly observation: KeyObservation }[]
-  > {
-    const past = new Map<
-      number,
-      { readonly operation: number; readonly observation: KeyObservation }[]
-    >();
-    if (!this.store.hasPastReads) return past;
-    for (const operation of this.plan.observers) {
-      for (const read of this.store.observations(this.part.operations[operation]!)) {
-        if (read.at === undefined) continue;
-        addTo(past, read.at, { operation, observation: read });
-      }
-    }
-    return past;
   }
 
   private change(rev: number): RevisionConflict | undefined {
@@ -210,7 +191,7 @@ export class TimelineReader {
         const why =
           `it found ${formatValue(found.value)}, but ${this.describeValue(state)} at revision ` +
           `${rev - 1}, and no unobserved write can have changed it`;
-        return { operation: writer, involved: this.lastWriterOf(state), why };
+        return { culprit: writer, involved: this.lastWriterOf(state), why };
       }
     }
     this.close(state, found);
@@ -255,7 +236,7 @@ export class TimelineReader {
     const state = this.stateOf(key);
     if (sameValue(state.value, value) && state.gaps === this.gapsSoFar) {
       const why = `${this.describeValue(state)} at revision ${rev}`;
-      return { operation: index, involved: this.lastWriterOf(state), why };
+      return { culprit: index, involved: this.lastWriterOf(state), why };
     }
     state.misses.push({ operation: index, value, gaps: this.gapsSoFar });
     return undefined;
@@ -276,17 +257,17 @@ export class TimelineReader {
     const involved = this.lastWriterOf(state);
     if (!isCurrent) {
       const why = `${key} was changed at revision ${state.rev}, but the read saw revision ${mod}`;
-      return { operation: index, involved, why };
+      return { culprit: index, involved, why };
     }
     if (mod !== state.rev && mod !== 0) return undefined;
     if (!sameValue(value, state.value)) {
-      return { operation: index, involved, why: `${this.describeValue(state)} at revision ${rev}` };
+      return { culprit: index, involved, why: `${this.describeValue(state)} at revision ${rev}` };
     }
     // The key has held this value since its last change, so a cas expecting it could not fail.
     const contradicting = state.misses.find((miss) => sameValue(miss.value, state.value));
     if (contradicting !== undefined) {
       const why = `${this.describeValue(state)} at revision ${rev}`;
-      return { operation: contradicting.operation, involved: [...involved, index], why };
+      return { culprit: contradicting.operation, involved: [...involved, index], why };
     }
     state.gaps = this.gapsSoFar;
     state.misses = [];

@@ -6,6 +6,7 @@
 import { addTo } from '../../src/basics/lists';
 import { valueText } from '../../src/history';
 import type { Partition } from '../checker/decider';
+import { getOrInsert } from '../lookups';
 import { Candidates } from './revisionMatching';
 import type { RevisionPlan } from './revisionPlan';
 import type { KeyChange, RevisionedStore } from './revisionedStore';
@@ -32,7 +33,8 @@ export class IndeterminateWrites {
     this.changesOf = new Array<readonly KeyChange[]>(count);
     // The operations are in call order, so each list ends up sorted by `firstGap`.
     for (const i of plan.unknown) {
-      const rev = firstAtOrAfter(deadlines, part.call[i]!);
+      // The lowest revision that was not yet known to exist at the time of the call.
+      const rev = countWhile(deadlines, (deadline) => deadline < part.call[i]!);
       this.firstRevision[i] = rev;
       this.firstGap[i] = gapsUpTo[Math.max(0, Math.min(rev, plan.last + 1) - 1)]!;
       const operation = part.operations[i]!;
@@ -60,13 +62,9 @@ export class IndeterminateWrites {
   }
 
   list(name: string): Candidates | undefined {
-    const cached = this.lists.get(name);
-    if (cached !== undefined) return cached;
     const members = this.members.get(name);
-    if (members === undefined) return undefined;
-    const list = new Candidates(Int32Array.from(members), this.firstGap);
-    this.lists.set(name, list);
-    return list;
+    const make = (): Candidates => new Candidates(Int32Array.from(members!), this.firstGap);
+    return members && getOrInsert(this.lists, name, make);
   }
 }
 
@@ -78,8 +76,3 @@ const listName = (prefix: string, { key, value }: KeyChange): string =>
 export const anyWriteOfValue = (change: KeyChange): string => listName('to', change);
 export const plainWriteOfValue = (change: KeyChange): string => listName('plain to', change);
 export const casFrom = (change: KeyChange): string => listName('cas from', change);
-
-/** Returns the lowest revision that was not yet known to exist at the time `call`. */
-function firstAtOrAfter(deadlines: Float64Array, call: number): number {
-  return countWhile(deadlines, (deadline) => deadline < call);
-}

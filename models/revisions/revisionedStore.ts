@@ -2,6 +2,7 @@
 
 import type { Operation } from '../../src/history';
 import type { Budget } from '../checker/budget';
+import type { Conflict } from '../checker/conflict';
 import type { Decision, Partition } from '../checker/decider';
 
 /** A key and its new value; undefined when the key is deleted. */
@@ -85,8 +86,6 @@ export interface RevisionedStore {
   readonly hasDeletes: boolean;
   /** The value of a key before its first change. */
   readonly missingValue: unknown;
-  /** Whether operations can read past revisions. */
-  readonly hasPastReads: boolean;
   /** Whether the store's earlier contents are known wholly or in part; absent if it began empty. */
   readonly past?: 'whole' | 'partial';
   /** The past revision that an operation reads, if any. */
@@ -99,11 +98,6 @@ export interface RevisionedStore {
 }
 
 /** Operations that conflict in revision order, as indexes into the partition. */
-export interface RevisionConflict {
-  readonly operation: number;
-  readonly involved: readonly number[];
-  readonly why: string;
-  readonly isDoubled?: true;
-}
+export type RevisionConflict = Conflict & { readonly isDoubled?: true };
 
 export const NONE = -1;

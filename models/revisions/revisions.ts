@@ -14,8 +14,8 @@ import { addTo } from '../../src/basics/lists';
 import { sameValue, formatValue, type Operation, type WatchedChange } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import { NEVER, type Decider, type Decision, type Partition } from '../checker/decider';
-import { conflictDecision } from '../checker/conflict';
 import { countWhile } from '../../src/basics/countWhile';
+import { failureOf } from '../deciders';
 import { GapAssignment } from './revisionAssignment';
 import { GapBacktracking } from './revisionBacktracking';
 import { GapFiller } from './revisionGaps';
@@ -37,120 +37,80 @@ export function revisionsDecider(
   return (part, budget) => {
     const plan = makePlan(part, store, watch, 0);
     if (plan === undefined) return undefined;
-    if ('why' in plan) return failWith(part, store, plan);
-    const decision = decidePlan(part, store, plan, budget);
+    if ('why' in plan) return failWith({ part, store }, plan);
+    const decideBy = (plan: RevisionPlan): Decision | undefined =>
+      decidePlan({ part, store, plan, budget, deadlines: deadlinesOf(part, plan) });
+    const decision = decideBy(plan);
     if (plan.variants === 1 || decision?.verdict === 'ok') return decision;
     if (plan.variants > WRITER_CHOICES_MAX) return undefined;
     // The writers of ambiguous revisions were a guess, so try the other assignments.
     for (let variant = 1; variant < plan.variants; variant++) {
-      const other = makePlan(part, store, watch, variant) as RevisionPlan;
-      const retry = decidePlan(part, store, other, budget);
+      const retry = decideBy(makePlan(part, store, watch, variant) as RevisionPlan);
       if (retry?.verdict !== 'fail') return retry;
     }
     return decision;
   };
 }
 
-function decidePlan(
-  part: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  budget: Budget,
-): Decision | undefined {
-  if (plan.variants > WRITER_CHOICES_MAX) return decideGuess(part, store, plan, budget);
-  const conflict = realTimeConflict(part, store, plan) ?? store.extraConflict?.(part);
-  if (conflict !== undefined) return failWith(part, store, conflict);
-  return decide(part, store, plan, budget);
+/** One attempt to decide a partition, with one assignment of its ambiguous revisions. */
+interface Task {
+  readonly part: Partition;
+  readonly store: RevisionedStore;
+  readonly plan: RevisionPlan;
+  readonly budget: Budget;
+  readonly deadlines: Float64Array;
 }
 
-/** Checks one guess of which operation wrote each revision. Only a pass is conclusive. */
-function decideGuess(
-  part: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  budget: Budget,
-): Decision | undefined {
-  if ((realTimeConflict(part, store, plan) ?? store.extraConflict?.(part)) !== undefined)
-    return undefined;
-  const decision = sweep(part, store, plan, budget, deadlinesOf(part, plan), undefined);
+function decidePlan(task: Task): Decision | undefined {
+  const { part, store, plan } = task;
+  const conflict = realTimeConflict(part, store, plan) ?? store.extraConflict?.(part);
+  if (plan.variants <= WRITER_CHOICES_MAX)
+    return conflict ? failWith(task, conflict) : decide(task);
+  // The other assignments will not be tried, so only a pass is conclusive.
+  const decision = conflict ? undefined : sweep(task);
   return decision?.verdict === 'ok' ? decision : undefined;
 }
 
 /** Decides the history: directly if each revision's change is known, else by assigning writers. */
-function decide(
-  part: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  budget: Budget,
-): Decision {
-  const deadlines = deadlinesOf(part, plan);
-  if (isTraced(store, plan)) {
-    const decision = sweep(part, store, plan, budget, deadlines, undefined);
-    if (decision !== undefined) return decision;
-  }
-  // `GapAssignment` needs an initially empty store, so it is not used if the store had keys.
-  if (store.past !== undefined) {
-    const decision = sweep(part, store, plan, budget, deadlines, undefined);
-    if (decision !== undefined) return decision;
-    if (store.past === 'partial') return inconclusive('the order of some writes is unknown');
-  } else {
-    const assignment = new GapAssignment(part, store, plan, deadlines).assign();
-    if ('why' in assignment) return failWith(part, store, assignment);
-    const decision = sweep(part, store, plan, budget, deadlines, assignment);
-    if (decision !== undefined) return decision;
-  }
-  return (
-    backtrack(part, store, plan, budget, deadlines) ??
-    store.search(revisionOrdered(part, plan, deadlines), budget)
+function decide(task: Task): Decision {
+  const { part, store, plan, budget, deadlines } = task;
+  const isTraced = plan.writers.every(
+    (writer, rev) => writer !== NONE || rev <= store.initialRevision || plan.traces.has(rev),
   );
+  let decision = isTraced || store.past !== undefined ? sweep(task) : undefined;
+  if (store.past === 'partial') decision ??= inconclusive('the order of some writes is unknown');
+  // `GapAssignment` needs an initially empty store, so it is not used if the store had keys.
+  if (decision === undefined && store.past === undefined) {
+    const assignment = new GapAssignment(part, store, plan, deadlines).assign();
+    decision = 'why' in assignment ? failWith(task, assignment) : sweep(task, assignment);
+  }
+  return decision ?? backtrack(task) ?? store.search(revisionOrdered(task), budget);
 }
 
 /** Searches for the writers of the gaps. Returns undefined if that takes too much work. */
-function backtrack(
-  part: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  budget: Budget,
-  deadlines: Float64Array,
-): Decision | undefined {
+function backtrack(task: Task): Decision | undefined {
+  const { part, store, plan, budget, deadlines } = task;
   const replica = store.createGapReplica?.(part.operations);
   if (replica === undefined) return undefined;
-  const pastReads = pastReadsOf(part, store);
+  const pastReads = pastReadsOf(task);
   const result = new GapBacktracking(part, store, plan, replica, deadlines, pastReads).run(budget);
   if (result === undefined) return undefined;
   const { writers, deadEnd } = result;
   if (deadEnd === undefined) return pass(part, plan, [...inRevisionOrder({ ...plan, writers })]);
   const { rev, rejected } = deadEnd;
   const order = [...inRevisionOrder({ ...plan, writers, last: rejected ? rev : rev - 1 })];
-  if (rejected && order.includes(rejected.operation))
-    order.length = order.indexOf(rejected.operation);
+  if (rejected && order.includes(rejected.culprit)) order.length = order.indexOf(rejected.culprit);
   const linearized = order.map((i) => part.operations[i]!);
   if (rejected === undefined) {
-    return failWith(part, store, gapConflict(part, store, plan, deadlines, rev, order), linearized);
+    return failWith(task, gapConflict(task, rev, order), linearized);
   }
-  const involved = lastChanges(part, store, order, part.operations[rejected.operation]!);
-  return failWith(part, store, { ...rejected, involved }, linearized);
-}
-
-function isTraced(
-  { initialRevision }: RevisionedStore,
-  { last, writers, traces }: RevisionPlan,
-): boolean {
-  for (let rev = initialRevision + 1; rev <= last; rev++) {
-    if (writers[rev] === NONE && !traces.has(rev)) return false;
-  }
-  return true;
+  const involved = lastChanges(task, order, rejected.culprit);
+  return failWith(task, { ...rejected, involved }, linearized);
 }
 
 /** Replays operations in revision order. Returns undefined if a failure may be due to a guess. */
-function sweep(
-  part: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  budget: Budget,
-  deadlines: Float64Array,
-  assignment: Int32Array | undefined,
-): Decision | undefined {
+function sweep(task: Task, assignment?: Int32Array): Decision | undefined {
+  const { part, store, plan, budget, deadlines } = task;
   const { operations } = part;
   const replica = store.createReplica();
   const gaps = new GapFiller(part, store, plan, replica, deadlines, assignment);
@@ -159,7 +119,7 @@ function sweep(
     if (!isCertain && store.past === 'partial') return inconclusive(conflict.why);
     if (gaps.guessed && !isCertain) return undefined;
     const linearized = order.map((i) => operations[i]!);
-    return failWith(part, store, conflict, linearized, replica.describe());
+    return failWith(task, conflict, linearized, replica.describe());
   };
   let outcome: Decision | undefined;
   /** Applies the next operation. If it is invalid here, sets `outcome` and returns false. */
@@ -169,20 +129,20 @@ function sweep(
       order.push(i);
       return true;
     }
-    const involved = lastChanges(part, store, order, operations[i]!);
+    const involved = lastChanges(task, order, i);
     const isAmbiguous = gaps.guessed || store.past === 'partial';
-    const isCertain = isAmbiguous && contradictsKnown(part, store, plan, i);
-    outcome = fail({ operation: i, involved, why }, isCertain);
+    const isCertain = isAmbiguous && contradictsKnown(task, i);
+    outcome = fail({ culprit: i, involved, why }, isCertain);
     return false;
   };
   const placeWriter = (rev: number): boolean => {
     const known = plan.writers[rev]!;
     const writer = known === NONE ? gaps.fill(rev) : known;
     if (writer !== undefined) return place(writer);
-    outcome = fail(gapConflict(part, store, plan, deadlines, rev, order), gaps.isImpossible(rev));
+    outcome = fail(gapConflict(task, rev, order), gaps.isImpossible(rev));
     return false;
   };
-  const pastReads = pastReadsOf(part, store);
+  const pastReads = pastReadsOf(task);
   for (let rev = store.initialRevision; rev <= plan.last; rev++) {
     if (!budget.spend()) return { verdict: 'unknown', method: METHOD, reason: budget.exhausted! };
     if (rev > store.initialRevision && !placeWriter(rev)) return outcome;
@@ -207,10 +167,7 @@ function inconclusive(why: string): Decision {
 }
 
 /** Groups historical reads by revision, so that the replay can check them as it passes it. */
-function pastReadsOf(
-  { operations }: Partition,
-  store: RevisionedStore,
-): ReadonlyMap<number, readonly number[]> {
+function pastReadsOf({ part: { operations }, store }: Task): Map<number, number[]> {
   const reads = new Map<number, number[]>();
   for (let i = 0; i < operations.length && store.pastRevision !== undefined; i++) {
     const rev = store.pastRevision(operations[i]!);
@@ -220,28 +177,22 @@ function pastReadsOf(
 }
 
 /** Builds the conflict for a required revision that no operation can have created. */
-function gapConflict(
-  part: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  deadlines: Float64Array,
-  rev: number,
-  order: readonly number[],
-): RevisionConflict {
+function gapConflict(task: Task, rev: number, order: readonly number[]): RevisionConflict {
+  const { part, store, plan, deadlines } = task;
   const { operations, ret } = part;
   const trace = plan.traces.get(rev);
   const revisionText =
     trace === undefined
       ? `revision ${rev}, whose change was never observed`
       : `revision ${rev} (${trace.map(describeChange).join(', ')})`;
-  const operation = ret.indexOf(deadlines[rev]!);
+  const culprit = ret.indexOf(deadlines[rev]!);
   const why = `it requires ${revisionText}, but no operation called in time can have created it`;
-  const writer = trace && onlyWriter(part, store, trace);
+  const writer = trace && onlyWriter(task, trace);
   const { rev: first = rev, process } = operations[writer ?? NONE] ?? {};
-  if (writer === undefined || first >= rev) return { operation, involved: order.slice(-1), why };
+  if (writer === undefined || first >= rev) return { culprit, involved: order.slice(-1), why };
   const name = `${store.describe(operations[writer]!)} by process ${process}`;
   return {
-    operation,
+    culprit,
     involved: [...new Set([writer, ...order.slice(-1)])],
     why: `${why}; only ${name} writes this, and it had already created revision ${first}`,
     isDoubled: true,
@@ -249,11 +200,8 @@ function gapConflict(
 }
 
 /** Returns the operation that wrote these values, if no other (even a rejected one) could have. */
-function onlyWriter(
-  { operations, refused = [] }: Partition,
-  store: RevisionedStore,
-  trace: readonly KeyChange[],
-): number | undefined {
+function onlyWriter({ part, store }: Task, trace: readonly KeyChange[]): number | undefined {
+  const { operations, refused = [] } = part;
   const isInTrace = ({ key, value }: KeyChange): boolean =>
     value !== undefined &&
     trace.some((other) => other.key === key && sameValue(other.value, value));
@@ -275,12 +223,9 @@ function describeChange({ key, value }: KeyChange): string {
 }
 
 /** Returns the latest changes of the keys that an operation touches. */
-function lastChanges(
-  { operations }: Partition,
-  store: RevisionedStore,
-  order: readonly number[],
-  operation: Operation,
-): number[] {
+function lastChanges({ part, store }: Task, order: readonly number[], index: number): number[] {
+  const { operations } = part;
+  const operation = operations[index]!;
   const keys = new Set(store.observations(operation).map(({ key }) => key));
   if (operation.key !== undefined) keys.add(operation.key);
   const changeIndexes: number[] = [];
@@ -295,12 +240,13 @@ function lastChanges(
 }
 
 /** Whether a read contradicts a known change, however the unknown writers are assigned. */
-function contradictsKnown(
-  { operations }: Partition,
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  index: number,
-): boolean {
+function contradictsKnown({ part: { operations }, store, plan }: Task, index: number): boolean {
+  const isKnownChange = (rev: number, key: string): boolean => {
+    const writer = plan.writers[rev] ?? NONE;
+    if (writer === NONE) return plan.traces.get(rev)?.some((one) => one.key === key) ?? false;
+    const changes = store.definiteChanges(operations[writer]!) ?? [];
+    return changes.some((change) => change.key === key && change.value !== undefined);
+  };
   if (operations[index]!.outcome !== 'ok') return false;
   return store.observations(operations[index]!).some(({ key, value, mod, at }) => {
     const seenAt = at ?? operations[index]!.rev!;
@@ -311,32 +257,17 @@ function contradictsKnown(
       if (mod > 0 && !isMade) return true;
     }
     for (let rev = Math.min(seenAt, plan.last); rev > Math.max(mod, 0); rev--) {
-      if (isKnownChange(operations, store, plan, rev, key)) return mod > 0 || !store.hasDeletes;
+      if (isKnownChange(rev, key)) return mod > 0 || !store.hasDeletes;
     }
     return false;
   });
-}
-
-/** Whether a revision certainly changed a key. */
-function isKnownChange(
-  operations: readonly Operation[],
-  store: RevisionedStore,
-  plan: RevisionPlan,
-  rev: number,
-  key: string,
-): boolean {
-  const writer = plan.writers[rev];
-  if (writer === undefined) return false;
-  if (writer === NONE) return plan.traces.get(rev)?.some((c) => c.key === key) ?? false;
-  const changes = store.definiteChanges(operations[writer]!) ?? [];
-  return changes.some((change) => change.key === key && change.value !== undefined);
 }
 
 /**
  * Returns a copy of the partition whose call and return times follow revision order. Each
  * indeterminate operation is called just before the first revision that it can have created.
  */
-function revisionOrdered(part: Partition, plan: RevisionPlan, deadlines: Float64Array): Partition {
+function revisionOrdered({ part, plan, deadlines }: Task): Partition {
   const count = part.operations.length;
   const call = new Float64Array(count);
   const ret = new Float64Array(count).fill(NEVER);
@@ -370,13 +301,11 @@ function revisionOrdered(part: Partition, plan: RevisionPlan, deadlines: Float64
 }
 
 function failWith(
-  part: Partition,
-  store: RevisionedStore,
-  { operation: culprit, involved, why, isDoubled }: RevisionConflict,
+  { part, store }: Pick<Task, 'part' | 'store'>,
+  { isDoubled, ...conflict }: RevisionConflict,
   linearized: readonly Operation[] = [],
   state = '',
 ): Decision {
-  const conflict = { culprit, involved: [...involved, culprit], why };
   const details = { linearized, state, ...(isDoubled && { isDoubled }) };
-  return conflictDecision(METHOD, part, conflict, (other) => store.describe(other), details);
+  return failureOf(METHOD, part, conflict, (other) => store.describe(other), details);
 }

@@ -7,13 +7,8 @@
  * Wrong values, counts, orders and revisions are well-formed; other checks find those.
  */
 import { counted } from '../../src/basics/words';
-import {
-  isFields,
-  type History,
-  type Operation,
-  type RangeOutput,
-  type TxnOutput,
-} from '../../src/history';
+import { isFields } from '../../src/history';
+import type { Fields, History, Operation, RangeOutput, TxnOutput } from '../../src/history';
 import { describeSpan, quoted } from '../etcd/etcdDescribe';
 import { isInRange } from '../etcd/keyRanges';
 import { COMPACTION_KEY } from './kubernetes/requests';
@@ -39,8 +34,6 @@ export interface ResponseShapes {
   readonly looked: number;
   readonly malformed: readonly MalformedResponse[];
 }
-
-type Fields = Readonly<Record<string, unknown>>;
 
 /** The field that identifies each kind of response. A response with none is a bare success. */
 const kindByField = {

@@ -7,6 +7,7 @@
  * writes by real time and only serve old reads, so a much smaller search tries such orders first.
  */
 import type { Budget } from '../checker/budget';
+import { getOrInsert } from '../lookups';
 import { INITIAL, NONE, sessionsOf, withSources, writeCountOf, writersOf } from './accesses';
 import type { Access, SessionCheck, Writer, Writers } from './accesses';
 import { checkBlockOrder } from './sequentialGraph';
@@ -18,7 +19,7 @@ interface Remaining {
   certainReads: number;
 }
 
-class Interleaving implements Puzzle<Access> {
+class Interleaving {
   private value = INITIAL;
   private certainLeft = 0;
   /** For each session, its accesses with a response, and how many of them are in the order. */
@@ -46,6 +47,7 @@ class Interleaving implements Puzzle<Access> {
     return this.certainLeft === 0;
   }
 
+  /** The accesses to try next, best first. Equal states give equal lists. */
   moves(): readonly Access[] {
     const { value } = this;
     const writes: Access[] = [];
@@ -78,6 +80,7 @@ class Interleaving implements Puzzle<Access> {
     return possible.sort((a, b) => ageOf(a) - ageOf(b));
   }
 
+  /** Appends the access to the order, and returns a function that takes it back. */
   make(access: Access): () => void {
     const { value } = this;
     const lane = access.isCertain ? this.lanes.get(access.session) : undefined;
@@ -93,6 +96,7 @@ class Interleaving implements Puzzle<Access> {
     };
   }
 
+  /** Identifies the current state among those that take the same number of moves to reach. */
   key(): string {
     const done = [...this.lanes.values()].map((lane) => lane.done);
     const used = [...this.usedUncertain].map(({ at }) => at).sort((a, b) => a - b);
@@ -125,9 +129,7 @@ class Interleaving implements Puzzle<Access> {
   }
 
   private remainingOf(value: number): Remaining {
-    if (!this.remaining.has(value))
-      this.remaining.set(value, { writes: 0, reads: 0, certainReads: 0 });
-    return this.remaining.get(value)!;
+    return getOrInsert(this.remaining, value, () => ({ writes: 0, reads: 0, certainReads: 0 }));
   }
 }
 
@@ -214,37 +216,27 @@ const checkOlderReads: SessionCheck = (accesses) => {
   return 'ok';
 };
 
-interface Puzzle<Move> {
-  isSolved(): boolean;
-  /** The moves to try in the current state, best first. Equal states give equal lists. */
-  moves(): readonly Move[];
-  /** Makes the move, and returns a function that takes it back. */
-  make(move: Move): () => void;
-  /** Identifies the current state among those that take the same number of moves to reach. */
-  key(): string;
-}
-
 const BYTES_PER_DEAD_END = 64;
 
 /** A depth-first search that keeps one mutable state and remembers its dead ends. */
-function backtrack<Move>(puzzle: Puzzle<Move>, budget: Budget): 'ok' | 'fail' | 'unknown' {
+function backtrack(order: Interleaving, budget: Budget): 'ok' | 'fail' | 'unknown' {
   const path: { readonly choice: number; readonly undo: () => void }[] = [];
   // Keys are long, so they are only built at the depths that have a dead end.
   const deadEnds = new Map<number, Set<string>>();
   let bytes = 0;
   let choice = 0;
-  while (!puzzle.isSolved()) {
+  while (!order.isSolved()) {
     if (!budget.spend()) return 'unknown';
-    const moves = puzzle.moves();
+    const moves = order.moves();
     const isBranch = moves.length > 1;
-    const isKnown = isBranch && choice === 0 && deadEnds.get(path.length)?.has(puzzle.key());
+    const isKnown = isBranch && choice === 0 && deadEnds.get(path.length)?.has(order.key());
     if (!isKnown && choice < moves.length) {
-      path.push({ choice, undo: puzzle.make(moves[choice]!) });
+      path.push({ choice, undo: order.make(moves[choice]!) });
       choice = 0;
       continue;
     }
     if (isBranch && !isKnown) {
-      const key = puzzle.key();
+      const key = order.key();
       deadEnds.set(path.length, (deadEnds.get(path.length) ?? new Set<string>()).add(key));
       bytes += key.length + BYTES_PER_DEAD_END;
       if (bytes > budget.bytesMax) {

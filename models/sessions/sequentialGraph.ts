@@ -7,6 +7,7 @@
  */
 
 import { addTo } from '../../src/basics/lists';
+import { DependencyGraph } from '../listAppend/graph';
 import { INITIAL, NONE, sessionsOf, writesByValue, type Access } from './accesses';
 import type { SessionResult } from './accesses';
 
@@ -104,7 +105,9 @@ class BlockGraph {
   }
 
   private orderBlocks(): Conflict | undefined {
-    const edges: Edge[] = [];
+    const blocks = new Set(Array.from(this.places.values(), ({ block }) => block));
+    const nodes = new Map([...blocks].map((block, node) => [block, node]));
+    const graph = new DependencyGraph<Edge>(nodes.size);
     for (const session of sessionsOf(this.accesses)) {
       let previous: Access | undefined;
       for (const access of session) {
@@ -115,13 +118,14 @@ class BlockGraph {
           if (from.position > to.position) return this.withLinks([previous!, access]);
         } else if (from !== undefined) {
           if (to.block[0] === start) return this.withLinks([previous!, access, start]);
-          edges.push([previous!, access]);
+          graph.add(nodes.get(from.block)!, nodes.get(to.block)!, [previous!, access]);
         }
         if (access.isCertain) previous = access;
       }
     }
-    const cycle = shortCycle(edges, (access) => this.places.get(access)!.block);
-    return cycle && this.withLinks(cycle.flat());
+    // The first cycle is short enough, because the caller shrinks it.
+    const cycle = graph.shortestCycle(0);
+    return cycle && this.withLinks(cycle.edges.flatMap(({ label }) => label));
   }
 
   /** Adds the writes that connect those of the accesses which are in the same block. */
@@ -136,47 +140,6 @@ class BlockGraph {
     );
     return [...accesses, ...links];
   }
-}
-
-/** Returns the shortest cycle through one of the blocks that are on a cycle, if there are any. */
-function shortCycle(
-  edges: readonly Edge[],
-  blockOf: (access: Access) => Block,
-): readonly Edge[] | undefined {
-  const outgoing = new Map<Block, Edge[]>();
-  const inDegrees = new Map<Block, number>();
-  for (const edge of edges) {
-    addTo(outgoing, blockOf(edge[0]), edge);
-    inDegrees.set(blockOf(edge[1]), (inDegrees.get(blockOf(edge[1])) ?? 0) + 1);
-  }
-  const sorted = [...outgoing.keys()].filter((block) => !inDegrees.has(block));
-  for (const block of sorted) {
-    for (const [, to] of outgoing.get(block) ?? []) {
-      const inDegree = inDegrees.get(blockOf(to))! - 1;
-      inDegrees.set(blockOf(to), inDegree);
-      if (inDegree === 0) sorted.push(blockOf(to));
-    }
-  }
-  // Each block that the topological sort left over has a predecessor that is left over too.
-  const predecessors = new Map<Block, Block>();
-  for (const [from, to] of edges)
-    if (inDegrees.get(blockOf(from))) predecessors.set(blockOf(to), blockOf(from));
-  let [origin] = predecessors.keys();
-  if (origin === undefined) return undefined;
-  for (const visited = new Set<Block>(); !visited.has(origin); origin = predecessors.get(origin)!)
-    visited.add(origin);
-  const arrivals = new Map<Block, Edge>();
-  const queue = [origin];
-  for (let i = 0; !arrivals.has(origin); i++) {
-    for (const edge of outgoing.get(queue[i]!) ?? []) {
-      if (arrivals.has(blockOf(edge[1]))) continue;
-      arrivals.set(blockOf(edge[1]), edge);
-      queue.push(blockOf(edge[1]));
-    }
-  }
-  const cycle = [arrivals.get(origin)!];
-  while (blockOf(cycle.at(-1)![0]) !== origin) cycle.push(arrivals.get(blockOf(cycle.at(-1)![0]))!);
-  return cycle;
 }
 
 /** Returns `unknown` if the verdict depends on which write of a repeated value was read. */

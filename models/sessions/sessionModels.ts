@@ -9,6 +9,7 @@ import type { Operation } from '../../src/history';
 import { defineCheck, type Check } from '../check';
 import type { Decision, Explanation, Partition } from '../checker/decider';
 import { plainDescription } from '../checker/explain';
+import { stateless } from '../jepsen/criterion';
 import type { Model } from '../model';
 import { describeRegisterOperation } from '../objects/register';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
@@ -23,65 +24,58 @@ export interface SessionOptions {
   readonly initial?: RegisterValue;
 }
 
-interface Guarantee {
-  readonly check: Check;
+interface Guarantee extends Pick<Check, 'id' | 'title' | 'failureTitle' | 'effect'> {
   /** The name of the guarantee in a sentence. */
   readonly term: string;
   readonly decide: SessionCheck;
 }
 
-const common = { category: 'reads', ...responseEvidence } as const;
-
 /** Sequential consistency per key: all clients see one order that keeps each client's order. */
 export function sequential(options: SessionOptions = {}): Model<null> {
-  const check = defineCheck({
-    ...common,
+  return sessionModel(options, {
     id: 'sequential',
     title: 'The operations are sequentially consistent per key',
     failureTitle: 'The operations are not sequentially consistent per key',
     effect: 'Clients disagree about the order of writes, or see a key go back to an older value.',
+    term: 'sequential consistency per key',
+    decide: checkSequential,
   });
-  return sessionModel(
-    { check, term: 'sequential consistency per key', decide: checkSequential },
-    options,
-  );
 }
 
 /** Monotonic reads: no client reads a value that is older than one it has already read. */
 export function monotonicReads(options: SessionOptions = {}): Model<null> {
-  const check = defineCheck({
-    ...common,
+  return sessionModel(options, {
     id: 'monotonic-reads',
     title: 'The reads of each client are monotonic',
     failureTitle: 'A client read an older value than it had read before',
     effect: 'Clients see a key go back to an older value.',
+    term: 'monotonic reads',
+    decide: checkMonotonicReads,
   });
-  return sessionModel({ check, term: 'monotonic reads', decide: checkMonotonicReads }, options);
 }
 
 /** Read your writes: no client reads a value that is older than its own last write. */
 export function readYourWrites(options: SessionOptions = {}): Model<null> {
-  const check = defineCheck({
-    ...common,
+  return sessionModel(options, {
     id: 'read-your-writes',
     title: 'Each client reads its own writes',
     failureTitle: 'A client did not read its own write',
     effect: 'Clients act on a value that they have already replaced.',
+    term: 'read-your-writes',
+    decide: checkReadYourWrites,
   });
-  return sessionModel({ check, term: 'read-your-writes', decide: checkReadYourWrites }, options);
 }
 
-function sessionModel({ check, term, decide }: Guarantee, options: SessionOptions): Model<null> {
+function sessionModel(options: SessionOptions, { term, decide, ...rest }: Guarantee): Model<null> {
+  const check = defineCheck({ category: 'reads', ...responseEvidence, ...rest });
   const method = check.id;
   return {
     name: check.id,
     guarantee: check,
     operations: ['read', 'write', 'cas', 'get', 'put', 'delete'],
-    init: () => null,
-    step: (state) => state,
+    ...stateless,
     // Failed writes are kept only to explain a read of their value.
     observesFailure: ({ f }) => !readNames.has(f),
-    partition: ({ key }) => key ?? '',
     effect: ({ f }) => (readNames.has(f) ? 'observe' : f === 'cas' ? 'any' : 'overwrite'),
     describeOperation,
     criterion(part, budget): Decision {

@@ -5,8 +5,7 @@
  * which is nearly all input, is handled by the built-in `JSON`.
  */
 
-import type { Fields } from './normalize/fieldNames';
-import { isEdnLiteral, isJson, valueText } from './values';
+import { isEdnLiteral, isJson, valueText, type Fields } from './values';
 
 /** Serializes a value on one line. Values that JSON cannot represent become an `EdnLiteral`. */
 export function jsonOf(value: unknown): string {

@@ -5,7 +5,7 @@ export type * from './types';
 export { jsonOf, parseJson } from './exactJson';
 export { isEdnLiteral, isFields, sameValue, formatValue, valueKey, valueText } from './values';
 export { HistoryError } from './errors';
-export { deepCopy } from './values';
+export { deepCopy, isNullish, isPair, type Fields, type Pair } from './values';
 export { HistoryRecorder } from './recorder';
 export type { HistoryRecorderOptions, HistorySink } from './recorder';
 export { encodeHistory } from './jsonl/jsonlWriter';

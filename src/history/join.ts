@@ -10,8 +10,9 @@ import { isNote } from './foreign/custom/containers';
 import type { SpecifiedFields } from './foreign/custom/specifiedFields';
 import { NameNumbering } from './foreign/custom/textFields';
 import { RecordedOperations, type RecordOptions } from './jsonl/recordedOperations';
-import { hasCommonName, type Fields } from './normalize/fieldNames';
+import { hasCommonName } from './normalize/fieldNames';
 import type { History } from './types';
+import type { Fields } from './values';
 
 export class JoinedRecords {
   private operations: RecordedOperations | undefined;

@@ -4,8 +4,8 @@
  */
 
 import { HistoryError } from './errors';
-import type { Fields } from './normalize/fieldNames';
 import type { Operation } from './types';
+import type { Fields } from './values';
 
 const outcomes: readonly unknown[] = ['ok', 'fail', 'info'];
 

@@ -20,11 +20,17 @@ export function isEdnLiteral(value: unknown): value is EdnLiteral {
   return isText && Object.keys(value as EdnLiteral).length === 1;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+export type Fields = Readonly<Record<string, unknown>>;
 
 export function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
+
+export const isNullish = (value: unknown): boolean => value === null || value === undefined;
+
+export type Pair = readonly [unknown, unknown];
+
+export const isPair = (value: unknown): value is Pair => Array.isArray(value) && value.length === 2;
 
 /** Prefix of each `valueKey` that encodes a non-scalar value; no other one starts with it. */
 const KEY_MARK = '\u0000=';
@@ -72,16 +78,9 @@ export function valueText(value: unknown): string {
 
 /** Formats a value for display. A `valueKey` is shown as the value that it encodes. */
 export function formatValue(value: unknown): string {
-  if (typeof value !== 'string') return isJson(value) ? JSON.stringify(value) : unmarked(value);
-  if (!value.startsWith(KEY_MARK)) return JSON.stringify(value);
-  return withoutHashPrefix(value.slice(KEY_MARK.length));
-}
-
-function unmarked(value: unknown): string {
-  return withoutHashPrefix(valueText(value));
-}
-
-function withoutHashPrefix(text: string): string {
+  const isKey = typeof value === 'string' && value.startsWith(KEY_MARK);
+  if (!isKey && isJson(value)) return JSON.stringify(value);
+  const text = isKey ? value.slice(KEY_MARK.length) : valueText(value);
   return text.startsWith('#') ? text.slice(1) : text;
 }
 

@@ -13,10 +13,11 @@ import { Worker } from 'node:worker_threads';
 import { Budget } from '../../models';
 import type { CheckOptions, SplitCheck, Partition, PartVerdict, Verdict } from '../../models';
 import type { RegisteredModel, SearchProgress } from '../../models';
+import { withOriginals } from '../../models/deciders';
 import { requireHistory, requireRegistered, withNormalizedOutputs } from '../history';
 import type { History, Operation } from '../history';
 import { heapUse } from '../runtime/heapUse';
-import { decodeVerdict, type PartitionTask, type PartitionReply } from './partMessages';
+import type { PartitionReply, PartitionTask } from './partWorker';
 
 export interface CheckProgress extends SearchProgress {
   readonly partsDone: number;
@@ -161,7 +162,8 @@ class WorkerPool {
       };
       worker.on('message', (reply: PartitionReply) => {
         if ('progress' in reply) return this.reportProgress(part!, reply.progress);
-        this.decided.set(part!, decodeVerdict(part!, reply.verdict));
+        const originals = new Map(reply.copies.map((copy, i) => [copy, part!.operations[i]!]));
+        this.decided.set(part!, withOriginals(reply.verdict, originals));
         next();
       });
       worker.once('error', (error: NodeJS.ErrnoException) => {

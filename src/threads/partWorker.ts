@@ -1,9 +1,29 @@
 /** A worker thread that checks one partition at a time. */
 import { parentPort } from 'node:worker_threads';
 import { Budget, modelNamed } from '../../models';
+import type { Partition, PartVerdict, SearchProgress } from '../../models';
+import type { Operation } from '../history';
 import { heapUse } from '../runtime/heapUse';
 import { loadModel } from './modelModule';
-import { encodeVerdict, type PartitionTask, type PartitionReply } from './partMessages';
+
+/** A task for a worker: one partition to check, with its limits. */
+export interface PartitionTask {
+  /** Name of a registered model. */
+  readonly model: string;
+  /** The file that exports the model, if it is not built in. */
+  readonly module?: string;
+  readonly part: Partition;
+  readonly useDeciders: boolean;
+  readonly nodesMax: number;
+  readonly bytesMax: number;
+  readonly budgetMs: number;
+  readonly spentMs: number;
+}
+
+/** A message from a worker. Cloning keeps the verdict's operations identical to its `copies`. */
+export type PartitionReply =
+  | { readonly progress: SearchProgress }
+  | { readonly verdict: PartVerdict; readonly copies: readonly Operation[] };
 
 async function decide({
   model,
@@ -21,7 +41,7 @@ async function decide({
   });
   const registered = module === undefined ? modelNamed(model)! : await loadModel(module);
   const verdict = registered.divide([]).decide(part, budget, useDeciders);
-  reply({ verdict: encodeVerdict(part, verdict) });
+  reply({ verdict, copies: part.operations });
 }
 
 // An unhandled rejection ends the thread with its error, which the check reports.

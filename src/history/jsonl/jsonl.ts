@@ -12,7 +12,7 @@
 import { isNote, eventListsIn } from '../foreign/custom/containers';
 import { damagedLine, HistoryError } from '../errors';
 import { parseJson } from '../exactJson';
-import { faultFrom, isFault, watcherFrom, type Fields } from './jsonlFields';
+import { faultFrom, isFault, watcherFrom } from './jsonlFields';
 import { JsonObjects } from '../text/jsonStream';
 import { requireWithinLimits } from '../text/limits';
 import { LineSplitter } from '../text/lines';
@@ -20,7 +20,7 @@ import { RecordedOperations, type RecordOptions } from './recordedOperations';
 import { joinSections } from '../sections';
 import type { FaultRecord, History, HistoryMeta, TornLine, WatchedChange } from '../types';
 import { isLive } from '../types';
-import { formatValue, isFields } from '../values';
+import { formatValue, isFields, type Fields } from '../values';
 import type { WatchLog } from '../watches';
 
 /** Reads text in chunks; `end` returns the history. */

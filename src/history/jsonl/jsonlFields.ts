@@ -5,10 +5,8 @@
 
 import { isTime } from '../longTimes';
 import type { FaultPhase, FaultRecord, HistoryEvent, Outcome } from '../types';
-import { formatValue } from '../values';
+import { formatValue, type Fields } from '../values';
 import type { WatchLog } from '../watches';
-
-export type Fields = Record<string, unknown>;
 
 function withoutEmptyFields(fields: Fields): Fields {
   const isEmpty = ([name, value]: readonly [string, unknown]): boolean =>

@@ -10,11 +10,11 @@ import { keyFrom } from './jsonlFields';
 import { isTime, rebaseTimes, type ExactTime } from '../longTimes';
 import type { Draft } from '../pairing';
 import { canBeRejected, isRejectionWord } from '../normalize/outputs';
-import { argumentOf, eventTypeOf, type Fields } from '../normalize/fieldNames';
+import { argumentOf, eventTypeOf } from '../normalize/fieldNames';
 import { normalizeOperations } from '../normalize/normalizeOperations';
 import { isError, isMismatch, isMissing } from '../normalize/storeErrors';
 import type { Operation, Outcome, RawOperation } from '../types';
-import { formatValue } from '../values';
+import { formatValue, type Fields } from '../values';
 
 /** An unvalidated operation record. Required fields are checked when it is read. */
 export type OperationRecord = Readonly<

@@ -12,7 +12,7 @@ import { isNote } from '../foreign/custom/containers';
 import { withoutEnumTag } from '../foreign/custom/flattenRecords';
 import { verifiedReading } from '../foreign/custom/verifiedReading';
 import { damagedLine } from '../errors';
-import { hasNativeNames, type Fields } from '../normalize/fieldNames';
+import { hasNativeNames } from '../normalize/fieldNames';
 import { ForeignRecords } from '../foreign/custom/foreignRecords';
 import { splitByKey } from '../foreign/jepsen/independent';
 import { addJepsenEvent, isJepsenEvent } from '../foreign/jepsen/jepsenJson';
@@ -20,20 +20,21 @@ import { eventFrom, eventKind } from './jsonlFields';
 import { isWholeOperation, OperationRecords, type OperationRecord } from './operationLines';
 import { Pairing } from '../pairing';
 import {
+  isPorcupineEvent,
   isPorcupineOperation,
   modelOfPorcupine,
+  PorcupineEvents,
   porcupineOperation,
   unreadMembers,
   withOperationName,
 } from '../foreign/porcupine/porcupine';
-import { isPorcupineEvent, PorcupineEvents } from '../foreign/porcupine/porcupineEvents';
 import { ProcessPairing, type JepsenOptions } from '../foreign/jepsen/processes';
 import { normalizeOperations } from '../normalize/normalizeOperations';
 import { hasStringFields, TextFields } from '../foreign/custom/textFields';
 import type { SpecifiedFields } from '../foreign/custom/specifiedFields';
 import { UNRECOGNIZED_RECORD } from '../foreign/custom/fieldErrors';
 import type { FaultRecord, History, HistoryMeta } from '../types';
-import { formatValue, isFields } from '../values';
+import { formatValue, isFields, type Fields } from '../values';
 
 export interface RecordOptions extends JepsenOptions {
   /** The field mappings that the user gave with `--fields`. */

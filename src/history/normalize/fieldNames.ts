@@ -1,8 +1,7 @@
 /** Field names that recorders commonly use, from which `fieldPlan.ts` infers what fields mean. */
 
+import type { Fields } from '../values';
 import { isCas } from './operationNames';
-
-export type Fields = Readonly<Record<string, unknown>>;
 
 /** Common names for each native field, in lowercase without separators, best first. */
 export const commonNames = {

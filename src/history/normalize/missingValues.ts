@@ -2,8 +2,8 @@
 
 import { jsonOf } from '../exactJson';
 import { isLive, type History, type Operation } from '../types';
-import { formatValue, isFields, valueText } from '../values';
-import { eventTypeOf, normalizeFieldName, type Fields } from './fieldNames';
+import { formatValue, isFields, valueText, type Fields } from '../values';
+import { eventTypeOf, normalizeFieldName } from './fieldNames';
 import { canonicalName, isRead, storesInput } from './operationNames';
 import { saysNotFound } from './storeErrors';
 

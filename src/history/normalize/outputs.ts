@@ -6,7 +6,7 @@
 
 import { canonicalName } from './operationNames';
 import { isLive, type History, type HistoryMeta, type Operation } from '../types';
-import { sameValue } from '../values';
+import { isNullish, sameValue } from '../values';
 import { unwrappedReads } from './wrappedOutputs';
 
 /** Operations for which `false` means rejection. For others, like remove, it means a no-op. */
@@ -64,8 +64,6 @@ interface OutputStyle {
   /** Whether all outputs are booleans, and no input is. */
   readonly isBoolean: boolean;
 }
-
-const isNullish = (value: unknown): boolean => value === null || value === undefined;
 
 function styleOf(completed: readonly CompletedCall[]): OutputStyle {
   let [hasOutputs, counts, isEcho, returnsOldValue, isBoolean] = [false, true, true, false, true];

@@ -1,9 +1,9 @@
 /** Unwraps inputs like `{"key":"x","value":"a"}` or `["x","a"]`, unless they may be values. */
 
-import { hasCommonName, casPairOf, normalizeFieldName, type Fields } from './fieldNames';
+import { casPairOf, hasCommonName, normalizeFieldName } from './fieldNames';
 import { canonicalName, hasSimpleArguments, isCas, isGet, isPut } from './operationNames';
 import type { RawOperation } from '../types';
-import { isEdnLiteral, valueText } from '../values';
+import { isEdnLiteral, valueText, type Fields } from '../values';
 
 const reads: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'contains']);
 const valueNames = ['value', 'val', 'v', 'data', 'element', 'item', 'amount', 'delta'];

@@ -1,7 +1,8 @@
 /** Unwraps responses such as `{"value":"1","found":true}` or `{"error":"timeout"}`. */
 
 import type { Operation } from '../types';
-import { hasCommonName, eventTypeOf, type Fields } from './fieldNames';
+import type { Fields } from '../values';
+import { eventTypeOf, hasCommonName } from './fieldNames';
 import { flagSaysMissing, isPresenceFlag, looksMissing } from './missingValues';
 import { isCas, isRead, storesInput } from './operationNames';
 import { isError, isMismatch, isMissing } from './storeErrors';

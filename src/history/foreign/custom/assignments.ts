@@ -3,10 +3,10 @@
  * A proposal is only a value for `--fields`; `verifiedReading.ts` tests it by reading the file.
  */
 
-import { casFieldNames, isMetadataField } from '../../normalize/fieldNames';
-import type { FieldRole, Fields } from '../../normalize/fieldNames';
+import { casFieldNames, isMetadataField, type FieldRole } from '../../normalize/fieldNames';
 import { isCas, isRead, isWrite, takesNoInput } from '../../normalize/operationNames';
 import { isError } from '../../normalize/storeErrors';
+import type { Fields } from '../../values';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { fieldPlanOf, type FieldPlan } from './fieldPlan';
 import { flattenRecords, pathsIn } from './flattenRecords';

@@ -1,7 +1,8 @@
 /** Statistics on each field of a file's records, used to infer what the field means. */
 
-import { eventTypeOf, type Fields } from '../../normalize/fieldNames';
+import { eventTypeOf } from '../../normalize/fieldNames';
 import { isOperationName } from '../../normalize/operationNames';
+import type { Fields } from '../../values';
 import { timeOf } from './durations';
 
 const FEW_VALUES_MAX = 20;

@@ -1,11 +1,10 @@
 /** Recognizes the non-operation parts of a history file: wrapper objects, headers and notes. */
 
 import { hasCommonName, eventTypeOf, parseTimeFieldName } from '../../normalize/fieldNames';
-import type { Fields } from '../../normalize/fieldNames';
 import { isTime } from '../../longTimes';
 import { containsOperation } from './flattenRecords';
 import { isOperationName } from '../../normalize/operationNames';
-import { isFields } from '../../values';
+import { isFields, type Fields } from '../../values';
 
 const DEPTH_MAX = 3;
 

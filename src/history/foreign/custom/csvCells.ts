@@ -2,10 +2,10 @@
 
 import { parseJson } from '../../exactJson';
 import { hasCommonName, normalizeFieldName, parseTimeFieldName } from '../../normalize/fieldNames';
-import type { Fields } from '../../normalize/fieldNames';
 import { isPresenceFlag } from '../../normalize/missingValues';
 import { requireWithinLimits } from '../../text/limits';
 import { takesNoInput } from '../../normalize/operationNames';
+import type { Fields } from '../../values';
 
 export interface Cell {
   readonly text: string;

@@ -3,8 +3,9 @@
  * (`start` in nanoseconds, `latency_ms` in milliseconds), and field names do not always show them.
  */
 
-import { parseTimeFieldName, type Fields, type FieldRole } from '../../normalize/fieldNames';
+import { parseTimeFieldName, type FieldRole } from '../../normalize/fieldNames';
 import { isTime, type ExactTime } from '../../longTimes';
+import type { Fields } from '../../values';
 import { parseTime } from './textFields';
 
 /** The usual clock units, in nanoseconds. */

@@ -18,11 +18,11 @@ import {
   commonNames,
   parseTimeFieldName,
 } from '../../normalize/fieldNames';
-import type { Fields, FieldRole, TimeName } from '../../normalize/fieldNames';
+import type { FieldRole, TimeName } from '../../normalize/fieldNames';
 import { isPresenceFlag } from '../../normalize/missingValues';
 import { isGet } from '../../normalize/operationNames';
 import type { EventType } from '../../types';
-import { valueText } from '../../values';
+import { valueText, type Fields } from '../../values';
 import type { SpecifiedFields } from './specifiedFields';
 
 export interface FieldPlan {

@@ -1,9 +1,9 @@
 /** Flattens nested operations, such as `{"op":{"Write":{"key":"a"}}}`, to dotted field names. */
 
-import { eventTypeOf, type Fields } from '../../normalize/fieldNames';
+import { eventTypeOf } from '../../normalize/fieldNames';
 import { canonicalName, isOperationName } from '../../normalize/operationNames';
 import type { SpecifiedFields } from './specifiedFields';
-import { isFields } from '../../values';
+import { isFields, type Fields } from '../../values';
 
 const DEPTH_MAX = 4;
 /** Enough for an argument list with a key and the two values of a cas. */

@@ -6,13 +6,12 @@
  */
 
 import { damagedLine, HistoryError } from '../../errors';
-import type { Fields } from '../../normalize/fieldNames';
 import { fieldPlanOf, type FieldPlan } from './fieldPlan';
 import { flattenRecords, namesOperation } from './flattenRecords';
 import { RecordRenamer } from './renaming';
 import type { SpecifiedFields } from './specifiedFields';
 import { findWrongTime, missingPlan, requirePairs, unknownFieldProblem } from './fieldErrors';
-import { formatValue } from '../../values';
+import { formatValue, type Fields } from '../../values';
 import { takesNoInput } from '../../normalize/operationNames';
 
 export interface NativeRecord {

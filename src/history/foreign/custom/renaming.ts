@@ -3,13 +3,13 @@
 import { withoutColon } from '../jepsen/jepsenJson';
 import { callIntervalOf, type CallInterval } from './durations';
 import { casFieldNames, eventTypeOf, normalizeFieldName } from '../../normalize/fieldNames';
-import type { Fields, FieldRole } from '../../normalize/fieldNames';
+import type { FieldRole } from '../../normalize/fieldNames';
 import type { FieldPlan } from './fieldPlan';
 import { isKeyMissing, outcomeOf } from '../../jsonl/operationLines';
 import { flagSaysMissing } from '../../normalize/missingValues';
 import { isCas, takesNoInput } from '../../normalize/operationNames';
 import { isError } from '../../normalize/storeErrors';
-import { formatValue } from '../../values';
+import { formatValue, type Fields } from '../../values';
 
 /** Matches field names that always hold the input. */
 const ARGUMENT_FIELD_NAME = /^(?:args|arguments|params|parameters)$/;

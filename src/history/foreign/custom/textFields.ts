@@ -1,7 +1,7 @@
 /** Converts string fields of a record to numbers: client names, dates and long integers. */
 
 import type { ExactTime } from '../../longTimes';
-import type { Fields } from '../../normalize/fieldNames';
+import type { Fields } from '../../values';
 
 const DECIMAL = /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i;
 const DATE = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?\d*\s?(Z|[+-]\d\d:?\d\d)?$/;

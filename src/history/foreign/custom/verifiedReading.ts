@@ -9,9 +9,10 @@
 import { groupBy } from '../../../basics/lists';
 import { listed } from '../../../basics/words';
 import { HistoryError } from '../../errors';
-import { isMetadataField, type FieldRole, type Fields } from '../../normalize/fieldNames';
+import { isMetadataField, type FieldRole } from '../../normalize/fieldNames';
 import { withMissingValues } from '../../normalize/missingValues';
 import type { History } from '../../types';
+import type { Fields } from '../../values';
 import { Assignments } from './assignments';
 import { UnclearFields } from './fieldErrors';
 import { fitOf, gapIn, hiddenStructureIn, type Fit } from './fit';

@@ -8,13 +8,7 @@
 
 import { HistoryError } from '../../errors';
 import type { RawOperation } from '../../types';
-import { sameValue, valueText } from '../../values';
-
-type Pair = readonly [unknown, unknown];
-
-function isPair(value: unknown): value is Pair {
-  return Array.isArray(value) && value.length === 2;
-}
+import { isPair, sameValue, valueText, type Pair } from '../../values';
 
 /** Whether a value is the empty input of a read: nil, or a pair of nils. */
 export function isBlank(value: unknown): boolean {

@@ -3,7 +3,8 @@
  * without an index is not from Jepsen, so its `fail` is read as in this project's own format.
  */
 
-import { eventKind, keyFrom, type Fields } from '../../jsonl/jsonlFields';
+import { eventKind, keyFrom } from '../../jsonl/jsonlFields';
+import type { Fields } from '../../values';
 import { NO_EFFECT, type ProcessPairing } from './processes';
 
 export function isJepsenEvent({ id, type }: Fields): boolean {

@@ -8,7 +8,7 @@
  */
 
 import { canBeRejected, successFlagsIn } from '../../normalize/outputs';
-import { casFieldNames, casPairOf, type Fields } from '../../normalize/fieldNames';
+import { casFieldNames, casPairOf } from '../../normalize/fieldNames';
 import { hasMissingFlag, isPresenceFlag } from '../../normalize/missingValues';
 import { isError, isMismatch, isMissing } from '../../normalize/storeErrors';
 import { problemIn } from '../../normalize/wrappedOutputs';
@@ -17,7 +17,7 @@ import { damagedLine, HistoryError } from '../../errors';
 import { parseJson } from '../../exactJson';
 import { operationsOf, type OperationRecord } from '../../jsonl/operationLines';
 import type { History, HistoryMeta } from '../../types';
-import { formatValue, isFields } from '../../values';
+import { formatValue, isFields, type Fields } from '../../values';
 
 const kvOpNames: readonly string[] = ['get', 'put', 'append'];
 const registerNames: readonly string[] = ['read', 'write', 'cas'];
@@ -178,6 +178,36 @@ function completionOf(
   if (err === 'ErrMaybe' && f === 'put') return { outcome: 'ok', output: 'maybe' };
   // After any other error (wrong leader or group), the request may still have been forwarded.
   return { outcome: 'info', error: err };
+}
+
+export function isPorcupineEvent({ Kind, Id, Value }: Fields): boolean {
+  return Kind !== undefined && Id !== undefined && Value !== undefined;
+}
+
+/** Reads the JSON events for Porcupine's `CheckEvents`, whose order serves as their time. */
+export class PorcupineEvents {
+  private readonly openCalls = new Map<unknown, Fields>();
+  private count = 0;
+
+  /** Adds an event. Returns the complete Porcupine operation if the event is a return. */
+  add({ ClientId, Kind, Id, Value }: Fields): Fields | undefined {
+    const position = this.count++;
+    const isReturn = Kind === true || Kind === 1;
+    const call = this.openCalls.get(Id);
+    if (!isReturn) {
+      if (call !== undefined) throw new Error(`operation ${String(Id)} is called a second time`);
+      this.openCalls.set(Id, { ClientId, Input: Value, Call: position });
+      return undefined;
+    }
+    if (call === undefined) throw new Error(`operation ${String(Id)} returns without a call`);
+    this.openCalls.delete(Id);
+    return { ...call, Output: Value, Return: position };
+  }
+
+  /** Returns the operations that never returned. */
+  unfinished(): readonly Fields[] {
+    return [...this.openCalls.values()];
+  }
 }
 
 /** Whether the text starts like Porcupine's HTML page. */
