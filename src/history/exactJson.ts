@@ -5,6 +5,7 @@
  * which is nearly all input, is handled by the built-in `JSON`.
  */
 
+import { endOfString } from './text/limits';
 import { isEdnLiteral, isJson, valueText, type Fields } from './values';
 
 /** Serializes a value on one line. Values that JSON cannot represent become an `EdnLiteral`. */
@@ -40,7 +41,7 @@ function ednLiteralJson(value: unknown): string {
 /** @throws SyntaxError if the text is not valid JSON. */
 export function parseJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  return mayBeRounded(value) ? new ExactParser(text).parse() : value;
+  return mayBeRounded(value) ? restored(value, JSON.parse(withQuotedIntegers(text))) : value;
 }
 
 /** Whether the value contains a number outside the safe integer range. */
@@ -54,135 +55,43 @@ function mayBeRounded(value: unknown): boolean {
   return false;
 }
 
-const NUMBER = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?/y;
-const WHITESPACE = /[ \t\n\r]*/y;
+const NUMBER = /[-+.\deE]+/y;
+/** Matches `1.0` too, since some tools write every number with a decimal point. */
+const INTEGER = /^(-?\d+)(?:\.0+)?$/;
+const SAFE_DIGITS_MAX = 15;
 
-/** Parses JSON that contains large integers. Strings with escapes are delegated to `JSON`. */
-class ExactParser {
-  private position = 0;
-
-  constructor(private readonly text: string) {}
-
-  parse(): unknown {
-    const value = this.value();
-    if (this.next() !== undefined) throw this.unexpected();
-    return value;
+/** Turns the integers of valid JSON that a double may round into strings. */
+function withQuotedIntegers(text: string): string {
+  let [quoted, copied] = ['', 0];
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === 34) at = endOfString(text, at);
+    if (code !== 45 && (code < 48 || code > 57)) continue;
+    NUMBER.lastIndex = at;
+    NUMBER.test(text);
+    const end = NUMBER.lastIndex;
+    const digits = end - at > SAFE_DIGITS_MAX && INTEGER.exec(text.slice(at, end))?.[1];
+    if (digits) [quoted, copied] = [`${quoted}${text.slice(copied, at)}"${digits}"`, end];
+    at = end - 1;
   }
-
-  /** Skips whitespace and returns the next character. */
-  private next(): string | undefined {
-    const code = this.text.charCodeAt(this.position);
-    if (code <= 32) {
-      WHITESPACE.lastIndex = this.position;
-      WHITESPACE.test(this.text);
-      this.position = WHITESPACE.lastIndex;
-    }
-    return this.text[this.position];
-  }
-
-  private value(): unknown {
-    switch (this.next()) {
-      case '{':
-        return this.object();
-      case '[':
-        return this.list();
-      case '"':
-        return this.string();
-      case 't':
-        return this.word('true', true);
-      case 'f':
-        return this.word('false', false);
-      case 'n':
-        return this.word('null', null);
-      default:
-        return this.number();
-    }
-  }
-
-  private word<Value>(word: string, value: Value): Value {
-    if (!this.text.startsWith(word, this.position)) throw this.unexpected();
-    this.position += word.length;
-    return value;
-  }
-
-  private number(): number | bigint {
-    NUMBER.lastIndex = this.position;
-    const match = NUMBER.exec(this.text);
-    if (match === null) throw this.unexpected();
-    this.position = NUMBER.lastIndex;
-    const [text, fraction = '', exponent] = match;
-    const value = Number(text);
-    // Treat `1.0` as an integer, since some tools write every number with a decimal point.
-    const isInteger = exponent === undefined && /^(?:\.0+)?$/.test(fraction);
-    if (!isInteger || Number.isSafeInteger(value)) return value;
-    return BigInt(text.slice(0, text.length - fraction.length));
-  }
-
-  private string(): string {
-    const start = this.position + 1;
-    let end = this.text.indexOf('"', start);
-    // A quote after an odd number of backslashes is part of the string.
-    while (end !== -1 && this.isEscaped(end, start)) end = this.text.indexOf('"', end + 1);
-    if (end === -1) throw this.unexpected();
-    this.position = end + 1;
-    const text = this.text.slice(start, end);
-    // oxlint-disable-next-line no-control-regex -- JSON forbids them within a string.
-    return /[\\\u0000-\u001f]/.test(text) ? (JSON.parse(`"${text}"`) as string) : text;
-  }
-
-  private isEscaped(at: number, start: number): boolean {
-    let first = at;
-    while (first > start && this.text[first - 1] === '\\') first--;
-    return (at - first) % 2 === 1;
-  }
-
-  private list(): unknown[] {
-    const items: unknown[] = [];
-    this.position++;
-    if (this.next() === ']') return this.consumeClose(items);
-    for (;;) {
-      items.push(this.value());
-      const character = this.next();
-      if (character === ']') return this.consumeClose(items);
-      if (character !== ',') throw this.unexpected();
-      this.position++;
-    }
-  }
-
-  private object(): Record<string, unknown> {
-    const members: Record<string, unknown> = {};
-    this.position++;
-    if (this.next() === '}') return this.consumeClose(members);
-    for (;;) {
-      if (this.next() !== '"') throw this.unexpected();
-      const name = this.string();
-      if (this.next() !== ':') throw this.unexpected();
-      this.position++;
-      setMember(members, name, this.value());
-      const character = this.next();
-      if (character === '}') return this.consumeClose(members);
-      if (character !== ',') throw this.unexpected();
-      this.position++;
-    }
-  }
-
-  private consumeClose<Value>(value: Value): Value {
-    this.position++;
-    return value;
-  }
-
-  private unexpected(): SyntaxError {
-    const character = this.text[this.position];
-    const token = character === undefined ? 'end of the text' : `${JSON.stringify(character)}`;
-    return new SyntaxError(`unexpected ${token} at position ${this.position}`);
-  }
+  return quoted + text.slice(copied);
 }
 
-/** Sets a property safely; plain assignment to `__proto__` would change the prototype. */
-export function setMember<Value>(members: Record<string, Value>, name: string, value: Value): void {
-  if (name !== '__proto__') members[name] = value;
-  else {
-    const descriptor = { value, enumerable: true, configurable: true, writable: true };
-    Object.defineProperty(members, name, descriptor);
+/** Replaces rounded numbers, in place, with the digits that `quoted` has in the same position. */
+function restored(value: unknown, quoted: unknown): unknown {
+  if (typeof value !== 'object' || value === null)
+    return typeof quoted === 'string' && mayBeRounded(value) ? BigInt(quoted) : value;
+  const members = value as Record<string, unknown>;
+  for (const name of Array.isArray(value) ? value.keys() : Object.keys(value))
+    members[name] = restored(members[name], (quoted as Fields)[name]);
+  return value;
+}
+
+/** Like `parseJson`, but returns `fallback` if the text is not valid JSON. */
+export function parseJsonOr(text: string, fallback: unknown): unknown {
+  try {
+    return parseJson(text);
+  } catch {
+    return fallback;
   }
 }

@@ -3,8 +3,8 @@
 import { CsvReader, looksLikeCsv } from './foreign/custom/csv';
 import { EdnHistoryReader, looksLikeEdn } from './foreign/jepsen/ednHistory';
 import { HistoryError, quoted } from './errors';
-import { EtcdReportReader, looksLikeEtcdReport } from './foreign/robustness/etcdReport';
-import { parseJson } from './exactJson';
+import { etcdReportReader, looksLikeEtcdReport } from './foreign/robustness/etcdReport';
+import { parseJsonOr } from './exactJson';
 import { withInitial, withImpliedWrites } from './initial';
 import { JepsenLogReader, looksLikeJepsenLog } from './foreign/jepsen/jepsenLog';
 import { JoinedRecords } from './join';
@@ -20,6 +20,7 @@ import {
   PorcupinePageReader,
 } from './foreign/porcupine/porcupine';
 import type { History, HistoryReader } from './types';
+import { isFields } from './values';
 
 const formats = ['jsonl', 'jepsen-log', 'edn', 'etcd-report', 'csv'] as const;
 
@@ -63,12 +64,8 @@ export function detectFormat(head: string): HistoryFormat | undefined {
 
 function looksLikePorcupine(text: string): boolean {
   const object = /^[[{]/.test(text) ? firstObject(text.slice(0, HEAD_CHARACTERS_MAX)) : undefined;
-  if (object === undefined) return false;
-  try {
-    return isPorcupineOperation(parseJson(object) as Readonly<Record<string, unknown>>);
-  } catch {
-    return false;
-  }
+  const fields = parseJsonOr(object ?? '', undefined);
+  return isFields(fields) && isPorcupineOperation(fields);
 }
 
 /** The options of one file, which may be a part of a history that spans several. */
@@ -81,10 +78,7 @@ function readerOf(
   file: string,
   { fields, joined, ...rest }: FileOptions,
 ): HistoryReader {
-  const parsed = {
-    ...rest,
-    ...(fields === undefined ? {} : { fields: parseFieldsOption(fields) }),
-  };
+  const parsed = { ...rest, fields: fields === undefined ? undefined : parseFieldsOption(fields) };
   const options = joined?.divert(parsed) ?? parsed;
   switch (format) {
     case 'jsonl':
@@ -94,22 +88,37 @@ function readerOf(
     case 'jepsen-log':
       return new JepsenLogReader(file, options);
     case 'etcd-report':
-      return new EtcdReportReader(file);
+      return etcdReportReader(file);
     case 'csv':
       return new CsvReader(file, options);
   }
 }
 
-/** Adds the steps common to all formats: BOM and line endings, errors, and the initial state. */
-function withCommonSteps(
-  createReader: (options: ReadOptions) => HistoryReader,
+/**
+ * Creates a reader, which detects the format unless it is given. `file` is the name used in error
+ * messages. All formats share the handling of line endings, errors and the initial state.
+ */
+export function createReader(
+  format: HistoryFormat | undefined,
   file: string,
-  options: FileOptions,
+  options: FileOptions = {},
 ): HistoryReader {
   const finish = (history: History): History =>
     options.joined === undefined ? completed(history, options) : history;
   const cleaner = new TextCleaner();
-  const reader = new FieldsLineReader(createReader, options);
+  const reader = deferredReader((head, isLast) => {
+    const hasLine = head.trimStart().includes('\n') || head.length > FIELDS_LINE_CHARACTERS_MAX;
+    if (!hasLine && !isLast) return undefined;
+    const [line = ''] = /^\s*[^\n]*/.exec(head.slice(0, FIELDS_LINE_CHARACTERS_MAX)) ?? [];
+    const fields = fieldsOptionIn(line);
+    const resolved = { ...options, fields: options.fields ?? fields };
+    const next = format ? readerOf(format, file, resolved) : detectingReader(file, resolved);
+    // Blank out the `fields` line but keep its newlines, so that line numbers stay correct.
+    next.push(
+      fields === undefined ? head : line.replaceAll(/[^\n]/g, '') + head.slice(line.length),
+    );
+    return next;
+  });
   const withFileInErrors = <Result>(read: () => Result): Result => {
     try {
       return read();
@@ -124,38 +133,19 @@ function withCommonSteps(
   };
 }
 
-/** Checks the first line for a `fields` directive before it creates the real reader. */
-class FieldsLineReader implements HistoryReader {
-  private reader: HistoryReader | undefined;
-  private head = '';
-
-  constructor(
-    private readonly createReader: (options: ReadOptions) => HistoryReader,
-    private readonly options: ReadOptions,
-  ) {}
-
-  push(chunk: string): void {
-    if (this.reader !== undefined) return this.reader.push(chunk);
-    this.head += chunk;
-    const hasLine = this.head.trimStart().includes('\n');
-    if (hasLine || this.head.length > FIELDS_LINE_CHARACTERS_MAX) this.begin();
-  }
-
-  end(): History {
-    return (this.reader ?? this.begin()).end();
-  }
-
-  private begin(): HistoryReader {
-    const { head, options } = this;
-    const [line = ''] = /^\s*[^\n]*/.exec(head.slice(0, FIELDS_LINE_CHARACTERS_MAX)) ?? [];
-    const fields = fieldsOptionIn(line);
-    this.reader = this.createReader({ ...options, fields: options.fields ?? fields });
-    // Blank out the `fields` line but keep its newlines, so that line numbers stay correct.
-    const rest = fields === undefined ? head : head.slice(line.length);
-    this.head = '';
-    this.reader.push(`${fields === undefined ? '' : line.replaceAll(/[^\n]/g, '')}${rest}`);
-    return this.reader;
-  }
+/** Buffers the start of a text until `begin` has passed it to a reader, which gets the rest. */
+function deferredReader(
+  begin: (head: string, isLast: boolean) => HistoryReader | undefined,
+): HistoryReader {
+  let reader: HistoryReader | undefined;
+  let head = '';
+  return {
+    push(chunk: string): void {
+      if (reader === undefined) reader = begin((head += chunk), false);
+      else reader.push(chunk);
+    },
+    end: () => (reader ?? begin(head, true))?.end() ?? { meta: {}, operations: [], faults: [] },
+  };
 }
 
 /** Applies the options that add to what the file says: the initial state, and "not found". */
@@ -204,10 +194,7 @@ export class JoiningReader {
   /** Returns the reader of the next file. Its format is detected unless `format` is given. */
   nextFile(file: string, format?: HistoryFormat): Pick<HistoryReader, 'push'> & { end(): void } {
     const options: FileOptions = { ...this.options, joined: this.joined };
-    const reader =
-      format === undefined
-        ? createDetectingReader(file, options)
-        : createReader(format, file, options);
+    const reader = createReader(format, file, options);
     return {
       push: (chunk) => reader.push(chunk),
       end: () => this.joined.endFile(file, reader.end()),
@@ -219,15 +206,6 @@ export class JoiningReader {
   }
 }
 
-/** Creates a reader for a format. `file` is the name used in error messages. */
-export function createReader(
-  format: HistoryFormat,
-  file: string,
-  options: ReadOptions = {},
-): HistoryReader {
-  return withCommonSteps((resolved) => readerOf(format, file, resolved), file, options);
-}
-
 /** Maximum number of characters to buffer for format detection. */
 const HEAD_CHARACTERS_MAX = 64 * 1024;
 /** Maximum length of the `fields` directive line. */
@@ -235,34 +213,22 @@ const FIELDS_LINE_CHARACTERS_MAX = 2000;
 
 /** Creates a reader that detects the format from the first lines. */
 export function createDetectingReader(file: string, options: ReadOptions = {}): HistoryReader {
-  return withCommonSteps((resolved) => detectingReader(file, resolved), file, options);
+  return createReader(undefined, file, options);
 }
 
 function detectingReader(file: string, options: ReadOptions): HistoryReader {
-  let reader: HistoryReader | undefined;
-  let head = '';
-  const detect = (isLast: boolean): void => {
-    const format = detectFormat(head);
-    if (format === undefined && !isLast) return;
-    if (format === undefined) throw unknownFormat(file, head);
+  return deferredReader((head, isLast) => {
+    // Wait for one full line, or two if the first is only a brace, as in an etcd report.
+    const hasLine = /^\s*\S[^\n]+\n/.test(head) || /^\s*\S\s*\n[^\n]*\n/.test(head);
+    const mustDecide = head.length > HEAD_CHARACTERS_MAX || (isLast && head.trim() !== '');
+    const format = hasLine || mustDecide ? detectFormat(head) : undefined;
+    if (format === undefined && mustDecide) throw unknownFormat(file, head);
+    if (format === undefined) return undefined;
     const isPage = looksLikePorcupinePage(head.trimStart());
-    reader = isPage ? new PorcupinePageReader(file) : readerOf(format, file, options);
+    const reader = isPage ? new PorcupinePageReader(file) : readerOf(format, file, options);
     reader.push(head);
-  };
-  return {
-    push(chunk: string): void {
-      if (reader !== undefined) return reader.push(chunk);
-      head += chunk;
-      // Wait for one full line, or two if the first is only a brace, as in an etcd report.
-      const hasLine = /^\s*\S[^\n]+\n/.test(head) || /^\s*\S\s*\n[^\n]*\n/.test(head);
-      const isLong = head.length > HEAD_CHARACTERS_MAX;
-      if (hasLine || isLong) detect(isLong);
-    },
-    end(): History {
-      if (reader === undefined && head.trim() !== '') detect(true);
-      return reader?.end() ?? { meta: {}, operations: [], faults: [] };
-    },
-  };
+    return reader;
+  });
 }
 
 /** Common inputs that are not histories, each with advice for the user. */
@@ -289,10 +255,7 @@ export function readHistory(
   format?: HistoryFormat,
   options: ReadOptions = {},
 ): History {
-  const reader =
-    format === undefined
-      ? createDetectingReader(file, options)
-      : createReader(format, file, options);
+  const reader = createReader(format, file, options);
   // Feed the text in chunks, so that limits apply as early as they do for a stream.
   for (let at = 0; at < text.length; at += EVENT_CHARACTERS_MAX) {
     reader.push(text.slice(at, at + EVENT_CHARACTERS_MAX));

@@ -82,39 +82,26 @@ function* eventsInOrder(operations: readonly Operation[]): Generator<TextEvent> 
       Number(a.type !== 'invoke') - Number(b.type !== 'invoke'),
   );
   const openIndeterminates = new Map<number, Operation>();
-  const numbers = new ProcessNumbers(operations);
+  // Readers of these formats expect a new process number after an indeterminate operation.
+  const numbers = new Map<number, number>();
+  let lastNumber = operations.reduce((most, { process }) => Math.max(most, process), 0);
+  const renumber = (operation: Operation): Operation => {
+    const process = numbers.get(operation.process);
+    return process === undefined ? operation : { ...operation, process };
+  };
   for (const { operation, type } of events) {
     const { process, outcome } = operation;
     const open = openIndeterminates.get(process);
     if (type === 'invoke' && open !== undefined) {
-      yield { operation: numbers.renumber(open), type: 'info' };
+      yield { operation: renumber(open), type: 'info' };
       openIndeterminates.delete(process);
-      numbers.renew(process);
+      numbers.set(process, ++lastNumber);
     }
     if (type === 'invoke' && outcome === 'info') openIndeterminates.set(process, operation);
-    yield { operation: numbers.renumber(operation), type };
+    yield { operation: renumber(operation), type };
   }
   for (const operation of openIndeterminates.values())
-    yield { operation: numbers.renumber(operation), type: 'info' };
-}
-
-/** Renumbers a process after an indeterminate operation, as readers of these formats expect. */
-class ProcessNumbers {
-  private readonly current = new Map<number, number>();
-  private next: number;
-
-  constructor(operations: readonly Operation[]) {
-    this.next = operations.reduce((most, { process }) => Math.max(most, process), 0) + 1;
-  }
-
-  renumber(operation: Operation): Operation {
-    const process = this.current.get(operation.process);
-    return process === undefined ? operation : { ...operation, process };
-  }
-
-  renew(process: number): void {
-    this.current.set(process, this.next++);
-  }
+    yield { operation: renumber(operation), type: 'info' };
 }
 
 /** Operations whose completion repeats the input. */
@@ -154,23 +141,12 @@ function ednLine(event: TextEvent): string {
 function kvLine({ operation, type }: TextEvent): string {
   const { process, f, key = '', input, output } = operation;
   const value = f === 'get' ? (type === 'ok' ? (output ?? '') : null) : input;
-  if (!/^(?:get|put|append)$/.test(f)) {
-    throw unrepresentable('porcupine-kv', operation, 'the format has only get, put and append');
-  }
-  if (type === 'info' || type === 'fail') {
-    throw unrepresentable(
-      'porcupine-kv',
-      operation,
-      `its outcome is ${type}, the format has only ok`,
-    );
-  }
-  if (value !== null && typeof value !== 'string') {
-    throw unrepresentable(
-      'porcupine-kv',
-      operation,
-      `its value is not a string: ${formatValue(value)}`,
-    );
-  }
+  const unfit = (reason: string): Error => unrepresentable('porcupine-kv', operation, reason);
+  if (!/^(?:get|put|append)$/.test(f)) throw unfit('the format has only get, put and append');
+  if (type === 'info' || type === 'fail')
+    throw unfit(`its outcome is ${type}, the format has only ok`);
+  if (value !== null && typeof value !== 'string')
+    throw unfit(`its value is not a string: ${formatValue(value)}`);
   return `{:process ${process}, :type :${type}, :f :${f}, :key ${edn(key)}, :value ${edn(value)}}`;
 }
 

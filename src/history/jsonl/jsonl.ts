@@ -11,7 +11,7 @@
 
 import { isNote, eventListsIn } from '../foreign/custom/containers';
 import { damagedLine, HistoryError } from '../errors';
-import { parseJson } from '../exactJson';
+import { parseJsonOr } from '../exactJson';
 import { faultFrom, isFault, watcherFrom } from './jsonlFields';
 import { JsonObjects } from '../text/jsonStream';
 import { requireWithinLimits } from '../text/limits';
@@ -64,9 +64,7 @@ export class JsonlReader {
     } else if (rest !== '') this.readLine(rest);
     const unfinished = this.objects?.end() ?? '';
     if (unfinished !== '') torn = { line: this.objects!.line, text: unfinished };
-    const last = this.finishSection();
-    const history = this.sections.length === 0 ? last : joinSections([...this.sections, last]);
-    return torn === undefined ? history : { ...history, torn };
+    return joinSections([...this.sections, this.finishSection()], torn);
   }
 
   private beginObjects(): void {
@@ -190,23 +188,12 @@ function isHeader(fields: Fields): boolean {
 /** Matches strings, and the non-JSON numbers that Python and Go write. */
 const NON_JSON_NUMBERS = /"(?:[^"\\]|\\.)*"|-?\bInfinity\b|\bNaN\b/g;
 
+/** Parses a JSON object, reading Infinity and NaN as null; undefined if the text is invalid. */
 function parseFields(text: string): Fields | undefined {
-  const parsed = tryParseJson(text);
+  let parsed = parseJsonOr(text, undefined);
+  if (parsed === undefined && /Infinity|NaN/.test(text)) {
+    const valid = text.replaceAll(NON_JSON_NUMBERS, (token) => (token[0] === '"' ? token : 'null'));
+    parsed = parseJsonOr(valid, undefined);
+  }
   return isFields(parsed) ? parsed : undefined;
-}
-
-/** Parses JSON, reading Infinity and NaN as null; undefined if the text is invalid. */
-function tryParseJson(text: string): unknown {
-  try {
-    return parseJson(text);
-  } catch {
-    if (!/Infinity|NaN/.test(text)) return undefined;
-  }
-  try {
-    return parseJson(
-      text.replaceAll(NON_JSON_NUMBERS, (token) => (token[0] === '"' ? token : 'null')),
-    );
-  } catch {
-    return undefined;
-  }
 }

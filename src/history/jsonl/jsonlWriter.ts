@@ -21,19 +21,8 @@ export function encodeMoreMeta(moreMeta: HistoryMeta): string {
 }
 
 export function encodeEvent(event: HistoryEvent): string {
-  return `${jsonOf({
-    id: event.id,
-    process: event.process,
-    type: event.type,
-    f: event.f,
-    key: event.key,
-    value: event.value,
-    time: event.time,
-    rev: event.rev,
-    mod: event.mod,
-    error: event.error,
-    member: event.member,
-  })}\n`;
+  const { id, process, type, f, key, value, time, rev, mod, error, member } = event;
+  return `${jsonOf({ id, process, type, f, key, value, time, rev, mod, error, member })}\n`;
 }
 
 export function encodeFault(record: FaultRecord): string {

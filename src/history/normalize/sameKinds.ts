@@ -5,7 +5,7 @@
  * "1" equals 1. If either side has both types, they stay distinct.
  */
 
-import { parseJson } from '../exactJson';
+import { parseJsonOr } from '../exactJson';
 import { looksMissing } from './missingValues';
 import { canonicalName, isCas, isRead, isWrite } from './operationNames';
 import type { RawOperation } from '../types';
@@ -76,10 +76,5 @@ function textOf(value: unknown): string {
 
 /** Parses a string: null if it is empty, its value if it is JSON, otherwise itself. */
 function parseValue(text: string): unknown {
-  if (text === '') return null;
-  try {
-    return parseJson(text);
-  } catch {
-    return text;
-  }
+  return text === '' ? null : parseJsonOr(text, text);
 }

@@ -49,7 +49,7 @@ export function requireWithinLimits(text: string): void {
   }
 }
 
-function endOfString(text: string, start: number): number {
+export function endOfString(text: string, start: number): number {
   for (let i = start + 1; i < text.length; i++) {
     const code = text.charCodeAt(i);
     if (code === 92) i++;

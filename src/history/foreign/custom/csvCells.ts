@@ -1,6 +1,6 @@
 /** Converts the cells of a CSV row to values. Quoted data is kept exactly as it was written. */
 
-import { parseJson } from '../../exactJson';
+import { parseJsonOr } from '../../exactJson';
 import { hasCommonName, normalizeFieldName, parseTimeFieldName } from '../../normalize/fieldNames';
 import { isPresenceFlag } from '../../normalize/missingValues';
 import { requireWithinLimits } from '../../text/limits';
@@ -91,9 +91,5 @@ function parsed(text: string): unknown {
 function structured(text: string): unknown {
   if (!/^[[{]/.test(text)) return text;
   requireWithinLimits(text);
-  try {
-    return parseJson(text);
-  } catch {
-    return text;
-  }
+  return parseJsonOr(text, text);
 }

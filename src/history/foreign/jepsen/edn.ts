@@ -1,20 +1,20 @@
 /** Parses EDN, the data notation of Clojure and Jepsen. Scalars are in `ednAtoms.ts`. */
 
 import {
-  detachString,
   atomOf,
-  isKeyword,
-  nameOfKeyword,
   characterOf,
-  mapOf,
+  detachString,
   ednSetOf,
+  isKeyword,
+  mapOf,
+  nameOfKeyword,
+  setMember,
   stringOf,
   symbolicOf,
   taggedOf,
   withNamespace,
 } from './ednAtoms';
 import type { EdnValue } from './ednAtoms';
-import { setMember } from '../../exactJson';
 import {
   EVENT_VALUES_MAX,
   INTEGER_DIGITS_MAX,
@@ -86,20 +86,9 @@ export class EdnReader {
     return this.position;
   }
 
-  /** Consumes the opening bracket of a vector or list, so its items can be read one by one. */
-  enterSequence(): boolean {
-    this.skipSpace();
-    const character = this.text[this.position];
-    if (character !== '[' && character !== '(') return false;
-    this.position++;
-    return true;
-  }
-
-  /** Whether the sequence that was entered ends here; consumes the closing bracket if so. */
-  leaveSequence(): boolean {
-    this.skipSpace();
-    const character = this.text[this.position];
-    if (character !== ']' && character !== ')') return false;
+  /** Consumes one of these brackets, if it is next, so that items can be read one by one. */
+  skipBracket(brackets: '[(' | '])'): boolean {
+    if (this.atEnd() || !brackets.includes(this.text[this.position]!)) return false;
     this.position++;
     return true;
   }

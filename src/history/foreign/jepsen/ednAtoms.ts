@@ -6,8 +6,6 @@
  * since only then is it known whether its plain form would collide with another value.
  */
 
-import { setMember } from '../../exactJson';
-
 /** Larger sets of numbers are sorted numerically, since sorting them as strings is slow. */
 const LARGE_SET_MIN = 1000;
 
@@ -187,16 +185,10 @@ export function symbolicOf(name: string): EdnOther {
   return new EdnOther(`##${name}`, name);
 }
 
-/** Builds a map. Non-keyword keys make it an `EdnOther`, so `{"a" 1}` differs from `{:a 1}`. */
-export function mapOf(entries: readonly (readonly [EdnValue, EdnValue])[]): EdnValue {
-  const map: Record<string, EdnValue> = {};
-  let hasOnlyKeywordKeys = true;
-  for (const [key, value] of entries) {
-    const isKeyword = typeof key === 'string' && key.charCodeAt(0) === 58;
-    hasOnlyKeywordKeys &&= isKeyword;
-    setMember(map, isKeyword ? key.slice(1) : keyText(key), value);
-  }
-  if (hasOnlyKeywordKeys) return map;
+/** Builds a map with a key that is no keyword. As an `EdnOther`, `{"a" 1}` is not `{:a 1}`. */
+export function mapOf(entries: readonly (readonly [EdnValue, EdnValue])[]): EdnOther {
+  const nameOf = (key: EdnValue): string => (isKeyword(key) ? key.slice(1) : keyText(key));
+  const map = Object.fromEntries(entries.map(([key, value]) => [nameOf(key), value]));
   const texts = entries.map(([key, value]) => `${ednText(key)} ${ednText(value)}`).sort();
   return new EdnOther(`{${texts.join(', ')}}`, map);
 }
@@ -234,4 +226,13 @@ export function ednText(value: EdnValue): string {
 export function keyText(value: EdnValue): string {
   const plain = value instanceof EdnOther ? value.plain : value;
   return typeof plain === 'string' ? plain : ednText(plain);
+}
+
+/** Sets a property safely; plain assignment to `__proto__` would change the prototype. */
+export function setMember<Value>(members: Record<string, Value>, name: string, value: Value): void {
+  if (name !== '__proto__') members[name] = value;
+  else {
+    const descriptor = { value, enumerable: true, configurable: true, writable: true };
+    Object.defineProperty(members, name, descriptor);
+  }
 }

@@ -26,7 +26,7 @@ const PARSE_TRIES_MAX = 20;
 export function looksLikeEdn(head: string): boolean {
   const reader = new EdnReader(head);
   try {
-    reader.enterSequence();
+    reader.skipBracket('[(');
     if (reader.atEnd()) return false;
   } catch {
     return false;
@@ -124,24 +124,13 @@ export class EdnHistoryReader {
 
   /** Reads all maps in a text. Returns false if the text ends inside a map. */
   private readEvents(text: string, line: number): boolean {
-    let first: EdnValue | undefined;
-    // There is nearly always only one map, so allocate this lazily.
-    let laterEvents: EdnValue[] | undefined;
     try {
       const reader = new EdnReader(text);
-      while (!reader.atEnd()) {
-        const event = reader.read();
-        if (first === undefined) first = event;
-        else (laterEvents ??= []).push(event);
-      }
+      const events: EdnValue[] = [];
+      while (!reader.atEnd()) events.push(reader.read());
+      for (const event of events) this.events.read(event, line);
     } catch (error) {
       if (error instanceof UnfinishedEdn) return false;
-      throw this.lineError(line, text, (error as Error).message);
-    }
-    try {
-      if (first !== undefined) this.events.read(first, line);
-      for (const event of laterEvents ?? []) this.events.read(event, line);
-    } catch (error) {
       throw this.lineError(line, text, (error as Error).message);
     }
     return true;

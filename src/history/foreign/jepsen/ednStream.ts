@@ -70,7 +70,7 @@ export class EdnStream {
   ): { readonly from: number; readonly value: EdnValue } | 'sign' | 'nothing' {
     try {
       if (reader.atEnd()) return 'nothing';
-      if (this.isInSequence ? reader.leaveSequence() : reader.enterSequence()) {
+      if (reader.skipBracket(this.isInSequence ? '])' : '[(')) {
         this.isInSequence = !this.isInSequence;
         return 'sign';
       }

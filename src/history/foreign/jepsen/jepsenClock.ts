@@ -7,7 +7,7 @@
  * the clock is wrong and the line order is used after all.
  */
 
-import { timeRebaserOf, type ExactTime } from '../../longTimes';
+import { isTime, timeRebaserOf, type ExactTime } from '../../longTimes';
 import { SECOND_RUN_HINT } from '../../pairing';
 import type { RawOperation } from '../../types';
 
@@ -122,8 +122,7 @@ export class EventClock {
   }
 
   private push(times: ExactTime[], time: unknown): void {
-    const isTime = typeof time === 'bigint' || (typeof time === 'number' && Number.isFinite(time));
-    if (isTime) times.push(time);
+    if (isTime(time)) times.push(time);
     else this.hasAllTimes = false;
   }
 }

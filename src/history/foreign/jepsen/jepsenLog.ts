@@ -67,10 +67,7 @@ export class JepsenLogReader {
       const reason = `no jepsen.util or jepsen.print event in ${counted(this.lines.line, 'line')}`;
       throw new HistoryError('unknownFormat', `${this.file}: ${reason}`);
     }
-    const lastRun = this.processes.finish({}, torn);
-    if (this.runs.length === 0) return lastRun;
-    const joined = joinSections([...this.runs, lastRun]);
-    return torn === undefined ? joined : { ...joined, torn };
+    return joinSections([...this.runs, this.processes.finish({}, torn)], torn);
   }
 
   private readLine(rawLine: string): void {

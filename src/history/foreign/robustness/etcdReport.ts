@@ -75,18 +75,16 @@ export class EtcdReport {
     const objects = new ReportObjects((text, isExactCut) => {
       const value = this.parse(text);
       if (value === undefined) {
-        if (isExactCut)
-          throw damagedLine(
-            errorPosition(text, { file, line: objects.line }),
-            text,
-            'not a JSON object',
-          );
-        return false;
+        if (!isExactCut) return false;
+        const position = errorPosition(text, { file, line: objects.line });
+        throw damagedLine(position, text, 'not a JSON object');
       }
       try {
         if ('Request' in value) {
           const name = `${++watches}`;
-          this.addWatch(value, client === undefined ? name : `${client}/${name}`);
+          this.watches.push(
+            watchOf(value, client === undefined ? name : `${client}/${name}`, this),
+          );
         } else this.addOperation(value);
       } catch (error) {
         if (error instanceof HistoryError) throw error;
@@ -135,10 +133,6 @@ export class EtcdReport {
     }
   }
 
-  private addWatch(watch: ReportWatch, name: string): void {
-    this.watches.push(watchOf(watch, name, this));
-  }
-
   private addOperation(report: ReportOperation): void {
     const { Input: request, Output, Call: call, Return } = report;
     const process = report.ClientId ?? report.ClientID;
@@ -154,22 +148,14 @@ export class EtcdReport {
 }
 
 /** Reads a single report file. */
-export class EtcdReportReader implements HistoryReader {
-  private readonly report = new EtcdReport();
-  private readonly file: ReturnType<EtcdReport['readFile']>;
-
-  constructor(file: string) {
-    this.file = this.report.readFile(file);
-  }
-
-  push(chunk: string): void {
-    this.file.push(chunk);
-  }
-
-  end(): History {
-    this.file.end();
-    return this.report.end();
-  }
+export function etcdReportReader(file: string): HistoryReader {
+  const report = new EtcdReport();
+  const reader = report.readFile(file);
+  const end = (): History => {
+    reader.end();
+    return report.end();
+  };
+  return { push: (chunk) => reader.push(chunk), end };
 }
 /** Merges the histories of one run's files, assigning new operation ids. */
 export function mergeHistories(histories: readonly History[]): History {

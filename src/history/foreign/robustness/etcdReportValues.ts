@@ -31,41 +31,28 @@ export function recordedText(value: string): string {
  * A field that old versions of etcd's robustness suite never record, and new ones omit when zero.
  * So an absent field means zero only once the field has appeared somewhere in the report.
  */
-class OptionalField<T extends object, Zero> {
-  private isRecorded = false;
-  private pendingItems: T[] = [];
+class OptionalField<Item extends object> {
+  isRecorded = false;
+  private readonly pendingItems: Item[] = [];
 
-  constructor(
-    private readonly zeroValue: Zero,
-    private readonly setZero: (item: T) => void,
-  ) {}
-
-  /** The value to assume for an absent field; undefined until the field has appeared once. */
-  get zero(): Zero | undefined {
-    return this.isRecorded ? this.zeroValue : undefined;
-  }
+  constructor(private readonly zero: Item) {}
 
   markPresent(): void {
     if (this.isRecorded) return;
     this.isRecorded = true;
-    for (const item of this.pendingItems) this.setZero(item);
-    this.pendingItems = [];
+    for (const item of this.pendingItems.splice(0)) this.markAbsent(item);
   }
 
-  markAbsent(item: T): void {
-    if (this.isRecorded) this.setZero(item);
+  markAbsent(item: Item): void {
+    if (this.isRecorded) Object.assign(item, this.zero);
     else this.pendingItems.push(item);
   }
 }
 
 /** Tracks which optional fields a run records, across all of its files. */
 export class RecordedFields {
-  private readonly versions = new OptionalField<{ version?: number }, 0>(0, (item) => {
-    item.version = 0;
-  });
-  private readonly creations = new OptionalField<{ isCreate?: boolean }, false>(false, (item) => {
-    item.isCreate = false;
-  });
+  private readonly versions = new OptionalField<{ version?: number }>({ version: 0 });
+  readonly creations = new OptionalField<{ isCreate?: boolean }>({ isCreate: false });
 
   withVersion<T extends object>(item: T & { version?: number }, version: number | undefined): T {
     if (version === undefined) this.versions.markAbsent(item);
@@ -74,16 +61,5 @@ export class RecordedFields {
       item.version = version;
     }
     return item;
-  }
-
-  /** Whether a put created its key; undefined if the report has not used `IsCreate` so far. */
-  isCreation(isCreate: boolean | undefined): boolean | undefined {
-    if (isCreate !== undefined) this.creations.markPresent();
-    return isCreate ?? this.creations.zero;
-  }
-
-  /** Defaults the put's `isCreate` to false, once the report is known to record that field. */
-  defaultIsCreate(item: { isCreate?: boolean }): void {
-    this.creations.markAbsent(item);
   }
 }

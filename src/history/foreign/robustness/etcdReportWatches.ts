@@ -87,10 +87,11 @@ function eventOf(event: ReportEvent, { recorded, pool }: WatchConversionContext)
   const prev = previousOf(event.PrevValue, recorded);
   if (Type === 'put-operation' || Type === 'put') {
     const value = reportValueText(event.Value);
-    const isCreate = recorded.isCreation(event.IsCreate);
-    if (isCreate === undefined) {
+    if (event.IsCreate !== undefined) recorded.creations.markPresent();
+    const isCreate = event.IsCreate ?? false;
+    if (!recorded.creations.isRecorded) {
       const pending: WatchEvent = { type: 'put', key, rev, value, ...(prev && { prev }) };
-      recorded.defaultIsCreate(pending);
+      recorded.creations.markAbsent(pending);
       return pending;
     }
     if (prev !== undefined) return pool.share({ type: 'put', key, rev, value, isCreate, prev });
