@@ -21,7 +21,14 @@ export { etcd } from './etcd/etcd';
 export { kv } from './objects/kv';
 export { Dependence, type Moment } from './judge/dependence';
 export { findLostWrites } from './judge/lostWrites';
-export * from './registry';
+export {
+  builtInModelLike,
+  modelFor,
+  modelNamed,
+  registeredModels,
+  registerModel,
+} from './registry';
+export type { RegisteredModel } from './registry';
 export { set } from './objects/set';
 export { multiRegister } from './objects/multiRegister';
 export { versionedRegister } from './objects/versionedRegister';
@@ -54,7 +61,14 @@ export type { RunMetadata, RulesOptions } from './rules/subject';
 export { linearizable, violationOfModel } from './judge/modelChecks';
 export { withoutMembers } from './rules/causes/finalReads';
 export { judgeRules, modelsOf } from './judge/selection';
-export * from './judge/judge';
+export { EXPLAIN_MS_DEFAULT, judge, judgeAsync } from './judge/judge';
+export type {
+  Judgement,
+  JudgeLimits,
+  ModelResult,
+  SearchRequest,
+  StricterResult,
+} from './judge/judge';
 export { JudgeOptionsError } from './judge/options';
 export type { JudgeOptions } from './judge/options';
 export { lease } from './etcd/lease';

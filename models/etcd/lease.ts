@@ -91,7 +91,8 @@ const verbs: Readonly<Record<string, string>> = {
 function describeOperation(operation: Operation): string {
   const { f, input, output, outcome, error } = operation;
   const ttlArg = (input as Partial<LeaseGrantInput> | undefined)?.ttlSeconds;
-  const call = `${verbs[f] ?? f}(${leaseIdOf(operation)}${ttlArg === undefined ? '' : `, ${ttlArg} s`})`;
+  const args = `${leaseIdOf(operation)}${ttlArg === undefined ? '' : `, ${ttlArg} s`}`;
+  const call = `${verbs[f] ?? f}(${args})`;
   if (outcome !== 'ok') return `${call} -> ${outcome === 'info' ? 'unknown' : (error ?? 'failed')}`;
   const ttl = (output as Partial<LeaseTimeToLiveOutput> | undefined)?.ttlSeconds;
   if (ttl === undefined) return `${call} -> ok`;

@@ -193,5 +193,5 @@ export function canChange<State>(model: Model<State>, operation: Operation): boo
   return model.effect?.(operation) !== 'observe';
 }
 
-/** The states that free operations can reach, nearest first, each with the steps that lead there. */
+/** The states that free operations can reach, nearest first, each with the steps to it. */
 type Paths = ReadonlyMap<number, readonly OrderEntry[]>;

@@ -81,7 +81,8 @@ function findFifoViolation(part: Partition, puts: Elements): Conflict | undefine
     if (lastOut === undefined || call[lastOut.taken!]! < ret[queued.taken!]!) continue;
     const why =
       `${formatValue(operations[lastOut.put]!.input)} was ahead of this element in the queue, ` +
-      `but was dequeued only by ${describeQueueOperation(operations[lastOut.taken!]!)}, called later`;
+      `but was dequeued only by ${describeQueueOperation(operations[lastOut.taken!]!)}, ` +
+      'called later';
     return { culprit: queued.taken!, involved: [lastOut.put, queued.put, lastOut.taken!], why };
   }
   return undefined;

@@ -81,8 +81,8 @@ function effect(operation: Operation): Effect {
 function describeOperation(operation: Operation): string {
   const { f, key, input, output, outcome } = operation;
   const target = key ?? '';
-  if (f === 'get')
-    return `get(${target}) -> ${outcome === 'ok' ? describeState(getResultOf(operation)) : outcome}`;
+  if (f === 'get' && outcome !== 'ok') return `get(${target}) -> ${outcome}`;
+  if (f === 'get') return `get(${target}) -> ${describeState(getResultOf(operation))}`;
   const { value, version } = parseVersionedValue(operation, input);
   const suffixes = { ok: output === 'maybe' ? ' -> maybe' : '', fail: ' -> other version' };
   const end = outcome === 'info' ? ' -> unknown' : suffixes[outcome];

@@ -1,7 +1,17 @@
 /** The history types, the recorder, and the readers and writers of every format. */
 
 export type { Invocation } from './pairing';
-export type * from './types';
+export type {
+  EventType,
+  FaultRecord,
+  History,
+  HistoryEvent,
+  HistoryMeta,
+  Operation,
+  Outcome,
+  WatchedChange,
+  RecordedCompletion,
+} from './types';
 export { jsonOf, parseJson } from './exactJson';
 export { isEdnLiteral, isFields, sameValue, formatValue, valueKey, valueText } from './values';
 export { HistoryError } from './errors';
@@ -19,7 +29,34 @@ export {
 } from './read';
 export type { HistoryFormat, ReadOptions } from './read';
 export { inferInitialState, withInitial } from './initial';
-export type * from './etcd';
+export type {
+  Compare,
+  CompactInput,
+  DeleteInput,
+  DeleteOutput,
+  EtcdKeyValue,
+  EtcdOutput,
+  EtcdRequest,
+  LeaseGrantInput,
+  LeaseGrantOutput,
+  LeaseInput,
+  LeaseKeepAliveOutput,
+  LeaseTimeToLiveInput,
+  LeaseTimeToLiveOutput,
+  ListedMember,
+  MemberInput,
+  MemberListOutput,
+  OutputOf,
+  PutInput,
+  PutOutput,
+  RangeInput,
+  RangeOutput,
+  RequestOf,
+  TxnInput,
+  TxnOperation,
+  TxnOutput,
+  Write,
+} from './etcd';
 export { mapFields } from './etcdNames';
 export type { FieldMappings } from './etcdNames';
 export { executedBy, isReadOnly, kvsOf, leavesOf, op, requestedRevisionOf } from './etcdRequests';

@@ -145,6 +145,14 @@ describe('the JSON codec with exact integers', () => {
     );
   });
 
+  it('leaves long runs of digits in strings, names and fractions alone', () => {
+    const long = '12345678901234567890';
+    const text = `{"\\" ${long}":["${long}",0.${long},1e30,${long}]}`;
+    expect(parseJson(text)).toEqual({
+      [`" ${long}`]: [long, Number(`0.${long}`), 1e30, BigInt(long)],
+    });
+  });
+
   it('keeps large integers exact when they are written with a decimal point', () => {
     const text = '[9007199254740993.0,-9007199254740993.00,1.0,9007199254740993.5]';
     expect(parseJson(text)).toEqual([9007199254740993n, -9007199254740993n, 1, 2 ** 53 + 2]);
