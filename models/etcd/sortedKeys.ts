@@ -74,22 +74,20 @@ export class ExistingKeys<Change extends { readonly key: string }> {
   /** Number of `transitions` that have been applied to `existing`. */
   private cursor = 0;
 
-  /** `at` returns a change's time or revision. `existsAfter` says if its key must then exist. */
+  /** `changes` are sorted by `at`, a time or revision. `existsAfter`: the key must then exist. */
   constructor(
     changes: readonly Change[],
     at: (change: Change, index: number) => number,
     existsAfter: (change: Change) => boolean,
   ) {
     const present = new Set<string>();
-    const ordered = changes.map((change, i) => ({ change, point: at(change, i) }));
-    ordered.sort((a, b) => a.point - b.point);
-    this.transitions = ordered.map(({ change, point }) => {
+    this.transitions = changes.map((change, i) => {
       const { key } = change;
       const existed = present.has(key);
       const exists = existsAfter(change);
       if (exists) present.add(key);
       else present.delete(key);
-      return { at: point, key, existed, exists };
+      return { at: at(change, i), key, existed, exists };
     });
   }
 

@@ -59,12 +59,14 @@ export function acknowledgedChangesOf(
       // Skip puts with a lease: their keys may expire, so they need not be durable.
       if (isLeased(input)) return [];
   }
-  return executedBy(operation).flatMap((one) => {
-    if (one.f === 'put') return change(one.key, one.value.value);
+  const changes: AcknowledgedChange[] = [];
+  for (const one of executedBy(operation)) {
+    if (one.f === 'put') changes.push(change(one.key, one.value.value));
     // A deletion counts as a change only if its response has a non-zero count.
-    if (one.f === 'range' || !one.result.deleted) return [];
-    return keysIn(one.key, one.value.end, keys).map((deleted) => change(deleted, null));
-  });
+    if (one.f !== 'delete' || !one.result.deleted) continue;
+    for (const deleted of keysIn(one.key, one.value.end, keys)) changes.push(change(deleted, null));
+  }
+  return changes;
 }
 
 /** Returns the acknowledged operation that made a change, if there is one. */

@@ -217,10 +217,13 @@ function recordLeaseOperation(lease: Lease, operation: Operation): void {
 
 /** Returns the key-value pairs in the response to a linearizable read. */
 function returnedKeys(operation: Operation): readonly EtcdKeyValue[] {
-  if (operation.outcome !== 'ok' || isSerializable(operation)) return [];
-  return executedBy(operation).flatMap(({ f, value, result }) =>
-    f === 'range' && (value.revision ?? 0) <= 0 ? (result.kvs ?? []) : [],
-  );
+  const isRead = operation.f === 'txn' || (operation.f === 'range' && !isSerializable(operation));
+  if (operation.outcome !== 'ok' || !isRead) return [];
+  let keys: readonly EtcdKeyValue[] = [];
+  for (const { f, value, result } of executedBy(operation))
+    if (f === 'range' && (value.revision ?? 0) <= 0)
+      keys = keys.length === 0 ? (result.kvs ?? []) : keys.concat(result.kvs ?? []);
+  return keys;
 }
 
 function findEarlyExpiry(lease: Lease, options: LeaseRuleOptions): Violation | undefined {

@@ -24,7 +24,7 @@ export interface ReplayedEvent {
   readonly before: ReplayedValue | undefined;
 }
 
-type ReplayedValue = Required<Omit<EtcdKeyValue, 'lease'>>;
+export type ReplayedValue = Required<Omit<EtcdKeyValue, 'lease'>>;
 
 interface KeyVersion {
   readonly rev: number;

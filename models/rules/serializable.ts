@@ -7,9 +7,9 @@
 
 import { counted } from '../../src/basics/words';
 import { covers, requestedRevisionOf } from '../../src/history';
-import type { Operation, RangeInput, RangeOutput } from '../../src/history';
+import type { EtcdKeyValue, Operation, RangeInput, RangeOutput } from '../../src/history';
 import { writerOf } from './durability';
-import type { Replay } from './replay';
+import type { Replay, ReplayedValue } from './replay';
 import { blame, defineRule, opName, ruleResult, type RuleResult, type Violation } from './rule';
 import { describeHistory } from './watchLines';
 import { findingKinds } from '../findingKinds';
@@ -26,12 +26,14 @@ export function checkSerializable(
 ): RuleResult {
   if (replay === undefined) return ruleResult(rule, 0, undefined, 'no watch saw the full history');
   if (replay.problem !== undefined) return ruleResult(rule, 0, undefined, replay.problem);
-  const reads = operations.filter((operation) => revisionRead(operation) !== 0);
+  const reads = operations
+    .map((operation) => ({ operation, revision: revisionRead(operation) }))
+    .filter(({ revision }) => revision !== 0);
   // The replay is fastest when it is queried in revision order.
-  reads.sort((a, b) => revisionRead(a) - revisionRead(b));
+  reads.sort((a, b) => a.revision - b.revision);
   let first: { readonly operation: Operation; readonly message: string } | undefined;
-  for (const operation of reads) {
-    const message = mismatchOf(operation, revisionRead(operation), replay);
+  for (const { operation, revision } of reads) {
+    const message = mismatchOf(operation, revision, replay);
     if (message && operation.call < (first?.operation.call ?? Infinity))
       first = { operation, message };
   }
@@ -84,13 +86,21 @@ function mismatchOf(operation: Operation, revision: number, replay: Replay): str
     if (want === undefined || want.key !== got.key) {
       return `returned the key ${got.key} at ${at}; expected ${want?.key ?? 'no more keys'}`;
     }
-    const field = (['value', 'mod', 'version', 'create'] as const).find((name) => {
-      const isAbsent = name === 'value' ? keysOnly : name !== 'mod' && got[name] === undefined;
-      return !isAbsent && want[name] !== got[name];
-    });
+    const field = differentField(want, got, keysOnly);
     if (field === undefined) continue;
     const shown = `${JSON.stringify(got[field])}, not ${JSON.stringify(want[field])}`;
     return `returned the wrong ${field} for ${got.key} at ${at}: ${shown}`;
   }
   return undefined;
+}
+
+function differentField(
+  want: ReplayedValue,
+  got: EtcdKeyValue,
+  keysOnly: boolean,
+): keyof ReplayedValue | undefined {
+  if (!keysOnly && want.value !== got.value) return 'value';
+  if (want.mod !== got.mod) return 'mod';
+  if (got.version !== undefined && want.version !== got.version) return 'version';
+  return got.create !== undefined && want.create !== got.create ? 'create' : undefined;
 }

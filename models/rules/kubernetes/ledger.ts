@@ -82,7 +82,9 @@ export class ObjectLedger {
   /** Returns the keys of a range that must exist, going by the changes known before `time`. */
   knownBefore(time: number, from: string, end: string | undefined): readonly string[] {
     this.byTime ??= new ExistingKeys(
-      this.changes.keys.flatMap((key) => this.changes.newestOf(key)),
+      this.changes.keys
+        .flatMap((key) => this.changes.newestOf(key))
+        .sort((a, b) => a.knownAt - b.knownAt),
       ({ knownAt }) => knownAt,
       this.existsAfter,
     );

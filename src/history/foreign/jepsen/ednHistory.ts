@@ -7,7 +7,6 @@
  */
 
 import { EdnReader, UnfinishedEdn } from './edn';
-import type { EdnValue } from './ednAtoms';
 import { EdnEvents } from './ednEvents';
 import { EdnStream } from './ednStream';
 import { damagedLine } from '../../errors';
@@ -126,7 +125,8 @@ export class EdnHistoryReader {
   private readEvents(text: string, line: number): boolean {
     try {
       const reader = new EdnReader(text);
-      const events: EdnValue[] = [];
+      // There is nearly always only one map, and pushing to an empty array allocates 17 slots.
+      const events = reader.atEnd() ? [] : [reader.read()];
       while (!reader.atEnd()) events.push(reader.read());
       for (const event of events) this.events.read(event, line);
     } catch (error) {
