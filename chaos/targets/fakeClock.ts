@@ -47,7 +47,7 @@ export function clockEnvironment(file: string): Readonly<Record<string, string>>
 
 const REQUEST_MS = 1_000;
 
-/** Returns how far a member's clock is ahead of ours, to about a second; undefined if unknown. */
+/** Returns how far a member's clock is ahead, to the second of its `Date` header, if known. */
 export async function clockAheadMs(clientUrl: string): Promise<number | undefined> {
   try {
     const response = await fetch(`${clientUrl}/health`, {

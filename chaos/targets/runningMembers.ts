@@ -284,7 +284,10 @@ export function noSuchMember(name: string): TargetError {
   return new TargetError('noSuchMember', `there is no member called ${name}`);
 }
 
-/** Returns the name of the member that claims to lead in the highest term. */
+/**
+ * Returns the name of the leader. A partitioned old leader still claims to lead for a while, so the
+ * highest term wins or, in a store without terms, the claim with most support.
+ */
 export async function leaderAmong(
   cluster: Pick<RunningCluster, 'members' | 'status'>,
   timeoutMs?: number,

@@ -1,6 +1,5 @@
 /** Shared by all charts: the visible time range, margins, theme colours and fault shading. */
 
-/** Margins of every plot area in pixels, shared so that all axes line up. */
 export const textFont = '12px system-ui, sans-serif';
 /** The right margin of every plot area in pixels, shared so that all axes line up. */
 export const gutterRight = 18;

@@ -30,7 +30,6 @@ export function html(strings: TemplateStringsArray, ...parts: readonly Content[]
   return { markup: pieces.join('') };
 }
 
-/** Serializes JSON for a script element, so that it cannot close the element or open a comment. */
 type Attributes = Readonly<Record<string, string | number | undefined>>;
 
 /** These elements start a new line, so that the source of a page can be read and compared. */

@@ -6,11 +6,13 @@ import type { Shard } from '../basics/shard';
 /** The upper limit of numeric options, far above any useful duration or rate. */
 export const POSITIVE_MAX = 1e7;
 
-export function positive(text: string): number {
+export function anyPositive(text: string): number {
   const value = Number(text);
-  if (value > 0 && value <= POSITIVE_MAX) return value;
-  throw new InvalidArgumentError(`It must be a number greater than 0, at most ${POSITIVE_MAX}.`);
+  if (value > 0 && Number.isFinite(value)) return value;
+  throw new InvalidArgumentError('It must be a number greater than 0.');
 }
+
+export const positive = atMost(POSITIVE_MAX, anyPositive);
 
 export function positiveInteger(text: string): number {
   const value = Number(text);

@@ -29,7 +29,6 @@ export class OperationError extends Error {
   }
 }
 
-/** The context needed to perform an operation. */
 type Response<Request extends EtcdRequest> = Ok<OutputOf<Request['f']>>;
 
 /** Sends the requests of operations to one endpoint. */

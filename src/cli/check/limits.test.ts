@@ -11,6 +11,11 @@ describe('the resource limits of crucible check', () => {
       { budgetMs: 100, memoryMib: 64, nodesMax: 1000, threads: 0 },
     ],
     ['--budget-ms 5', { budgetMs: 5 }],
+    ['--budget-ms 0.5 --nodes-max 99.6', { budgetMs: 0.5, nodesMax: 100 }],
+    [
+      '--budget-ms 1e18 --memory-mib 1e9 --nodes-max 1e18',
+      { budgetMs: 1e18, memoryMib: 1e9, nodesMax: 1e18 },
+    ],
     ['--budget-ms 2m --memory-mib 2GiB', { budgetMs: 120_000, memoryMib: 2_048 }],
   ])('are parsed from %s', async (flags, limits) => {
     expect((await parsed(`check h.jsonl ${flags}`)).opts()).toEqual(limits);

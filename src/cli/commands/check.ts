@@ -22,7 +22,7 @@ import { UsageError } from '../../runtime/command/usageError';
 import { ModelFileError } from '../../threads/modelModule';
 import { bytesIn, duration } from '../units';
 import { MIB } from '../../basics/sizes';
-import { positive, positiveInteger, atMost, countFromZero } from '../numbers';
+import { anyPositive, atMost, countFromZero } from '../numbers';
 import { type Flags, newCommand, type OptionsOf } from '../flags';
 
 export type { CheckCommandOptions, CheckIo };
@@ -108,17 +108,17 @@ const flags = {
   '--json': 'print one line of JSON per history',
   '--budget-ms <time>': {
     help: 'time limit per history',
-    parse: duration('milliseconds', { max: Number.MAX_SAFE_INTEGER }),
+    parse: duration('milliseconds', { max: Number.MAX_VALUE }),
     default: BUDGET_MS_DEFAULT,
     defaultText: `${BUDGET_MS_DEFAULT / 1_000}s`,
   },
   '--memory-mib <size>': {
     help: 'memory limit of the search (default: 512MiB)',
-    parse: (text: string) => bytesIn(text) / MIB || positive(text),
+    parse: (text: string) => bytesIn(text) / MIB || anyPositive(text),
   },
   '--nodes-max <n>': {
     help: 'maximum number of search states to visit (default: 20 million)',
-    parse: positiveInteger,
+    parse: (text: string) => Math.round(anyPositive(text)),
   },
   '--threads <n>': {
     help: 'worker threads; 0 for none (default: one per CPU, at most 8)',

@@ -111,9 +111,7 @@ async function clusterOutcome(
   const target = [name, version].filter(Boolean).join(' ');
   const totals = { target, measures: measure(report) };
   const findings = diagnose(report).flatMap((cause) => [cause, ...crashesCausedBy(cause, report)]);
-  if (findings.length === 0) {
-    return { ...totals, ...withoutFailures(result) };
-  }
+  if (findings.length === 0) return { ...totals, ...withoutFailures(result) };
   const traits = report.faults.filter(({ count }) => count > 0).map((fault) => fault.name);
   const failures = findings.map((cause): FoundFailure => {
     const { id: promise, counterexample } = cause.witness;
