@@ -37,6 +37,8 @@ it.each([
   'txn.compare.targetUnion absent',
   'txn.success.request.requestPut.value.key huge',
   'txn.success.request.requestRange.value.sortTarget outside its enum',
+  'txn.failure.request.requestTxn.value.compare.targetUnion.lease',
+  'txn.failure.request.requestTxn.value.success.request.requestRange',
   'watch.requests.requestUnion absent',
   'watch.requests.requestUnion.createRequest.value.filters outside its enum',
   'resign.leader absent',
@@ -46,6 +48,14 @@ it.each([
   'userAdd.name empty',
   'userAdd.password huge',
 ])('the edge-case requests set this field: %s', (trait) => expect(traits).toContain(trait));
+
+it.each(['success', 'failure'])('a range in the %s branch has every edge case', (branch) => {
+  const inBranch = [...traits]
+    .filter((trait) => trait.startsWith('range.'))
+    .map((trait) => trait.replace('range', `txn.${branch}.request.requestRange.value`));
+  expect(inBranch.length).toBeGreaterThan(30);
+  expect(inBranch.filter((trait) => !traits.has(trait))).toEqual([]);
+});
 
 it('the description of a request abbreviates a huge string to its length', () => {
   expect(calls.map(describeStep)).toContainEqual(

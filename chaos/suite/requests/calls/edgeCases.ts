@@ -11,20 +11,27 @@ import { extremeMessages, messageTraits, simplerMessages } from './text';
 
 type Call = Extract<SequenceStep, { readonly f: 'call' }>;
 
-const SAMPLE_COUNT = 150;
+const BATCH_SIZE = 150;
 /** Maximum nesting depth of the fields to vary; deeper levels only repeat the structure. */
 const DEPTH_MAX = 5;
+/** A case of a `oneof` adds no depth, so a nested transaction has every operation and operand. */
+const FINAL_CASE = /\.(?:request|\w+Union)\.\w+$/;
 
 /** Returns this RPC's edge-case calls: the simplest request for each unusual field value. */
 function callsOf(rpc: string): readonly Call[] {
-  const samples = fc.sample(rpcs[rpc]!.requests, { numRuns: SAMPLE_COUNT, seed: 1 });
-  const byTrait = new Map<string, object>([['', simplest(samples[0]!, () => true)]]);
+  const sample = (numRuns: number, seed: number) =>
+    fc.sample(rpcs[rpc]!.requests, { numRuns, seed });
+  const byTrait = new Map<string, object>([['', simplest(sample(1, 1)[0]!, () => true)]]);
   const isNew = (trait: string): boolean =>
-    !byTrait.has(trait) && trait.split('.').length <= DEPTH_MAX + 1;
-  for (const request of samples) {
-    for (const trait of messageTraits(request, '')) {
-      const hasTrait = (message: object): boolean => messageTraits(message, '').includes(trait);
-      if (isNew(trait)) byTrait.set(trait, simplest(request, hasTrait));
+    !byTrait.has(trait) && trait.replace(FINAL_CASE, '').split('.').length <= DEPTH_MAX + 1;
+  // A larger message has rarer values, so sampling goes on until a batch shows no new one.
+  for (let seed = 1, sizeBefore = 0; byTrait.size > sizeBefore; seed++) {
+    sizeBefore = byTrait.size;
+    for (const request of sample(BATCH_SIZE, seed)) {
+      for (const trait of messageTraits(request, '').filter(isNew)) {
+        const hasTrait = (message: object): boolean => messageTraits(message, '').includes(trait);
+        byTrait.set(trait, simplest(request, hasTrait));
+      }
     }
   }
   for (const [label, request] of [...byTrait.values()].flatMap((message) =>
