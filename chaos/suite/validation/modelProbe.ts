@@ -71,10 +71,13 @@ function viewOf(
     case 'delete':
       return `${deleted} deleted${value.prevKv ? ` (${ctx.formatKvs(prevKvs)})` : ''}`;
     case 'txn': {
-      const branch = succeeded ? value.success : value.failure;
+      const isUnconditional = value.compare.length === 0 && value.success.length > 0;
+      const branch = succeeded || isUnconditional ? value.success : value.failure;
       const reads = branch.flatMap((one, i) =>
         one.f === 'range' ? viewOf(ctx, one, results[i]) || 'no keys' : [],
       );
+      // Without a comparison, only the probe of an empty transaction is about `succeeded`.
+      if (isUnconditional) return reads.join(', ');
       const tests = value.compare.map(({ target, result }) => ` for ${target} ${result}`);
       return [`succeeded ${succeeded}${tests.join()}`, ...reads].join(', ');
     }

@@ -1,11 +1,13 @@
 /** Tests the API probes of `validate` on a real etcd, on faulty stores and on empty responses. */
 import { status } from '@grpc/grpc-js';
 import { RangeRequest } from '../../../src/api';
+import { EtcdClient } from '../../../src/client';
 import { FaultyStore, type StoreDefect } from '../../testing/faultyStores/faultyStore';
 import { stubCluster } from '../../stage/testing';
 import { endpoints } from '../../targets/endpoints';
 import { etcdProcess } from '../../targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
+import { txnProbes } from './kvProbes';
 import { ProbeContext } from './probeContext';
 import { emptyClient } from './testing';
 import { probesByArea, validate } from './validate';
@@ -31,6 +33,25 @@ describe('the API probes', () => {
       expect(difference).toEqual(expect.any(String));
     },
   );
+});
+
+it('only one probe depends on `succeeded` of a transaction without comparisons', async () => {
+  const store = await FaultyStore.start({
+    txn: async (request, next) => {
+      const response = await next(request);
+      return { ...response, succeeded: response.succeeded && request.compare.length > 0 };
+    },
+  });
+  const client = new EtcdClient({ endpoints: store.urls });
+  try {
+    const failed: string[] = [];
+    for (const [title, run] of Object.entries(txnProbes))
+      if (await run(new ProbeContext(client, `${title}/`, '7'))) failed.push(title);
+    expect(failed).toEqual(['an empty transaction']);
+  } finally {
+    client.close();
+    await store.close();
+  }
 });
 
 const unimplemented = { code: status.UNIMPLEMENTED };
