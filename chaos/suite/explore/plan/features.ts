@@ -13,40 +13,7 @@ import { FILLED_KEY, LONG_TTL_SECONDS } from './plan';
 import type { FaultName, MemberChoice, Request, Step } from './plan';
 import * as drawn from './requests';
 
-export const featureNames = [
-  'transactions',
-  'nesting',
-  'history',
-  'compaction',
-  'leases',
-  'expiry',
-  'watches',
-  'auth',
-  'users',
-  'maintenance',
-  'calls',
-  'concurrency',
-  'cancellation',
-  'repetition',
-  'contention',
-  'limits',
-  'data',
-  'flags',
-  'tls',
-  'quota',
-  'alarms',
-  'kill',
-  'stop',
-  'pause',
-  'partition',
-  'power',
-  'load',
-  'snapshot',
-  'leadership',
-  'membership',
-] as const;
-
-export type FeatureName = (typeof featureNames)[number];
+export type FeatureName = keyof typeof features;
 
 /** What the generators of a feature know about the rest of the case. */
 export interface Setting {
@@ -141,7 +108,20 @@ function quotaEpisode({ members }: Setting): fc.Arbitrary<Episode> {
   return fc.constant([[{ f: 'fill' }], remedy]);
 }
 
-export const features: Readonly<Record<FeatureName, Feature>> = {
+function snapshotEpisode(setting: Setting): fc.Arbitrary<Episode> {
+  const others = (['partition', 'stop'] as const).filter(setting.has);
+  return fc.constantFrom('kill', ...others).chain((f) => faultEpisode(f, setting, true));
+}
+
+function historySteps({ has }: Setting): fc.Arbitrary<readonly Step[]> {
+  const weight = has('transactions') ? 1 : 0;
+  return singly(weighted<Step>([1, drawn.pastReads], [weight, drawn.pastReadsInTransactions]));
+}
+
+/** Gives every entry the same type, and keeps the names. */
+const tableOf = <Name extends string>(table: Record<Name, Feature>): Record<Name, Feature> => table;
+
+export const features = tableOf({
   transactions: {
     cost: 'low',
     isSafe: true,
@@ -154,17 +134,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     sample: op.txn({ success: [op.txn({ success: [op.range('a')] })] }),
     steps: () => singly(drawn.nestedTransactions),
   },
-  history: {
-    cost: 'low',
-    isSafe: true,
-    steps: ({ has }) =>
-      singly(
-        weighted<Step>(
-          [1, drawn.pastReads],
-          [has('transactions') ? 1 : 0, drawn.pastReadsInTransactions],
-        ),
-      ),
-  },
+  history: { cost: 'low', isSafe: true, steps: historySteps },
   compaction: { cost: 'low', needs: ['compaction'], steps: () => singly(drawn.compactions) },
   leases: {
     cost: 'low',
@@ -245,10 +215,7 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     isForKubernetes: true,
     flags: ['snapshots'],
     usefulFlags: ['shortLog'],
-    episode: (setting) => {
-      const others = (['partition', 'stop'] as const).filter(setting.has);
-      return fc.constantFrom('kill', ...others).chain((f) => faultEpisode(f, setting, true));
-    },
+    episode: snapshotEpisode,
   },
   leadership: {
     cost: 'peers',
@@ -263,4 +230,6 @@ export const features: Readonly<Record<FeatureName, Feature>> = {
     usefulFlags: ['quickChanges'],
     episode: membershipEpisode,
   },
-};
+});
+
+export const featureNames = Object.keys(features) as readonly FeatureName[];

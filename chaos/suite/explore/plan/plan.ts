@@ -6,29 +6,36 @@
  *
  * A negative revision in a request counts back from the newest one, which is -1.
  */
-import type { Category } from '../../../../models/check';
-import type { RuleChange } from '../../../../models/etcd/accessRules';
-import type { EtcdRequest, WatchRequest } from '../../../../src/history';
+import { categories, type Category } from '../../../../models/check';
+import { ruleChanges } from '../../../../models/etcd/accessRules';
+import type { EtcdRequest } from '../../../../src/history';
+import { rpcs } from '../../requests/calls/rpcs';
+import { anyObject, byName, count, each, few, flag, integer, isWithin, listOf } from './shapes';
+import { oneOf, record, shape, text, within } from './shapes';
+import type { OptionsOf, Shape, VariantOf } from './shapes';
 
 export interface Plan {
   readonly cluster: ClusterPlan;
   readonly steps: readonly Step[];
 }
 
-export interface ClusterPlan {
-  readonly members: number;
-  readonly tls?: boolean;
-  /** Flags for every member. The model reads the limits of the store from them. */
-  readonly flags?: readonly string[];
-  /** How many keys the store gets before the first step. Only `scan` reads them. */
-  readonly keys?: number;
-}
-
-/** A member by its number, where 0 is the first leader; or the one that recovered last. */
-export type MemberChoice = number | 'leader' | 'recovered';
+export type ClusterPlan = ReturnType<typeof clusterShape>;
+export const clusterShape = record(
+  { members: within('a number from 1 to 9', 1, 9) },
+  {
+    tls: flag,
+    /** Flags for every member. The model reads the limits of the store from them. */
+    flags: listOf(text),
+    /** How many keys the store gets before the first step. Only `scan` reads them. */
+    keys: count,
+  },
+);
 
 export const alarmNames = ['NOSPACE', 'CORRUPT'] as const;
 export type AlarmName = (typeof alarmNames)[number];
+const faultNames = ['kill', 'stop', 'pause', 'partition', 'power'] as const;
+export type FaultName = (typeof faultNames)[number];
+export const membershipChanges = ['remove', 'addVoter', 'addLearner', 'promote', 'update'] as const;
 
 /** The requests of the Maintenance, Cluster and Auth services that have no arguments. */
 export const inspections = [
@@ -42,184 +49,200 @@ export const inspections = [
   'roleList',
 ] as const;
 
-export interface StreamOptions {
+const isMember = (value: unknown): boolean => isWithin(value, 0, 8);
+const memberOr = <const Name extends string>(...names: readonly Name[]): Shape<number | Name> =>
+  shape(
+    `a member from 0 to 8, or one of ${names.join(', ')}`,
+    (value) => isMember(value) || names.includes(value as Name),
+  );
+const someMembers = (max: number): Shape<readonly number[]> =>
+  shape(
+    `a list of members from 0 to 8, with 1 to ${max} items`,
+    (value) => Array.isArray(value) && isWithin(value.length, 1, max) && value.every(isMember),
+  );
+
+/** A member by its number, where 0 is the first leader; or the one that recovered last. */
+export type MemberChoice = ReturnType<typeof member>;
+const member = memberOr('leader', 'recovered');
+
+const isId = (value: unknown, wrap: 'asIntN' | 'asUintN'): boolean =>
+  typeof value === 'string' &&
+  /^-?\d+$/.test(value) &&
+  String(BigInt[wrap](64, BigInt(value))) === value;
+const lease = shape<string>('a 64-bit lease id as a string', (value) => isId(value, 'asIntN'));
+/** `own` stands for the member that gets the request. Default 0. */
+const memberId = shape<string>(
+  '"own" or a member id as a string',
+  (value) => value === 'own' || isId(value, 'asUintN'),
+);
+const ttlSeconds = within('a whole number below 2^63', 0, 2n ** 63n - 1n);
+
+const compare: Shape = (value, path) => {
+  const { target } = Object(value) as { readonly target?: string };
+  const fields = {
+    key: text,
+    target: oneOf('version', 'create', 'mod', 'value', 'lease'),
+    result: oneOf('equal', 'greater', 'less', 'notEqual'),
+    value: target === 'value' ? text : target === 'lease' ? lease : integer,
+  };
+  return record(fields, { end: text })(value, path);
+};
+
+const rangeOptions = {
+  end: text,
+  sortOrder: oneOf('none', 'ascend', 'descend'),
+  sortTarget: oneOf('key', 'version', 'create', 'mod', 'value'),
+  ...each(['serializable', 'keysOnly', 'countOnly'], flag),
+  ...each(['limit', 'revision'], integer),
+  ...each(['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'], integer),
+};
+const putOptions = { lease, prevKv: flag, ignoreValue: flag, ignoreLease: flag };
+const branch: Shape = listOf((value, path): unknown => byName(operations)(value, path));
+const operations = {
+  range: record({ key: text, value: record({}, rangeOptions) }),
+  put: record({ key: text, value: record({ value: text }, putOptions) }),
+  delete: record({ key: text, value: record({}, { end: text, prevKv: flag }) }),
+  txn: record({ value: record({ compare: listOf(compare), success: branch, failure: branch }) }),
+};
+
+const etcdRequests = {
+  ...operations,
+  rangeStream: operations.range,
+  compact: record({ value: record({ revision: integer }, { physical: flag }) }),
+  leaseGrant: record({ value: record({ lease, ttlSeconds }) }),
+  ...each(['leaseRevoke', 'leaseKeepAlive'], record({ value: record({ lease }) })),
+  leaseTimeToLive: record({ value: record({ lease }, { keys: flag }) }),
+  leaseLeases: record({ value: record({}) }),
+} satisfies Record<EtcdRequest['f'], Shape>;
+
+const streamOptions = {
   /** Requests with the same name, member and token share a stream. */
-  readonly stream?: string;
-  readonly requireLeader?: boolean;
+  stream: text,
+  requireLeader: flag,
   /** Whether the store may end the stream or the watch. */
-  readonly mayEnd?: boolean;
-}
-
-export interface WatchOptions extends Omit<WatchRequest, 'key'>, StreamOptions {
-  readonly fragment?: boolean;
-  readonly id?: number;
+  mayEnd: flag,
+};
+const watchOptions = {
+  ...streamOptions,
+  id: count,
   /** Added to the start revision, to get one that is in the future or negative. */
-  readonly offset?: number;
-}
+  offset: integer,
+  end: text,
+  revision: integer,
+  filters: listOf(oneOf('noput', 'nodelete')),
+  ...each(['prevKv', 'progressNotify', 'fragment'], flag),
+};
+const access = oneOf('read', 'write', 'readwrite');
+const permission = record({ access, key: text, rangeEnd: text });
+const accessOptions = { user: text, role: text, password: text, permission };
+const alarm = oneOf(...alarmNames);
 
-interface LockRequest<F> {
-  readonly f: F;
-  readonly key: string;
-  readonly value: { readonly lease: string };
-}
-
-export type Request =
-  | EtcdRequest
-  | { readonly f: 'watch'; readonly key: string; readonly value: WatchOptions }
-  | { readonly f: 'access'; readonly value: RuleChange & { readonly password?: string } }
-  | { readonly f: 'login'; readonly value: { readonly name: string; readonly password: string } }
-  | { readonly f: 'userGet' | 'roleGet'; readonly value: { readonly name: string } }
-  | {
-      readonly f: 'alarmRaise' | 'alarmDisarm';
-      /** `memberId` is a number, or `own` for the member that gets the request. Default 0. */
-      readonly value: { readonly alarm: AlarmName; readonly memberId?: string };
-    }
+const otherRequests = {
   /** Like `leaseKeepAlive`, but on a stream that stays open. */
-  | { readonly f: 'renew'; readonly value: { readonly lease: string } & StreamOptions }
+  renew: record({ value: record({ lease }, streamOptions) }),
   /** Waits for a lock or an election. The model cannot follow its effect. */
-  | LockRequest<'lock'>
-  | LockRequest<'campaign'>
-  | { readonly f: (typeof inspections)[number] }
+  ...each(['lock', 'campaign'], record({ key: text, value: record({ lease }) })),
+  watch: record({ key: text, value: record({}, watchOptions) }),
+  access: record({ value: record({ change: oneOf(...ruleChanges) }, accessOptions) }),
+  login: record({ value: record({ name: text, password: text }) }),
+  ...each(['userGet', 'roleGet'], record({ value: record({ name: text }) })),
+  ...each(['alarmRaise', 'alarmDisarm'], record({ value: record({ alarm }, { memberId }) })),
+  ...each(inspections, record({})),
   /** A slow read: it sorts the cluster's initial keys, in a transaction if more than once. */
-  | { readonly f: 'scan'; readonly value: { readonly times: number } }
+  scan: record({ value: record({ times: count }) }),
   /** A protobuf message of any RPC, which may be malformed. The model cannot follow its effect. */
-  | { readonly f: 'call'; readonly rpc: string; readonly request: object };
-
-export type RequestStep = Request & {
-  /** The member that gets the request. Default 0. */
-  readonly member?: MemberChoice;
-  /** Who sends the request; the empty name sends it without a login. Default: root. */
-  readonly user?: string;
-  /** The client gives up after this time. */
-  readonly cancelMs?: number;
-  /** For a put: how many bytes are appended to its value. */
-  readonly padding?: number;
-  /** How often the request is sent. Default 1. */
-  readonly times?: number;
-  /** For a put: how many of those repetitions are sent together. Default 1. */
-  readonly atOnce?: number;
-  /** If set, this many other clients send the request, and the later steps do not wait for them. */
-  readonly clients?: number;
-  /** The outcome, where the model allows both or is off. `either` allows any rejection. */
-  readonly expect?: 'served' | 'rejected' | 'either';
+  call: record({ rpc: oneOf(...Object.keys(rpcs)), request: anyObject }),
 };
 
-export const faultNames = ['kill', 'stop', 'pause', 'partition', 'power'] as const;
-export type FaultName = (typeof faultNames)[number];
-
-export interface FaultStep {
-  readonly f: FaultName;
-  readonly member?: MemberChoice | 'all';
-  /** Whether other clients write at full speed when the fault comes. */
-  readonly isUnderLoad?: boolean;
-}
-
-export const membershipChanges = ['remove', 'addVoter', 'addLearner', 'promote', 'update'] as const;
-export type MembershipChange = (typeof membershipChanges)[number];
-
-export interface MembershipStep {
-  readonly f: MembershipChange;
-  readonly member?: MemberChoice;
-  /** Whether a follower gets the request. Default: the leader, unless it is the changed member. */
-  readonly atFollower?: boolean;
-}
-
-/** Kills all members, and makes a new cluster of these: from the data or a backup of the first. */
-export interface RebuildStep {
-  readonly f: 'force' | 'restore';
-  readonly members: readonly number[];
-  /** For a restore: how many revisions it skips and marks as compacted. */
-  readonly bump?: number;
-}
-
-/** How a situation reports a failure. The defaults are the situation's own. */
-export interface Label {
-  readonly kind?: string;
-  readonly title?: string;
-  readonly category?: Category;
-  readonly traits?: readonly string[];
-}
-
-/** Labels the failures of the following steps. A run without a situation ignores it. */
-export interface SectionStep extends Label {
-  readonly f: 'section';
-  /** Whether the Kubernetes profile leaves the section out. */
-  readonly needsFullApi?: boolean;
-}
-
-export type ClusterStep =
-  | RebuildStep
-  | SectionStep
-  | FaultStep
-  | MembershipStep
-  /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
-  | { readonly f: 'recover'; readonly bySnapshot?: boolean }
-  | { readonly f: 'lead'; readonly member?: MemberChoice }
-  /** Restarts a member with the newer of the target's two versions. */
-  | { readonly f: 'upgrade'; readonly member?: MemberChoice }
-  | { readonly f: 'wait'; readonly ms: number }
-  /** Writes until the store is over its quota. */
-  | { readonly f: 'fill' }
-  /** Requests progress on every watch stream, or checks all that they have delivered. */
-  | { readonly f: 'progress' | 'check' }
-  /** Cancels the oldest watch or, on a named stream, the newest one or the one with this id. */
-  | { readonly f: 'unwatch'; readonly stream?: string; readonly id?: number }
-  /** Closes the watch streams with this name. Default: all, and the keep-alive streams too. */
-  | { readonly f: 'close'; readonly stream?: string }
-  /** Waits until a key exists. With `isGone`, the key must disappear. */
-  | { readonly f: 'until'; readonly key: string; readonly isGone?: boolean };
-
-export type Step = (RequestStep | ClusterStep) & {
+const timing = {
   /** If set, the step does not wait for the previous one, but starts this long after it. */
-  readonly afterMs?: number;
+  afterMs: count,
 };
+/** How a request is sent. Shrinking removes these fields in this order. */
+const delivery = {
+  ...timing,
+  /** The client gives up after this time. */
+  cancelMs: count,
+  /** Who sends the request; the empty name sends it without a login. Default: root. */
+  user: text,
+  /** The member that gets the request. Default 0. */
+  member,
+  /** For a put: how many bytes are appended to its value. */
+  padding: count,
+  /** If set, this many other clients send the request, and the later steps do not wait for them. */
+  clients: few,
+  /** How often the request is sent. Default 1. */
+  times: few,
+  /** The outcome, where the model allows both or is off. `either` allows any rejection. */
+  expect: oneOf('served', 'rejected', 'either'),
+};
+/** `atOnce` says how many repetitions of a put are sent together. Default 1. */
+const putDelivery = { ...delivery, atOnce: few };
+export const deliveryFields = Object.keys(putDelivery);
+
+const category = oneOf(...(Object.keys(categories) as Category[]));
+/** How a situation reports a failure. The defaults are the situation's own. */
+export const label = { kind: text, title: text, category, traits: listOf(text) };
+const victim = memberOr('leader', 'recovered', 'all');
+
+const clusterSteps = {
+  /** With `isUnderLoad`, other clients write at full speed when the fault comes. */
+  ...each(faultNames, record({}, { member: victim, isUnderLoad: flag })),
+  /** The leader gets the request, unless it is the changed member or `atFollower` is set. */
+  ...each(membershipChanges, record({}, { member, atFollower: flag })),
+  lead: record({}, { member }),
+  /** Restarts a member with the newer of the target's two versions. */
+  upgrade: record({}, { member }),
+  /** Writes until the store is over its quota. */
+  fill: record({}),
+  /** Requests progress on every watch stream, or checks all that they have delivered. */
+  ...each(['progress', 'check'], record({})),
+  /** Cancels the oldest watch or, on a named stream, the newest one or the one with this id. */
+  unwatch: record({}, { stream: text, id: count }),
+  /** Closes the watch streams with this name. Default: all, and the keep-alive streams too. */
+  close: record({}, { stream: text }),
+  /** Waits until a key exists. With `isGone`, the key must disappear. */
+  until: record({ key: text }, { isGone: flag }),
+  /** Labels later failures in a situation. The Kubernetes profile omits it if `needsFullApi`. */
+  section: record({}, { ...label, needsFullApi: flag }),
+  /** Kills all members, and makes a new cluster from the data of this one. */
+  force: record({ members: someMembers(1) }),
+  /** Like `force`, but from a backup of the first. It skips and compacts `bump` revisions. */
+  restore: record({ members: someMembers(9) }, { bump: few }),
+  /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
+  recover: record({}, { bySnapshot: flag }),
+  wait: record({ ms: count }),
+};
+
+export const stepShape = byName<Step>({ ...etcdRequests, ...otherRequests, ...clusterSteps }, (f) =>
+  f in clusterSteps ? timing : f === 'put' ? putDelivery : delivery,
+);
+
+export type Request = EtcdRequest | VariantOf<typeof otherRequests>;
+export type RequestStep = Request & OptionsOf<typeof putDelivery>;
+export type ClusterStep = VariantOf<typeof clusterSteps> & OptionsOf<typeof timing>;
+export type Step = RequestStep | ClusterStep;
+export type StepOf<F extends Step['f']> = Extract<Step, { readonly f: F }>;
+export type RebuildStep = StepOf<'force' | 'restore'> & { readonly bump?: number };
+export type SectionStep = StepOf<'section'>;
+export type Label = OptionsOf<typeof label>;
 
 /** A request with the member that gets it. */
 export interface Addressed {
-  readonly step: RequestStep & Pick<Step, 'afterMs'>;
+  readonly step: RequestStep;
   readonly member: number;
 }
 
-const clusterStepNames: readonly ClusterStep['f'][] = [
-  ...faultNames,
-  ...membershipChanges,
-  'recover',
-  'lead',
-  'wait',
-  'fill',
-  'progress',
-  'unwatch',
-  'check',
-  'close',
-  'until',
-  'section',
-  'force',
-  'restore',
-  'upgrade',
-];
-
 export function isRequest(step: Step): step is RequestStep {
-  return !(clusterStepNames as readonly string[]).includes(step.f);
+  return !(step.f in clusterSteps);
 }
 
-export function isFault(step: Step): step is FaultStep {
+export function isFault(step: Step): step is StepOf<FaultName> {
   return (faultNames as readonly string[]).includes(step.f);
 }
 
-export const deliveryFields = [
-  'afterMs',
-  'cancelMs',
-  'user',
-  'member',
-  'padding',
-  'clients',
-  'times',
-  'expect',
-  'atOnce',
-];
-
 /** Returns the request of a step, without the fields that say how it is sent. */
-export function requestOf(step: RequestStep & Pick<Step, 'afterMs'>): Request {
+export function requestOf(step: RequestStep): Request {
   const { padding = 0 } = step;
   const fields = Object.entries(step).filter(([name]) => !deliveryFields.includes(name));
   const request = Object.fromEntries(fields) as Request;
@@ -228,22 +251,8 @@ export function requestOf(step: RequestStep & Pick<Step, 'afterMs'>): Request {
   return { ...request, value: { ...value, value: value.value + 'x'.repeat(padding) } };
 }
 
-const etcdRequestNames: readonly EtcdRequest['f'][] = [
-  'range',
-  'rangeStream',
-  'put',
-  'delete',
-  'txn',
-  'compact',
-  'leaseGrant',
-  'leaseRevoke',
-  'leaseKeepAlive',
-  'leaseTimeToLive',
-  'leaseLeases',
-];
-
 export function isEtcdRequest(request: { readonly f: string }): request is EtcdRequest {
-  return (etcdRequestNames as readonly string[]).includes(request.f);
+  return request.f in etcdRequests;
 }
 
 /** Whether the model cannot follow the effect of a step. It may write even if it fails. */

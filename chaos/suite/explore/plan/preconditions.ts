@@ -5,37 +5,26 @@ import type { Request, RequestStep } from './plan';
 import { access } from './requests';
 import { leasesIn } from './traits';
 
-/** Returns the names of a step's users and leases, with the requests that create them. */
-export function preconditionsOf(
-  step: RequestStep,
-): readonly (readonly [string, readonly Request[]])[] {
-  const change = step.f === 'access' ? step.value : undefined;
-  const named =
-    step.f === 'login' || step.f === 'userGet' || step.f === 'roleGet' ? step.value.name : '';
-  const users = [
-    step.user,
-    change?.user,
-    change?.role,
-    named,
-    change?.change === 'enable' && ROOT_ROLE,
-  ];
-  const ofUsers = users.flatMap((user) => {
+/** The name of a user or a lease, with the requests that create it. */
+type Precondition = readonly [name: string, requests: readonly Request[]];
+
+export function preconditionsOf(step: RequestStep): readonly Precondition[] {
+  const ofUsers = [step.user, ...usersIn(step)].flatMap((user): Precondition[] => {
     if (!user) return [];
     const role = user === ROOT_ROLE ? [] : [access({ change: 'addRole', role: user })];
-    const requests = [
-      access({ change: 'addUser', user }),
-      ...role,
-      access({ change: 'grantRole', user, role: user }),
-    ];
-    return [[user, requests] as const];
+    const grant = access({ change: 'grantRole', user, role: user });
+    return [[user, [access({ change: 'addUser', user }), ...role, grant]]];
   });
-  const ofLeases = leasesIn(step).map((lease) => {
+  const ofLeases = leasesIn(step).map((lease): Precondition => {
+    if (step.f === 'leaseGrant' || !implicitLeases.includes(lease)) return [lease, []];
     const ttlSeconds = lease === SHORT_LEASE ? SHORT_TTL_SECONDS : LONG_TTL_SECONDS;
-    const grant: Request = { f: 'leaseGrant', value: { lease, ttlSeconds } };
-    return [
-      lease,
-      step.f === 'leaseGrant' || !implicitLeases.includes(lease) ? [] : [grant],
-    ] as const;
+    return [lease, [{ f: 'leaseGrant', value: { lease, ttlSeconds } }]];
   });
   return [...ofUsers, ...ofLeases];
+}
+
+function usersIn(step: RequestStep): readonly (string | undefined)[] {
+  if (step.f === 'login' || step.f === 'userGet' || step.f === 'roleGet') return [step.value.name];
+  if (step.f !== 'access') return [];
+  return [step.value.user, step.value.role, step.value.change === 'enable' ? ROOT_ROLE : undefined];
 }

@@ -95,12 +95,8 @@ export function traitsOfStep(step: Step): readonly string[] {
   return [...traitsOfRequest(request as SequenceStep), ...details.filter((one) => one !== false)];
 }
 
-export function traitsOfCluster({
-  members,
-  flags = [],
-  tls,
-  keys,
-}: ClusterPlan): readonly string[] {
+export function traitsOfCluster(cluster: ClusterPlan): readonly string[] {
+  const { members, flags = [], tls, keys } = cluster;
   const others = [members > 1 && 'several members', tls && 'tls', keys && 'data'];
   return [...flags.map(nameOfFlag), ...others.filter((trait) => typeof trait === 'string')];
 }

@@ -72,7 +72,6 @@ export class Background {
       symptom: 'missing writes',
       expected: `all ${acknowledged.length} acknowledged keys of the other clients`,
       actual: `${scene.names[member]} lacks ${missing.length} of them, such as "${missing[0]}"`,
-      needsRepeat: false,
     });
   }
 }

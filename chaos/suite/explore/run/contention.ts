@@ -7,7 +7,7 @@ import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { pause } from '../../../wait';
 import type { Addressed, Request } from '../plan/plan';
 import { describePlanned } from '../plan/traits';
-import { CaseFailure, kinds, type Failure } from './failure';
+import { CaseFailure, kinds } from './failure';
 import type { Model } from './model';
 import { assertExpected, describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
@@ -83,13 +83,7 @@ export class Contention implements AsyncDisposable {
     const expected = this.results.get(read) ?? actual;
     this.results.set(read, expected);
     if (actual === expected) return;
-    const failure: Failure = {
-      kind: kinds.unrepeatable,
-      symptom: 'unrepeatable read',
-      actual,
-      expected: `as before, ${expected}`,
-      needsRepeat: false,
-    };
-    throw new CaseFailure(failure);
+    const failure = { kind: kinds.unrepeatable, symptom: 'unrepeatable read' };
+    throw new CaseFailure({ ...failure, actual, expected: `as before, ${expected}` });
   }
 }

@@ -4,9 +4,9 @@ import { describeFields, describeKv } from '../../../../models/etcd/etcdDescribe
 import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../../../../src/api';
 import { plainMessage } from '../../../../src/client';
 import { mapFields, op, type RequestOf } from '../../../../src/history';
-import { Undecided } from '../../../stage';
 import { abbreviateHuge } from '../../requests/calls/text';
 import { durabilityCheck } from '../../requests/checks';
+import type { FeatureName } from '../plan/features';
 import { withoutPadding } from '../plan/traits';
 import { CaseFailure, kinds } from './failure';
 import type { Scene } from './scene';
@@ -22,13 +22,8 @@ const lastingParts = [
   'alarms',
   'members',
 ] as const;
-type Part =
-  | (typeof lastingParts)[number]
-  | 'leased keys'
-  | 'short leases'
-  | 'revision'
-  | 'raised alarms'
-  | 'hash';
+type TransientPart = 'leased keys' | 'short leases' | 'revision' | 'raised alarms' | 'hash';
+type Part = (typeof lastingParts)[number] | TransientPart;
 /** One write that only some members apply can show in any of these parts. */
 const keyParts: readonly Part[] = ['keys', 'leased keys', 'other keys', 'revision'];
 
@@ -63,7 +58,7 @@ export class ContentsReader {
     let part: Part | undefined;
     let [previous, sinceMs] = ['', 0];
     let hasDiverged = false;
-    const problem = await scene.problemAfterWait(async () => {
+    await scene.waitFor(async () => {
       const all = await Promise.all(members.map((member) => this.read(member)));
       if (all.includes(undefined)) return 'a member does not report its state';
       const differing = all.flatMap((one) => all.flatMap((other) => differingParts(one!, other!)));
@@ -79,13 +74,12 @@ export class ContentsReader {
       hasDiverged = performance.now() - sinceMs > DIVERGED_MS;
       return hasDiverged ? undefined : `the ${part} of the members keep changing`;
     });
-    if (problem !== undefined) throw new Undecided(problem);
     if (!hasDiverged) return;
     const subject = keyParts.includes(part!) ? 'keys' : part;
     const expected = `the same ${part} on every member`;
     const kind = part === 'hash' ? kinds.hashes : findingKinds.diverged;
     const failure = { kind, symptom: `diverged ${subject}`, expected };
-    throw new CaseFailure({ ...failure, actual: previous, needsRepeat: false }, scene.lastPollMs);
+    throw new CaseFailure({ ...failure, actual: previous }, scene.lastPollMs);
   }
 
   /** Ends the case if a member's lasting state is not what it was before a restart. */
@@ -99,7 +93,6 @@ export class ContentsReader {
       symptom: `changed ${part}`,
       expected: `${part} as before: ${before.parts[part]}`,
       actual: `${this.scene.names[member]} has ${after.parts[part]}`,
-      needsRepeat: false,
     };
     throw new CaseFailure(failure, sinceMs);
   }
@@ -107,8 +100,8 @@ export class ContentsReader {
   /** Returns the state of a member; undefined if one of the requests got no response. */
   async read(member: number): Promise<Contents | undefined> {
     const { scene } = this;
-    const has = (...names: Parameters<Scene['used']['has']>[0][]): boolean =>
-      !this.isKubernetes && [...names, 'calls' as const].some((name) => scene.used.has(name));
+    const has = (...names: readonly FeatureName[]): boolean =>
+      !this.isKubernetes && scene.uses(...names, 'calls');
     try {
       const keys = await this.keys(member);
       const parts = {
@@ -127,7 +120,7 @@ export class ContentsReader {
 
   private async keys(member: number): Promise<Contents> {
     const { scene } = this;
-    const { cluster, sender, used } = scene;
+    const { cluster, sender } = scene;
     const reply = await scene.send(member, mapFields(this.allKeys, sender.namespace.toStore));
     if (reply.type === 'rejected') return { parts: {} };
     if (reply.type !== 'served') throw new NoContents();
@@ -141,8 +134,7 @@ export class ContentsReader {
     const keys = { keys: textOf(false), 'leased keys': textOf(true) };
     if (this.isKubernetes) return { parts: keys };
     const count = op.range(backgroundKeys.key, { end: backgroundKeys.end, countOnly: true });
-    const others =
-      (used.has('data') || used.has('load')) && (await valueOf(scene.send(member, count)));
+    const others = scene.uses('data', 'load') && (await valueOf(scene.send(member, count)));
     // Two versions may hash the same data differently.
     const hasHash = cluster.capabilities.has('hash') && cluster.versions === undefined;
     const revision = BigInt(reply.revision);
@@ -160,18 +152,16 @@ export class ContentsReader {
   private async leases(member: number): Promise<Parts> {
     const { scene } = this;
     const list = await valueOf(scene.call(member, LeaseService.leaseLeases, {}));
-    const texts: [string[], string[]] = [[], []];
+    const [lasting, short]: [string[], string[]] = [[], []];
     for (const { ID } of list?.leases ?? []) {
       const lease = await valueOf(
         scene.call(member, LeaseService.leaseTimeToLive, { ID, keys: true }),
       );
       const { grantedTTL = 0n, keys = [] } = lease ?? {};
-      texts[grantedTTL < LASTING_SECONDS ? 1 : 0].push(
-        `${ID} (${grantedTTL} s, ${keys.length} keys)`,
-      );
+      const texts = grantedTTL < LASTING_SECONDS ? short : lasting;
+      texts.push(`${ID} (${grantedTTL} s, ${keys.length} keys)`);
     }
-    const [lasting, short] = texts.map((leases) => `the leases [${leases.sort().join(', ')}]`);
-    return { leases: lasting!, 'short leases': short! };
+    return { leases: sortedList('leases', lasting), 'short leases': sortedList('leases', short) };
   }
 
   private async access(member: number): Promise<Parts> {
@@ -194,11 +184,10 @@ export class ContentsReader {
     const { alarms = [] } =
       (await valueOf(this.scene.call(member, MaintenanceService.alarm, allAlarms))) ?? {};
     const listOf = (isOwn: boolean): string =>
-      `the alarms [${alarms
-        .filter(({ memberID }) => (memberID === 0n) === isOwn)
-        .map(textOf)
-        .sort()
-        .join(', ')}]`;
+      sortedList(
+        'alarms',
+        alarms.filter(({ memberID }) => (memberID === 0n) === isOwn).map(textOf),
+      );
     return { alarms: listOf(true), 'raised alarms': listOf(false) };
   }
 
@@ -227,6 +216,10 @@ function differingParts(one: Contents, other: Contents): readonly Part[] {
     part in other.parts && (part !== 'hash' || one.hashedFrom === other.hashedFrom);
   const parts = Object.keys(one.parts) as Part[];
   return parts.filter((part) => isComparable(part) && one.parts[part] !== other.parts[part]);
+}
+
+function sortedList(name: string, texts: readonly string[]): string {
+  return `the ${name} [${texts.toSorted().join(', ')}]`;
 }
 
 function textOf(message: unknown): string {

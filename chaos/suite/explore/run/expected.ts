@@ -70,16 +70,10 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
     ['permissions', 'permission denied', decision !== 'allowed', decision === 'denied'],
     ['limits', 'too large', excess > -SIZE_MARGIN_BYTES, excess > 0],
     ['limits', 'too large', request.f === 'txn' && mayBeLarge(request.value, limits), false],
-    ['limits', 'too many operations', request.f === 'txn' && isWide(request.value, limits), true],
+    ['limits', 'too many operations', isWide(request, limits.txnOps), true],
     ['CORRUPT', 'the CORRUPT alarm is raised', isAlarmed('CORRUPT'), isChange],
     ['NOSPACE', 'the NOSPACE alarm is raised', isAlarmed('NOSPACE') && addsData(request), isGrowth],
     ['request', 'compacted by others', limits.compactsItself && namesRevision(request), false],
-    [
-      'limits',
-      'too many operations',
-      request.f === 'scan' && request.value.times > limits.txnOps,
-      true,
-    ],
   ];
   const possible = grounds.filter(([, , isPossible]) => isPossible);
   const rejected = ([ground, text]: (typeof grounds)[number]): Outcome => ({
@@ -119,13 +113,11 @@ function mayBeLarge(txn: TxnInput, { requestBytes }: Limits): boolean {
 }
 
 /** As in etcd, a nested transaction may have only the operations that the outer ones leave. */
-function isWide(
-  { compare, success, failure }: TxnInput,
-  { txnOps }: Pick<Limits, 'txnOps'>,
-): boolean {
+function isWide(request: Request, txnOps: number): boolean {
+  if (request.f !== 'txn') return request.f === 'scan' && request.value.times > txnOps;
+  const { compare, success, failure } = request.value;
   const left = txnOps - Math.max(compare.length, success.length, failure.length);
-  const inner = [...success, ...failure];
-  return left < 0 || inner.some((one) => one.f === 'txn' && isWide(one.value, { txnOps: left }));
+  return left < 0 || [...success, ...failure].some((one) => isWide(one, left));
 }
 
 function permissionOf(state: State, { request, user }: Call): PermissionDecision {

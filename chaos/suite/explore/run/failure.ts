@@ -67,7 +67,7 @@ export interface Failure {
   readonly expected: string;
   readonly actual: string;
   /** Whether a busy machine could have caused it, so that it counts only if it recurs. */
-  readonly needsRepeat: boolean;
+  readonly needsRepeat?: boolean;
   /** Whether something did not happen within a time limit. Default false. */
   readonly isTimeout?: boolean;
   /** Whether the options of the failing request tell this defect from others. Default false. */

@@ -79,13 +79,8 @@ export class Ground {
     const number = ++this.caseCount;
     if (live?.part !== undefined) {
       const prefix = `${live.part.keyPrefix}explore/${number}/`;
-      return this.runOn(
-        live,
-        plan,
-        options,
-        prefix,
-        live.part.leaseRoot + FIRST_LEASE + 4n * BigInt(number),
-      );
+      const leaseOffset = live.part.leaseRoot + FIRST_LEASE + 4n * BigInt(number);
+      return this.runOn(live, plan, options, prefix, leaseOffset);
     }
     const directory = join(this.options.directory, `case-${number}`);
     const secretFile = resolve(directory, 'secret');
@@ -97,12 +92,8 @@ export class Ground {
       await writeFile(secretFile, 'the key that signs tokens in this test');
       const target = await makeCluster(directory, { ...clusterOptionsFor(plan), flags });
       await using cluster = await target.start(signal);
-      const result = await this.runOn(
-        cluster,
-        plan,
-        options,
-        hasOwnKeys || hasOtherKeys ? PREFIX : '',
-      );
+      const prefix = hasOwnKeys || hasOtherKeys ? PREFIX : '';
+      const result = await this.runOn(cluster, plan, options, prefix);
       if (result.failure !== undefined && options.logDirectory)
         await keepLogs(cluster, options.logDirectory);
       return result;
@@ -127,21 +118,10 @@ export class Ground {
     const limits = isLive ? { ...ownLimits, compactsItself: true, hasSmallQuota: true } : ownLimits;
     const client = clientOf(cluster);
     try {
-      const sender = new Sender(client, prefix, leaseOffset);
-      const scene = new Scene(
-        cluster,
-        sender,
-        signal,
-        (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan),
-      );
-      const hasGaps = isLive || isKubernetes;
-      const result = await runCase(plan, scene, {
-        ...options,
-        limits,
-        isLive,
-        isKubernetes,
-        hasGaps,
-      });
+      const patienceMs = (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan);
+      const scene = new Scene(cluster, new Sender(client, prefix, leaseOffset), signal, patienceMs);
+      const store = { limits, isLive, isKubernetes, hasGaps: isLive || isKubernetes };
+      const result = await runCase(plan, scene, { ...options, ...store });
       signal.throwIfAborted();
       return result;
     } finally {

@@ -22,10 +22,7 @@ const SNAPSHOT_ENTRIES = 24;
 const noReads = { kind: findingKinds.hang, symptom: 'no reads' };
 const noToken = { kind: kinds.tokens, symptom: 'no valid token' };
 
-const faultVerbs: Readonly<Record<FaultName, string>> = {
-  kill: 'kill',
-  stop: 'stop',
-  pause: 'pause',
+const faultVerbs: Partial<Record<FaultName, string>> = {
   partition: 'isolate',
   power: 'cut the power of',
 };
@@ -110,7 +107,7 @@ export class Members {
     };
     const unharmed = targets.filter((member) => !this.faults.has(member));
     if (unharmed.length === 0) return;
-    lines.push(`${faultVerbs[fault]} ${this.list(unharmed)}`);
+    lines.push(`${faultVerbs[fault] ?? fault} ${this.list(unharmed)}`);
     for (const member of unharmed) this.faults.set(member, fault);
     await this.forEach(unharmed, injectInto);
     for (const name of fault === 'stop' ? unharmed.map((member) => names[member]!) : []) {
@@ -150,11 +147,8 @@ export class Members {
   }
 
   async upgrade(member: number): Promise<void> {
-    const {
-      cluster: { versions },
-      names,
-      lines,
-    } = this.scene;
+    const { cluster, names, lines } = this.scene;
+    const { versions } = cluster;
     if (versions === undefined) throw new Undecided('an upgrade needs a target with two versions');
     await this.recover();
     await this.inject('stop', [member]);
@@ -190,7 +184,7 @@ export class Members {
   async leader(): Promise<number> {
     const { scene } = this;
     let leader = -1;
-    const problem = await scene.problemAfterWait(async () => {
+    await scene.waitFor(async () => {
       const claims = await Promise.all(
         this.serving.map(async (member) => {
           const reply = await scene.ask(member, (options) => scene.sender.client.status(options));
@@ -202,7 +196,6 @@ export class Members {
       [leader = -1] = claims.flat();
       return claims.flat().length === 1 ? undefined : 'no single member reports that it leads';
     });
-    if (problem !== undefined) throw new Undecided(problem);
     return leader;
   }
 

@@ -2,11 +2,13 @@
 import { findingKinds } from '../../../../models';
 import { ClusterService, type Member } from '../../../../src/api';
 import { hasResponse, Undecided } from '../../../stage';
-import type { MembershipStep } from '../plan/plan';
+import type { membershipChanges, StepOf } from '../plan/plan';
 import { CaseFailure, kinds } from './failure';
 import type { Members, Role } from './members';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
+
+type MembershipStep = StepOf<(typeof membershipChanges)[number]>;
 
 /** A change may take several attempts: a learner must catch up, and an error may hide a success. */
 type Change = (asked: number, ID: bigint) => Promise<Reply>;

@@ -16,6 +16,7 @@ import type { Request, RequestStep } from '../plan/plan';
 import { addsData, emptyState, hasShortLease, mayWrite, outcomesOf } from './expected';
 import type { Call, Outcome, State } from './expected';
 import { differenceOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
+import { isAnswer } from './sender';
 
 interface Candidate {
   readonly state: State;
@@ -75,9 +76,7 @@ export class Model {
   observe(exchanges: readonly Exchange[]): Mismatch | undefined {
     for (const exchange of exchanges) this.prepareFor(exchange, exchanges.length > 1);
     if (!this.isOn) return undefined;
-    const answered = exchanges.filter(
-      ({ reply }) => reply.type !== 'lost' && reply.type !== 'void',
-    );
+    const answered = exchanges.filter(({ reply }) => isAnswer(reply));
     let orders = this.candidates.map((candidate) => ({ candidate, left: answered }));
     for (let depth = 0; depth < answered.length; depth++) {
       const next = orders.flatMap(({ candidate, left }) =>

@@ -18,15 +18,8 @@ import type { Watches } from './watches';
 const EXPIRY_SHARE = 0.5;
 
 /** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
-const leaseFeatures = [
-  'leases',
-  'expiry',
-  'kill',
-  'stop',
-  'power',
-  'snapshot',
-  'membership',
-] as const;
+const leaseFeatures = ['leases', 'expiry'] as const;
+const loadingFeatures = ['kill', 'stop', 'power', 'snapshot', 'membership'] as const;
 
 /** Ends the probes early: a store with a small quota may rightly stay full. */
 class StillFull extends Error {}
@@ -43,8 +36,7 @@ export class Probes {
 
   async run(): Promise<void> {
     const { scene, members } = this;
-    if (['alarms', 'quota', 'calls'].some((name) => scene.used.has(name as 'calls')))
-      await this.disarm();
+    if (scene.uses('alarms', 'quota', 'calls')) await this.disarm();
     const canMove = scene.cluster.capabilities.has('moveLeader') && members.serving.length > 1;
     const leaders = [...members.recovered].filter(
       (member, i, { length }) => canMove && (i === length - 1 || member === members.rebuilt),
@@ -76,16 +68,14 @@ export class Probes {
   private async probeAll(): Promise<void> {
     const { scene, members } = this;
     const { used } = scene;
-    const leasedKey = leaseFeatures.some((name) => used.has(name))
-      ? await this.leaseKey()
-      : undefined;
+    const leasedKey = scene.uses(...leaseFeatures, ...loadingFeatures) && (await this.leaseKey());
     for (const member of members.serving) {
       const key = this.newKey();
       await this.send(createRequest(key, '1'), member);
       if (used.has('watches')) await this.probeWatch(key, member);
       if (used.has('auth')) await this.probeLogin(member);
     }
-    if (leasedKey === undefined) return;
+    if (!leasedKey) return;
     const failure = {
       kind: findingKinds.noExpiry,
       symptom: 'no expiry',
@@ -102,9 +92,7 @@ export class Probes {
   }
 
   /** Writes a key with a short lease, and asks every member about the lease. */
-  private async leaseKey(): Promise<
-    { readonly key: string; readonly ttlSeconds: number } | undefined
-  > {
+  private async leaseKey(): Promise<{ key: string; ttlSeconds: number } | undefined> {
     const { serving } = this.members;
     const request = { f: 'leaseGrant', value: { ttlSeconds: SHORT_TTL_SECONDS } } as const;
     const grant = await this.send<'leaseGrant'>(request, serving[0]!);
@@ -156,7 +144,7 @@ export class Probes {
     let output: OutputOf<F> | undefined;
     const failure = { kind: kinds.broken, symptom: `no ${request.f}`, expected: 'a response' };
     await scene.expect(failure, async () => {
-      const reply = await scene.sender.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
+      const reply = await scene.sendPlanned(member, request);
       if (reply.type === 'served') return void (output = reply.value as OutputOf<F>);
       if (reply.type === 'full' && this.hasSmallQuota) throw new StillFull();
       if ('isUnsupported' in reply || mayFail?.test(reply.error)) return undefined;

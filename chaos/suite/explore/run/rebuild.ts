@@ -56,10 +56,9 @@ async function flush(scene: Scene, voter: number, source: number): Promise<void>
   };
   const before = await appliedAt(voter);
   await scene.ask(voter, (options) => client.deleteRange({ key: '!none' }, options));
-  const problem = await scene.problemAfterWait(async () =>
+  await scene.waitFor(async () =>
     (await appliedAt(source)) > before ? undefined : `${scene.names[source]} stays behind`,
   );
-  if (problem !== undefined) throw new Undecided(problem);
   await scene.sleep(COMMIT_MS);
 }
 
@@ -92,5 +91,5 @@ async function awaitLearner(scene: Scene, endpoint: number): Promise<void> {
   if (line === undefined) throw new Declined();
   const expected = 'a cluster of one member, or an error message';
   const failure = { kind: findingKinds.crash, symptom: 'learner panics', actual, expected };
-  throw new CaseFailure({ ...failure, logText: actual, needsRepeat: false });
+  throw new CaseFailure({ ...failure, logText: actual });
 }

@@ -14,7 +14,7 @@ import type { Members } from './members';
 import type { Model } from './model';
 import { assertExpected, describeReply, failureOfMismatch, type Exchange } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
-import type { Reply } from './sender';
+import { isAnswer, type Reply } from './sender';
 import type { Watches } from './watches';
 
 interface Sent extends Exchange, Addressed {
@@ -148,8 +148,7 @@ export class Requester {
         await this.settle();
       const sent = await this.send(addressed, timeoutMs, true);
       const { actual } = sent;
-      const hasResult =
-        !isDue || !['lost', 'void'].includes(actual.type) || 'isUnsupported' in actual;
+      const hasResult = !isDue || isAnswer(actual) || 'isUnsupported' in actual;
       this.check([sent], isQuiet && hasResult);
       if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
       if (hasResult) assertExpected(step, { ...sent, reply: actual });
@@ -157,15 +156,10 @@ export class Requester {
       scene.assertAlive();
     }
     await this.settle();
-    const failure = {
-      kind: kinds.broken,
-      symptom: `no ${step.f}`,
-      expected: 'a response',
-      step,
-      sent: this.model.requestFor(step),
-    };
+    const failure = { kind: kinds.broken, symptom: `no ${step.f}`, expected: 'a response' };
+    const cause = { step, sent: this.model.requestFor(step), dependsOnRequest: true };
     const actual = `${attemptsMs.length} attempts in a row got no result`;
-    throw new CaseFailure({ ...failure, actual, needsRepeat: true, dependsOnRequest: true });
+    throw new CaseFailure({ ...failure, ...cause, actual, needsRepeat: true });
   }
 
   /** Sends requests that overlap each other, or `beside`, which is any other work. */
@@ -205,18 +199,20 @@ export class Requester {
   /** Waits until a key exists, or ends the case if it does not disappear. */
   async until(key: string, isGone: boolean): Promise<void> {
     const { scene } = this;
-    const call = { request: op.range(key), user: ROOT_ROLE };
     scene.lines.push(`wait until "${key}" ${isGone ? 'is gone' : 'exists'}`);
     const problemOf = async (): Promise<string | undefined> => {
-      const reply = await scene.sender.send(call, this.members.serving[0] ?? 0, scene.patienceMs);
+      const reply = await scene.sendPlanned(
+        this.members.serving[0] ?? 0,
+        op.range(key),
+        scene.patienceMs,
+      );
       if (reply.type !== 'served') throw new Undecided(reply.error);
       const exists = (reply.value as RangeOutput).kvs.length > 0;
       return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
     };
     const failure = { kind: kinds.lingering, symptom: 'lingering key', expected: 'no such key' };
     if (isGone) return scene.expect(failure, problemOf, scene.patienceMs / 4);
-    const problem = await scene.problemAfterWait(problemOf);
-    if (problem !== undefined) throw new Undecided(problem);
+    await scene.waitFor(problemOf);
   }
 
   private async settle(): Promise<void> {
@@ -234,14 +230,12 @@ export class Requester {
     const startMs = performance.now();
     const actual = await this.watches.send({ request, user }, member, timeoutMs);
     const isCalm = isServing && isAlone;
+    const isDenial = actual.type === 'rejected' && actual.isDenial;
     let reply = actual;
     if (actual.type === 'rejected' && !actual.isCertain && (!isCalm || step.cancelMs))
       reply = { type: 'lost', error: actual.error };
     // A member that is behind, or that others change meanwhile, judges by an outdated state.
-    else if (
-      !isCalm &&
-      (isAnsweredLocally(request) || (actual.type === 'rejected' && actual.isDenial))
-    )
+    else if (!isCalm && (isAnsweredLocally(request) || isDenial))
       reply = { type: 'void', error: '' };
     if (step.expect === 'either' && actual.type === 'rejected') reply = { type: 'void', error: '' };
     // A store may accept a TTL that etcd rejects. That lease must then outlast the case.
@@ -249,8 +243,8 @@ export class Requester {
       const ttlSeconds = Math.min(request.value.ttlSeconds, TTL_SECONDS_MAX);
       request = { ...request, value: { ...request.value, ttlSeconds } };
     }
-    if (actual.type !== 'lost' && actual.type !== 'void') this.counts.answered += 1;
-    if (actual.type === 'rejected' && actual.isDenial) this.counts.denied += 1;
+    if (isAnswer(actual)) this.counts.answered += 1;
+    if (isDenial) this.counts.denied += 1;
     this.hasUnsettledWrite ||= mayWrite(request);
     this.hasLostWrite ||= mayWrite(request) && reply.type === 'lost';
     return { ...addressed, request, user, reply, actual, startMs, endMs: performance.now() };

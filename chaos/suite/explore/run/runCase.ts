@@ -4,7 +4,6 @@
  * that every feature still works.
  */
 import { findingKinds, judgeRules } from '../../../../models';
-import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { canonicalJson } from '../../../../models/oracle/canonicalJson';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import type { Script } from '../../../../reports/runReport';
@@ -19,14 +18,10 @@ import { readOwnKeys } from '../../requests/steps';
 import type { FeatureName } from '../plan/features';
 import { nameOfFlag } from '../plan/flags';
 import { isFault, isOpaque, isRequest, membershipChanges } from '../plan/plan';
-import type { Addressed, ClusterStep, FaultStep, Plan, RebuildStep, Step } from '../plan/plan';
+import type { Addressed, ClusterStep, FaultName, Plan, RebuildStep } from '../plan/plan';
+import type { Step, StepOf } from '../plan/plan';
 import { objectList } from '../plan/requests';
-import {
-  describeCluster,
-  describePlanned,
-  featuresOfCluster,
-  featuresOfStep,
-} from '../plan/traits';
+import { describeCluster, featuresOfCluster, featuresOfStep } from '../plan/traits';
 import { Background } from './background';
 import { ContentsReader } from './contents';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
@@ -38,7 +33,7 @@ import { Probes } from './probes';
 import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
 import { describeReply, objectOf, type ModelOptions } from './responses';
-import { REQUEST_MS, type Scene } from './scene';
+import type { Scene } from './scene';
 import { checkWatches } from './watchEvents';
 import { Watches } from './watches';
 
@@ -113,18 +108,13 @@ class Case {
     private readonly watches: Watches,
     private readonly options: CaseOptions,
   ) {
-    this.allKeys = options.isKubernetes
-      ? objectList
-      : options.isLive
-        ? readOwnKeys
-        : rangeOfAllKeys;
+    const { isKubernetes, isLive } = options;
+    this.allKeys = isKubernetes ? objectList : isLive ? readOwnKeys : rangeOfAllKeys;
     this.model = new Model(options);
     this.members = new Members(scene);
     this.membership = new Membership(scene, this.members);
-    this.requester = new Requester(scene, this.members, this.model, watches, (one) =>
-      this.isKnown(one),
-    );
-    this.contents = new ContentsReader(scene, this.allKeys, options.isKubernetes);
+    this.requester = new Requester(scene, this.members, this.model, watches, this.isKnown);
+    this.contents = new ContentsReader(scene, this.allKeys, isKubernetes);
     this.background = new Background(scene);
   }
 
@@ -157,9 +147,8 @@ class Case {
     return { ...ending, stepCount, phase, lines, used, counts, unsupported, shortfall };
   }
 
-  private isKnown(failure: Failure): boolean {
-    return this.options.isKnown(failure, this.scene.used);
-  }
+  private readonly isKnown = (failure: Failure): boolean =>
+    this.options.isKnown(failure, this.scene.used);
 
   private async begin(): Promise<void> {
     const { scene } = this;
@@ -172,30 +161,17 @@ class Case {
     new RequestLog().observe(client, this.recorder, scene.names);
   }
 
-  /** Runs the next step, and those that overlap it. At most one of them is not a request. */
+  /** Runs the next step, and those that overlap it. */
   private async runGroup(): Promise<void> {
     const { requester, scene } = this;
-    const group: Step[] = [];
-    for (const step of this.plan.steps.slice(this.stepCount)) {
-      const canJoin =
-        canOverlap(step) &&
-        group.every((one) => canOverlap(one) && (isRequest(one) || isRequest(step)));
-      if (
-        group.length > 0 &&
-        (step.afterMs === undefined || !canJoin || group.length === GROUP_STEPS_MAX)
-      )
-        break;
-      group.push(step);
-    }
+    const group = firstGroupOf(this.plan.steps.slice(this.stepCount));
     this.stepCount += group.length;
     const features = group.flatMap(featuresOfStep);
     for (const name of features)
       if (name !== 'concurrency' || group.length > 1) scene.used.add(name);
     const requests: Addressed[] = [];
     for (const step of group) if (isRequest(step)) requests.push(await requester.prepare(step));
-    const other = group.find((step) => !isRequest(step)) as
-      | (ClusterStep & Pick<Step, 'afterMs'>)
-      | undefined;
+    const other = group.find((step): step is ClusterStep => !isRequest(step));
     if (group.length > 1) {
       await requester.sendTogether(requests, async () => {
         if (other !== undefined)
@@ -226,10 +202,8 @@ class Case {
       case 'progress':
         if (watches.all.length > 0) scene.lines.push('request progress on every watch stream');
         return watches.requestProgress();
-      case 'unwatch': {
-        const watch = watches.unwatch(step.stream, step.id);
-        return void (watch && scene.lines.push(`cancel: ${describePlanned(watch.request)}`));
-      }
+      case 'unwatch':
+        return watches.unwatch(step);
       case 'close':
         scene.lines.push(`close ${step.stream ? `the stream "${step.stream}"` : 'all streams'}`);
         return watches.close(step.stream);
@@ -260,7 +234,7 @@ class Case {
   }
 
   /** Injects a fault. If the next step heals it, the members must come back with the same state. */
-  private async inject(step: FaultStep, isAlone: boolean): Promise<void> {
+  private async inject(step: StepOf<FaultName>, isAlone: boolean): Promise<void> {
     const { members, model, contents } = this;
     const targets =
       step.member === 'all'
@@ -281,7 +255,7 @@ class Case {
     await contents.assertUnchanged(before, witness!);
   }
 
-  private async recover({ bySnapshot }: Extract<ClusterStep, { f: 'recover' }>): Promise<void> {
+  private async recover({ bySnapshot }: StepOf<'recover'>): Promise<void> {
     const hasShortLog = (this.plan.cluster.flags ?? [])
       .map(nameOfFlag)
       .includes('--snapshot-catchup-entries');
@@ -312,17 +286,15 @@ class Case {
 
   private async checkWatches(isCalm: boolean): Promise<void> {
     const { scene, watches, model } = this;
-    if (model.isOn)
-      await checkWatches(scene, watches.all, model, isCalm, (one) => this.isKnown(one));
+    if (model.isOn) await checkWatches(scene, watches.all, model, isCalm, this.isKnown);
   }
 
   private checkRules(): void {
-    for (const { check, rule, violation } of judgeRules(this.recorder.history(), {
-      findsCauses: false,
-    })) {
+    const results = judgeRules(this.recorder.history(), { findsCauses: false });
+    for (const { check, rule, violation } of results) {
       if (violation === undefined) continue;
       const { kind = check, message: actual, expected = check.title } = violation;
-      const failure = { kind, symptom: `rule ${rule}`, actual, expected, needsRepeat: false };
+      const failure = { kind, symptom: `rule ${rule}`, actual, expected };
       if (this.isKnown(failure)) continue;
       this.scene.lines.push(...counterexampleOf(violation, '').lines);
       throw new CaseFailure(failure);
@@ -330,10 +302,8 @@ class Case {
   }
 
   private async revokeLeases(): Promise<void> {
-    for (const lease of this.requester.created) {
-      const request = { f: 'leaseRevoke', value: { lease } } as const;
-      await this.scene.sender.send({ request, user: ROOT_ROLE }, 0, REQUEST_MS);
-    }
+    for (const lease of this.requester.created)
+      await this.scene.sendPlanned(0, { f: 'leaseRevoke', value: { lease } });
   }
 
   /** Looks for the cause of an error: a crash explains any other, and a divergence most. */
@@ -374,11 +344,7 @@ class Case {
     const [member] = members.serving;
     if (member === undefined || members.recovered.size === 0) return;
     const sinceMs = performance.now();
-    const reply = await scene.sender.send(
-      { request: allKeys, user: ROOT_ROLE },
-      member,
-      REQUEST_MS,
-    );
+    const reply = await scene.sendPlanned(member, allKeys);
     if (reply.type !== 'served') return;
     const textOf = (kvs: RangeOutput['kvs']): string => canonicalJson(kvs.map(objectOf));
     const actual = textOf((reply.value as RangeOutput).kvs);
@@ -393,10 +359,20 @@ class Case {
       symptom: 'missing writes',
       expected: `the keys at revision ${model.states[0]!.kv.revision}`,
       actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
-      needsRepeat: false,
     };
     throw new CaseFailure(failure, sinceMs);
   }
+}
+
+/** Returns the first step and those that overlap it. At most one of them is not a request. */
+function firstGroupOf(steps: readonly Step[]): readonly Step[] {
+  const group = steps.slice(0, 1);
+  for (const step of steps.slice(1, GROUP_STEPS_MAX)) {
+    const fits = group.every((one) => canOverlap(one) && (isRequest(one) || isRequest(step)));
+    if (step.afterMs === undefined || !canOverlap(step) || !fits) break;
+    group.push(step);
+  }
+  return group;
 }
 
 function canOverlap(step: Step): boolean {

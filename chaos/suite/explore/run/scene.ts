@@ -1,4 +1,5 @@
 /** What all parts of a running case share: its cluster, its sender, its trace and its waits. */
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import type { ResponseHeader } from '../../../../src/api';
 import type { Method } from '../../../../src/client';
 import type { EtcdRequest } from '../../../../src/history';
@@ -8,6 +9,7 @@ import type { RunningCluster } from '../../../target';
 import { hasLostPort } from '../../../targets/exitReason';
 import { pause } from '../../../wait';
 import type { FeatureName } from '../plan/features';
+import type { Request } from '../plan/plan';
 import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
 import type { Reply, Send, Sender } from './sender';
 
@@ -16,6 +18,9 @@ const POLL_MS = 25;
 const LAP_MS = 250;
 /** The disk is probed only once in this many laps, so that a healthy store is not slowed down. */
 const DISK_PROBE_LAPS = 8;
+
+/** Returns what is still wrong, or nothing. */
+type Poll = () => Promise<string | undefined> | string | undefined;
 
 export class Scene {
   /** The steps that were taken and their results, for people. */
@@ -36,6 +41,10 @@ export class Scene {
     this.names = cluster.members().map(({ name }) => name);
   }
 
+  uses(...anyOf: readonly FeatureName[]): boolean {
+    return anyOf.some((name) => this.used.has(name));
+  }
+
   /** Ends the case if a member has crashed, or if the run was stopped. */
   assertAlive(): void {
     this.signal.throwIfAborted();
@@ -54,10 +63,7 @@ export class Scene {
    * Polls until `problemOf` returns nothing. Returns its last text if that takes too long, counting
    * only the time in which this machine and its disk respond.
    */
-  async problemAfterWait(
-    problemOf: () => Promise<string | undefined> | string | undefined,
-    limitMs = this.patienceMs,
-  ): Promise<string | undefined> {
+  async problemAfterWait(problemOf: Poll, limitMs = this.patienceMs): Promise<string | undefined> {
     const time = new ResponsiveTime();
     const endMs = performance.now() + PATIENCE * limitMs;
     const done = new AbortController();
@@ -84,10 +90,16 @@ export class Scene {
     }
   }
 
+  /** Like `problemAfterWait`, but a problem that remains leaves the case without a verdict. */
+  async waitFor(problemOf: Poll): Promise<void> {
+    const problem = await this.problemAfterWait(problemOf);
+    if (problem !== undefined) throw new Undecided(problem);
+  }
+
   /** Like `problemAfterWait`, but a problem that remains is a failure. */
   async expect(
     failure: Pick<Failure, 'kind' | 'symptom' | 'expected'>,
-    problemOf: () => Promise<string | undefined> | string | undefined,
+    problemOf: Poll,
     limitMs = this.patienceMs,
   ): Promise<void> {
     const problem = await this.problemAfterWait(problemOf, limitMs);
@@ -100,13 +112,18 @@ export class Scene {
   }
 
   /** Sends a request as root, and returns its response or the reply that says why there is none. */
-  ask<T>(member: number, send: Send<T>): Promise<Reply<T>> {
-    return this.sender.asRoot(send, member, REQUEST_MS);
+  ask<T>(member: number, send: Send<T>, timeoutMs = REQUEST_MS): Promise<Reply<T>> {
+    return this.sender.sendAs(ROOT_ROLE, send, member, timeoutMs);
   }
 
+  /** Sends a request whose keys, leases and revisions are those of the plan. */
+  sendPlanned(member: number, request: Request, timeoutMs = REQUEST_MS): Promise<Reply> {
+    return this.sender.send({ request, user: ROOT_ROLE }, member, timeoutMs);
+  }
+
+  /** Sends a request whose keys, leases and revisions are the store's own. */
   send<R extends EtcdRequest>(member: number, request: R, timeoutMs = REQUEST_MS) {
-    const { sender } = this;
-    return sender.asRoot((options) => sender.client.send(request, options), member, timeoutMs);
+    return this.ask(member, (options) => this.sender.client.send(request, options), timeoutMs);
   }
 
   call<Message, Response extends { header: ResponseHeader | undefined }>(

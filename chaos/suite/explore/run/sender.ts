@@ -1,29 +1,15 @@
 /** Sends the requests of a plan as their users, and sorts the outcomes by what they prove. */
-import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { AlarmRequest_AlarmAction, AlarmType, AuthService } from '../../../../src/api';
-import {
-  ElectionService,
-  LockService,
-  MaintenanceService,
-  type AlarmMember,
-  type AlarmResponse,
-  type ResponseHeader,
-} from '../../../../src/api';
-import {
-  FROM_KEY,
-  toBuffer,
-  toText,
-  type EtcdClient,
-  type Failure,
-  denials,
-  isUnsupported,
-} from '../../../../src/client';
+import { ElectionService, LockService, MaintenanceService } from '../../../../src/api';
+import type { AlarmMember, AlarmResponse, ResponseHeader } from '../../../../src/api';
+import { denials, FROM_KEY, isUnsupported, toBuffer, toText } from '../../../../src/client';
+import type { EtcdClient, Failure } from '../../../../src/client';
 import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../../src/client';
 import { mapOutcome } from '../../../../src/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../../src/history';
 import { hasResponse } from '../../../stage';
 import { rpcs } from '../../requests/calls/rpcs';
-import { passwords, type Request } from '../plan/plan';
+import { passwords, type Request, type StepOf } from '../plan/plan';
 import { nameOfGrant, type Call } from './expected';
 
 export type Reply<T = object> =
@@ -36,6 +22,10 @@ export type Reply<T = object> =
   | { readonly type: 'lost'; readonly error: string }
   /** The request had no effect, for a reason that says nothing about it. */
   | { type: 'void'; error: string; isUnsupported?: boolean; isTokenRejected?: boolean };
+
+export const isAnswer = ({ type }: Reply): boolean => type !== 'lost' && type !== 'void';
+
+type Pending = Promise<RequestOutcome<object>>;
 
 /** Sends a request that has been given its member, timeout and token. */
 export type Send<T> = (options: RequestOptions) => Promise<RequestOutcome<T>>;
@@ -97,11 +87,6 @@ export class Sender {
     return this.sendAs(sender, (options) => this.dispatch(request, options), endpoint, timeoutMs);
   }
 
-  /** Sends any request as root. Its keys and revisions are the store's own. */
-  asRoot<T>(send: Send<T>, endpoint: number, timeoutMs: number): Promise<Reply<T>> {
-    return this.sendAs(ROOT_ROLE, send, endpoint, timeoutMs);
-  }
-
   async sendAs<T>(
     user: string,
     send: Send<T>,
@@ -147,10 +132,7 @@ export class Sender {
     return reply;
   }
 
-  private async dispatch(
-    request: Request,
-    options: RequestOptions,
-  ): Promise<RequestOutcome<object>> {
+  private async dispatch(request: Request, options: RequestOptions): Pending {
     const { client, namespace } = this;
     const call = callerOf(client, options);
     switch (request.f) {
@@ -166,12 +148,9 @@ export class Sender {
           : call(ElectionService.campaign, message);
       }
       case 'call':
-        return mapOutcome(
-          await rpcs[request.rpc]!.send(client, request.request, options),
-          () => ({}),
-        );
+        return unread(rpcs[request.rpc]!.send(client, request.request, options));
       case 'access':
-        return this.changeAccess(request.value, call);
+        return this.changeAccess(request, call);
       case 'login':
         return call(AuthService.authenticate, request.value);
       case 'userList':
@@ -199,15 +178,14 @@ export class Sender {
         );
       case 'status':
       case 'defragment':
-        return mapOutcome<object, object>(await client[request.f](options), () => ({}));
+      case 'snapshot':
+        return unread(client[request.f](options));
       case 'hashKv':
         return call(MaintenanceService.hashKv, { revision: 0n });
-      case 'snapshot':
-        return mapOutcome(await client.snapshot(options), () => ({}));
       case 'memberList':
-        return mapOutcome(await client.memberList({}, options), () => ({}));
+        return unread(client.memberList({}, options));
       case 'scan':
-        return mapOutcome(await client.send(scanOf(request.value.times), options), () => ({}));
+        return unread(client.send(scanOf(request.value.times), options));
       default: {
         const outcome = await client.send(request, { ...options, namespace });
         return mapOutcome(outcome, (output) => comparable(request, output));
@@ -218,34 +196,21 @@ export class Sender {
   private async changeAlarm(
     { f, value }: Request & { f: 'alarmRaise' | 'alarmDisarm' },
     options: RequestOptions,
-  ): Promise<RequestOutcome<object>> {
+  ): Pending {
     const action = AlarmRequest_AlarmAction[f === 'alarmRaise' ? 'ACTIVATE' : 'DEACTIVATE'];
     const alarm = AlarmType[value.alarm];
     const status = value.memberId === 'own' ? await this.client.status(options) : undefined;
     if (status !== undefined && status.type !== 'ok') return status;
     const memberID = status?.memberId ?? BigInt(value.memberId ?? 0);
     // The model has one alarm of each type, so those of all members are disarmed.
-    const others =
-      f === 'alarmDisarm' &&
-      (await disarm(
-        this.client,
-        options,
-        (one) => one.alarm === alarm && one.memberID !== memberID,
-      ));
+    const isOther = (one: AlarmMember): boolean => one.alarm === alarm && one.memberID !== memberID;
+    const others = f === 'alarmDisarm' && (await disarm(this.client, options, isOther));
     if (others && !hasResponse(others)) return others;
     return callerOf(this.client, options)(MaintenanceService.alarm, { action, memberID, alarm });
   }
 
-  private changeAccess(
-    {
-      change,
-      user = '',
-      role = '',
-      password,
-      permission,
-    }: Extract<Request, { f: 'access' }>['value'],
-    call: ReturnType<typeof callerOf>,
-  ): Promise<RequestOutcome<object>> {
+  private changeAccess({ value }: StepOf<'access'>, call: ReturnType<typeof callerOf>): Pending {
+    const { change, user = '', role = '', password, permission } = value;
     const { toStore } = this.namespace;
     const { access = 'read', key = '', rangeEnd: end = '' } = permission ?? {};
     const range = {
@@ -292,10 +257,15 @@ function callerOf(client: EtcdClient, options: RequestOptions) {
     method: Method<Message, Response>,
     message: Message,
     namesIn?: (response: Response) => readonly string[],
-  ): Promise<RequestOutcome<object>> =>
+  ): Pending =>
     mapOutcome(await client.call(method, message, options), (response) =>
       namesIn ? { names: namesIn(response).toSorted() } : {},
     );
+}
+
+/** Drops a response that the model does not predict. */
+async function unread(pending: Promise<RequestOutcome<unknown>>): Pending {
+  return mapOutcome(await pending, () => ({}));
 }
 
 function scanOf(times: number): EtcdRequest {

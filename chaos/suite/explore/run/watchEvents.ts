@@ -63,13 +63,7 @@ function failureOfCalmWatch(watch: Watch): Failure | undefined {
     actual: string,
     expected: string,
     kind = findingKinds.stalled,
-  ): Failure => ({
-    kind,
-    symptom,
-    actual: `${describePlanned(request)}: ${actual}`,
-    expected,
-    needsRepeat: false,
-  });
+  ) => ({ kind, symptom, actual: `${describePlanned(request)}: ${actual}`, expected });
   if (request.value.mayEnd) return undefined;
   const error = stream.end?.error ?? cancellation?.reason;
   if (stream.end?.code === 'unavailable' || reasonIn(error ?? '').reason === 'noLeader')
@@ -197,6 +191,6 @@ class Comparison {
   private failed(kind: keyof typeof findingKinds, actual: string, expected: string): Failure {
     const symptom = `watch ${kind}`;
     const text = `${describePlanned(this.watch.request)}: ${actual}`;
-    return { kind: findingKinds[kind], symptom, actual: text, expected, needsRepeat: false };
+    return { kind: findingKinds[kind], symptom, actual: text, expected };
   }
 }

@@ -6,7 +6,8 @@ import type { RequestOptions, RequestOutcome, WatchEnd, WatchStream } from '../.
 import { mapFields } from '../../../../src/history';
 import { pause } from '../../../wait';
 import { WatchAudit } from '../../watches/watchAudit';
-import type { Request, StreamOptions } from '../plan/plan';
+import type { Request, StepOf } from '../plan/plan';
+import { describePlanned } from '../plan/traits';
 import type { Call } from './expected';
 import { Renewals } from './renewals';
 import { REQUEST_MS, type Scene } from './scene';
@@ -72,17 +73,18 @@ export class Watches implements Disposable {
     for (const { call } of this.streams.values()) call.requestProgress();
   }
 
-  /** Cancels a watch as the step `unwatch` describes, and returns it. */
-  unwatch(name?: string, id?: number): Watch | undefined {
+  unwatch({ stream: name, id }: StepOf<'unwatch'>): void {
     const chosen =
       name === undefined
         ? this.all.find(({ isUnwatched, cancellation }) => !isUnwatched && !cancellation)
         : this.all.findLast(({ stream }) => stream.name === name);
-    if (chosen === undefined) return undefined;
+    if (chosen === undefined) return;
     const watchId = BigInt(id ?? chosen.id);
     chosen.stream.call.cancel(watchId);
     const watch = this.all.findLast((one) => one.stream === chosen.stream && one.id === watchId);
-    return watch && Object.assign(watch, { isUnwatched: true });
+    if (watch === undefined) return;
+    watch.isUnwatched = true;
+    this.scene.lines.push(`cancel: ${describePlanned(watch.request)}`);
   }
 
   close(name?: string): void {
@@ -125,29 +127,18 @@ export class Watches implements Disposable {
     const stream = this.streamFor(options, request.value);
     const sentMs = performance.now();
     const answered = new AbortController();
-    let outcome: RequestOutcome<object> = {
-      type: 'fail',
-      code: 'unavailable',
-      error: 'no response',
-    };
+    const unanswered = { type: 'fail', code: 'unavailable', error: 'no response' } as const;
+    let outcome: RequestOutcome<object> = unanswered;
     stream.creations.push((response) => {
       answered.abort();
-      if (typeof response === 'string')
-        outcome = { type: 'fail', code: 'unavailable', error: response };
+      if (typeof response === 'string') outcome = { ...unanswered, error: response };
       else if (response.canceled)
         outcome = { type: 'fail', code: 'aborted', error: response.cancelReason };
       else {
         const revision = fromStore.revision!(fromInt64(response.header?.revision ?? 0n));
         const start = request.value.revision || revision + 1;
-        this.all.push({
-          request,
-          stream,
-          id: response.watchId,
-          sentMs,
-          start,
-          events: [],
-          marks: [],
-        });
+        const id = response.watchId;
+        this.all.push({ request, stream, id, sentMs, start, events: [], marks: [] });
         outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
       }
     });
@@ -159,7 +150,7 @@ export class Watches implements Disposable {
 
   private streamFor(
     { endpoint: member = 0, token }: RequestOptions,
-    { stream: name, requireLeader = false }: StreamOptions,
+    { stream: name, requireLeader = false }: WatchRequest['value'],
   ): Stream {
     const key = `${member} ${token} ${name}`;
     const open = this.streams.get(key);
@@ -185,12 +176,9 @@ export class Watches implements Disposable {
     if (response.created) return stream.creations.shift()?.(response);
     const { fromStore } = this.scene.sender.namespace;
     const { watchId, events, canceled, cancelReason, compactRevision, header } = response;
-    const addressed = this.all.filter(
-      (one) => one.stream === stream && [-1n, one.id].includes(watchId),
-    );
-    for (const watch of addressed.filter(
-      ({ cancellation, isUnwatched }) => !cancellation && !isUnwatched,
-    )) {
+    for (const watch of this.all) {
+      const isAddressed = watch.stream === stream && [-1n, watch.id].includes(watchId);
+      if (!isAddressed || watch.cancellation || watch.isUnwatched) continue;
       if (watchId === watch.id) watch.isIncomplete = response.fragment;
       for (const { type, kv, prevKv } of events) {
         const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };

@@ -9,6 +9,9 @@ import { isEtcdRequest, requestOf, type Plan, type Step } from '../plan/plan';
 import { featuresOfStep, traitsOfCluster, traitsOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
 
+/** A failure with the features that its case had used. */
+export type Sighting = Pick<Counterexample, 'failure' | 'used'>;
+
 /** A plan with what happened in one of its failing runs. */
 export interface Counterexample {
   readonly plan: Plan;
@@ -60,11 +63,7 @@ export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[
 }
 
 /** Whether the defect can be the cause of a failure in a case that used these features. */
-export function explains(
-  defect: Pick<Counterexample, 'failure' | 'used'>,
-  failure: Failure,
-  used: ReadonlySet<FeatureName>,
-): boolean {
+export function explains(defect: Sighting, { failure, used }: Sighting): boolean {
   const { symptom, ignored, step: own } = defect.failure;
   const ofRequest: readonly FeatureName[] = own
     ? featuresOfStep(own).filter((name) => name !== 'nesting')

@@ -45,11 +45,9 @@ function triggerOf(steps: readonly Step[]): Trigger {
 }
 
 /** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
-export function storyOf({
-  lines,
-  failure,
-  replays: { runs, failures },
-}: Defect): readonly TraceLine[] {
+export function storyOf(defect: Defect): readonly TraceLine[] {
+  const { lines, failure } = defect;
+  const { runs, failures } = defect.replays;
   const shown = offendingAt(lines, failure.line ?? -1);
   const replays =
     runs === 0

@@ -177,9 +177,9 @@ it.each([
   const used = new Set(['auth', 'alarms'] as const);
   const unchecked = (one: Step) =>
     ({ symptom: one.f, step: one, ignored: 'permissions' }) as Failure;
-  expect(explains({ failure: unchecked(step), used }, unchecked(op.delete('a')), used)).toBe(
-    expected,
-  );
+  expect(
+    explains({ failure: unchecked(step), used }, { failure: unchecked(op.delete('a')), used }),
+  ).toBe(expected);
 });
 
 it('attempts that start early change nothing in the shrunk plan', async () => {

@@ -18,7 +18,7 @@ import { featuresOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 import type { CaseResult, Phase } from '../run/runCase';
-import { avoiding, explains, type Counterexample, type Defect } from './defects';
+import { avoiding, explains, type Counterexample, type Defect, type Sighting } from './defects';
 import { shrinkPlan, type ShrinkLimits } from './shrink';
 
 export interface SearchOptions extends ShrinkLimits {
@@ -220,7 +220,7 @@ export class Search {
       const [best = first] = recurred
         .toReversed()
         .sort((a, b) => a.plan.steps.length - b.plan.steps.length);
-      const needsRepeat = best.failure.needsRepeat && recurred.length < REPEATS_MIN;
+      const needsRepeat = best.failure.needsRepeat === true && recurred.length < REPEATS_MIN;
       const found = { ...best, failure: { ...best.failure, needsRepeat } };
       if (signal.aborted) await this.record(found, { runs: 0, failures: 0 }, caseNumber);
       throw error;
@@ -251,11 +251,8 @@ export class Search {
     await this.record({ ...latest, plan }, replays, caseNumber, number, planFile);
   }
 
-  private defectOf({
-    failure,
-    used,
-  }: Pick<Counterexample, 'failure' | 'used'>): Defect | undefined {
-    return this.defects.find((one) => explains(one, failure, used));
+  private defectOf(sighting: Sighting): Defect | undefined {
+    return this.defects.find((one) => explains(one, sighting));
   }
 
   private countSighting(defect: Defect | undefined): void {
@@ -283,7 +280,7 @@ export class Search {
     const defect = { ...found, replays, caseNumber, seconds, planFile };
     // A defect that needs fewer features replaces the special cases of itself.
     const special = this.defects.filter(
-      (one) => one.failure.symptom === failure.symptom && explains(defect, one.failure, one.used),
+      (one) => one.failure.symptom === failure.symptom && explains(defect, one),
     );
     for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
     this.defects.push(defect);

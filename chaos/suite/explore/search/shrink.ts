@@ -5,16 +5,10 @@
  */
 import { simplerMessages } from '../../requests/calls/text';
 import { Shrinker, simplerRequests, type Edit } from '../../requests/shrinker';
-import { encode } from '../plan/planFile';
+import { encode } from '../plan/shapes';
 import { featuresOfStep } from '../plan/traits';
-import {
-  deliveryFields,
-  isFault,
-  isRequest,
-  membershipChanges,
-  type Plan,
-  type Step,
-} from '../plan/plan';
+import { deliveryFields, isFault, isRequest, membershipChanges } from '../plan/plan';
+import type { Plan, Step } from '../plan/plan';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
@@ -133,12 +127,8 @@ function simplerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] 
 
 function simplerSteps(step: Step, keepsRequests: boolean): readonly Step[] {
   const plainer = withoutOneOf(step, optionalFields);
-  if (isFault(step))
-    return [
-      ...plainer,
-      ...(step.f === 'stop' || step.f === 'power' ? [{ ...step, f: 'kill' } as const] : []),
-    ];
-  if (keepsRequests) return plainer;
+  if (step.f === 'stop' || step.f === 'power') return [...plainer, { ...step, f: 'kill' }];
+  if (keepsRequests || !isRequest(step)) return plainer;
   if (step.f === 'call')
     return [...plainer, ...simplerMessages(step.request).map((request) => ({ ...step, request }))];
   if (step.f === 'watch' || step.f === 'leaseTimeToLive') {
@@ -148,7 +138,6 @@ function simplerSteps(step: Step, keepsRequests: boolean): readonly Step[] {
       ...withoutOneOf(step.value, options).map((value) => ({ ...step, value }) as Step),
     ];
   }
-  if (!isRequest(step)) return plainer;
   const delivery = Object.fromEntries(
     Object.entries(step).filter(([name]) => optionalFields.includes(name)),
   );
