@@ -43,6 +43,12 @@ export interface OracleEvent {
 const reject = (code: string, message: string): never => {
   throw new OracleRejection(code, `etcdserver: ${message}`);
 };
+const rejectCompacted = (): never =>
+  reject('outOfRange', 'mvcc: required revision has been compacted');
+const rejectFuture = (): never =>
+  reject('outOfRange', 'mvcc: required revision is a future revision');
+const rejectNoLease = (): never => reject('notFound', 'requested lease not found');
+const rejectNoKey = (): never => reject('invalidArgument', 'key not found');
 
 export class NaiveModel {
   /** The state at each revision; index 0 is never used. */
@@ -94,45 +100,39 @@ export class NaiveModel {
   private execute(request: Write | TxnOperation, draft: Draft): OracleResponse {
     switch (request.f) {
       case 'range':
-        checkOp(request);
-        this.checkRevision(request.value.revision);
-        return this.runOp(request, draft);
       case 'put':
       case 'delete':
         checkOp(request);
+        if (request.f === 'range') this.checkRevision(request.value.revision);
         return this.runOp(request, draft);
       case 'txn':
         checkTxn(request.value);
         return this.txn(request.value, draft);
       case 'compact': {
         const { revision } = request.value;
-        if (revision <= this.compacted) {
-          reject('outOfRange', 'mvcc: required revision has been compacted');
-        }
-        if (revision > this.revision) {
-          reject('outOfRange', 'mvcc: required revision is a future revision');
-        }
+        if (revision <= this.compacted) rejectCompacted();
+        if (revision > this.revision) rejectFuture();
         this.compacted = revision;
         return {};
       }
       case 'leaseGrant': {
         const { lease = '0', ttlSeconds } = request.value;
         if (ttlSeconds > 9e9) reject('outOfRange', 'too large lease TTL');
-        if (lease === '0') reject('notFound', 'requested lease not found');
+        if (lease === '0') rejectNoLease();
         if (this.leases.has(lease)) reject('failedPrecondition', 'lease already exists');
         this.leases.add(lease);
         return { lease, ttlSeconds };
       }
       case 'leaseRevoke': {
         const { lease } = request.value;
-        if (!this.leases.delete(lease)) reject('notFound', 'requested lease not found');
+        if (!this.leases.delete(lease)) rejectNoLease();
         for (const key of this.leaseKeys(lease)) removeKey(draft, key);
         return {};
       }
     }
   }
 
-  private runOp(op: TxnOperation, draft: Draft): EtcdOutput {
+  private runOp(op: RequestOf<'range' | 'put' | 'delete'>, draft: Draft): EtcdOutput {
     switch (op.f) {
       case 'range': {
         const { revision = 0 } = op.value;
@@ -146,17 +146,13 @@ export class NaiveModel {
         const deleted = prevKvs.length;
         return op.value.prevKv && deleted > 0 ? { deleted, prevKvs } : { deleted };
       }
-      case 'txn':
-        throw new Error('runOp cannot run a transaction');
     }
   }
 
   private put({ key, value: request }: RequestOf<'put'>, draft: Draft): EtcdOutput {
     const prev = draft.state.find((kv) => kv.key === key);
     this.checkLease(request);
-    if ((request.ignoreValue || request.ignoreLease) && prev === undefined) {
-      reject('invalidArgument', 'key not found');
-    }
+    if ((request.ignoreValue || request.ignoreLease) && prev === undefined) rejectNoKey();
     const { lease = '0' } = request.ignoreLease ? prev! : request;
     const kv: EtcdKeyValue = {
       key,
@@ -174,17 +170,13 @@ export class NaiveModel {
   }
 
   private checkLease({ lease = '0' }: PutInput): void {
-    if (lease !== '0' && !this.leases.has(lease)) {
-      reject('notFound', 'requested lease not found');
-    }
+    if (lease !== '0' && !this.leases.has(lease)) rejectNoLease();
   }
 
   /** In a transaction, etcd checks the key before the lease; a plain put does the reverse. */
   private checkPutInTxn({ key, value: request }: RequestOf<'put'>, before: State): void {
     const exists = before.some((kv) => kv.key === key);
-    if ((request.ignoreValue || request.ignoreLease) && !exists) {
-      reject('invalidArgument', 'key not found');
-    }
+    if ((request.ignoreValue || request.ignoreLease) && !exists) rejectNoKey();
     this.checkLease(request);
   }
 
@@ -200,9 +192,7 @@ export class NaiveModel {
       if (op.f !== 'range') continue;
       const { revision = 0 } = op.value;
       // Unlike a plain range, a range in a txn can reject a negative revision as compacted.
-      if (revision < 0 && revision < this.compacted) {
-        reject('outOfRange', 'mvcc: required revision has been compacted');
-      }
+      if (revision < 0 && revision < this.compacted) rejectCompacted();
       this.checkRevision(revision);
     }
     const run = (txn: TxnInput): EtcdOutput => ({
@@ -214,12 +204,8 @@ export class NaiveModel {
 
   private checkRevision(revision = 0): void {
     if (revision <= 0) return;
-    if (revision > this.revision) {
-      reject('outOfRange', 'mvcc: required revision is a future revision');
-    }
-    if (revision < this.compacted) {
-      reject('outOfRange', 'mvcc: required revision has been compacted');
-    }
+    if (revision > this.revision) rejectFuture();
+    if (revision < this.compacted) rejectCompacted();
   }
 }
 
@@ -288,7 +274,7 @@ function compareValue(actual: number | string, compare: Compare): boolean {
 }
 
 function checkOp(op: TxnOperation): void {
-  if (op === noOperation) reject('invalidArgument', 'key not found');
+  if (op === noOperation) rejectNoKey();
   else if (op.f === 'txn') checkLists(op.value);
   else if (op.key === '') reject('invalidArgument', 'key is not provided');
   else if (op.f === 'put') {

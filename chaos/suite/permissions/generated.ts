@@ -20,13 +20,17 @@ const SHRINK_MEMBERS_WITH_FAULTS = 18;
 
 /** Builds a situation from its plans. Each case gets a new cluster with the situation's options. */
 export function generated({
-  focus,
+  plans,
+  cases,
   ...rest
-}: Omit<Situation, 'run'> & { readonly focus: Focus }): Situation {
+}: Omit<Situation, 'run' | 'category' | 'isSentByKubernetes'> & Focus): Situation {
   const situation: Situation = {
     ...rest,
+    category: 'access',
+    isSentByKubernetes: false,
+    tags: ['permissions'],
     replaysFailures: true,
-    run: (stage, context) => searchOn(situation, focus, stage, context),
+    run: (stage, context) => searchOn(situation, { plans, cases }, stage, context),
   };
   return situation;
 }
@@ -65,11 +69,8 @@ async function searchOn(
     ...(names.length > 1 && { shrinkMembersMax: SHRINK_MEMBERS_WITH_FAULTS }),
   });
   await search.run();
-  const {
-    defects: [defect],
-    doubts,
-    totals,
-  } = search;
+  const { doubts, totals } = search;
+  const [defect] = search.defects;
   if (defect === undefined) {
     if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
     if (totals.compared < totals.answered / 2)

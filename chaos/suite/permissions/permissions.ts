@@ -5,10 +5,7 @@ import { generated } from './generated';
 
 import { downtimePlans, permissionPlans, type Area } from './plans';
 
-interface MatrixSpec {
-  readonly name: string;
-  readonly promise: string;
-  readonly failureTitle: string;
+interface MatrixSpec extends Pick<Situation, 'name' | 'promise' | 'failureTitle'> {
   readonly area: Area;
   readonly isFull?: boolean;
 }
@@ -77,46 +74,39 @@ function matrixSituation({ area, isFull, ...names }: MatrixSpec): Situation {
   const alarm = { f: 'alarmRaise', value: { alarm: 'NOSPACE' } } as const;
   return generated({
     ...names,
-    category: 'access',
     trigger: 'client',
-    isSentByKubernetes: false,
     needs: ['ownStore'],
     clusterOptions: { memberCount: 1 },
     seconds: 5,
-    focus: { plans: permissionPlans(area, isFull ? [alarm] : []), cases: CASES },
+    plans: permissionPlans(area, isFull ? [alarm] : []),
+    cases: CASES,
   });
 }
 
-/** Every member must make the same decisions, also one that was down while roles changed. */
-const memberSituations: readonly Situation[] = [
+export const permissionSituations: readonly Situation[] = [
+  ...matrices.map(matrixSituation),
+  // Every member must make the same decisions, also one that was down while roles changed.
   generated({
     name: 'permissions-after-restarts',
     promise: 'A restarted member enforces the role changes that it missed',
     failureTitle:
       'A member that was down while roles changed granted access that they do not permit',
-    category: 'access',
     trigger: 'fault',
-    isSentByKubernetes: false,
     needs: ['kill', 'ownStore'],
     clusterOptions: { partitions: false },
     seconds: 12,
-    focus: { plans: downtimePlans(false), cases: 2 },
+    plans: downtimePlans(false),
+    cases: 2,
   }),
   generated({
     name: 'permissions-after-snapshot',
     promise: 'A member that received a snapshot enforces the roles in it',
     failureTitle: 'A member that received a snapshot granted access that the roles do not permit',
-    category: 'access',
     trigger: 'fault',
-    isSentByKubernetes: false,
     needs: ['kill', 'ownStore', 'leader'],
     clusterOptions: { snapshotCount: 10, catchUpEntries: 1, partitions: false },
     seconds: 20,
-    focus: { plans: downtimePlans(true), cases: 2 },
+    plans: downtimePlans(true),
+    cases: 2,
   }),
 ];
-
-export const permissionSituations: readonly Situation[] = [
-  ...matrices.map(matrixSituation),
-  ...memberSituations,
-].map((test) => ({ ...test, tags: [...(test.tags ?? []), 'permissions'] }));

@@ -41,22 +41,14 @@ export function isOpenRangeFailure({ sent, shows, crash }: SequenceFailure): boo
 
 /** The RPCs that need the root role when authentication is enabled. */
 const ROOT_RPCS = /^(?:user|role|auth(?:En|Dis)able$|member(?!List$))/;
-const rootMaintenance: ReadonlySet<string> = new Set([
-  'alarm',
-  'authStatus',
-  'defragment',
-  'downgrade',
-  'hash',
-  'hashKv',
-  'moveLeader',
-  'snapshot',
-]);
+const ROOT_MAINTENANCE =
+  /^(?:alarm|authStatus|defragment|downgrade|hash|hashKv|moveLeader|snapshot)$/;
 
 /** Returns who or what can cause this step: a client, an administrator or a fault. */
 export function triggerOfStep(step: SequenceStep): Trigger {
   if (step.f === 'restart') return 'fault';
   const needsRoot =
-    step.f === 'call' && (ROOT_RPCS.test(step.rpc) || rootMaintenance.has(step.rpc));
+    step.f === 'call' && (ROOT_RPCS.test(step.rpc) || ROOT_MAINTENANCE.test(step.rpc));
   return needsRoot ? 'administrator' : 'client';
 }
 

@@ -13,24 +13,17 @@ import { isModelStep, type Sequence, type SequenceStep } from './steps';
 export type Traits = ReadonlySet<string>;
 
 /** Traits of the basic requests. Every sequence needs them, so they are never excluded. */
-const plainTraits: Traits = new Set([
-  'put',
-  'range',
-  'range of many',
-  'range to the end',
-  'delete',
-  'restart',
-]);
+const plainTraits = ['put', 'range', 'range of many', 'range to the end', 'delete', 'restart'];
 
 const OVERWRITE_TRAIT = 'put over a value';
 
 export function arePlainTraits(traits: Traits): boolean {
-  return [...traits].every((trait) => plainTraits.has(trait));
+  return [...traits].every((trait) => plainTraits.includes(trait));
 }
 
 /** Whether the traits describe a basic put (including an overwrite), read, delete or restart. */
 export function isUsual(traits: Traits): boolean {
-  return [...traits].every((trait) => plainTraits.has(trait) || trait === OVERWRITE_TRAIT);
+  return [...traits].every((trait) => plainTraits.includes(trait) || trait === OVERWRITE_TRAIT);
 }
 
 /** Returns labels for the options and state of each request, starting from an empty store. */

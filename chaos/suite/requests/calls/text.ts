@@ -21,22 +21,9 @@ export const enumSizes = {
 type Field = readonly [name: string, value: unknown];
 
 /** String fields that are normally set, so that the empty string is the edge case. */
-const requiredStrings: ReadonlySet<string> = new Set([
-  'key',
-  'name',
-  'user',
-  'role',
-  'password',
-  'value',
-]);
+const requiredStrings = ['key', 'name', 'user', 'role', 'password', 'value'];
 /** Nested messages without which a request is meaningless. */
-const requiredMessages: ReadonlySet<string> = new Set([
-  'perm',
-  'leader',
-  'request',
-  'requestUnion',
-  'targetUnion',
-]);
+const requiredMessages = ['perm', 'leader', 'request', 'requestUnion', 'targetUnion'];
 const USUAL_TEXT = 'a';
 const PRINTABLE = /^[\x20-\x7e]+$/;
 /** Numbers from this one up count as huge: no real revision or id gets this large. */
@@ -75,10 +62,10 @@ function valueTraits(name: string, value: unknown, path: string): readonly strin
     const inner = typeof unionCase === 'string' ? `${path}.${unionCase}` : path;
     return [inner, ...messageTraits(value, inner)];
   }
-  if (value === undefined) return requiredMessages.has(name) ? [`${path} absent`] : [];
+  if (value === undefined) return requiredMessages.includes(name) ? [`${path} absent`] : [];
   const text = textOf(value);
   if (text === HUGE_TEXT) return [`${path} huge`];
-  if (text !== undefined && requiredStrings.has(name)) {
+  if (text !== undefined && requiredStrings.includes(name)) {
     if (text === '') return [`${path} empty`];
     return PRINTABLE.test(text) ? [] : [`${path} odd`];
   }
@@ -147,7 +134,7 @@ export function simplerMessages(message: object): readonly object[] {
 
 function simplerValues(name: string, value: unknown): readonly unknown[] {
   const text = textOf(value);
-  if (text !== undefined && requiredStrings.has(name)) {
+  if (text !== undefined && requiredStrings.includes(name)) {
     if (text === USUAL_TEXT) return [];
     return [typeof value === 'string' ? USUAL_TEXT : Buffer.from(USUAL_TEXT)];
   }
@@ -159,7 +146,7 @@ function simplerValues(name: string, value: unknown): readonly unknown[] {
     return [...(value.length > 1 ? [[]] : []), ...simplerLists(value, simpler)];
   }
   if (!isMessage(value)) return [defaultOf(value)];
-  return [...(requiredMessages.has(name) ? [] : [undefined]), ...simplerMessages(value)];
+  return [...(requiredMessages.includes(name) ? [] : [undefined]), ...simplerMessages(value)];
 }
 
 function defaultOf(value: unknown): unknown {
