@@ -36,8 +36,7 @@ export function deciderOf(
 /** Replaces the operations of a result that was computed on stand-ins for them. */
 export function withOriginals<
   Result extends Pick<PartVerdict, 'verdict' | 'order' | 'explanation'>,
->(result: Result, originals: ReadonlyMap<Operation, Operation>): Result {
-  const original = (operation: Operation): Operation => originals.get(operation)!;
+>(result: Result, original: (standIn: Operation) => Operation): Result {
   const { order, explanation: old } = result;
   const explanation = old && {
     ...old,

@@ -151,7 +151,8 @@ export function kvOrder(describe: (operation: Operation) => string): Decider {
     const register = { ...part, operations };
     for (const decide of [precheck(null, describeOriginal), zones(null, describeOriginal)]) {
       const decision = decide(register, budget);
-      if (decision !== undefined) return { ...withOriginals(decision, original), method: METHOD };
+      if (decision)
+        return { ...withOriginals(decision, (op) => original.get(op)!), method: METHOD };
     }
     return undefined;
   };

@@ -162,8 +162,8 @@ class WorkerPool {
       };
       worker.on('message', (reply: PartitionReply) => {
         if ('progress' in reply) return this.reportProgress(part!, reply.progress);
-        const originals = new Map(reply.copies.map((copy, i) => [copy, part!.operations[i]!]));
-        this.decided.set(part!, withOriginals(reply.verdict, originals));
+        const verdict = withOriginals(reply.verdict, ({ id }) => part!.operations[id]!);
+        this.decided.set(part!, verdict);
         next();
       });
       worker.once('error', (error: NodeJS.ErrnoException) => {

@@ -1,6 +1,6 @@
 /** A worker thread that checks one partition at a time. */
 import { parentPort } from 'node:worker_threads';
-import { Budget, modelNamed } from '../../models';
+import { Budget, modelNamed, withOriginals } from '../../models';
 import type { Partition, PartVerdict, SearchProgress } from '../../models';
 import type { Operation } from '../history';
 import { heapUse } from '../runtime/heapUse';
@@ -20,10 +20,10 @@ export interface PartitionTask {
   readonly spentMs: number;
 }
 
-/** A message from a worker. Cloning keeps the verdict's operations identical to its `copies`. */
+/** A message from a worker. Cloning is slow, so each operation has only its index, as `id`. */
 export type PartitionReply =
   | { readonly progress: SearchProgress }
-  | { readonly verdict: PartVerdict; readonly copies: readonly Operation[] };
+  | { readonly verdict: PartVerdict };
 
 async function decide({
   model,
@@ -41,7 +41,8 @@ async function decide({
   });
   const registered = module === undefined ? modelNamed(model)! : await loadModel(module);
   const verdict = registered.divide([]).decide(part, budget, useDeciders);
-  reply({ verdict, copies: part.operations });
+  const indexes = new Map(part.operations.map((operation, i) => [operation, i]));
+  reply({ verdict: withOriginals(verdict, (op) => ({ id: indexes.get(op) }) as Operation) });
 }
 
 // An unhandled rejection ends the thread with its error, which the check reports.
