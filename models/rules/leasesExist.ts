@@ -22,20 +22,21 @@ export function checkLeasesExist(
   hasAllGrants: boolean,
 ): RuleResult {
   const changes = operations.filter(({ f }) => f === 'leaseGrant' || f === 'leaseRevoke');
-  const byLease = groupBy(changes, leaseIdOf);
-  const uses = operations.flatMap(leasesUsed).filter(({ id }) => hasAllGrants || byLease.has(id));
+  const known = new Set(changes.map(leaseIdOf));
+  const granted = changes.filter(({ f, outcome }) => f === 'leaseGrant' && outcome !== 'fail');
+  const revoked = changes.filter(({ f, outcome }) => f === 'leaseRevoke' && outcome === 'ok');
+  const [grantsOf, revocationsOf] = [groupBy(granted, leaseIdOf), groupBy(revoked, leaseIdOf)];
+  const uses = operations.flatMap(leasesUsed).filter(({ id }) => hasAllGrants || known.has(id));
   return checkEach(rule, uses, 'no put had a lease', ({ put, id }) => {
-    const own = byLease.get(id) ?? [];
-    const grants = own.filter(({ f, outcome }) => f === 'leaseGrant' && outcome !== 'fail');
+    const grants = grantsOf.get(id) ?? [];
     const because = (why: string, cause?: Operation): Violation =>
       blame(`${opName(put)} was accepted with lease ${id}, which ${why}`, cause, put);
     if (grants.every((grant) => precedes(put, grant))) {
       const why = grants.length === 0 ? 'was never granted' : 'had not been granted yet';
       return hasAllGrants ? because(why, grants[0]) : undefined;
     }
-    const revocation = own
-      .filter(({ f, outcome }) => f === 'leaseRevoke' && outcome === 'ok')
-      .find((op) => precedes(op, put) && grants.every((grant) => precedes(grant, op)));
+    const isFinal = (op: Operation): boolean => grants.every((grant) => precedes(grant, op));
+    const revocation = revocationsOf.get(id)?.find((op) => precedes(op, put) && isFinal(op));
     return revocation && because(`process ${revocation.process} had already revoked`, revocation);
   });
 }
