@@ -20,7 +20,6 @@ import type { Backend, MemberStatus } from '../services';
 import type { CallCount } from '../services/callCounts';
 import { type Labels, type Series, metricText } from './prometheusText';
 
-/** All values of one scrape, read at the same moment. */
 export interface MetricsSource {
   readonly driver: Driver;
   readonly backend: Backend;
@@ -31,6 +30,7 @@ export interface MetricsSource {
   readonly telemetry: MemberTelemetry;
 }
 
+/** All values of one scrape, read at the same moment. */
 interface Scrape extends MetricsSource {
   readonly machine: StateMachine;
   readonly status: MemberStatus;

@@ -40,17 +40,15 @@ const methods: UnaryMethods<typeof LeaseService> = {
   async leaseRevoke(context, request, login) {
     const command = { kind: 'leaseRevoke', id: request.ID } as const;
     const { revision } = await proposeCommand(context, command, 0, login);
-    const header = headerAt(context, revision);
-    return { header };
+    return { header: headerAt(context, revision) };
   },
 
-  async leaseTimeToLive(context, request, login) {
-    const { ID } = request;
+  async leaseTimeToLive(context, { ID, keys: wantsKeys }, login) {
     checkKeys(context, login, { kind: 'timeToLive', shownKeys: [] });
     const leaseTime = await context.backend.leases.timeToLive(ID);
     const header = headerAt(context);
     if (leaseTime === undefined) return { header, ID, TTL: -1n, grantedTTL: 0n, keys: [] };
-    const keys = request.keys ? context.backend.leases.keys(ID) : [];
+    const keys = wantsKeys ? context.backend.leases.keys(ID) : [];
     checkKeys(context, login, { kind: 'timeToLive', shownKeys: keys });
     return {
       header,
