@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
 
 import { LinkFlow, type FlowShape } from './linkFlow';
 
@@ -85,4 +86,16 @@ describe('one direction of a proxied connection', () => {
     line.flow.set(true, {});
     expect((await collect(line.output, 12)).toString()).toBe('waiting more');
   });
+});
+
+it('a throttled link keeps its queue when the same settings are applied again', () => {
+  const [source, sink] = [new PassThrough(), new PassThrough()];
+  const flow = new LinkFlow(source as never, sink as never, () => 0.5);
+  const shape = { bytesPerSecond: 1 };
+  flow.set(true, shape);
+  source.emit('data', Buffer.alloc(1_000));
+  flow.set(true, shape);
+  expect(sink.readableLength).toBe(0);
+  flow.set(true, {});
+  expect(sink.readableLength).toBe(1_000);
 });

@@ -57,7 +57,8 @@ export class LinkFlow {
   /** Opens or cuts the link and sets its delay and bandwidth. */
   set(isOpen: boolean, shape: FlowShape): void {
     this.isOpen = isOpen;
-    if (shape !== this.shape) this.hasDelayedBytes = false;
+    if (shape === this.shape) return this.flush();
+    this.hasDelayedBytes = false;
     this.shape = shape;
     this.freeAtMs = 0;
     // Shorten the delay of queued bytes to what the new settings allow.
