@@ -45,7 +45,9 @@ function assertImplemented(operation: string, outcome: RequestOutcome<unknown>):
 function changeMembers(cluster: RunningCluster, change: 'addition' | 'removal', name: string) {
   const url = cluster.peerUrl(name);
   const request = async (client: EtcdClient, endpoint: number) => {
-    const list = await client.memberList({}, { endpoint });
+    // A member lists what it has applied, which is current only after a linearizable read.
+    const read = await client.range({ key: client.healthKey }, { endpoint });
+    const list = read.type === 'ok' ? await client.memberList({}, { endpoint }) : read;
     if (list.type !== 'ok') return list;
     // An earlier attempt that got no response may have taken effect.
     const member = list.value.members.find(({ peerURLs }) => peerURLs.includes(url));

@@ -29,6 +29,7 @@ const kindsByNumber: Readonly<Record<number, MessageKind>> = {
 const fields = { type: 1, to: 2, from: 3, term: 4, logTerm: 5, index: 6, commit: 8, reject: 10 };
 const LENGTH_DELIMITED = 2;
 const HEADER_BYTES = 8;
+const LINK_HEARTBEAT = '\0';
 const frameFormat = {
   headerBytes: HEADER_BYTES,
   bodyBytes: (header: Buffer) => Number(header.readBigUInt64BE()),
@@ -63,11 +64,18 @@ export function etcdProxy(port: number, router: MessageRouter): Server {
   return createServer((request, response) => {
     const { url = '' } = request;
     // The encoding of this stream depends on its earlier messages, so none of them could be held
-    // back. While it gets no response, etcd sends its appends on the general stream.
-    if (url.startsWith('/raft/stream/msgapp')) return;
-    if (url === '/raft') void routePosted(port, request, response, router);
+    // back. While it is not forwarded, etcd sends its appends on the general stream.
+    if (url.startsWith('/raft/stream/msgapp')) keepIdle(request, response);
+    else if (url === '/raft') void routePosted(port, request, response, router);
     else request.pipe(forward(port, request, response, router));
   });
+}
+
+/** If a stream timed out, etcd would count its peer as disconnected and refuse to add members. */
+function keepIdle({ headers }: IncomingMessage, response: ServerResponse): void {
+  response.writeHead(200, { 'x-server-version': headers['x-server-version'] ?? '' });
+  const timer = setInterval(() => response.write(LINK_HEARTBEAT), 1_000);
+  response.on('close', () => clearInterval(timer));
 }
 
 async function routePosted(
