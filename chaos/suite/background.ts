@@ -1,6 +1,6 @@
 /** Clients that repeat their work while a script goes on. */
-import { inParallel, type Stage } from '../stage';
-import { pause } from '../wait';
+import type { Stage } from '../stage';
+import { pause, settleAll } from '../wait';
 
 export class Background implements AsyncDisposable {
   private readonly stopping = new AbortController();
@@ -12,13 +12,14 @@ export class Background implements AsyncDisposable {
     { count = 1, pauseMs = 0 },
     work: (client: number, turn: number, stop: AbortSignal) => unknown,
   ) {
-    this.loops = inParallel(count, count, async (client) => {
+    const loops = Array.from({ length: count }, async (_, client) => {
       const stop = AbortSignal.any([signal, this.stopping.signal]);
       for (let turn = 0; !stop.aborted; turn += 1) {
         await work(client, turn, stop);
         if (pauseMs > 0) await pause(pauseMs, stop);
       }
     });
+    this.loops = settleAll(loops);
     // An error is thrown by `stop`.
     this.loops.catch(() => undefined);
   }
@@ -29,7 +30,8 @@ export class Background implements AsyncDisposable {
     await this.loops;
   }
 
+  /** Never throws, since a `SuppressedError` would hide the error that has ended the script. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.stop();
+    return this.stop().catch(() => undefined);
   }
 }

@@ -38,13 +38,16 @@ const leaseExpires: Situation = {
     await stage.untilHealed();
     await untilServes(stage, 0);
     const term = await stage.highest('raftTerm');
-    for (const key of ids.map((_, i) => `${PREFIX}leased-${i}`)) {
-      const isGone = async (): Promise<boolean> => (await valueAt(stage, key, 0)) === 'nothing';
-      if (await withinResponsiveTime(stage, EXPIRY_LIMIT_MS, isGone)) continue;
+    const left = ids.map((_, i) => `${PREFIX}leased-${i}`);
+    const areGone = async (): Promise<boolean> => {
+      while (left.length > 0 && (await valueAt(stage, left[0]!, 0)) === 'nothing') left.shift();
+      return left.length === 0;
+    };
+    if (!(await withinResponsiveTime(stage, EXPIRY_LIMIT_MS, areGone))) {
       // Each new leader resets a lease to its full TTL.
       if ((await stage.highest('raftTerm')) !== term) return noVerdict('the leader changed');
       const actual = `the key still exists after ${EXPIRY_LIMIT_MS / 1_000} s`;
-      const step: StepMark = (read) => read.key === key;
+      const step: StepMark = (read) => read.key === left[0];
       return violation(actual, `the key expires after ${ttlSeconds} s`, { step });
     }
     // Rule out a store that simply lost all its keys in the restart.

@@ -33,7 +33,9 @@ export async function renew(stage: Stage, lease: LeasedKey, via: RequestOptions)
   const sentMs = performance.now();
   const step = await stage.client.leaseKeepAlive(lease.id, via);
   if (step.type !== 'ok') return;
-  if (step.value.ttlSeconds > 0) lease.aliveUntilMs = sentMs + step.value.ttlSeconds * 1_000;
+  const ttlMs = step.value.ttlSeconds * 1_000;
+  // A renewal that reports a shorter TTL does not take back what an earlier one has guaranteed.
+  if (ttlMs > 0) lease.aliveUntilMs = Math.max(lease.aliveUntilMs, sentMs + ttlMs);
   else noteGone(lease, `the lease of "${lease.key}"`, step);
 }
 

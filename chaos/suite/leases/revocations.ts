@@ -1,7 +1,7 @@
 /** Tests that a lease is gone on every member once its revocation has been acknowledged. */
 import { checkLeases } from '../../../models/rules/leases';
 import { isUnsupported } from '../../../src/client';
-import { op } from '../../../src/history';
+import { op, type OutputOf } from '../../../src/history';
 import {
   inParallel,
   pass,
@@ -36,32 +36,35 @@ export const revokedWhileRenewed: Situation = {
   seconds: 6,
   runs: 2,
   run: async (stage) => {
-    const { client, names, random } = stage;
-    const revokedIds: string[] = [];
-    let doubt: TestVerdict | undefined;
-    await inParallel(LEASE_COUNT, 6, async (i) => {
-      const { id, key } = await grant(stage, `revoked-${i}`, { ttlSeconds: 60 }, RETRY_LIMIT_MS);
-      if ((await valueAt(stage, key, 0)) === 'nothing')
-        doubt ??= suspiciousVerdict(`a read missed "${key}" right after its put`);
-      const renewals = names.map((_, endpoint) => client.leaseKeepAlive(id, { endpoint }));
-      const revoked = await client.leaseRevoke(id, { endpoint: random.integer(names.length) });
-      if (revoked.type === 'ok') revokedIds.push(id);
-      else if (isUnsupported(revoked)) throw new Unsupported(revoked.error);
-      for (const endpoint of names.keys()) {
-        await client.leaseKeepAlive(id, { endpoint });
-        await valueAt(stage, key, endpoint);
-      }
-      await Promise.all(renewals);
-    });
-    return (
-      seenAfterRevocation(stage) ??
-      doubt ??
-      (await revokeBehindSlowLeader(stage)) ??
-      (await listedLease(stage, revokedIds)) ??
-      pass({ revocations: revokedIds.length })
-    );
+    // A failure that is already in the history counts even if a later request gets no response.
+    const verdict = revokeMany(stage);
+    await verdict.catch(() => undefined);
+    return seenAfterRevocation(stage) ?? verdict;
   },
 };
+
+async function revokeMany(stage: Stage): Promise<TestVerdict> {
+  const { client, names, random } = stage;
+  const revokedIds: string[] = [];
+  let doubt: TestVerdict | undefined;
+  await inParallel(LEASE_COUNT, 6, async (i) => {
+    const { id, key } = await grant(stage, `revoked-${i}`, { ttlSeconds: 60 }, RETRY_LIMIT_MS);
+    if ((await valueAt(stage, key, 0)) === 'nothing')
+      doubt ??= suspiciousVerdict(`a read missed "${key}" right after its put`);
+    const renewals = names.map((_, endpoint) => client.leaseKeepAlive(id, { endpoint }));
+    const revoked = await client.leaseRevoke(id, { endpoint: random.integer(names.length) });
+    if (revoked.type === 'ok') revokedIds.push(id);
+    else if (isUnsupported(revoked)) throw new Unsupported(revoked.error);
+    for (const endpoint of names.keys()) {
+      await client.leaseKeepAlive(id, { endpoint });
+      await valueAt(stage, key, endpoint);
+    }
+    await Promise.all(renewals);
+  });
+  if (doubt !== undefined) return doubt;
+  await revokeBehindSlowLeader(stage);
+  return (await listedLease(stage, revokedIds)) ?? pass({ revocations: revokedIds.length });
+}
 
 function seenAfterRevocation({ recorder }: Stage): FailVerdict | undefined {
   const results = checkLeases(recorder.history().operations);
@@ -72,18 +75,19 @@ function seenAfterRevocation({ recorder }: Stage): FailVerdict | undefined {
   // A kind of its own would change the signature by which known.yaml files accept this failure.
   const title = 'A member renewed a lease after its revocation was acknowledged';
   const details = { step, title, traits: ['renewal after revocation'] };
-  return violation('renewed', 'no such lease', details);
+  const { ttlSeconds } = sight.output as OutputOf<'leaseKeepAlive'>;
+  return violation(`renewed for ${ttlSeconds} s`, 'no such lease', details);
 }
 
 /**
  * Revokes a lease at a follower while the leader is still applying an earlier transaction. In etcd,
  * only the member that received a transaction executes its reads, so only the leader falls behind.
  */
-async function revokeBehindSlowLeader(stage: Stage): Promise<FailVerdict | undefined> {
+async function revokeBehindSlowLeader(stage: Stage): Promise<void> {
   const { client, cluster, names } = stage;
-  if (!cluster.capabilities.has('leader') || names.length < 2) return undefined;
+  if (!cluster.capabilities.has('leader') || names.length < 2) return;
   const filling = fillKeys(stage, { prefix: 'read/', count: SLOW_KEY_COUNT });
-  if ((await filling.catch(unlessUnsupported)) === undefined) return undefined;
+  if ((await filling.catch(unlessUnsupported)) === undefined) return;
   // The order makes a member read every key, although it returns only one.
   const read = op.range('read/', {
     end: 'read0',
@@ -101,5 +105,4 @@ async function revokeBehindSlowLeader(stage: Stage): Promise<FailVerdict | undef
     await client.leaseKeepAlive(lease, { endpoint: leader });
     await slow;
   }
-  return seenAfterRevocation(stage);
 }
