@@ -236,7 +236,7 @@ export class TestCluster {
    * 6,000 entries.
    */
   needsSnapshot(member: string): Promise<boolean> {
-    return this.requireEtcdApi('needsSnapshot()').needsSnapshot(member);
+    return this.requireEtcdApi('needsSnapshot()').absences.needsSnapshot(member);
   }
 
   /**
@@ -245,7 +245,7 @@ export class TestCluster {
    */
   cameBackBy(member: string): Promise<'snapshot' | 'log'> {
     const stage = this.requireEtcdApi('cameBackBy()');
-    return this.state.step(`cameBackBy(${member})`, () => stage.cameBackBy(member));
+    return this.state.step(`cameBackBy(${member})`, () => stage.absences.cameBackBy(member));
   }
 
   /**

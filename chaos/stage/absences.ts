@@ -45,6 +45,7 @@ export class Absences {
     }
   }
 
+  /** Whether the other members have compacted log entries that this faulted member still needs. */
   async needsSnapshot(member: string): Promise<boolean> {
     const { session } = this;
     const absence = this.absenceOf(member);
@@ -67,6 +68,7 @@ export class Absences {
       peers.length > 0 && logStarts.every((logStart) => isCompacted(logStart)));
   }
 
+  /** Waits until a member has caught up after its fault, and reads from its log how it did so. */
   async cameBackBy(member: string): Promise<'snapshot' | 'log'> {
     const { session } = this;
     const { snapshotsBefore, needsSnapshot } = this.absenceOf(member);

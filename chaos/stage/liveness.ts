@@ -1,35 +1,9 @@
 /**
- * Monitors a store while clients run. A crash is reported at once. An unresponsive store is
- * reported within seconds, and gets no requests for the rest of the run.
+ * Monitors a store while clients run. An unresponsive store is reported within seconds, and gets
+ * no requests for the rest of the run.
  */
 import { PATIENCE, ResponsiveTime } from '../machine';
 import type { RunningCluster, UnexpectedExit } from '../target';
-import { describeExit } from '../targets/exitReason';
-
-/** Reports each unexpected exit of a member once, until it is disposed. */
-export class ExitReporter implements Disposable {
-  private reportedCount = 0;
-  private readonly timer: NodeJS.Timeout;
-
-  constructor(
-    private readonly cluster: Pick<RunningCluster, 'unexpectedExits'>,
-    private readonly report: (text: string) => void,
-  ) {
-    this.timer = setInterval(() => this.poll(), POLL_MS);
-    this.timer.unref();
-  }
-
-  poll(): void {
-    const exits = this.cluster.unexpectedExits();
-    for (const exit of exits.slice(this.reportedCount)) this.report(describeExit(exit));
-    this.reportedCount = exits.length;
-  }
-
-  [Symbol.dispose](): void {
-    clearInterval(this.timer);
-    this.poll();
-  }
-}
 
 const POLL_MS = 250;
 

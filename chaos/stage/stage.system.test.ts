@@ -32,15 +32,15 @@ it('Stage checks concurrent workloads and tells snapshot catch-up from log catch
   const member = await stage.follower();
   await stage.during(faults.pause({ member }), async () => {
     await stage.write({ count: 3 });
-    expect(await stage.needsSnapshot(member)).toBe(false);
+    expect(await stage.absences.needsSnapshot(member)).toBe(false);
   });
-  expect(await stage.cameBackBy(member)).toBe('log');
+  expect(await stage.absences.cameBackBy(member)).toBe('log');
   const groups = ['register', 'txn'].map((name) => stage.clients(name, { clients: 3 }));
   await stage.during(faults.partition({ member }), async () => {
     await expect(groups[0]!.properties()).rejects.toThrow('after during()');
-    await stage.write({ until: () => stage.needsSnapshot(member), concurrency: 250 });
+    await stage.write({ until: () => stage.absences.needsSnapshot(member), concurrency: 250 });
   });
-  expect(await stage.cameBackBy(member)).toBe('snapshot');
+  expect(await stage.absences.cameBackBy(member)).toBe('snapshot');
   await Promise.all(groups.map((clients) => clients.acknowledged(100)));
   await Promise.all(groups.map((clients) => clients.finish()));
   for (const clients of groups) expectPassed(await clients.properties(), 'available', 'recovers');

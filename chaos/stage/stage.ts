@@ -16,19 +16,21 @@ import type { Fault } from '../faults/fault';
 import type { ChaosResult } from '../options';
 import { scriptOf } from '../reproduce/script';
 import type { Cluster, RunningCluster, UnexpectedExit } from '../target';
+import { describeExit } from '../targets/exitReason';
 import { waitFor } from '../wait';
 import { workloadNames, workloads, type Workload } from '../workloads';
 import { Absences } from './absences';
 import { loggedStream } from './actions';
 import { Clients, type ClientsOptions } from './clients';
 import { MemorySampler } from './gauges/memorySampler';
-import { ExitReporter } from './liveness';
 import { boundedMemory, memoryAmounts, memoryBytesMax, memoryCap, memoryGrowth } from './memory';
 import type { MemoryOptions } from './memory';
 import { checkSameState } from './sameState';
 import { Session, type StageOptions } from './session';
 import { StageFaults } from './stageFaults';
 import { Writer, type WriteOptions } from './writer';
+
+const EXIT_POLL_MS = 250;
 
 export class Stage extends Session implements AsyncDisposable {
   readonly faults: StageFaults;
@@ -37,10 +39,11 @@ export class Stage extends Session implements AsyncDisposable {
   readonly notes: string[] = [];
   /** For a search: its faults on all clusters. The report shows them instead of this cluster. */
   attempts: readonly FaultRecord[] | undefined;
-  private readonly absences: Absences;
+  readonly absences: Absences;
   private readonly clientGroups: Clients[] = [];
   private readonly sampler: MemorySampler;
-  private readonly exitReporter: ExitReporter;
+  private readonly exitTimer = setInterval(() => this.reportExits(), EXIT_POLL_MS).unref();
+  private reportedExitCount = 0;
   private readonly versions = new Set<string>();
   private clusterId: string | undefined;
   /** Endpoints where a watch lost its connection, with the error. */
@@ -58,7 +61,6 @@ export class Stage extends Session implements AsyncDisposable {
     this.faults = new StageFaults(this, running);
     this.writer = new Writer(this, () => this.faults.faultedMembers);
     this.absences = new Absences(this);
-    this.exitReporter = new ExitReporter(running, (text) => options.onNotice?.(text));
     this.sampler = new MemorySampler(this);
   }
 
@@ -138,16 +140,6 @@ export class Stage extends Session implements AsyncDisposable {
   write(options: WriteOptions, except?: string): Promise<void> {
     const members = (options.members ?? this.names).filter((name) => name !== except);
     return this.writer.write({ ...options, members });
-  }
-
-  /** Whether the other members have compacted log entries that this faulted member still needs. */
-  needsSnapshot(member: string): Promise<boolean> {
-    return this.absences.needsSnapshot(member);
-  }
-
-  /** Waits until a member has caught up after its fault, and reads from its log how it did so. */
-  cameBackBy(member: string): Promise<'snapshot' | 'log'> {
-    return this.absences.cameBackBy(member);
   }
 
   /** Writes large values until the bounded-memory check is conclusive for each member. */
@@ -244,12 +236,19 @@ export class Stage extends Session implements AsyncDisposable {
     return { ...result, counterexample: { ...counterexample, script } };
   }
 
+  private reportExits(): void {
+    const exits = this.cluster.unexpectedExits().slice(this.reportedExitCount);
+    this.reportedExitCount += exits.length;
+    for (const exit of exits) this.options.onNotice?.(describeExit(exit));
+  }
+
   private async end(): Promise<void> {
     try {
       this.closing.abort(new Error('the test has ended'));
       this.exitsAtClose = [...this.unexpectedExits];
       this.sampler.stop();
-      this.exitReporter[Symbol.dispose]();
+      clearInterval(this.exitTimer);
+      this.reportExits();
       await Promise.all(this.clientGroups.map((clients) => clients.close()));
       for (const client of this.connections) client.close();
       this.recordings.close();

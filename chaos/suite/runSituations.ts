@@ -73,14 +73,11 @@ export class SituationJobs {
     this.budget = seconds === undefined ? undefined : { seconds };
     const limitSeconds = Math.min(seconds ?? Infinity, scheduler.secondsLeft);
     this.hasTimeLimit = limitSeconds < Infinity;
-    const longestFirst = situations
-      .filter((test) => !needsMinutes(test) || includesLong || this.hasTimeLimit)
-      .toSorted((a, b) => b.seconds - a.seconds);
+    const fits = (test: Situation) => !needsMinutes(test) || includesLong || this.hasTimeLimit;
     // Without a limit, no long test may run on alone at the end. With one, most tests should fit.
-    const long = longestFirst.filter((test) => needsMinutes(test) || !this.hasTimeLimit);
-    const short = longestFirst.filter((test) => !long.includes(test));
-    short.sort((a, b) => a.seconds - b.seconds);
-    for (const test of [...long, ...short])
+    const rankOf = (test: Situation): number =>
+      needsMinutes(test) || !this.hasTimeLimit ? -test.seconds : test.seconds;
+    for (const test of situations.filter(fits).sort((a, b) => rankOf(a) - rankOf(b)))
       this.queue(test, hasTag(test, 'search') ? 'generated' : 'script');
   }
 
@@ -176,18 +173,16 @@ async function filterSupported(
   options: SituationsOptions,
 ): Promise<readonly Situation[]> {
   const { makeCluster, directory } = options;
-  const targets = new Map<string, Promise<Cluster | undefined>>();
+  const targets = new Map<string, Cluster | undefined>();
   const supported: Situation[] = [];
   for (const test of situations) {
     const { name, needs } = test;
     const cluster = clusterOptionsOf(test, { ...options, seconds: 0 });
     const key = JSON.stringify(cluster);
-    const pending =
-      targets.get(key) ?? makeCluster(join(directory, name), cluster).catch(() => undefined);
-    targets.set(key, pending);
-    const target = await pending;
-    if (target !== undefined && unsupportedReason(needs, target) === undefined)
-      supported.push(test);
+    if (!targets.has(key))
+      targets.set(key, await makeCluster(join(directory, name), cluster).catch(() => undefined));
+    const target = targets.get(key);
+    if (target && unsupportedReason(needs, target) === undefined) supported.push(test);
   }
   return supported;
 }

@@ -61,7 +61,7 @@ export async function runSituation(
     return options.makeCluster(dir, { upgraded, ...cluster });
   };
   const logs = new Map<UnexpectedExit, string>();
-  const run = await runTest(withPostChecks(situation, logs, options.signal), {
+  const run = await runTest(withPostChecks(situation, logs), {
     ...options,
     seed,
     makeCluster,
@@ -104,20 +104,21 @@ function pickUpgradedCount(random: Random, memberCount = 3): number {
 }
 
 /** Wraps a test with follow-up checks (e.g. for a hang) that run before the cluster stops. */
-function withPostChecks(
-  situation: Situation,
-  logs: Map<UnexpectedExit, string>,
-  signal: AbortSignal | undefined,
-): ClusterTest {
+function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>): ClusterTest {
   const run: ClusterTest['run'] = async (stage, context) => {
     try {
       const judgement = await situation.run(stage, context);
       // A search has checked each of its attempts by itself, and knows how many it has made.
       if (hasTag(situation, 'search')) return judgement;
       // An abort ends waits early, so a verdict that comes after it proves nothing.
-      signal?.throwIfAborted();
+      stage.options.signal?.throwIfAborted();
       if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;
-      return judgement.verdict === 'fail' ? await confirmFailure(stage, judgement) : judgement;
+      if (judgement.verdict !== 'fail') return judgement;
+      await pause(EXIT_NOTICE_MS, stage.signal);
+      // A broken watch connection may explain the failure.
+      const doubt = await stage.inconclusiveReason();
+      if (doubt === undefined) return judgement;
+      return noVerdict(`${judgement.actual}; expected: ${judgement.expected}; but ${doubt}`);
     } catch (error) {
       if (error instanceof Unsupported || stage.signal.aborted) throw error;
       await pause(EXIT_NOTICE_MS, stage.signal);
@@ -129,14 +130,6 @@ function withPostChecks(
     }
   };
   return { ...situation, run };
-}
-
-/** Returns the failure, or inconclusive if a broken watch connection may explain it. */
-async function confirmFailure(stage: Stage, failure: FailVerdict): Promise<TestVerdict> {
-  await pause(EXIT_NOTICE_MS, stage.signal);
-  const doubt = await stage.inconclusiveReason();
-  if (doubt === undefined) return failure;
-  return noVerdict(`${failure.actual}; expected: ${failure.expected}; but ${doubt}`);
 }
 
 /** Returns a crashed member's log, preferring the tail at its exit: later panics may follow. */

@@ -106,7 +106,8 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   await clients.scope();
   const possible = faults.filter((kind) => missingCapabilities(kind, stage.target).length === 0);
   await injectFaults(stage, clients, { ...work, faults: possible, quota, signal }, report);
-  const stopReason = stage.signal.aborted ? stopReasonOf(stage.signal) : messageOf(signal);
+  const cause = signal.reason as Error | undefined;
+  const stopReason = stage.signal.aborted ? stopReasonOf(stage.signal) : cause?.message;
   if (stopReason !== undefined) {
     const after = `after ${clients.seconds.toFixed(1)} s of work`;
     stage.notes.push(`${stage.options.name} was stopped early, ${after}: ${stopReason}`);
@@ -123,10 +124,6 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   const missing = missingWork(stage, { ...work, faults: possible }, quota.answered);
   const reason = missing && [missing, stopReason].filter(Boolean).join('; ');
   return [...withoutPasses(await clients.properties(faults), reason), ...skippedChecks];
-}
-
-function messageOf({ aborted, reason }: AbortSignal): string | undefined {
-  return aborted ? (reason as Error).message : undefined;
 }
 
 /** Says which part of its minimum work a run did not do; undefined if it did all of it. */
