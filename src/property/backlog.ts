@@ -1,14 +1,12 @@
 /** A FIFO of events that wait for a pause or partition to end, and then run one at a time. */
 
-/** Schedules an event for the current time, after the events already scheduled for that time. */
-type Schedule = (run: () => void) => void;
-
 export class Backlog {
   private readonly queued: (() => void)[] = [];
   private isDraining = false;
 
   constructor(
-    private readonly schedule: Schedule,
+    /** An event after 0 ms follows those that are already scheduled for the current time. */
+    private readonly world: { after(ms: number, run: () => void): void },
     private readonly isBlocked: () => boolean,
   ) {}
 
@@ -32,8 +30,8 @@ export class Backlog {
       if (run === undefined) return;
       this.isDraining = true;
       run();
-      this.schedule(step);
+      this.world.after(0, step);
     };
-    this.schedule(step);
+    this.world.after(0, step);
   }
 }

@@ -71,7 +71,7 @@ export class CaseRunner<State> {
   private lastYieldAt = performance.now();
   private readonly limits: JudgeLimits;
 
-  constructor(private readonly property: PropertyUnderTest<State>) {
+  constructor(readonly property: PropertyUnderTest<State>) {
     const userModel = property.model;
     // Disable inference of the initial state, because each test case starts with an empty store.
     const plain = userModel.forHistory ? { ...userModel, forHistory: () => undefined } : userModel;

@@ -26,7 +26,7 @@ export async function checkPlans<State>(property: PropertyUnderTest<State>): Pro
   // Let work that was scheduled before the test finish, so that it cannot spill into a run.
   await turnOfEventLoop();
   try {
-    await withUnhandledRejections(() => search(property, cases));
+    await withUnhandledRejections(() => search(cases));
   } finally {
     await cases.running;
     if (run.report === true) console.log(formatCoverage(evidence.reached));
@@ -38,35 +38,30 @@ export async function checkPlans<State>(property: PropertyUnderTest<State>): Pro
  * Runs the examples separately from generated plans. Otherwise adding an example would shift the
  * generated plans, and a failure's path would lead to a different plan.
  */
-async function search<State>(
-  property: PropertyUnderTest<State>,
-  cases: CaseRunner<State>,
-): Promise<void> {
-  const { run, evidence, operationNames, faultNames } = property;
+async function search<State>(cases: CaseRunner<State>): Promise<void> {
+  const { run, evidence, operationNames, faultNames, isDeterministic } = cases.property;
   const complete = (plan: WrittenPlan): Plan => completePlan(plan, operationNames, faultNames);
-  if (run.path?.startsWith('{') === true) {
-    await tryExamples(property, cases, [complete(parsePlan(run.path))]);
-    return;
-  }
+  if (run.path?.startsWith('{') === true)
+    return tryExamples(cases, [complete(parsePlan(run.path))]);
   const examples = run.path === undefined ? (run.examples ?? []).map(complete) : [];
-  if (examples.length > 0) await tryExamples(property, cases, examples);
+  if (examples.length > 0) await tryExamples(cases, examples);
   const numRuns = run.numRuns - examples.length;
   if (run.path !== undefined) {
-    if (numRuns > 0) await tryPlans(property, cases, { numRuns, path: run.path });
+    if (numRuns > 0) await tryPlans(cases, { numRuns, path: run.path });
     return;
   }
   if (numRuns > 0) {
-    const replays = property.isDeterministic ? Math.min(REPLAYS_MAX, numRuns >> 2) : 0;
+    const replays = isDeterministic ? Math.min(REPLAYS_MAX, numRuns >> 2) : 0;
     cases.replaysLeft = replays;
     const endMs = performance.now() + (run.timeLimitMs ?? Infinity);
-    await tryPlans(property, cases, { numRuns: numRuns - replays });
-    const runsMax = runsForEvidence[property.isDeterministic ? 'virtual' : 'real'];
+    await tryPlans(cases, { numRuns: numRuns - replays });
+    const runsMax = runsForEvidence[isDeterministic ? 'virtual' : 'real'];
     for (let runs = numRuns; runs < runsMax && performance.now() < endMs; runs++) {
       if (evidence.shortfall === undefined || evidence.neverSucceeded.length > 0) break;
-      await tryPlans(property, cases, { numRuns: 1, path: String(runs - replays) });
+      await tryPlans(cases, { numRuns: 1, path: String(runs - replays) });
     }
-    if (property.isDeterministic && evidence.needsCalmRuns)
-      await tryExamples(property, cases, cases.firstPlans.map(calmPlan));
+    if (isDeterministic && evidence.needsCalmRuns)
+      await tryExamples(cases, cases.firstPlans.map(calmPlan));
   }
   try {
     cases.requireEvidence(numRuns > 0);
@@ -85,20 +80,16 @@ function parsePlan(path: string): WrittenPlan {
   }
 }
 
-function tryExamples<State>(
-  property: PropertyUnderTest<State>,
-  cases: CaseRunner<State>,
-  plans: readonly Plan[],
-): Promise<void> {
+function tryExamples<State>(cases: CaseRunner<State>, plans: readonly Plan[]): Promise<void> {
   const examples = plans.map((plan): [Plan] => [plan]);
-  return tryPlans(property, cases, { numRuns: plans.length, examples });
+  return tryPlans(cases, { numRuns: plans.length, examples });
 }
 
 async function tryPlans<State>(
-  { plans, run }: PropertyUnderTest<State>,
   cases: CaseRunner<State>,
   parameters: Pick<fc.Parameters<[Plan]>, 'numRuns' | 'path' | 'examples'>,
 ): Promise<void> {
+  const { plans, run } = cases.property;
   const property = fc.asyncProperty(plans, (plan) => cases.passes(plan));
   const details = await fc.check(property, {
     ...parameters,

@@ -7,7 +7,7 @@
  */
 
 import { Dependence, type Model } from '../../models';
-import { sum } from '../basics/lists';
+import { sum, firstResult } from '../basics/lists';
 import { counted } from '../basics/words';
 import type { History, Operation } from '../history';
 import type { OperationResponse } from './vocabulary';
@@ -223,18 +223,15 @@ export class RunEvidence {
 
   private get operationCoverageError(): string | undefined {
     const runs = Math.max(1, this.runs);
+    const suffix = (error?: string) => (error === undefined ? '' : `; last error: ${error}`);
     if (!this.hasSuccess) {
-      const error = [...this.outcomes.values()].find((counts) => counts.latestError !== undefined);
-      const errorSuffix = error === undefined ? '' : `; last error: ${error.latestError}`;
-      return `the store completed no operation in ${counted(runs, 'run')}${errorSuffix}`;
+      const error = firstResult(this.outcomes.values(), ({ latestError }) => latestError);
+      return `the store completed no operation in ${counted(runs, 'run')}${suffix(error)}`;
     }
     const [f] = this.neverSucceeded;
-    if (f !== undefined) {
-      const { refused, unknown, latestError } = this.outcomes.get(f)!;
-      const errorSuffix = latestError === undefined ? '' : `; last error: ${latestError}`;
-      return `"${f}" never succeeded in ${counted(refused + unknown, 'attempt')}${errorSuffix}`;
-    }
-    return undefined;
+    if (f === undefined) return undefined;
+    const { refused, unknown, latestError: error } = this.outcomes.get(f)!;
+    return `"${f}" never succeeded in ${counted(refused + unknown, 'attempt')}${suffix(error)}`;
   }
 
   private get faultCoverageError(): string | undefined {

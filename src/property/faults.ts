@@ -25,11 +25,8 @@ export type Faults<Store> = Readonly<
   Record<string, boolean | OwnFault<Store> | ((store: Store) => unknown)>
 >;
 
-const builtInNames = Object.keys(builtInFaults) as readonly BuiltInFault[];
-
-function builtInOf(name: string): BuiltInFaultDefinition {
-  return builtInFaults[name as BuiltInFault];
-}
+const builtInNames = Object.keys(builtInFaults);
+const builtIns: Readonly<Record<string, BuiltInFaultDefinition>> = builtInFaults;
 
 export class FaultTable<Store> {
   readonly arbitraries: Readonly<Record<string, ValueArbitrary<unknown>>>;
@@ -44,7 +41,7 @@ export class FaultTable<Store> {
   ) {
     const flags = { ...Object.fromEntries(onByDefault.map((name) => [name, true])), ...faults };
     for (const [name, fault] of Object.entries(flags)) {
-      if (typeof fault === 'boolean' && !(builtInNames as readonly string[]).includes(name)) {
+      if (typeof fault === 'boolean' && !builtInNames.includes(name)) {
         const intended = intendedName(name, builtInNames);
         const hint = intended === undefined ? '' : `. Did you mean "${intended}"?`;
         throw new TestMistake(
@@ -68,7 +65,7 @@ export class FaultTable<Store> {
     const custom = this.faults[fault];
     if (custom === undefined || typeof custom === 'boolean') {
       const decoded = this.decodeArgument(fault, argument, members.length);
-      return builtInOf(fault).prepare(decoded, { world, members, ms, onFired });
+      return builtIns[fault]!.prepare(decoded, { world, members, ms, onFired });
     }
     const text = argument === null ? fault : `${fault}(${JSON.stringify(argument)})`;
     if (typeof custom === 'function') return { text, inject: () => custom(store) };
@@ -84,7 +81,7 @@ export class FaultTable<Store> {
   decodeArgument(fault: string, argument: unknown, members: number): unknown {
     const custom = this.faults[fault];
     if (custom !== undefined && typeof custom !== 'boolean') return argument;
-    const builtIn = builtInOf(fault);
+    const builtIn = builtIns[fault]!;
     if (members === 0 && builtIn.needsNoMembers !== true) {
       throw new TestMistake(
         `the fault "${fault}" targets members, but the store has none: start them with members()`,
@@ -103,5 +100,5 @@ function argumentOf<Store>(name: string, settings: Faults<Store>): ValueArbitrar
   const fault = settings[name];
   if (typeof fault === 'object') return fault.argument ?? fc.constant(null);
   if (typeof fault === 'function') return fc.constant(null);
-  return builtInOf(name).arbitrary(settings);
+  return builtIns[name]!.arbitrary(settings);
 }

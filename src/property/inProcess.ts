@@ -10,7 +10,6 @@ import type { Plan } from './plan';
 import type { StoreUnderTest, StartStore } from './runPlan';
 import { randomNumbers } from './randomNumbers';
 import type { ModelOperations } from './vocabulary';
-import type { SimulatedMessage } from './runTrace';
 import type { StoreEnvironment } from './storeEnvironment';
 
 /** Maximum cluster size, limited because each side of a partition is stored as a bit mask. */
@@ -76,14 +75,10 @@ export function startInProcess<Store>(
             result = sendRequest(client, request);
           } catch (error) {
             if (error instanceof TestMistake) throw error;
-            onError(error);
-            return;
+            return onError(error);
           }
-          if (!isPromise(result)) {
-            onValue(result);
-            return;
-          }
-          result.then(onValue, onError);
+          if (isPromise(result)) result.then(onValue, onError);
+          else onValue(result);
         },
       };
     };
@@ -112,10 +107,7 @@ function environmentOf(
 ): Environment {
   return {
     hop: (label) => {
-      const message: SimulatedMessage = {
-        label: label ?? 'a message',
-        isOrderedByLabel: label !== undefined,
-      };
+      const message = { label: label ?? 'a message', isOrderedByLabel: label !== undefined };
       return world.promise((resolve) => world.send(message, () => resolve(undefined)));
     },
     send: (label, deliver) => world.send({ label, isOrderedByLabel: true }, deliver),

@@ -58,6 +58,7 @@ export class RealTimeStore {
     const run = `${this.options.keyPrefix}${this.runCount++}`;
     const startMs = performance.now();
     const now = (): number => performance.now() - startMs;
+    const log = (text: string): void => trace.record(Math.round(now()), text);
     const clients = new PlanClients(plan, this.options.vocabulary, now);
     const sleepUntil = (at: number): Promise<void> => sleepRealTime(Math.max(0, at - now()));
     const attempts = attemptsFor(this.options.progress, plan);
@@ -66,7 +67,7 @@ export class RealTimeStore {
       const open = clients.begin(planned);
       if (open === undefined) return undefined;
       const name = `${open.process}: ${formatRequest(open.request)}`;
-      trace.record(Math.round(now()), name);
+      log(name);
       const response = await this.execute(client, open.request, run);
       open.end(response);
       trace.recordEnd(Math.round(now()), name, formatResponse(response));
@@ -83,9 +84,17 @@ export class RealTimeStore {
         attempts?.record(planned, calledMs, response);
       }
     });
-    const injections = this.injectAll(plan, sleepUntil, (fault) =>
-      this.inject(fault, clients, trace, now),
-    );
+    // Repeats of a fault run one after another; overlapping ones would have to be healed twice.
+    const lastByFault = new Map<string, Promise<void>>();
+    const injections = plan.faults
+      .toSorted((left, right) => left.at - right.at)
+      .map((fault) => {
+        const previous = lastByFault.get(nameOf(fault))?.catch(() => undefined);
+        const due = Promise.all([sleepUntil(fault.at), previous]);
+        const injected = due.then(() => this.inject(fault, clients, log));
+        lastByFault.set(nameOf(fault), injected);
+        return injected;
+      });
     // Always wait for faults to be healed: later runs and other users need the store.
     const work = Promise.allSettled([...queues, ...injections]);
     let unhandledRejection: string | undefined;
@@ -100,29 +109,12 @@ export class RealTimeStore {
     const stall =
       (violation ?? failed) === undefined ? await this.retry(retried, execute) : undefined;
     const message = violation ?? stall;
-    if (message !== undefined) trace.record(Math.round(now()), `VIOLATED ${message}`);
+    if (message !== undefined) log(`VIOLATED ${message}`);
     if (this.hasClientPerRun) await this.close();
     if (failed !== undefined) throw failed.reason;
     const { operations, faults } = clients;
     const failure = stall === undefined ? undefined : 'stall';
     return { operations, faults, violation: message, failure, plan };
-  }
-
-  /** Runs repeats of a fault one after another; overlapping ones would have to be healed twice. */
-  private injectAll(
-    plan: Plan,
-    sleepUntil: (at: number) => Promise<void>,
-    inject: (fault: PlannedFault) => Promise<void>,
-  ): readonly Promise<void>[] {
-    const lastByFault = new Map<string, Promise<void>>();
-    return plan.faults
-      .toSorted((left, right) => left.at - right.at)
-      .map((fault) => {
-        const previous = lastByFault.get(nameOf(fault))?.catch(() => undefined);
-        const injected = Promise.all([sleepUntil(fault.at), previous]).then(() => inject(fault));
-        lastByFault.set(nameOf(fault), injected);
-        return injected;
-      });
   }
 
   /** Retries each operation until it is served. Returns a message if the time runs out first. */
@@ -193,13 +185,12 @@ export class RealTimeStore {
   private async inject(
     planned: PlannedFault,
     clients: PlanClients,
-    trace: RunTrace,
-    now: () => number,
+    log: (text: string) => void,
   ): Promise<void> {
     const { fault, argument, for: ms } = planned;
     const own = this.options.faults[fault]!;
     const name = nameOf(planned);
-    trace.record(Math.round(now()), `FAULT ${name}`);
+    log(`FAULT ${name}`);
     clients.fault(fault, 'injected');
     this.options.evidence.fired(fault);
     if (typeof own === 'function') {
@@ -212,7 +203,7 @@ export class RealTimeStore {
     } finally {
       await own.heal?.(undefined, argument as never);
       clients.fault(fault, 'healed');
-      trace.record(Math.round(now()), `healed: ${name}`);
+      log(`healed: ${name}`);
     }
   }
 }

@@ -26,17 +26,20 @@ export interface Invariants<Store> {
   readonly sometimes: Readonly<Record<string, ((store: Store, run: RunView) => boolean) | true>>;
 }
 
+const defaultMessages = {
+  always: 'the "always" invariant failed',
+  eventually: 'the "eventually" condition is still false',
+};
+type InvariantName = keyof typeof defaultMessages;
+
 /** An invariant passes by returning `true` or nothing, and fails with `false` or a message. */
-export function isPassing(result: unknown): boolean {
-  return result === undefined || result === true;
+export function violationIn(name: InvariantName, result: unknown): string | undefined {
+  if (result === undefined || result === true) return undefined;
+  return typeof result === 'string' ? result : defaultMessages[name];
 }
 
 /** Evaluates an invariant. Returns the violation message, or undefined if it passed. */
-export function violationOf(
-  name: string,
-  evaluate: () => unknown,
-  defaultMessage: string,
-): string | undefined {
+function violationOf(name: InvariantName, evaluate: () => unknown): string | undefined {
   let result: unknown;
   try {
     result = evaluate();
@@ -44,13 +47,13 @@ export function violationOf(
     if (error instanceof TestMistake) throw error;
     return `"${name}" failed: ${errorText(error)}`;
   }
-  if (isPassing(result)) return undefined;
-  if (result instanceof Promise) {
+  const violation = violationIn(name, result);
+  if (violation !== undefined && result instanceof Promise) {
     throw new TestMistake(
       `"${name}" returned a promise, but must be synchronous because virtual time is stopped`,
     );
   }
-  return typeof result === 'string' ? result : defaultMessage;
+  return violation;
 }
 
 export class InvariantMonitor<Store> {
@@ -83,14 +86,13 @@ export class InvariantMonitor<Store> {
     }
     const { always } = this.invariants;
     if (always === undefined) return undefined;
-    return violationOf('always', () => always(store, run), 'the "always" invariant failed');
+    return violationOf('always', () => always(store, run));
   }
 
   /** Returns why `eventually` is not satisfied yet, or undefined if it is. */
   checkEventually(store: Store): string | undefined {
     const { eventually } = this.invariants;
     if (eventually === undefined) return undefined;
-    const defaultMessage = 'the "eventually" condition is still false';
-    return violationOf('eventually', () => eventually(store, this.run), defaultMessage);
+    return violationOf('eventually', () => eventually(store, this.run));
   }
 }

@@ -138,7 +138,7 @@ export class LeaderLosses {
     world.after(loss.after ?? 0, () => {
       this.isScheduled = false;
       if (!member.isUp || this.remaining.shift() === undefined) return;
-      const previousLeader = this.lost?.member;
+      const previousLeader = this.lost?.member.id;
       this.restore(this.lost);
       const lost = { member, heal: this.inject(loss, member, previousLeader) };
       this.lost = lost;
@@ -154,12 +154,8 @@ export class LeaderLosses {
     lost.heal();
   }
 
-  private inject(
-    loss: LeaderLoss,
-    member: FaultTarget,
-    previousLeader: FaultTarget | undefined,
-  ): () => void {
-    if (loss.how === 'cut off') return this.cutOff(loss, member.id, previousLeader?.id);
+  private inject(loss: LeaderLoss, member: FaultTarget, previousLeader?: number): () => void {
+    if (loss.how === 'cut off') return this.cutOff(loss, member.id, previousLeader);
     if (loss.how === 'crashed') {
       this.world.log(`FAULT ${member.name} crashes`, member.id);
       member.crash();

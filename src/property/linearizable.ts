@@ -11,7 +11,6 @@
  * ```
  */
 
-import type { ValueArbitrary } from './arbitrary';
 import type { PropertyUnderTest } from './cases';
 import { checkPlans } from './checkPlans';
 import { RunEvidence } from './evidence';
@@ -20,7 +19,7 @@ import { startInProcess } from './inProcess';
 import { RealTimeStore } from './inRealTime';
 import type { ClientOptions, NodeOptions, PropertyOptions, StoreOptions } from './options';
 import { checkOptionNames } from './optionNames';
-import type { Argument, PlanSizes } from './plan';
+import type { PlanSizes } from './plan';
 import { PlanArbitrary } from './planArbitrary';
 import { progressOf } from './progress';
 import { runPlan, type PlanRunOptions, type StartStore } from './runPlan';
@@ -123,26 +122,16 @@ export async function check<State, Store>(
   vocabulary: ModelOperations,
   kind: StoreKind<Store>,
 ): Promise<void> {
-  const { model, always, eventually, sometimes = {}, links = 'ordered' } = options;
+  const { always, eventually, sometimes = {}, links = 'ordered' } = options;
   // Duplicate messages only on unordered links; an ordered connection never does.
   const doubled = links === 'unordered' && kind.faultsOn.length > 0 ? ['doubled' as const] : [];
   const faults = new FaultTable(options.faults ?? {}, [...kind.faultsOn, ...doubled]);
-  const operationsOf = operationsIn(options);
-  const operationNames = Object.keys(operationsOf);
-  const sizes = { ...kind.sizes, ...options.sizes };
-  const evidence = new RunEvidence({
-    operations: operationNames,
-    faults: sizes.faults > 0 ? faults.explicitlyEnabled : [],
-    marks: [...Object.keys(sometimes), ...marksOf(always)],
-    hasInvariants: Boolean(always ?? eventually),
-    isReported: Boolean(options.report),
-  });
-  const timeoutMs = options.timeoutMs ?? kind.timeoutMs;
+  const { property, parts, timeoutMs } = resolveOptions(options, kind, faults, marksOf(always));
   const runOptions: PlanRunOptions<Store> = {
     start: kind.start,
     faults,
     vocabulary,
-    evidence,
+    evidence: property.evidence,
     invariants: { always, eventually, sometimes },
     links,
     timeoutMs,
@@ -150,24 +139,15 @@ export async function check<State, Store>(
     eventuallyMs: options.eventuallyMs ?? 10_000,
     eventsMax: options.eventsMax ?? 100_000,
   };
+  const { nodes, routines = [] } = kind;
   const inOrder: PlanRunOptions<Store> = { ...runOptions, links: 'one link' };
   await withStoreGlobals(() =>
     checkPlans({
-      model,
-      evidence,
-      operationNames,
+      ...property,
       faultNames: faults.names,
       isDeterministic: true,
       ...kind.search,
-      run: { ...options, numRuns: options.numRuns ?? kind.numRuns },
-      plans: new PlanArbitrary({
-        ...sizes,
-        operationsOf,
-        faultsOf: faults.arbitraries,
-        nodes: kind.nodes,
-        routines: kind.routines ?? [],
-        isVirtual: true,
-      }),
+      plans: new PlanArbitrary({ ...parts, nodes, routines, isVirtual: true }),
       runPlan: (plan, trace) => runPlan(runOptions, plan, trace),
       runPlanInOrder:
         links === 'ordered' ? (plan, trace) => runPlan(inOrder, plan, trace) : undefined,
@@ -179,19 +159,10 @@ async function checkClients<State>(
   options: ClientOptions<State>,
   vocabulary: ModelOperations,
 ): Promise<void> {
-  const { client, faults = {}, model, sometimes = {} } = options;
-  const operationsOf = operationsIn(options);
-  const operationNames = Object.keys(operationsOf);
-  const sizes = { ...realTimeDefaults.sizes, ...options.sizes };
-  const { arbitraries: faultsOf, explicitlyEnabled } = new FaultTable<void>(faults, []);
-  const evidence = new RunEvidence({
-    operations: operationNames,
-    faults: sizes.faults > 0 ? explicitlyEnabled : [],
-    marks: Object.keys(sometimes),
-    hasInvariants: Boolean(options.always ?? options.eventually),
-    isReported: Boolean(options.report),
-  });
-  const timeoutMs = options.timeoutMs ?? realTimeDefaults.timeoutMs;
+  const { client, faults = {} } = options;
+  const table = new FaultTable<void>(faults, []);
+  const { property, parts, timeoutMs } = resolveOptions(options, realTimeDefaults, table, []);
+  const { evidence } = property;
   const invariants = new RealInvariants(options, evidence, timeoutMs);
   const store = new RealTimeStore({
     client,
@@ -201,17 +172,14 @@ async function checkClients<State>(
     evidence,
     invariants,
     progress: progressOf(options, timeoutMs, false),
-    unresponsiveAfterMs: 2 * timeoutMs + sizes.heldMs,
+    unresponsiveAfterMs: 2 * timeoutMs + parts.heldMs,
     keyPrefix: options.keyPrefix ?? `${Date.now().toString(36)}-`,
   });
   await checkPlans({
-    model,
-    evidence,
-    operationNames,
+    ...property,
     faultNames: Object.keys(faults),
     isDeterministic: false,
-    run: { ...options, numRuns: options.numRuns ?? realTimeDefaults.numRuns },
-    plans: new PlanArbitrary({ ...sizes, operationsOf, faultsOf, isVirtual: false }),
+    plans: new PlanArbitrary({ ...parts, isVirtual: false }),
     runPlan: (plan, trace) => store.runPlan(plan, trace),
   });
   invariants.requireEvidence();
@@ -222,17 +190,33 @@ function marksOf(always: unknown): readonly string[] {
   return (always as Partial<RaftInvariants<unknown>> | undefined)?.marks ?? [];
 }
 
-function operationsIn<State>({
-  model,
-  operations = defaultOperations(model.name),
-}: Pick<PropertyOptions<State, void>, 'model' | 'operations'>): Readonly<
-  Record<string, ValueArbitrary<Argument>>
-> {
+/** Applies the defaults to the options that virtual and real time have in common. */
+function resolveOptions<State, Store>(
+  options: PropertyOptions<State, Store> | ClientOptions<State>,
+  defaults: Pick<StoreKind<Store>, 'sizes' | 'timeoutMs' | 'numRuns'>,
+  faults: FaultTable<Store>,
+  marks: readonly string[],
+) {
+  const { model, operations = defaultOperations[model.name], sometimes = {} } = options;
   if (operations === undefined || Object.keys(operations).length === 0) {
     throw new TypeError(
       `"operations" is missing: list the operations of the model ${model.name}, as in ` +
         "operations: { get: fc.constantFrom('x', 'y') }",
     );
   }
-  return operations;
+  const operationNames = Object.keys(operations);
+  const sizes = { ...defaults.sizes, ...options.sizes };
+  const evidence = new RunEvidence({
+    operations: operationNames,
+    faults: sizes.faults > 0 ? faults.explicitlyEnabled : [],
+    marks: [...Object.keys(sometimes), ...marks],
+    hasInvariants: Boolean(options.always ?? options.eventually),
+    isReported: Boolean(options.report),
+  });
+  const run = { ...options, numRuns: options.numRuns ?? defaults.numRuns };
+  return {
+    property: { model, evidence, operationNames, run },
+    parts: { ...sizes, operationsOf: operations, faultsOf: faults.arbitraries },
+    timeoutMs: options.timeoutMs ?? defaults.timeoutMs,
+  };
 }

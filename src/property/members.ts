@@ -8,7 +8,6 @@
 
 import { Backlog } from './backlog';
 import { SyncedDisk } from './disk';
-import { MemberClock } from './memberClock';
 import type { Self, FaultTarget } from './memberViews';
 import { Refused, withoutStack } from './methods';
 import { randomNumbers } from './randomNumbers';
@@ -39,7 +38,9 @@ type ReplyKind = 'response to' | 'rejection of';
 export class Member<T> implements FaultTarget, ActiveMember {
   readonly disk = new SyncedDisk();
   incarnation = 0;
-  private readonly clock: MemberClock;
+  /** The clock showed `elapsedMs` at the virtual time `sinceMs`, and has run at `rate` since. */
+  private clock = { rate: 1, sinceMs: 0, elapsedMs: 0 };
+  private jumpedMs = 0;
   private running: { readonly value: T } | undefined;
   private storage: Map<string, unknown> | undefined;
   private pausedUntil = 0;
@@ -57,9 +58,7 @@ export class Member<T> implements FaultTarget, ActiveMember {
     private readonly members: readonly Member<T>[],
     private readonly boot: (self: Self<T>, peer: Member<T>) => T,
     private readonly seed: number,
-  ) {
-    this.clock = new MemberClock(world.time);
-  }
+  ) {}
 
   get name(): string {
     return `${this.world.memberNoun} ${this.id}`;
@@ -156,10 +155,7 @@ export class Member<T> implements FaultTarget, ActiveMember {
     const { world } = this;
     const { now } = world.time;
     this.pausedUntil = Math.max(this.pausedUntil, now + ms);
-    this.pauseBacklog ??= new Backlog(
-      (run) => world.after(0, run),
-      () => this.pausedUntil > world.time.now,
-    );
+    this.pauseBacklog ??= new Backlog(world, () => this.pausedUntil > world.time.now);
     world.after(this.pausedUntil - now, () => this.pauseBacklog!.drain());
   }
 
@@ -169,20 +165,21 @@ export class Member<T> implements FaultTarget, ActiveMember {
   }
 
   setClockRate(rate: number): void {
-    this.clock.setRate(rate);
+    this.clock = { rate, sinceMs: this.world.time.now, elapsedMs: this.passed() };
   }
 
   jumpClock(ms: number): void {
-    this.clock.jump(ms);
+    this.jumpedMs += ms;
   }
 
   /** Returns the wall time on this member's clock. */
   now(): number {
-    return this.clock.wallTime();
+    return this.passed() + this.jumpedMs;
   }
 
   passed(): number {
-    return this.clock.elapsed();
+    const { rate, sinceMs, elapsedMs } = this.clock;
+    return elapsedMs + (this.world.time.now - sinceMs) * rate;
   }
 
   /** Calls the listener at the next crash, unless the returned function is called first. */
@@ -195,12 +192,8 @@ export class Member<T> implements FaultTarget, ActiveMember {
   bound(run: () => void, incarnation = this.incarnation): () => void {
     return () => {
       if (this.incarnation !== incarnation) return;
-      if (this.pauseBacklog?.mustQueue === true) {
-        this.pauseBacklog.add(this.world.bindToCurrentStep(() => this.runIfUp(run, incarnation)));
-        return;
-      }
-      this.world.activeMember = this;
-      run();
+      if (this.pauseBacklog?.mustQueue !== true) return this.runIfUp(run, incarnation);
+      this.pauseBacklog.add(this.world.bindToCurrentStep(() => this.runIfUp(run, incarnation)));
     };
   }
 
@@ -214,14 +207,14 @@ export class Member<T> implements FaultTarget, ActiveMember {
   every(ms: number, run: () => void): void {
     const next = this.bound(() => {
       run();
-      this.world.after(this.clock.toVirtualMs(ms), next);
+      this.world.after(ms / this.clock.rate, next);
     });
-    this.world.after(this.clock.toVirtualMs(ms), next);
+    this.world.after(ms / this.clock.rate, next);
   }
 
   /** Calls `run` after `ms` on this member's clock. */
   after(ms: number, run: () => void): void {
-    this.world.after(this.clock.toVirtualMs(ms), this.bound(run));
+    this.world.after(ms / this.clock.rate, this.bound(run));
   }
 
   private self(): Self<T> {

@@ -7,7 +7,7 @@
 
 import type { Plan, PlannedFault, PlannedOperation } from './plan';
 import { randomNumbers } from './randomNumbers';
-import type { SmallerPlan } from './smallerPlans';
+import { type SmallerPlan, withoutSteps } from './smallerPlans';
 
 type PlanStep = PlannedOperation | PlannedFault;
 
@@ -25,14 +25,9 @@ export function* perturbedPlans(plan: Plan): Generator<SmallerPlan> {
   const steps: readonly PlanStep[] = [...plan.operations, ...plan.faults];
   const perturb = perturberOf(steps, randomBelow);
   for (let i = 0; i < ATTEMPTS; i++) {
-    const removed = randomBelow(steps.length);
-    const operations = [...plan.operations.keys()].filter((at) => at !== removed);
-    const faults = [...plan.faults.keys()].filter((at) => count + at !== removed);
-    const smaller = {
-      operations: operations.map((at) => perturb(plan.operations[at]!)),
-      faults: faults.map((at) => perturb(plan.faults[at]!)),
-    };
-    yield { plan: { ...plan, ...smaller }, operations, faults };
+    const smaller = withoutSteps(plan, [randomBelow(steps.length)]);
+    const operations = smaller.plan.operations.map(perturb);
+    yield { ...smaller, plan: { ...plan, operations, faults: smaller.plan.faults.map(perturb) } };
   }
 }
 

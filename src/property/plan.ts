@@ -92,8 +92,3 @@ export function isSmaller(left: PlanSize, right: PlanSize): boolean {
   const index = left.findIndex((size, i) => size !== right[i]);
   return index !== -1 && left[index]! < right[index]!;
 }
-
-export function isPlan(value: unknown): value is Plan {
-  const plan = value as Partial<Plan> | null | undefined;
-  return Array.isArray(plan?.operations) && Array.isArray(plan.faults);
-}

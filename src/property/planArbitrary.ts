@@ -10,7 +10,6 @@ import type { Arbitrary, Random } from 'fast-check';
 
 import type { ValueArbitrary } from './arbitrary';
 import type { BuiltInFault } from './faults';
-import { isPlan } from './plan';
 import type { Argument, Plan, PlanSizes, PlannedFault, PlannedOperation } from './plan';
 import { perturbedPlans } from './perturbedPlans';
 import { rearrangedPlans, smallerPlans, type SmallerPlan } from './smallerPlans';
@@ -209,7 +208,8 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
   }
 
   canShrinkWithoutContext(value: unknown): value is Plan {
-    return isPlan(value);
+    const plan = value as Partial<Plan> | null | undefined;
+    return Array.isArray(plan?.operations) && Array.isArray(plan.faults);
   }
 
   shrink(plan: Plan, context: unknown): fc.Stream<fc.Value<Plan>> {

@@ -40,6 +40,7 @@ interface CommittedEntry {
 
 /** The state observed so far in one run. */
 interface ObservedRun {
+  readonly run: RunView;
   readonly leaders: Map<number, number>;
   readonly committed: (CommittedEntry | undefined)[];
   readonly latest: Map<number, RaftState>;
@@ -69,18 +70,10 @@ export interface RaftInvariants<Node> {
  */
 export function raftInvariants<Node>(stateOf: (node: Node) => RaftState): RaftInvariants<Node> {
   // Runs never overlap, so only the current one has to be remembered.
-  let current: { readonly run: RunView; readonly observed: ObservedRun } | undefined;
+  let observed: ObservedRun | undefined;
   const check = (store: object, run: RunView): string | true => {
-    if (current?.run !== run) {
-      const observed = {
-        leaders: new Map(),
-        committed: [],
-        latest: new Map(),
-        machines: new Map(),
-      };
-      current = { run, observed };
-    }
-    const { observed } = current;
+    if (observed?.run !== run)
+      observed = { run, leaders: new Map(), committed: [], latest: new Map(), machines: new Map() };
     const nodes = nodesOf<Node>(store, run);
     const changed = run.changedNode?.() as Node | undefined;
     const isOnlyChange = changed !== undefined && nodes.includes(changed);
@@ -89,13 +82,16 @@ export function raftInvariants<Node>(stateOf: (node: Node) => RaftState): RaftIn
       const state = stateOf(node);
       const before = observed.latest.get(state.id);
       if (before === undefined || !isSame(before, state)) {
-        if (run.isTold && before !== undefined) traceChanges(state, before, observed, run);
-        const violation = checkNode(state, before, observed, run);
+        if (run.isTold && before !== undefined) traceChanges(state, before, observed);
+        const violation =
+          (state.isLeader ? checkLeader(state, before, observed) : undefined) ??
+          checkLogMatching(state, before, observed) ??
+          checkCommitted(state, observed);
         if (violation !== undefined) return violation;
         // Copy the log, because a node may mutate it in place.
         observed.latest.set(state.id, { ...state, log: [...state.log] });
       }
-      const divergence = checkStateMachine(state, observed, run);
+      const divergence = checkStateMachine(state, observed);
       if (divergence !== undefined) return divergence;
     }
     return true;
@@ -140,12 +136,7 @@ function termsText({ log, dropped = 0 }: RaftState): string {
 }
 
 /** Adds changes of role, term, log and commit index to the trace. */
-function traceChanges(
-  state: RaftState,
-  before: RaftState,
-  { latest }: ObservedRun,
-  run: RunView,
-): void {
+function traceChanges(state: RaftState, before: RaftState, { latest, run }: ObservedRun): void {
   const { id, term, isLeader, committed } = state;
   const note = (text: string): void => run.note(`node ${id} ${text}`, id);
   const terms = termsText(state);
@@ -161,24 +152,10 @@ function traceChanges(
   if (isLeader && committed > before.committed) note(`commits entry ${committed}`);
 }
 
-function checkNode(
-  state: RaftState,
-  before: RaftState | undefined,
-  observed: ObservedRun,
-  run: RunView,
-): string | undefined {
-  return (
-    (state.isLeader ? checkLeader(state, before, observed, run) : undefined) ??
-    checkLogMatching(state, before, observed) ??
-    checkCommitted(state, observed, run)
-  );
-}
-
 function checkLeader(
   { id, term, log, dropped = 0, committed }: RaftState,
   before: RaftState | undefined,
-  { leaders, committed: committedEntries, latest }: ObservedRun,
-  run: RunView,
+  { leaders, committed: committedEntries, latest, run }: ObservedRun,
 ): string | undefined {
   const other = leaders.get(term);
   if (other !== undefined && other !== id) {
@@ -214,13 +191,11 @@ function checkLeader(
     const at = committed - 1 - (other.dropped ?? 0);
     return at < 0 || other.log[at]?.term === newEntry.term;
   });
-  if (!isTermReplicated && !isOnAllNodes) {
-    return (
-      `node ${id} leads term ${term} and commits entry ${committed}, which is from term ` +
-      `${newEntry.term}, before any from its own term (unsafe: figure 8 of the Raft paper)`
-    );
-  }
-  return undefined;
+  if (isTermReplicated || isOnAllNodes) return undefined;
+  return (
+    `node ${id} leads term ${term} and commits entry ${committed}, which is from term ` +
+    `${newEntry.term}, before any from its own term (unsafe: figure 8 of the Raft paper)`
+  );
 }
 
 /** Log Matching: logs that share an entry's index and term are identical up to that entry. */
@@ -252,8 +227,7 @@ function checkLogMatching(
 
 function checkCommitted(
   { id, term, log, dropped = 0, committed }: RaftState,
-  { committed: committedEntries }: ObservedRun,
-  run: RunView,
+  { committed: committedEntries, run }: ObservedRun,
 ): string | undefined {
   for (let i = dropped; i < Math.min(committed, dropped + log.length); i++) {
     const entry = log[i - dropped]!;
@@ -276,8 +250,7 @@ const STATE_LENGTH_MAX = 200;
 /** State Machine Safety, checked on the data, so that it covers snapshots and `apply` too. */
 function checkStateMachine(
   { id, applied, stateMachine }: RaftState,
-  { machines }: ObservedRun,
-  run: RunView,
+  { machines, run }: ObservedRun,
 ): string | undefined {
   if (stateMachine === undefined) return undefined;
   if (applied === undefined) {

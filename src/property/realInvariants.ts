@@ -7,7 +7,7 @@
 
 import type { RunEvidence } from './evidence';
 import { NoEvidence } from './failure';
-import { isPassing } from './invariants';
+import { violationIn } from './invariants';
 import { sleepRealTime, withTimeout } from './settled';
 
 export interface RealInvariantOptions {
@@ -83,10 +83,7 @@ export class RealInvariants {
       return undefined;
     }
     this.hasResult = true;
-    if (isPassing(evaluation.result)) return undefined;
-    return typeof evaluation.result === 'string'
-      ? evaluation.result
-      : 'the "always" invariant failed';
+    return violationIn('always', evaluation.result);
   }
 
   private async converge(): Promise<string | undefined> {
@@ -95,13 +92,11 @@ export class RealInvariants {
     const deadline = performance.now() + eventuallyMs;
     for (;;) {
       const evaluation = await evaluate(eventually, this.timeoutMs);
-      if ('result' in evaluation && isPassing(evaluation.result)) return undefined;
-      if (performance.now() >= deadline) {
-        const result = 'error' in evaluation ? evaluation.error : evaluation.result;
-        const message =
-          typeof result === 'string' ? result : 'the "eventually" condition is still false';
+      const message =
+        'error' in evaluation ? evaluation.error : violationIn('eventually', evaluation.result);
+      if ('result' in evaluation && message === undefined) return undefined;
+      if (performance.now() >= deadline)
         return `${message}, ${eventuallyMs} ms after all faults were healed`;
-      }
       await sleepRealTime(POLL_INTERVAL_MS);
     }
   }

@@ -356,12 +356,10 @@ class PlanRun<Store> {
     const { plan, options, target: subject, trace } = this;
     if (!trace.isRecording || subject === undefined) return plan;
     const count = subject.members.length;
-    const readable = (planned: PlannedFault): PlannedFault => {
-      return {
-        ...planned,
-        argument: options.faults.decodeArgument(planned.fault, planned.argument, count),
-      };
-    };
-    return { ...plan, faults: plan.faults.map(readable) };
+    const faults = plan.faults.map((planned) => ({
+      ...planned,
+      argument: options.faults.decodeArgument(planned.fault, planned.argument, count),
+    }));
+    return { ...plan, faults };
   }
 }

@@ -14,22 +14,23 @@ export interface SmallerPlan {
   readonly faults: readonly number[];
 }
 
-type Steps = readonly (PlannedOperation | PlannedFault)[];
+/** Removes steps by their index, which counts the operations first and then the faults. */
+export function withoutSteps(plan: Plan, removed: readonly number[]): SmallerPlan {
+  const count = plan.operations.length;
+  const operations = [...plan.operations.keys()].filter((i) => !removed.includes(i));
+  const faults = [...plan.faults.keys()].filter((i) => !removed.includes(count + i));
+  const steps = {
+    operations: operations.map((i) => plan.operations[i]!),
+    faults: faults.map((i) => plan.faults[i]!),
+  };
+  return { plan: { ...plan, ...steps }, operations, faults };
+}
 
 export function* smallerPlans(plan: Plan): Generator<SmallerPlan> {
-  const operations = [...plan.operations.keys()];
-  const faults = [...plan.faults.keys()];
-  const candidate = (changed: Partial<Plan>): SmallerPlan => ({
-    plan: { ...plan, ...changed },
-    operations,
-    faults,
-  });
-  for (const kept of withoutSegments(operations)) {
-    yield { ...candidate({ operations: kept.map((i) => plan.operations[i]!) }), operations: kept };
-  }
-  for (const kept of withoutSegments(faults)) {
-    yield { ...candidate({ faults: kept.map((i) => plan.faults[i]!) }), faults: kept };
-  }
+  const candidate = (changed: Partial<Plan>) => withoutSteps({ ...plan, ...changed }, []);
+  yield* withoutSegments(plan, [...plan.operations.keys()]);
+  const faults = plan.faults.map((_, i) => plan.operations.length + i);
+  yield* withoutSegments(plan, faults);
   if ([...plan.operations, ...plan.faults].some(({ held }) => held.length > 0)) {
     yield candidate({
       operations: plan.operations.map((step) => ({ ...step, held: [] })),
@@ -69,11 +70,7 @@ function* withoutFiller(plan: Plan): Generator<SmallerPlan> {
     if (nextStep === undefined) continue;
     for (const ms of waitsMs) {
       const moved = operations.with(next, { ...nextStep, at: nextStep.at + ms });
-      yield {
-        plan: { ...plan, operations: moved.toSpliced(removed, 1) },
-        operations: [...operations.keys()].toSpliced(removed, 1),
-        faults: [...plan.faults.keys()],
-      };
+      yield withoutSteps({ ...plan, operations: moved }, [removed]);
     }
   }
 }
@@ -95,20 +92,11 @@ function* removeAndMove(plan: Plan): Generator<SmallerPlan> {
     ...new Set([...operations, ...faults].flatMap(({ at }) => offsetsMs.map((ms) => at + ms))),
   ];
   const indexes = [...Array(steps).keys()];
-  const planWithout = (removed: readonly number[]): SmallerPlan => {
-    const kept = indexes.filter((i) => i < operations.length && !removed.includes(i));
-    const keptFaults = [...faults.keys()].filter((i) => !removed.includes(operations.length + i));
-    const smaller = {
-      operations: kept.map((i) => operations[i]!),
-      faults: keptFaults.map((i) => faults[i]!),
-    };
-    return { plan: { ...plan, ...smaller }, operations: kept, faults: keptFaults };
-  };
   for (const first of indexes) {
-    for (const second of indexes.slice(first + 1)) yield planWithout([first, second]);
+    for (const second of indexes.slice(first + 1)) yield withoutSteps(plan, [first, second]);
   }
   for (const removed of indexes) {
-    const smaller = planWithout([removed]);
+    const smaller = withoutSteps(plan, [removed]);
     for (const at of times) {
       for (const [i, step] of smaller.plan.faults.entries()) {
         if (step.at === at) continue;
@@ -125,11 +113,11 @@ function* removeAndMove(plan: Plan): Generator<SmallerPlan> {
 }
 
 /** Removes halves, then quarters, and so on down to single items. */
-function* withoutSegments(all: readonly number[]): Generator<readonly number[]> {
+function* withoutSegments(plan: Plan, all: readonly number[]): Generator<SmallerPlan> {
   for (let length = all.length; length >= 1; length = Math.floor(length / 2)) {
     // Start from the end, because a failure usually does not need the last steps.
     for (let end = all.length; end > 0; end -= length) {
-      yield [...all.slice(0, Math.max(0, end - length)), ...all.slice(end)];
+      yield withoutSteps(plan, all.slice(Math.max(0, end - length), end));
     }
   }
 }
@@ -173,7 +161,7 @@ function* fewerClients(
 
 /** Shortens the gap between two steps, moving all later steps earlier. */
 function* withShorterGaps(plan: Plan): Generator<Pick<Plan, 'operations' | 'faults'>> {
-  const steps: Steps = [...plan.operations, ...plan.faults];
+  const steps = [...plan.operations, ...plan.faults];
   const times = [...new Set(steps.map(({ at }) => at))].sort((a, b) => a - b);
   for (const [i, time] of times.entries()) {
     const gap = time - (times[i - 1] ?? 0);

@@ -312,7 +312,8 @@ export class StoreEnvironment {
       this.logDelivery(message, origin, 'lost', 'is lost: the link is cut');
     } else {
       this.logDelivery(message, origin, 'waiting', 'waits: the link is cut');
-      const waiting = backlog ?? this.backlogOf(message, link);
+      const waiting = backlog ?? new Backlog(this, () => this.isCut(message));
+      this.partitionBacklogs.set(link, waiting);
       waiting.add(this.bindToCurrentStep(() => this.arrive(message, origin, deliver)));
     }
   }
@@ -326,15 +327,6 @@ export class StoreEnvironment {
     // The text before a colon names the link, as in "to the backup: x = 1".
     if (isOrderedByLabel) return label.includes(':') ? label.slice(0, label.indexOf(':')) : label;
     return links === 'one link' ? '' : undefined;
-  }
-
-  private backlogOf(message: SimulatedMessage, link: Link): Backlog {
-    const backlog = new Backlog(
-      (run) => this.after(0, run),
-      () => this.isCut(message),
-    );
-    this.partitionBacklogs.set(link, backlog);
-    return backlog;
   }
 
   /** Returns latency jitter from the link and time only, so shrinking changes no other latency. */

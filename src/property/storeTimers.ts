@@ -91,6 +91,7 @@ function wrapWait(original: unknown, kind: TimerKind): unknown {
   return forwarder(original, (...args: unknown[]) => {
     const { simulation } = current;
     if (simulation === undefined) return (original as (...args: unknown[]) => unknown)(...args);
+    if (kind === 'interval') return ticks(simulation, args);
     return wait(simulation, kind, kind === 'immediate' ? [0, ...args] : args);
   });
 }
@@ -135,13 +136,10 @@ async function* ticks(simulation: SimulatedGlobals, args: readonly unknown[]): A
 
 /** Returns replacements for the functions of `node:timers/promises`. */
 export function promiseTimersOf(original: Functions): Functions {
-  const realInterval = original['setInterval'] as (...args: unknown[]) => unknown;
   return {
     setTimeout: wrapWait(original['setTimeout'], 'timeout'),
     setImmediate: wrapWait(original['setImmediate'], 'immediate'),
-    setInterval: forwarder(realInterval, (...args: unknown[]) =>
-      current.simulation === undefined ? realInterval(...args) : ticks(current.simulation, args),
-    ),
+    setInterval: wrapWait(original['setInterval'], 'interval'),
   };
 }
 

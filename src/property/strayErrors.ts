@@ -9,13 +9,7 @@ import { realProcess } from './realProcess';
 
 type Listener = (...args: unknown[]) => void;
 
-interface Emitter {
-  rawListeners(event: string): Listener[];
-  removeAllListeners(event: string): void;
-  on(event: string, listener: Listener): void;
-}
-
-const emitter = realProcess as Emitter;
+const emitter = realProcess as NodeJS.EventEmitter;
 const EVENT = 'unhandledRejection';
 
 type RejectionHandler = (error: unknown) => void;
@@ -36,7 +30,7 @@ function listen(...args: unknown[]): void {
 /** Intercepts unhandled rejections ahead of all other listeners while a property runs. */
 export async function withUnhandledRejections<T>(run: () => Promise<T>): Promise<T> {
   if (activeCount++ === 0) {
-    originalListeners = emitter.rawListeners(EVENT);
+    originalListeners = emitter.rawListeners(EVENT) as Listener[];
     emitter.removeAllListeners(EVENT);
     emitter.on(EVENT, listen);
   }

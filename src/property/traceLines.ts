@@ -1,5 +1,6 @@
 /** Formats a trace. A short trace keeps the messages that mattered and folds the routine ones. */
 
+import { groupBy } from '../basics/lists';
 import { counted } from '../basics/words';
 import type { TraceStep } from './runTrace';
 
@@ -49,14 +50,9 @@ export function relevantMessages(steps: readonly TraceStep[]): readonly TraceSte
 
 /** Summarizes omitted messages by label, as in `(14 messages: 8 append, 6 ack; 4 blocked)`. */
 function foldText(omitted: readonly TraceStep[]): string {
-  const counts = new Map<string, number>();
-  for (const { delivery } of omitted) {
-    const { label } = delivery!.message;
-    counts.set(label, (counts.get(label) ?? 0) + 1);
-  }
-  const labels = [...counts]
-    .sort(([, left], [, right]) => right - left)
-    .map(([label, count]) => `${count} ${label}`);
+  const labels = [...groupBy(omitted, ({ delivery }) => delivery!.message.label)]
+    .sort(([, left], [, right]) => right.length - left.length)
+    .map(([label, steps]) => `${steps.length} ${label}`);
   const shown = labels.slice(0, FOLD_LABELS_MAX).join(', ');
   const more = labels.length > FOLD_LABELS_MAX ? ', ...' : '';
   const blockedCount = omitted.filter(({ delivery }) => delivery!.fate !== 'arrived').length;

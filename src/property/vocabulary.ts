@@ -99,7 +99,10 @@ const specs: Readonly<Record<string, OperationSpecs>> = {
   },
 };
 
-const defaults: Readonly<Record<string, Readonly<Record<string, ValueArbitrary<Argument>>>>> = {
+type Arguments = Readonly<Record<string, ValueArbitrary<Argument>>>;
+
+/** The default operations of each built-in model. */
+export const defaultOperations: Readonly<Record<string, Arguments>> = {
   register: { read: key, write: key, cas: key },
   kv: { get: key, put: key, append: key, delete: key },
   'versioned-kv': { get: key, put: key },
@@ -107,13 +110,6 @@ const defaults: Readonly<Record<string, Readonly<Record<string, ValueArbitrary<A
   queue: { enqueue: nothing, dequeue: nothing },
   lock: { acquire: nothing, release: nothing },
 };
-
-/** Returns the default operations of a built-in model, or undefined for other models. */
-export function defaultOperations(
-  model: string,
-): Readonly<Record<string, ValueArbitrary<Argument>>> | undefined {
-  return defaults[model];
-}
 
 export class ModelOperations {
   private readonly specs: OperationSpecs;

@@ -20,30 +20,23 @@ const operationDefaults = { client: 0, at: 0, argument: null, held: [] };
 const faultDefaults = { at: 0, argument: null, for: 0, held: [] };
 const planDefaults = { faults: [], seed: 0, jitterMs: 0 };
 
-function operationsOf(written: Partial<WrittenPlan> | undefined): readonly WrittenOperation[] {
-  const operations: unknown = written?.operations;
-  if (Array.isArray(operations)) return operations as readonly WrittenOperation[];
-  throw new TestMistake('a plan needs operations, as in { operations: [{ f: "get" }] }');
-}
-
 /** @throws TestMistake if the plan uses an operation or fault that the test does not define. */
 export function completePlan(
   written: WrittenPlan,
   operations: readonly string[],
   faults: readonly string[],
 ): Plan {
+  const steps: unknown = (written as WrittenPlan | undefined)?.operations;
+  if (!Array.isArray(steps))
+    throw new TestMistake('a plan needs operations, as in { operations: [{ f: "get" }] }');
   const plan: Plan = {
     ...planDefaults,
     ...written,
-    operations: operationsOf(written).map((step) => ({ ...operationDefaults, ...step })),
+    operations: written.operations.map((step) => ({ ...operationDefaults, ...step })),
     faults: (written.faults ?? []).map((step) => ({ ...faultDefaults, ...step })),
   };
-  const require = (name: string, allowed: readonly string[], kind: string): void => {
-    if (allowed.includes(name)) return;
-    throw new TestMistake(`unknown ${kind} "${name}" in a plan; expected ${allowed.join(', ')}`);
-  };
-  for (const { f } of plan.operations) require(f, operations, 'operation');
-  for (const { fault } of plan.faults) require(fault, faults, 'fault');
+  for (const { f } of plan.operations) requireKnown(f, operations, 'operation');
+  for (const { fault } of plan.faults) requireKnown(fault, faults, 'fault');
   for (const step of plan.operations)
     requireFields(step, ['f', 'node', ...Object.keys(operationDefaults)]);
   for (const step of plan.faults) requireFields(step, ['fault', ...Object.keys(faultDefaults)]);
@@ -51,12 +44,15 @@ export function completePlan(
   return plan;
 }
 
+function requireKnown(name: string, allowed: readonly string[], kind: string): void {
+  if (allowed.includes(name)) return;
+  throw new TestMistake(`unknown ${kind} "${name}" in a plan; expected ${allowed.join(', ')}`);
+}
+
 /** Rejects unknown fields, because a misspelled field would silently change the plan. */
 function requireFields(step: object, allowed: readonly string[]): void {
   for (const [name, value] of Object.entries(step)) {
-    if (!allowed.includes(name)) {
-      throw new TestMistake(`unknown field "${name}" in a plan; expected ${allowed.join(', ')}`);
-    }
+    requireKnown(name, allowed, 'field');
     const isNumber = ['client', 'node'].includes(name)
       ? Number.isInteger(value)
       : Number.isFinite(value);
@@ -68,10 +64,9 @@ function requireFields(step: object, allowed: readonly string[]): void {
 
 /** Returns the plan as JSON without defaults, or undefined if JSON cannot represent it. */
 export function planToJson(plan: Plan): string | undefined {
-  const withoutDefaults = (fields: object, defaults: object): object => {
-    const defaultValues = defaults as Readonly<Record<string, unknown>>;
+  const withoutDefaults = (fields: object, defaults: Record<string, unknown>): object => {
     const isDefault = ([name, value]: [string, unknown]): boolean =>
-      name in defaultValues && JSON.stringify(value) === JSON.stringify(defaultValues[name]);
+      name in defaults && JSON.stringify(value) === JSON.stringify(defaults[name]);
     return Object.fromEntries(Object.entries(fields).filter((entry) => !isDefault(entry)));
   };
   const { operations, faults } = plan;
