@@ -8,7 +8,7 @@
  * one bug can show in unrelated plans. The order of the results does not matter.
  */
 import type { FoundFailure, JobRecord } from './record';
-import { addTo } from '../basics/lists';
+import { addTo, groupBy } from '../basics/lists';
 
 export interface FailureGroup {
   /** Id of the group. It is stable, unless an older failure of the same group arrives later. */
@@ -81,52 +81,28 @@ function splitByTraits(failures: readonly Occurrence[]): readonly FailureBucket[
       failures.every((occurrence) => occurrence.traits?.includes(trait));
     return [{ traits: (failures[0]!.traits ?? []).filter(isCommonTrait).sort(), failures }];
   }
-  const traitSets = new Map<string, ReadonlySet<string>>();
-  for (const { traits } of failures) {
-    if (traits !== undefined) traitSets.set(keyOf(traits), new Set(traits));
-  }
-  const allSets = [...traitSets.values()];
-  const minimalSets = allSets.filter(
-    (set) => !allSets.some((other) => other !== set && isProperSubset(other, set)),
-  );
-  if (minimalSets.length === 0) return [{ traits: [], failures }];
-  const buckets = minimalSets.map((set) => ({
-    traits: [...set].sort(),
-    failures: [] as Occurrence[],
-  }));
-  // Sort the largest sets first, so that a failure joins the most specific set it contains.
-  buckets.sort(
-    (a, b) => b.traits.length - a.traits.length || compare(keyOf(a.traits), keyOf(b.traits)),
-  );
-  const bucketOf = new Map(
-    [...traitSets].map(([key, set]) => [
-      key,
-      buckets.find(({ traits }) => traits.every((t) => set.has(t)))!,
-    ]),
-  );
+  const shrunk = failures.flatMap(({ traits }) => (traits ? [[...new Set(traits)].sort()] : []));
+  const sets = [...new Map(shrunk.map((traits) => [traits.join('\n'), traits])).values()];
+  if (sets.length === 0) return [{ traits: [], failures }];
+  const minimalSets = sets
+    .filter((set) => !sets.some((other) => other.length < set.length && isSubset(other, set)))
+    // Sort the largest sets first, so that a failure joins the most specific set it contains.
+    .sort((a, b) => b.length - a.length || compare(a.join('\n'), b.join('\n')));
   // Unshrunk failures join the group of the first shrunk one.
-  const defaultBucket = bucketOf.get(
-    keyOf(failures.find(({ traits }) => traits !== undefined)!.traits!),
-  )!;
-  for (const failure of failures) {
-    const { traits } = failure;
-    (traits === undefined ? defaultBucket : bucketOf.get(keyOf(traits))!).failures.push(failure);
-  }
-  return buckets;
+  const groups = groupBy(failures, ({ traits = sets[0]! }) =>
+    minimalSets.find((set) => isSubset(set, traits)),
+  );
+  return minimalSets.map((traits) => ({ traits, failures: groups.get(traits)! }));
 }
 
 /** Merges groups whose failures were bisected to the same build. */
 function joinByBuild(buckets: readonly FailureBucket[]): readonly FailureBucket[] {
-  const mergedBuckets = new Map<string | FailureBucket, FailureBucket>();
-  for (const bucket of buckets) {
+  const byBuild = groupBy(buckets, (bucket) => {
     const since = bucket.failures.find((occurrence) => occurrence.since !== undefined)?.since;
     // Do not merge on a build name that ends in "?": an earlier build may have the bug too.
-    const key = since === undefined || since.endsWith('?') ? bucket : since;
-    const other = mergedBuckets.get(key);
-    if (other === undefined) mergedBuckets.set(key, bucket);
-    else mergedBuckets.set(key, mergeBuckets(other, bucket));
-  }
-  return [...mergedBuckets.values()];
+    return since === undefined || since.endsWith('?') ? bucket : since;
+  });
+  return [...byBuild.values()].map((same) => same.reduce(mergeBuckets));
 }
 
 /** Merges two groups, keeping the faults and operations of the group that was seen first. */
@@ -135,8 +111,8 @@ function mergeBuckets(a: FailureBucket, b: FailureBucket): FailureBucket {
   return { traits: a.failures.includes(failures[0]!) ? a.traits : b.traits, failures };
 }
 
-function isProperSubset(small: ReadonlySet<string>, large: ReadonlySet<string>): boolean {
-  return small.size < large.size && [...small].every((trait) => large.has(trait));
+function isSubset(small: readonly string[], large: readonly string[]): boolean {
+  return small.every((trait) => large.includes(trait));
 }
 
 function toGroup({ traits, failures }: FailureBucket): FailureGroup {
@@ -173,16 +149,8 @@ export function isFollowUp({ kind, isAgain }: JobRecord): boolean {
   return kind === 'bisect' || isAgain === true;
 }
 
-function byAge(a: Occurrence, b: Occurrence): number {
-  return compare(ageSortKey(a), ageSortKey(b));
-}
-
-function ageSortKey({ record }: Occurrence): string {
-  return `${record.at} ${record.job}`;
-}
-
-function keyOf(traits: readonly string[]): string {
-  return [...new Set(traits)].sort().join('\n');
+function byAge({ record: a }: Occurrence, { record: b }: Occurrence): number {
+  return compare(`${a.at} ${a.job}`, `${b.at} ${b.job}`);
 }
 
 function compare(a: string, b: string): number {

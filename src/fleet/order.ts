@@ -5,6 +5,7 @@
  * A job that is taken twice enqueues the same successor, which counts once. An order continues as
  * long as one of its jobs is left, so no coordinator is needed.
  */
+import { groupBy } from '../basics/lists';
 import { abilityOf, jobAt, type Ability, type Job, type JobList, type Work } from './job';
 
 export interface JobOrder {
@@ -50,8 +51,7 @@ export function isOver({ until }: JobOrder, now: Date): boolean {
 /** Splits a request for jobs into one per queue, keeping the number of jobs of each kind. */
 export function ordersOf({ list, jobs, ...rest }: JobOrder): ReadonlyMap<Ability, JobOrder> {
   const orders = new Map<Ability, JobOrder>();
-  for (const queueName of new Set(list.works.map(abilityOf))) {
-    const works = list.works.filter((work) => abilityOf(work) === queueName);
+  for (const [queueName, works] of groupBy(list.works, abilityOf)) {
     const part = { ...rest, list: { ...list, works } };
     const jobCount = jobs === undefined ? undefined : jobCountOf(works, list.works, jobs);
     if (jobCount !== 0)

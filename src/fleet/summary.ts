@@ -1,7 +1,7 @@
 /** Summarizes a fleet's results for its page, its feed and `crucible fleet status`. */
 import { groupFailures, isFollowUp, type FailureGroup } from './failures';
 import type { JobRecord, JobVerdict, Measures } from './record';
-import { groupBy } from '../basics/lists';
+import { groupBy, sum } from '../basics/lists';
 
 export interface Day {
   /** The UTC date, such as `2030-01-31`. */
@@ -40,13 +40,10 @@ export interface Canary {
   readonly host?: string;
 }
 
-export interface Summary {
+export interface Summary extends Omit<Day, 'day'> {
   /** When the summary was made, in ISO 8601 (UTC). */
   readonly at: string;
   readonly builds: readonly string[];
-  readonly jobs: Readonly<Record<JobVerdict, number>>;
-  readonly seeds: number;
-  readonly simulatedSeconds: number;
   /** Total size of the stored files of failed runs. */
   readonly bytes: number;
   readonly canary: Canary;
@@ -86,7 +83,7 @@ export function summarizeFleet(
     at: now.toISOString(),
     builds: [...new Set(nonCanaryJobs.map(({ build }) => build))],
     ...totalsOf(originals),
-    bytes: allFailures.reduce((sum, { bytes = 0 }) => sum + bytes, 0),
+    bytes: sum(allFailures.map(({ bytes = 0 }) => bytes)),
     canary: canaryOf(records),
     failures: groupFailures(records),
     days: [...days].map(([day, group]) => ({ day, ...totalsOf(group) })),
@@ -101,13 +98,9 @@ export function summarizeFleet(
 
 function totalsOf(records: readonly JobRecord[]): Pick<Day, 'jobs' | 'seeds' | 'simulatedSeconds'> {
   const jobs = { passed: 0, failed: 0, unknown: 0 };
-  let seeds = 0;
-  let simulatedSeconds = 0;
-  for (const record of records) {
-    jobs[record.verdict]++;
-    seeds += record.seeds ?? 0;
-    simulatedSeconds += record.simulatedSeconds ?? 0;
-  }
+  for (const { verdict } of records) jobs[verdict]++;
+  const seeds = sum(records.map((record) => record.seeds ?? 0));
+  const simulatedSeconds = sum(records.map((record) => record.simulatedSeconds ?? 0));
   return { jobs, seeds, simulatedSeconds };
 }
 

@@ -46,17 +46,13 @@ export class InstalledBuilds implements Builds {
   }
 
   programOf({ build, kind }: Job): readonly string[] {
-    return crucibleCommand(this.rootOf(build), kind === 'canary' ? ['plantBug'] : []);
+    return this.programIn(build, kind === 'canary' ? ['plantBug'] : []);
   }
 
-  programIn(build: string): readonly string[] {
-    return crucibleCommand(this.rootOf(build));
-  }
-
-  private rootOf(build: string): string {
+  programIn(build: string, preloaded: readonly string[] = []): readonly string[] {
     const root = this.roots.get(build);
     if (root === undefined) throw new Error(`build ${build} is not installed`);
-    return root;
+    return crucibleCommand(root, preloaded);
   }
 
   private findIn(directory: string): void {

@@ -5,9 +5,9 @@
  * wait and then continue. A job whose worker dies is taken by another worker.
  */
 import { hostname } from 'node:os';
-import { setTimeout as startTimer } from 'node:timers';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { pause, withGracePeriod } from '../../../chaos/wait';
 import { abilityOf, fileNameOf, jobId, type Ability, type Job } from '../job';
 import {
   firstJobs,
@@ -78,7 +78,7 @@ export class FleetQueues {
   async start(order: JobOrder): Promise<'started' | 'runs already'> {
     let hasStarted = false;
     for (const [ability, queueOrder] of ordersOf({ ...order, id: Date.now().toString(36) })) {
-      const queue = this.queueFor(ability);
+      const queue = this.queues.get(ability)!;
       if (await queue.isPaused()) {
         // Drop the jobs that workers added while the fleet was being stopped.
         await queue.drain(true);
@@ -102,7 +102,7 @@ export class FleetQueues {
   /** Enqueues a job, at the front of the queue if `isFirst` is true. */
   async add(queued: QueuedJob, isFirst: boolean): Promise<void> {
     const { name, data, opts } = entryOf(queued, isFirst);
-    await this.queueFor(abilityOf(queued.job)).add(name, data, opts);
+    await this.queues.get(abilityOf(queued.job))!.add(name, data, opts);
   }
 
   async counts(): Promise<Readonly<Record<string, Readonly<Record<string, number>>>>> {
@@ -115,10 +115,6 @@ export class FleetQueues {
 
   async close(): Promise<void> {
     await Promise.all([...this.queues.values()].map((queue) => queue.close()));
-  }
-
-  private queueFor(ability: Ability): Queue {
-    return this.queues.get(ability)!;
   }
 }
 
@@ -147,7 +143,7 @@ export class QueuedJobs implements JobSource {
   private readonly token = `${hostname()}-${process.pid}-${Date.now()}`;
   private readonly errors: ErrorLog;
   /** Aborted shortly after the stop signal; the delay leaves time to requeue the current job. */
-  private readonly shutdown = new AbortController();
+  private readonly shutdown: AbortSignal;
 
   /** `isRecorded` says whether a job already has a result, and so need not be run. */
   constructor(
@@ -160,8 +156,7 @@ export class QueuedJobs implements JobSource {
     this.lockMs = options.lockMs ?? LOCK_MS;
     this.otherHostWaitMs = options.otherHostWaitMs ?? OTHER_HOST_WAIT_MS;
     this.errors = new ErrorLog(options.say);
-    const end = (): void => void startTimer(() => this.shutdown.abort(), SHUTDOWN_MS).unref();
-    signal.addEventListener('abort', end, { once: true });
+    this.shutdown = withGracePeriod(signal, SHUTDOWN_MS);
     // Always open the `seeds` queue, since a follow-up job may be a simulation.
     this.queues = new FleetQueues([...new Set<Ability>(['seeds', ...abilities])], options);
     this.readers = abilities.map((ability) => {
@@ -199,7 +194,7 @@ export class QueuedJobs implements JobSource {
 
   async add(jobs: readonly Job[]): Promise<void> {
     for (const job of jobs) {
-      await this.retry(this.shutdown.signal, () => this.queues.add({ job }, true));
+      await this.retry(this.shutdown, () => this.queues.add({ job }, true));
     }
   }
 
@@ -217,7 +212,7 @@ export class QueuedJobs implements JobSource {
       entry.extendLock(this.token, this.lockMs).catch((error: Error) => this.errors.say(error));
     }, this.lockMs / 3);
     const end = async (action: () => Promise<unknown>): Promise<void> => {
-      await this.retry(this.shutdown.signal, action);
+      await this.retry(this.shutdown, action);
       clearInterval(renewal);
     };
     const deaths = entry.stalledCounter;
@@ -236,7 +231,7 @@ export class QueuedJobs implements JobSource {
     // Enqueue the next job first, so that the job list continues even if this worker dies.
     const next = nextQueuedJob(data, now);
     if (next !== undefined) {
-      await this.retry(this.shutdown.signal, () => this.queues.add(next, false));
+      await this.retry(this.shutdown, () => this.queues.add(next, false));
     }
     const hasExpired = order !== undefined && isOver(order, now);
     if (hasExpired || (await this.isRecorded(jobId(job)))) {
@@ -280,10 +275,6 @@ async function unlessAborted<T>(signal: AbortSignal, result: Promise<T>): Promis
   } finally {
     signal.removeEventListener('abort', stop!);
   }
-}
-
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await setTimeout(ms, undefined, { signal }).catch(() => undefined);
 }
 
 /** Rate-limits repeated errors, since an unavailable Redis causes one per second. */

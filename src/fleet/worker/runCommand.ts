@@ -3,6 +3,7 @@
  * which stops the command gracefully, and a hanging command can be killed with its children.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as startTimer } from 'node:timers';
@@ -96,10 +97,7 @@ export async function runCommand(options: CommandOptions): Promise<CommandResult
 /** Waits for the exit and the remaining output, unless a leftover process holds the pipe open. */
 async function waitForExit(child: ChildProcess): Promise<[number | null, NodeJS.Signals | null]> {
   const closeEvent = new Promise((resolve) => child.once('close', resolve));
-  const exit = await new Promise<[number | null, NodeJS.Signals | null]>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('exit', (code, killedBy) => resolve([code, killedBy]));
-  });
+  const exit = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
   const timer = new AbortController();
   await Promise.race([closeEvent, setTimeout(OUTPUT_WAIT_MS, undefined, { signal: timer.signal })]);
   timer.abort();

@@ -6,7 +6,7 @@
  * mistaken for a correct store.
  */
 import { hostname } from 'node:os';
-import { setTimeout } from 'node:timers/promises';
+import { pause } from '../../../chaos/wait';
 import { followUps } from '../followUps';
 import { groupFailures } from '../failures';
 import { jobArguments, jobId, secondsMax, type Job } from '../job';
@@ -112,8 +112,7 @@ export class Worker {
     await takenJob.done();
     if (signal.aborted) return;
     const hasFailedToStart = record.verdict === 'unknown' && record.seconds < 5;
-    if (hasFailedToStart)
-      await setTimeout(FAILED_START_PAUSE_MS, undefined, { signal }).catch(() => undefined);
+    if (hasFailedToStart) await pause(FAILED_START_PAUSE_MS, signal);
   }
 
   private async store(record: JobRecord): Promise<void> {
@@ -184,12 +183,8 @@ export class Worker {
       signal,
     });
     if (result.code === exitCodes.usage && this.options.hasLocalJobs) {
-      throw new UsageError(
-        result.stderr
-          .split('\n')
-          .at(-1)!
-          .replace(/^error: /, ''),
-      );
+      const lastLine = result.stderr.split('\n').at(-1)!;
+      throw new UsageError(lastLine.replace(/^error: /, ''));
     }
     return { outcome: await readOutcome(job, result, directory), seconds: result.seconds };
   }

@@ -40,16 +40,20 @@ export function bucketSettings(results: string, environment: ProcessEnvironment)
   if (folders.some((folder) => folder === '.' || folder === '..')) {
     throw new UsageError('the prefix of a bucket cannot have folders named "." or ".."');
   }
-  const credentials = {
-    accessKeyId: requiredVariable('AWS_ACCESS_KEY_ID', environment),
-    secretAccessKey: requiredVariable('AWS_SECRET_ACCESS_KEY', environment),
-  };
+  const accessKeyId = readVariable('AWS_ACCESS_KEY_ID', environment);
+  const secretAccessKey = accessKeyId && readVariable('AWS_SECRET_ACCESS_KEY', environment);
+  if (!accessKeyId || !secretAccessKey) {
+    throw new UsageError(
+      'a bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment',
+    );
+  }
   const sessionToken = readVariable('AWS_SESSION_TOKEN', environment);
   return {
     name: `${SCHEME}${bucket}${path && `/${path}`}`,
     ...addressOf(bucket!, environment),
     prefix: path && `${path}/`,
-    ...credentials,
+    accessKeyId,
+    secretAccessKey,
     ...(sessionToken !== undefined && { sessionToken }),
   };
 }
@@ -86,14 +90,6 @@ function endpointOf(name: string, environment: ProcessEnvironment): string {
     throw new UsageError(`${name} must be http://HOST:PORT or https://HOST, without a password`);
   }
   return url.origin + url.pathname.replace(/\/+$/, '');
-}
-
-function requiredVariable(name: string, environment: ProcessEnvironment): string {
-  const value = readVariable(name, environment);
-  if (value !== undefined) return value;
-  throw new UsageError(
-    'a bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment',
-  );
 }
 
 /** Reads a variable; undefined if empty. Validates it, as fetch's error would print a secret. */
