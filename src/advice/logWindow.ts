@@ -30,13 +30,9 @@ export function isBefore(version: string, major: number, minor: number, patch = 
   return a !== major ? a < major : b !== minor ? b < minor : c < patch;
 }
 
-export function snapshotCountDefault(version: string): number {
-  return isBefore(version, 3, 6) ? 100_000 : 10_000;
-}
-
 export function logWindow(options: WindowOptions): LogWindow {
   const { version, catchUpEntries = CATCH_UP_ENTRIES_DEFAULT } = options;
-  const snapshotCount = options.snapshotCount ?? snapshotCountDefault(version);
+  const snapshotCount = options.snapshotCount ?? (isBefore(version, 3, 6) ? 100_000 : 10_000);
   const truncationInterval = isBefore(version, 3, 6) ? snapshotCount : TRUNCATION_INTERVAL;
   return {
     snapshotCount,

@@ -25,28 +25,18 @@ export interface WriteSummary {
   readonly endedEarly: boolean;
 }
 
-interface KeyCounts {
-  writes: number;
-  bytes: number;
-  largestBytes: number;
-}
-
 export class WriteSample {
-  private readonly keys = new Map<string, KeyCounts>();
+  private readonly keys = new Map<string, KeyWrites>();
   private entries = 0;
   private writes = 0;
-  private bytesSeen = 0;
+  bytes = 0;
   private largestEntry = { bytes: 0, writes: 0 };
   private currentEntry = { revision: -1n, bytes: 0, writes: 0 };
-
-  get bytes(): number {
-    return this.bytesSeen;
-  }
 
   /** Adds `times` writes of a key. Consecutive writes of one revision form a transaction. */
   add(key: string, valueBytes: number, revision: bigint, times = 1): void {
     const bytes = key.length + valueBytes;
-    this.bytesSeen += bytes * times;
+    this.bytes += bytes * times;
     this.writes += times;
     if (revision !== this.currentEntry.revision) {
       this.entries += times;
@@ -55,36 +45,24 @@ export class WriteSample {
     this.currentEntry.bytes += bytes;
     this.currentEntry.writes++;
     if (this.currentEntry.bytes > this.largestEntry.bytes)
-      this.largestEntry = { ...this.currentEntry };
-    const keyCounts = this.keys.get(key) ?? { writes: 0, bytes: 0, largestBytes: 0 };
-    keyCounts.writes += times;
-    keyCounts.bytes += bytes * times;
-    keyCounts.largestBytes = Math.max(keyCounts.largestBytes, bytes);
-    this.keys.set(key, keyCounts);
+      this.largestEntry = { bytes: this.currentEntry.bytes, writes: this.currentEntry.writes };
+    const old = this.keys.get(key) ?? { writes: 0, bytes: 0, largestBytes: 0 };
+    const totals = { writes: old.writes + times, bytes: old.bytes + bytes * times };
+    this.keys.set(key, { key, ...totals, largestBytes: Math.max(old.largestBytes, bytes) });
     if (this.keys.size > KEYS_MAX) this.forgetSmallest();
   }
 
   summary(seconds: number, endedEarly: boolean, keysShown = 20): WriteSummary {
-    const { entries, writes, bytesSeen: bytes, largestEntry } = this;
-    const keys = this.sorted()
-      .slice(0, keysShown)
-      .map(([key, keyCounts]) => ({ key, ...keyCounts }));
-    return {
-      seconds,
-      entries,
-      writes,
-      bytes,
-      keys,
-      endedEarly,
-      largestEntry: { bytes: largestEntry.bytes, writes: largestEntry.writes },
-    };
+    const { entries, writes, bytes, largestEntry } = this;
+    const keys = this.sorted().slice(0, keysShown);
+    return { seconds, entries, writes, bytes, keys, endedEarly, largestEntry };
   }
 
-  private sorted(): [string, KeyCounts][] {
-    return [...this.keys].sort(([, a], [, b]) => b.bytes - a.bytes);
+  private sorted(): readonly KeyWrites[] {
+    return [...this.keys.values()].sort((a, b) => b.bytes - a.bytes);
   }
 
   private forgetSmallest(): void {
-    for (const [key] of this.sorted().slice(KEYS_MAX / 2)) this.keys.delete(key);
+    for (const { key } of this.sorted().slice(KEYS_MAX / 2)) this.keys.delete(key);
   }
 }

@@ -9,5 +9,5 @@ it.each([
   const value = { leader, raftTerm, errors: [] };
   const outcome = { type: 'ok', memberId: 1n, clusterId: 1n, revision: 1, value };
   const client = { status: () => Promise.resolve(outcome) } as unknown as EtcdClient;
-  expect((await readClusterStatus(client, ['m1'], [])).hasLeader).toBe(expected);
+  expect((await readClusterStatus(client, ['m1'], new Map())).hasLeader).toBe(expected);
 });

@@ -57,6 +57,7 @@ export async function sampleMetrics({
 const STATUS_LIMIT_MS = 3_000;
 
 export interface ClusterStatus extends Omit<StoreStatus, 'quotaBytes'> {
+  readonly learners: readonly string[];
   /** Why a member did not report its alarms; undefined if all members did. */
   readonly rejection: string | undefined;
   /** The cluster id in hex; undefined if no member reported it. */
@@ -71,11 +72,13 @@ export interface ClusterStatus extends Omit<StoreStatus, 'quotaBytes'> {
 export async function readClusterStatus(
   client: EtcdClient,
   urls: readonly string[],
-  scrapes: readonly Scrape[],
+  scrapeByUrl: MetricsSample['scrapes'],
 ): Promise<ClusterStatus> {
+  const scrapes = [...scrapeByUrl.values()];
   const members = new Map<string, string>();
   const missing: MissingMember[] = [];
-  const learners: string[] = [];
+  // A learner may reject the login that its status needs.
+  const learners = [...scrapeByUrl].flatMap(([url, scrape]) => (isLearner(scrape) ? url : []));
   const errors: string[] = [];
   const leaders: boolean[] = [];
   const revisions: number[] = [];
@@ -107,7 +110,7 @@ export async function readClusterStatus(
   leaders.push(...gauges.filter((value) => value !== undefined).map((value) => value === 1));
   return {
     members,
-    learners,
+    learners: [...new Set(learners)],
     missing,
     rejection,
     clusterId,
@@ -115,6 +118,10 @@ export async function readClusterStatus(
     hasLeader: leaders.length === 0 ? undefined : leaders.some(Boolean),
     revision: revisions.length === 0 ? undefined : BigInt(Math.max(...revisions)),
   };
+}
+
+export function isLearner(scrape: Scrape): boolean {
+  return numberIn(scrape, 'etcd_server_is_learner') === 1;
 }
 
 /** Extracts the connection error from gRPC's longer message. */

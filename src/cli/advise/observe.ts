@@ -5,11 +5,11 @@
  * The cost is bounded. The watch stops after a fixed number of bytes, and the search is throttled
  * to 1% of one member's time, however many keys there are.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+import { pause } from '../../../chaos/wait';
 import { memberAdviceFor, memoryOf, numberIn, retentionOf, WriteSample } from '../../advice';
 import { databaseOf, healthWarnings, storeAdviceFor, withSample } from '../../advice';
 import type { EtcdctlAccess, KeyFacts, MemberAdvice, SampleHistory } from '../../advice';
-import type { Scrape, StoreAdvice, WriteSummary } from '../../advice';
+import type { StoreAdvice, WriteSummary } from '../../advice';
 import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
 import { FROM_KEY, type EtcdClient } from '../../client';
@@ -22,6 +22,7 @@ import {
   readClusterStatus,
   type MetricsSample,
   type MetricsEndpoints,
+  isLearner,
 } from './members';
 
 /** The smallest possible key. */
@@ -67,25 +68,21 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
         retentionOf(one, memoryOf(one, one, options), facts),
       );
     const search = new KeySearch(client, { ...options, scrape: first, retentionsOf });
-    const timeUp = pause(seconds * 1_000, undefined, { signal }).catch(() => undefined);
+    const timeUp = pause(seconds * 1_000, signal);
     const [written, stored] = await Promise.all([
       watchWrites(client, timeUp),
       search.run(),
       timeUp,
     ]);
     const writes = bestSummary(written.summary, stored);
-    const { after, scrapes, store } = await finalSample(client, endpoints, options);
+    const { after, store } = await finalSample(client, endpoints, options);
     const isFull = store.alarms.some(({ kind }) => kind === 'NOSPACE');
-    const { learners } = store;
-    const { members, doubt } = membersOf(
-      options,
-      { before, after, writes, isFull, learners },
-      stored.facts,
-    );
+    const samples = { before, after, writes, isFull, learners: store.learners };
+    const { members, doubt } = membersOf(options, samples, stored.facts);
     gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
     const compared = signal.aborted ? [] : [...store.members.values()];
     const replicas = await readReplicas(client, compared, after.scrapes, gate.admitsHashes);
-    const [last] = scrapes;
+    const [last] = after.scrapes.values();
     const compacted = numberIn(last!, 'etcd_debugging_mvcc_compact_revision');
     const isCompacted = compacted === Number(store.revision);
     const downUrls = store.missing.map(({ url }) => url);
@@ -95,7 +92,7 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
     const notSeen = [error ?? written.error ?? stored.error, doubt, ...gaps].filter(Boolean);
     const quotaBytes = numberIn(last!, 'etcd_server_quota_backend_bytes');
     return {
-      ...(await collectHealth(options, { before, after }, store.clusterId)),
+      ...(await collectHealth(options, samples, store.clusterId)),
       members,
       writes,
       keysSeen: stored.facts.keysRead,
@@ -121,7 +118,7 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
 /** Collects the health facts that a daily job needs: trends, certificates and known defects. */
 async function collectHealth(
   { tls, urls, earlier, onSamples, etcdctlAccess: access }: ObserveOptions,
-  { before, after }: Pick<Samples, 'before' | 'after'>,
+  { before, after }: Samples,
   clusterId: string | undefined,
 ): Promise<Pick<StoreAdvice, 'clusterId' | 'at' | 'database' | 'health' | 'defectsAsOf'>> {
   if (clusterId !== undefined && (earlier?.clusterId ?? clusterId) !== clusterId) {
@@ -149,24 +146,12 @@ async function collectHealth(
 async function finalSample(client: EtcdClient, endpoints: readonly string[], opts: ObserveOptions) {
   const sample = async () => {
     const after = await sampleMetrics(opts);
-    const scrapes = [...after.scrapes.values()];
-    const status = await readClusterStatus(client, endpoints, scrapes);
-    // A learner may reject the login that its status needs.
-    const learners = [...after.scrapes].flatMap(([url, scrape]) => (isLearner(scrape) ? url : []));
-    return {
-      after,
-      scrapes,
-      store: { ...status, learners: [...new Set([...learners, ...(status.learners ?? [])])] },
-    };
+    return { after, store: await readClusterStatus(client, endpoints, after.scrapes) };
   };
   const firstAttempt = await sample();
   if (firstAttempt.store.hasLeader !== false || opts.signal.aborted) return firstAttempt;
-  await pause(ELECTION_MS, undefined, { signal: opts.signal }).catch(() => undefined);
+  await pause(ELECTION_MS, opts.signal);
   return sample();
-}
-
-function isLearner(scrape: Scrape): boolean {
-  return numberIn(scrape, 'etcd_server_is_learner') === 1;
 }
 
 /** Logs in if possible. Without a leader the login fails, but the metrics are still useful. */
