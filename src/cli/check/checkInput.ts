@@ -80,7 +80,7 @@ export async function checkInput(
     const history = await (paths.length === 1
       ? readHistoryFile(file, format, readOptions)
       : readJoinedFiles(file, paths, format, readOptions));
-    const { verdict } = await checkFile(file, history, model, options, io);
+    const verdict = await new FileCheck(options, io, model).checkFile(file, history);
     if (io.monitor?.signal.aborted === true) return { code: exitCodes.interrupted };
     return { code: exitCodeOf(verdict), extent: extentOf(file, history) };
   } catch (error) {
@@ -104,125 +104,133 @@ export function printOutOfMemory(
   io: CheckIo,
 ): InputResult {
   const empty = emptyOutput(file, { meta: {}, operations: [], faults: [] }, 'none');
-  print({ ...empty, reason }, [], options, io);
+  new FileCheck(options, io).print({ ...empty, reason }, []);
   return { code: exitCodes.undecided };
 }
 
-/** Checks one file. If it has several histories, the worst verdict is the file's verdict. */
-async function checkFile(
-  file: string,
-  history: History,
-  chosenModel: RegisteredModel | undefined,
-  options: CheckCommandOptions,
-  io: CheckIo,
-): Promise<Pick<CheckOutput, 'verdict'>> {
-  convertIfRequested(history, options, io);
-  if (history.sections === undefined) return checkHistory(file, history, chosenModel, options, io);
-  const isJson = options.json === true;
-  // The verdict of one section is not that of the file, so it is not announced before a page.
-  const ownIo = { ...io, beforePage: () => Promise.resolve() };
-  const sectionIo = isJson ? { ...ownIo, out: () => undefined } : ownIo;
-  const lines: ({ readonly name: string } & CheckOutput)[] = [];
-  for (const [i, section] of history.sections.entries()) {
-    const name = section.meta.name ?? String(i + 1);
-    const line = await checkHistory(`${file}#${name}`, section, chosenModel, options, sectionIo);
-    lines.push({ name, ...line });
-    if (io.monitor?.signal.aborted === true) break;
+class FileCheck {
+  constructor(
+    private readonly options: CheckCommandOptions,
+    private readonly io: CheckIo,
+    private readonly model?: RegisteredModel,
+  ) {}
+
+  /** Checks one file. If it has several histories, the worst verdict is the file's verdict. */
+  async checkFile(file: string, history: History): Promise<CheckOutput['verdict']> {
+    const { options, io, model } = this;
+    this.convertIfRequested(history);
+    if (history.sections === undefined) return (await this.checkHistory(file, history)).verdict;
+    const isJson = options.json === true;
+    // The verdict of one section is not that of the file, so it is not announced before a page.
+    const ownIo = { ...io, beforePage: () => Promise.resolve() };
+    const sectionIo = isJson ? { ...ownIo, out: () => undefined } : ownIo;
+    const check = new FileCheck(options, sectionIo, model);
+    const lines: ({ readonly name: string } & CheckOutput)[] = [];
+    for (const [i, section] of history.sections.entries()) {
+      const name = section.meta.name ?? String(i + 1);
+      lines.push({ name, ...(await check.checkHistory(`${file}#${name}`, section)) });
+      if (io.monitor?.signal.aborted === true) break;
+    }
+    const verdicts = lines.map((line) => line.verdict);
+    const verdict = (['fail', 'unknown'] as const).find((one) => verdicts.includes(one)) ?? 'ok';
+    if (isJson) {
+      const fileOutput = {
+        file,
+        verdict,
+        operations: history.operations.length,
+        ms: lines.reduce((sum, { ms }) => sum + ms, 0),
+        nodes: lines.reduce((sum, { nodes }) => sum + nodes, 0),
+        ...tornLineOf(history),
+        histories: lines,
+      };
+      printLine(JSON.stringify(fileOutput), io);
+    } else {
+      const torn = tornLineText(tornLineOf(history));
+      if (torn !== undefined) printWrapped(INDENT + torn, io);
+    }
+    return verdict;
   }
-  const verdict =
-    lines.find((line) => line.verdict === 'fail')?.verdict ??
-    lines.find((line) => line.verdict === 'unknown')?.verdict ??
-    'ok';
-  if (isJson) {
-    const fileOutput = {
-      file,
-      verdict,
-      operations: history.operations.length,
-      ms: lines.reduce((sum, { ms }) => sum + ms, 0),
-      nodes: lines.reduce((sum, { nodes }) => sum + nodes, 0),
-      ...tornLineOf(history),
-      histories: lines,
+
+  private async checkHistory(file: string, original: History): Promise<CheckOutput> {
+    const { options, io, model } = this;
+    const history = withKnownNames(original, model);
+    if (history.operations.length === 0) {
+      const name = (model ?? strictestModel(history))?.name ?? 'none';
+      return this.print(emptyOutput(file, history, name), []);
+    }
+    const { html } = options;
+    const request = { file, history, model, needsModel: html !== undefined, limits: options };
+    const judgement = await checkHistoryFile(request, io);
+    await requireOneReading(request, original, judgement, options, io);
+    const { decisive, rules } = judgement;
+    const explanation = decisive === undefined ? [] : explanationLines(history, decisive);
+    const notes = [
+      ...notesOn(judgement.history, decisive, { model, initial: options.initial, now: io.now }),
+      ...(judgement.verdict === 'fail' ? causesNote(request) : []),
+    ];
+    const line = {
+      ...checkOutputOf(file, history, judgement),
+      readAs: readAs(history, decisive?.model),
+      ...(notes.length > 0 ? { notes } : {}),
     };
-    printLine(JSON.stringify(fileOutput), io);
-  } else {
-    const torn = tornLineText(tornLineOf(history));
-    if (torn !== undefined) printWrapped(INDENT + torn, io);
+    const advice = decisive && limitHint(decisive.verdict, decisive.model);
+    // Show how the operations were parsed, unless raft-crucible recorded the history itself.
+    const isOwnRun = history.meta['judge'] !== undefined;
+    if (options.json !== true && !isOwnRun) printWrapped(`read as: ${line.readAs}`, io);
+    const hints = [
+      ...(advice === undefined ? [] : [advice]),
+      ...stricterLines(decisive?.stricter),
+      ...ruleLines(rules),
+    ];
+    this.print(line, [...findingLines(judgement), ...explanation, ...hints, ...notes]);
+    if (html === undefined) return line;
+    await io.beforePage?.(line.verdict);
+    this.writePage(file, html, judgement);
+    return line;
   }
-  return { verdict };
-}
 
-async function checkHistory(
-  file: string,
-  original: History,
-  model: RegisteredModel | undefined,
-  options: CheckCommandOptions,
-  io: CheckIo,
-): Promise<CheckOutput> {
-  const history = withKnownNames(original, model);
-  if (history.operations.length === 0) {
-    const name = (model ?? strictestModel(history))?.name ?? 'none';
-    return print(emptyOutput(file, history, name), [], options, io);
+  private convertIfRequested(history: History): void {
+    const { options, io } = this;
+    const format = options.convert === undefined ? undefined : writableFormatNamed(options.convert);
+    if (format === undefined) return;
+    const paths = convert(history, format, options.out!);
+    if (options.json === true) return;
+    printLine(`wrote    ${paths.join(', ')}`, io);
+    for (const text of conversionLosses(history, format)) printWrapped(INDENT + text, io);
   }
-  const { html } = options;
-  const request = { file, history, model, needsModel: html !== undefined, limits: options };
-  const judgement = await checkHistoryFile(request, io);
-  await requireOneReading(request, original, judgement, options, io);
-  const { decisive, rules } = judgement;
-  const explanation =
-    decisive === undefined
-      ? []
-      : explanationLines(history, decisive.counterexamples, decisive.verdict, decisive.model);
-  const notes = [
-    ...notesOn(judgement.history, decisive, { model, initial: options.initial, now: io.now }),
-    ...(judgement.verdict === 'fail' ? causesNote(request) : []),
-  ];
-  const line = {
-    ...checkOutputOf(file, history, judgement),
-    readAs: readAs(history, decisive?.model),
-    ...(notes.length > 0 ? { notes } : {}),
-  };
-  const advice = decisive && limitHint(decisive.verdict, decisive.model);
-  // Show how the operations were parsed, unless raft-crucible recorded the history itself.
-  const isOwnRun = history.meta['judge'] !== undefined;
-  if (options.json !== true && !isOwnRun) printWrapped(`read as: ${line.readAs}`, io);
-  const hints = [
-    ...(advice === undefined ? [] : [advice]),
-    ...stricterLines(decisive?.stricter),
-    ...ruleLines(rules),
-  ];
-  print(line, [...findingLines(judgement), ...explanation, ...hints, ...notes], options, io);
-  if (html === undefined) return line;
-  await io.beforePage?.(line.verdict);
-  writePage(file, html, judgement, options, io);
-  return line;
-}
 
-function convertIfRequested(history: History, options: CheckCommandOptions, io: CheckIo): void {
-  const format = options.convert === undefined ? undefined : writableFormatNamed(options.convert);
-  if (format === undefined) return;
-  const paths = convert(history, format, options.out!);
-  if (options.json === true) return;
-  printLine(`wrote    ${paths.join(', ')}`, io);
-  for (const text of conversionLosses(history, format)) printWrapped(INDENT + text, io);
-}
+  private writePage(file: string, html: string, { decisive, rules, history }: Judgement): void {
+    const { options, io } = this;
+    const { model, verdict, counterexamples } = decisive!;
+    // oxlint-disable-next-line typescript/no-require-imports -- only pages need its modules
+    const page = require('../../../reports/checkPage') as typeof CheckPage;
+    const picture = model.picture(history, verdict, {
+      now: io.now,
+      budgetMs: EXPLAIN_MS_DEFAULT,
+      counterexamples,
+    });
+    writeFileSync(html, page.writeCheckPage({ title: file, history, picture, rules }));
+    if (options.json !== true) printLine(`wrote    ${html}`, io);
+  }
 
-function writePage(
-  file: string,
-  html: string,
-  { decisive, rules, history }: Judgement,
-  options: CheckCommandOptions,
-  io: CheckIo,
-): void {
-  const { model, verdict, counterexamples } = decisive!;
-  // oxlint-disable-next-line typescript/no-require-imports -- only pages need its modules
-  const page = require('../../../reports/checkPage') as typeof CheckPage;
-  const picture = model.picture(history, verdict, {
-    now: io.now,
-    budgetMs: EXPLAIN_MS_DEFAULT,
-    counterexamples,
-  });
-  writeFileSync(html, page.writeCheckPage({ title: file, history, picture, rules }));
-  if (options.json !== true) printLine(`wrote    ${html}`, io);
+  print(line: CheckOutput, explanation: readonly string[]): CheckOutput {
+    const { options, io } = this;
+    if (options.json === true) {
+      printLine(JSON.stringify(line), io);
+      return line;
+    }
+    const { verdict, file, operations, ms } = line;
+    const model = line.model === 'rules only' ? 'no model' : `model ${line.model}`;
+    const detail = `${counted(operations, 'operation')}, ${model}, ${ms.toFixed(1)} ms`;
+    const [head, details] = [`${verdict.padEnd(7)}  ${file}`, `(${detail})`];
+    const isOneLine = `${head}  ${details}`.length <= (io.columns ?? Infinity);
+    for (const text of isOneLine ? [`${head}  ${details}`] : [head, INDENT + details])
+      printLine(text, io);
+    for (const text of [tornLineText(line), line.reason, ...explanation]) {
+      if (text !== undefined) printWrapped(INDENT + text, io);
+    }
+    return line;
+  }
 }
 
 function printLine(text: string, { out }: CheckIo): void {
@@ -231,27 +239,4 @@ function printLine(text: string, { out }: CheckIo): void {
 
 export function printWrapped(text: string, { out, columns = Infinity }: CheckIo): void {
   out(`${fitLines(escapeTerminal(text), columns)}\n`);
-}
-
-function print(
-  line: CheckOutput,
-  explanation: readonly string[],
-  options: CheckCommandOptions,
-  io: CheckIo,
-): CheckOutput {
-  if (options.json === true) {
-    printLine(JSON.stringify(line), io);
-    return line;
-  }
-  const { verdict, file, operations, ms } = line;
-  const model = line.model === 'rules only' ? 'no model' : `model ${line.model}`;
-  const detail = `${counted(operations, 'operation')}, ${model}, ${ms.toFixed(1)} ms`;
-  const [head, details] = [`${verdict.padEnd(7)}  ${file}`, `(${detail})`];
-  const isOneLine = `${head}  ${details}`.length <= (io.columns ?? Infinity);
-  for (const text of isOneLine ? [`${head}  ${details}`] : [head, INDENT + details])
-    printLine(text, io);
-  for (const text of [tornLineText(line), line.reason, ...explanation]) {
-    if (text !== undefined) printWrapped(INDENT + text, io);
-  }
-  return line;
 }

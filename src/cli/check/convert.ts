@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { modelFor, type RegisteredModel } from '../../../models';
+import { modelFor } from '../../../models';
 import { missingInEtcdReport, writableFormats, writeHistory } from '../../history';
 import type { History, WritableFormat } from '../../history';
 
@@ -23,13 +23,11 @@ export function convert(history: History, format: WritableFormat, out: string): 
 /** Lists what is lost by converting: what the checker of the new format cannot verify. */
 export function conversionLosses(history: History, format: WritableFormat): readonly string[] {
   if (format === 'etcd-report') return missingInEtcdReport(history);
-  const stricter = format === 'jsonl' ? undefined : jepsenModel(history)?.stricter;
+  if (format === 'jsonl') return [];
+  // This is the model that would apply if Jepsen had recorded the history.
+  const { operations, faults } = history;
+  const stricter = modelFor({ meta: { recorder: 'jepsen' }, operations, faults })?.stricter;
   if (stricter === undefined) return [];
   const { asks, name } = stricter;
   return [`Jepsen's rules are weaker than ${name} (${asks}); use --model ${name} to check that`];
-}
-
-/** Returns the model that would apply if Jepsen had recorded the history. */
-function jepsenModel({ operations, faults }: History): RegisteredModel | undefined {
-  return modelFor({ meta: { recorder: 'jepsen' }, operations, faults });
 }

@@ -1,6 +1,6 @@
 /** Explains a failed history in the terminal: its counterexamples and its failed checks. */
 
-import type { Counterexample, RegisteredModel, RuleResult, Verdict } from '../../../models';
+import type { ModelResult, RegisteredModel, RuleResult, Verdict } from '../../../models';
 import { contradictionLines, contradictionOf } from '../../../reports/contradictions';
 import { timeScaleOf } from '../../../reports/clock';
 import { plural } from '../../basics/words';
@@ -13,9 +13,7 @@ const CHARACTERS_MAX = 600;
 
 export function explanationLines(
   { operations }: History,
-  counterexamples: readonly Counterexample[],
-  verdict: Verdict,
-  model: RegisteredModel,
+  { counterexamples, verdict, model }: Pick<ModelResult, 'counterexamples' | 'verdict' | 'model'>,
 ): readonly string[] {
   if (counterexamples.length === 0)
     return verdict.explanation === undefined ? [] : [verdict.explanation.message];

@@ -37,24 +37,19 @@ export function notesOn(
   const notes = [...scope, ...readings, ...unchecked, ...mistakes];
   if (modelResult?.verdict.verdict !== 'fail') return notes;
   const { tooStrict } = modelResult.model;
-  const hints = [...hintsOn(history, modelResult, initial, now), secondRunHint(history), tooStrict];
+  const mistakeHint = initial === undefined ? hintOn(history, modelResult, now) : undefined;
+  const hints = [mistakeHint, secondRunHint(history), tooStrict];
   return [...notes, ...hints.filter((hint) => hint !== undefined)];
 }
 
-/** Returns hints that would explain the whole failure as a recording or setup mistake. */
-function hintsOn(
-  history: History,
-  { model, verdict, counterexamples }: ModelResult,
-  initial: string | undefined,
-  now: () => number,
-): readonly (string | undefined)[] {
-  if (initial !== undefined) return [];
+/** Returns a hint that would explain the whole failure as a recording or setup mistake. */
+function hintOn(history: History, result: ModelResult, now: () => number): string | undefined {
+  const { model, verdict, counterexamples } = result;
   const hint = initialHint(history, model, now);
-  const { explanation } = verdict;
   // Skip the hint about failed writes that took effect if the counterexample already shows one.
   const namesFailedWrite = counterexamples[0]?.context.some(({ outcome }) => outcome === 'fail');
-  if (hint !== undefined || namesFailedWrite) return [hint];
-  return [failedHint(history, model, explanation?.operation, now)];
+  if (hint !== undefined || namesFailedWrite) return hint;
+  return failedHint(history, model, verdict.explanation?.operation, now);
 }
 
 /** Examples are chosen from this many leading operations; later ones rarely add a new type. */
@@ -135,8 +130,14 @@ export function initialHint(
   const initial = inferInitialState(history);
   if (initial === undefined) return undefined;
   const valueString = formatValue(initial);
-  if (valueString.length > HINT_CHARACTERS_MAX || !passesWith(initial, history, model, now))
-    return undefined;
+  if (valueString.length > HINT_CHARACTERS_MAX) return undefined;
+  try {
+    if (!passes(withInitial(history, initial), model, now)) return undefined;
+  } catch (error) {
+    // The inferred value is not a valid initial state for this model, e.g. a counter's sum.
+    if (error instanceof HistoryError || error instanceof ModelError) return undefined;
+    throw error;
+  }
   const argument = shellWord(valueString);
   return `the history passes if the store started with this data: --initial ${argument}`;
 }
@@ -188,21 +189,6 @@ export function secondRunHint({ operations }: History): string | undefined {
   const location = first!.line === undefined ? '' : ` in line ${first!.line}`;
   const advice = 'if this is a second run on an emptied store, put it in a separate file';
   return `the ids restart${location}: ${advice}`;
-}
-
-function passesWith(
-  initial: unknown,
-  history: History,
-  model: RegisteredModel,
-  now: () => number,
-): boolean {
-  try {
-    return passes(withInitial(history, initial), model, now);
-  } catch (error) {
-    // The inferred value is not a valid initial state for this model, e.g. a counter's sum.
-    if (error instanceof HistoryError || error instanceof ModelError) return false;
-    throw error;
-  }
 }
 
 function passes(history: History, model: RegisteredModel, now: () => number): boolean {

@@ -84,7 +84,7 @@ function explain({ history, models, rules }: Judgement): void {
   ruleLines(rules);
   for (const { model, verdict, counterexamples, isSkipped } of models) {
     if (isSkipped) continue;
-    explanationLines(history, counterexamples, verdict, model);
+    explanationLines(history, { counterexamples, verdict, model });
     const picture = model.picture(history, verdict, { ...limits, counterexamples });
     writeCheckPage({ title: 'fuzz', history, picture, rules });
   }
