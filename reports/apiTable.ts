@@ -28,18 +28,12 @@ export interface ApiTable {
   readonly findings: readonly ApiTableRow[];
 }
 
-const outcomeLabels: Readonly<Record<ApiOutcome, string>> = {
-  etcd: 'same as etcd',
-  refused: 'rejected',
-  other: 'different',
-  notAsked: 'not tested',
-};
-/** The CSS class of each outcome, which reuses the verdict colours. */
-const pillClasses: Readonly<Record<ApiOutcome, string>> = {
-  etcd: 'ok',
-  refused: 'unknown',
-  other: 'fail',
-  notAsked: 'skipped',
+/** The label of each outcome, and its CSS class, which reuses the verdict colours. */
+const outcomes: Readonly<Record<ApiOutcome, { label: string; look: string }>> = {
+  etcd: { label: 'same as etcd', look: 'ok' },
+  refused: { label: 'rejected', look: 'unknown' },
+  other: { label: 'different', look: 'fail' },
+  notAsked: { label: 'not tested', look: 'skipped' },
 };
 
 /** Counts the outcomes: `kine 3.6.11: 40 of 75 same as etcd, 30 rejected, 5 different`. */
@@ -47,7 +41,7 @@ export function apiSummary({ findings, target, version }: ApiTable): string {
   const count = (answer: ApiOutcome): number =>
     findings.filter((row) => row.answer === answer).length;
   const tally = (['refused', 'other', 'notAsked'] as const).flatMap((answer) =>
-    count(answer) === 0 ? [] : [`${count(answer)} ${outcomeLabels[answer]}`],
+    count(answer) === 0 ? [] : [`${count(answer)} ${outcomes[answer].label}`],
   );
   const name = version === '' ? target : `${target} ${version}`;
   return `${name}: ${[`${count('etcd')} of ${findings.length} same as etcd`, ...tally].join(', ')}`;
@@ -55,11 +49,11 @@ export function apiSummary({ findings, target, version }: ApiTable): string {
 
 /** Renders the API compatibility table for a terminal or a text file. It ends with the summary. */
 export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
-  const width = Math.max(...Object.values(outcomeLabels).map((label) => label.length));
+  const width = Math.max(...Object.values(outcomes).map(({ label }) => label.length));
   const lines = [...groupBy(api.findings, ({ area }) => area)].flatMap(([area, findings]) => [
     area,
     ...findings.flatMap(({ title, answer, how }) => [
-      ...hanging(`  ${outcomeLabels[answer].padEnd(width)}  `, title, columns),
+      ...hanging(`  ${outcomes[answer].label.padEnd(width)}  `, title, columns),
       ...(how === undefined ? [] : hanging(' '.repeat(width + 6), printable(how), columns)),
     ]),
     '',
@@ -71,7 +65,7 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
 export function apiPage(api: ApiTable): string {
   const columns = ['request', 'result', { title: 'note', look: 'muted' }];
   const rowOf = ({ title, answer, how }: ApiTableRow) => {
-    return [title, pill(pillClasses[answer], outcomeLabels[answer]), how];
+    return [title, pill(outcomes[answer].look, outcomes[answer].label), how];
   };
   const areas = [...groupBy(api.findings, ({ area }) => area)];
   const title = `The etcd API on ${api.target} ${api.version}`;

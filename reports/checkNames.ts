@@ -65,15 +65,11 @@ function minorOf(version: string): string {
   return /^v?(\d+\.\d+)/.exec(version)?.[1] ?? version;
 }
 
-/** Names a store with its version. The reference reports only the etcd version that it imitates. */
-function storeText({ name, version }: Pick<TargetReport, 'name' | 'version'>): string {
-  return name === 'reference' ? name : [name, version].filter(Boolean).join(' ');
-}
-
 /** Describes a target: `etcd 3.6.17`, or `prod (endpoints 3.6.17, cluster cdf818194e3a8c32)`. */
 export function targetText(target: TargetReport): string {
-  const { clusterName, clusterId } = target;
-  const store = storeText(target);
+  const { name, version, clusterName, clusterId } = target;
+  // The reference reports only the etcd version that it imitates.
+  const store = name === 'reference' ? name : [name, version].filter(Boolean).join(' ');
   const description = clusterId === undefined ? store : `${store}, cluster ${clusterId}`;
   return clusterName === undefined ? description : `${clusterName} (${description})`;
 }

@@ -53,7 +53,6 @@ export { diagnose } from './diagnosis/diagnose';
 export { commandLineOf, withOptions } from './invocation';
 export type { CommandOption, CliInvocation } from './invocation';
 export { upgradeAdviceFor } from './diagnosis/upstreamUpgrades';
-export { redactCause } from './diagnosis/findingText';
 export { causeLines, renderDiagnosis } from './diagnosis/screen';
-export { causeRecord, reportTitle } from './diagnosis/findingText';
+export { causeRecord, redactCause, reportTitle } from './diagnosis/findingText';
 export { chatMessageOf } from './writers/chat';

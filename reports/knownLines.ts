@@ -57,23 +57,3 @@ export function knownLine({ finding = '', reason, until, target }: KnownFailure)
   const otherFields = `reason: ${yamlScalar(reason)}, until: ${until}${targetField}`;
   return `- { finding: ${yamlScalar(finding)}, ${otherFields} }`;
 }
-
-export interface CoveredDefect {
-  /** The signature of a root cause or of a single finding. */
-  readonly signature: string;
-  readonly reason: string;
-}
-
-/** Formats known.yaml entries, which expire relative to `startedAt`; none if it is undefined. */
-export function knownLines(
-  defects: readonly CoveredDefect[],
-  startedAt: string | undefined,
-  target: string | undefined,
-): readonly string[] {
-  const until = expiryDateFrom(startedAt);
-  if (until === undefined) return [];
-  const lines = defects.map(({ signature, reason }) =>
-    knownLine({ finding: storedSignature(signature), reason, until, ...(target && { target }) }),
-  );
-  return [...new Set(lines)];
-}

@@ -1,5 +1,6 @@
 /** Renders the checks as a table, and provides helpers for all terminal output. */
 import { escapeTerminal } from '../src/basics/escapes';
+import { counted } from '../src/basics/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../src/basics/wrap';
 import { targetText } from './checkNames';
 import {
@@ -9,7 +10,6 @@ import {
   overallVerdict,
   symptomsOf,
   verdictLabels,
-  type PropertyResult,
   type RunReport,
   type Verdict,
 } from './runReport';
@@ -71,17 +71,6 @@ export function closingLines(
   return isOneLine ? [`${lines[0]} ${facts}`] : [...lines, ...wrap(facts, columns)];
 }
 
-function symptomLines(
-  property: PropertyResult,
-  properties: readonly PropertyResult[],
-  columns: number,
-): readonly string[] {
-  const symptoms = symptomsOf(property, properties).flatMap((symptom) =>
-    hanging('    - ', printable(symptom), columns),
-  );
-  return symptoms.length === 0 ? [] : ['  probably failed for the same reason:', ...symptoms];
-}
-
 /** Renders the table of checks, with shortened counterexamples. */
 export function renderRows(report: RunReport, options: TerminalOptions): string {
   // Symptoms get no row of their own: they are listed under the failure that caused them.
@@ -135,12 +124,13 @@ export function renderRows(report: RunReport, options: TerminalOptions): string 
           .map((line) => fitLines(`    ${line}`, columns)),
       );
       const omitted = exampleLines.length - COUNTEREXAMPLE_LINES_MAX;
-      if (omitted > 0)
-        lines.push(`    ... and ${omitted} more ${omitted === 1 ? 'line' : 'lines'} in the report`);
+      if (omitted > 0) lines.push(`    ... and ${counted(omitted, 'more line')} in the report`);
       if (replay !== undefined)
         lines.push(...copyable('  reproduce: ', printable(replay), columns));
     }
-    lines.push(...symptomLines(property, report.properties, columns));
+    const symptoms = symptomsOf(property, report.properties);
+    if (symptoms.length > 0) lines.push('  probably failed for the same reason:');
+    lines.push(...symptoms.flatMap((symptom) => hanging('    - ', printable(symptom), columns)));
   });
   return `${lines.join('\n')}\n`;
 }

@@ -8,7 +8,7 @@
 import { categories, type Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
 import { groupBy } from '../../src/basics/lists';
-import { knownLines, reasonFor } from '../knownLines';
+import { reasonFor, expiryDateFrom, knownLine, storedSignature } from '../knownLines';
 import { placeOf, checkIdOf, targetNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
 import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
@@ -113,7 +113,12 @@ function causeOf(
     },
     ...crashes.map((finding) => ({ signature: finding.signature, reason: reasonFor(finding) })),
   ];
-  const lines = knownLines(knownEntries, run.startedAt, targetNameOf(witness));
+  const [until, target] = [expiryDateFrom(run.startedAt), targetNameOf(witness)];
+  const lines = knownEntries.flatMap(({ signature: name, reason }) =>
+    until
+      ? knownLine({ finding: storedSignature(name), reason, until, ...(target && { target }) })
+      : [],
+  );
   return {
     key: issue?.id ?? keyOf(mainFailure),
     signature,
@@ -128,7 +133,7 @@ function causeOf(
     isSentByKubernetes: tableEntry?.isSentByKubernetes ?? finding.isSentByKubernetes,
     vulnerability,
     again: reproduceCommand(witness, witness.origin ?? run),
-    knownYaml: witness.known === undefined ? lines : [],
+    knownYaml: witness.known === undefined ? [...new Set(lines)] : [],
     known: witness.known,
     places: [...new Set(properties.flatMap((result) => placeOf(result) ?? []))],
     witness,

@@ -1,5 +1,4 @@
 /** The command that reproduces a finding. */
-import type { Attempt } from '../../models/check';
 import { commandLineOf, withOptions, type CliInvocation } from '../invocation';
 import { splitCheckName, placeOf, checkNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
@@ -40,13 +39,6 @@ function scenarioCommand({ options }: CliInvocation, name: string, flags: readon
   };
 }
 
-/** Returns the command that repeats one attempt until it fails again. */
-function repeatAttempt(invocation: CliInvocation, attempt: Attempt): CliInvocation {
-  const { scenario, point, memberCount } = attempt;
-  const options = { '--members': String(memberCount), '--point': point };
-  return withOptions(scenarioCommand(invocation, scenario, ['--seed', '--disk']), options);
-}
-
 function narrowTo(
   invocation: CliInvocation,
   part: string,
@@ -78,7 +70,12 @@ export function reproduceCommand(
       const explore = scenarioCommand(invocation, 'explore', accessFlags);
       return commandLineOf(withOptions(explore, { '--plan': planFile }));
     }
-    if (attempt !== undefined) return commandLineOf(repeatAttempt(invocation, attempt));
+    if (attempt !== undefined) {
+      // This command repeats the one attempt until it fails again.
+      const repeat = scenarioCommand(invocation, attempt.scenario, ['--seed', '--disk']);
+      const options = { '--members': String(attempt.memberCount), '--point': attempt.point };
+      return commandLineOf(withOptions(repeat, options));
+    }
     return commandLineOf(part === undefined ? invocation : narrowTo(invocation, part, property));
   }
   // An old merged report has one command per line, and does not say which found this failure.
