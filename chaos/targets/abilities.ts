@@ -6,7 +6,7 @@ import type {
   Reasons,
   StartedClusterOptions,
 } from './clusterOptions';
-import type { PodTools } from './containers/podLinks';
+import type { PodTools } from './containers/linkCutter';
 import { fakeClockLibrary, fakeClockSkipReason } from './fakeClock';
 import { fileGateSkipReason } from './fileCalls/fileGate';
 import { limitSkipReason } from './limits';

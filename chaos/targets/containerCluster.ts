@@ -19,7 +19,8 @@ import {
 } from './containers/images';
 import { MemberContainer } from './containers/memberContainer';
 import { CLIENT_PORT, PortTaken, startPod, type Pod } from './containers/pod';
-import type { PodLinks, PodTools } from './containers/podLinks';
+import type { PodTools } from './containers/linkCutter';
+import type { PodLinks } from './containers/podLinks';
 import { connectContainerRuntime, type ContainerRuntime } from './containers/runtime';
 import { labelsOf, MEMBER_LABEL, removeCluster, sweepDeadRunners } from './containers/sweep';
 import type { RunningCluster } from '../target';

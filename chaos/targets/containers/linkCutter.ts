@@ -78,3 +78,11 @@ export const linkCutters: readonly LinkCutter[] = [
   iptables('iptables'),
   arp,
 ];
+
+/** The network fault tools that work in a pod. */
+export interface PodTools {
+  /** How the pod's links can be cut; undefined if they cannot. */
+  readonly cutter: LinkCutter | undefined;
+  readonly canSlow: boolean;
+  readonly hasNetem: boolean;
+}

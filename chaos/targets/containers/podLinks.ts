@@ -1,6 +1,6 @@
 /** Cuts and shapes the links of a Docker or Kubernetes pod through a shell in its namespace. */
 import { MachineLimit, type LinkShape } from '../../target';
-import type { LinkCutter } from './linkCutter';
+import type { LinkCutter, PodTools } from './linkCutter';
 import {
   PROBE_TC_CLASSES,
   PROBE_NETEM,
@@ -9,14 +9,6 @@ import {
   REMOVE_QDISC,
 } from './linkShaper';
 import type { PodShell } from './podShell';
-
-/** The network fault tools that work in a pod. */
-export interface PodTools {
-  /** How the pod's links can be cut; undefined if they cannot. */
-  readonly cutter: LinkCutter | undefined;
-  readonly canSlow: boolean;
-  readonly hasNetem: boolean;
-}
 
 export class PodLinks {
   /** Whether all or only some packets are dropped, by peer address. */

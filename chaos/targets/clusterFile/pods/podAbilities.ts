@@ -6,7 +6,7 @@ import { isIPv4 } from 'node:net';
 import { TargetError } from '../../../target';
 import { lacking, onThisMachine } from '../../abilities';
 import type { MissingReason, Reasons } from '../../clusterOptions';
-import type { PodTools } from '../../containers/podLinks';
+import type { PodTools } from '../../containers/linkCutter';
 import type { Control } from '../control';
 import { Kubectl } from './kubectl';
 import { unsafeDeletionReason, type PodInfo } from './podFacts';
