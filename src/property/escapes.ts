@@ -98,9 +98,10 @@ export async function findRealCall(rerun: () => Promise<unknown>): Promise<Escap
 function debuggerSession(): Session | undefined {
   const node = realProcess as NodeJS.Process;
   if (!node.features.inspector) return undefined;
-  // A Jest worker on Node 26 has crashed in a test that attaches the inspector to its sandbox.
+  // Attaching the inspector to Jest's sandbox has crashed Node 26, and a reused worker on Node 20.
   const isInSandbox = !(realProcess instanceof Object);
-  if (isInSandbox && Number.parseInt(node.versions.node) >= 26) return undefined;
+  if (isInSandbox && (node.connected || Number.parseInt(node.versions.node) >= 26))
+    return undefined;
   const inspector = node.getBuiltinModule('node:inspector');
   if (inspector.url() !== undefined) return undefined;
   const session = new inspector.Session();
