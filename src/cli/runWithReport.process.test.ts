@@ -129,7 +129,7 @@ describe('the notifications at the end of a run', () => {
     }
     const { text } = JSON.parse(bodies.join('')) as { text: string };
     expect(text).toMatch(
-      /^• Clients get .*\n.*\nchaos &lt;sample&gt; on etcd 3\.4\.23: 1 finding: 1 of 3 /,
+      /^• No order of .*\n.*\nchaos &lt;sample&gt; on etcd 3\.4\.23: 1 finding: 1 of 3 /,
     );
     expect(text.split('\n').slice(3)).toEqual(['https://ci/7']);
     expect(readFileSync(output, 'utf8')).toBe('fail: 1 of 3 checks failed https://ci/7');
