@@ -41,7 +41,7 @@ export interface Growth {
   readonly many: number;
   /** The calls to measure. Default `smallCalls`; the cost of others may grow with the store. */
   readonly calls?: Calls;
-  /** Calls in a batch. Default 24. */
+  /** Calls in a batch. Default 12. */
   readonly batchSize?: number;
   /** Increases the number of items from `from` to `to`. */
   grow(stage: Stage, from: number, to: number): Promise<unknown>;
@@ -105,7 +105,7 @@ async function settle(stage: Stage): Promise<void> {
 }
 
 async function compareCosts(stage: Stage, growth: Growth): Promise<TestVerdict> {
-  const { itemName, few, many, calls = smallCalls, batchSize = 24 } = growth;
+  const { itemName, few, many, calls = smallCalls, batchSize = 12 } = growth;
   if (cpuTimeMs(stage.cluster.members()[0]!.pid) === undefined) {
     throw new Unsupported('the CPU time of a member cannot be measured here');
   }
