@@ -54,6 +54,8 @@ jobs:
       - if: ${{ !cancelled() }}
         run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }
+      - if: ${{ !cancelled() }}
+        run: npm run verify -- --seed ${{ github.run_id }}
   situations:
     runs-on: ubuntu-latest
     timeout-minutes: 90
