@@ -26,9 +26,11 @@ describeWithGo('crucible simulate --node', (scratch) => {
 
   it("finds hashicorp/raft's snapshot loop", () => {
     const { stdout } = simulate(
-      '--node docs/go/hashicorp --env TRAILING_LOGS=0 --shrink-seconds 0.001',
+      '--node docs/go/hashicorp --env TRAILING_LOGS=0 --seed 2 --shrink-seconds 0.001',
     );
-    expect(stdout).toMatch(/endless exchange of messages: .*"install_snapshot"/);
+    expect(stdout).toContain('a node never catches up');
+    const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
+    expect(trace.match(/installing snapshot/g)!.length).toBeGreaterThan(20);
   }, 900_000);
 
   it('prints a command that replays a failure exactly in a new process', () => {
