@@ -1,5 +1,6 @@
 /** The entry point of a process that runs situations for `situationWorkers.ts`. */
 import { situations } from '.';
+import { inlineLess } from '../../src/runtime/inlining';
 import { OutOfTime } from '../stage';
 import { makeTarget } from '../targets/makeTarget';
 import { runSituation } from './situationRun';
@@ -29,6 +30,7 @@ async function start({ name, attempt, target, settings }: StartMessage): Promise
   send({ type: 'end', name, run });
 }
 
+inlineLess();
 process.on('message', (message: ToWorker) => {
   if (message.type === 'start') void start(message);
   else {

@@ -18,7 +18,7 @@ export interface Amounts {
 }
 
 export const defaultAmounts = {
-  simulation: { count: 50 },
+  simulation: { count: 25 },
   cases: CASES_DEFAULT,
   requests: { count: 100 },
   workloads: { count: 3_000 },

@@ -1,5 +1,5 @@
 /**
- * Reduces V8's inlining for the whole process. A member's CPU time is spread over hundreds of
+ * Reduces V8's inlining for the whole process. Members and clients spend their time in many
  * functions (at most about 1% each), so compiling them with their callees costs more than it saves.
  */
 import { setFlagsFromString } from 'node:v8';
