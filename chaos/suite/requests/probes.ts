@@ -11,8 +11,8 @@ const POLL_MS = 50;
 /** How long a member may take to catch up, when reproducing a failure and while shrinking it. */
 const catchUpMs = { final: 3_000, shrinking: 200 };
 
-/** The value that each key should have; undefined for a deleted key. */
-type MissedWrites = ReadonlyMap<string, string | undefined>;
+/** What each key should have: no value if deleted, and `mod` if an older value may be equal. */
+type MissedWrites = ReadonlyMap<string, { value: string | undefined; mod?: number }>;
 
 /** Returns the keys that a read shows with an old value; none if it shows a value never written. */
 export function outdatedKeys(
@@ -27,7 +27,7 @@ export function outdatedKeys(
   const isOld = (key: string): boolean =>
     model.states.some((state) => valueIn(state, key) === valueIn(read, key));
   return new Map(
-    differing.every(isOld) ? differing.map((key) => [key, valueIn(expected, key)]) : [],
+    differing.every(isOld) ? differing.map((key) => [key, { value: valueIn(expected, key) }]) : [],
   );
 }
 
@@ -50,21 +50,24 @@ export async function classifyMissed(
   // Write a fresh key as a barrier: a member that has it has applied all earlier writes.
   const barrierKey = `barrier-${randomUUID()}`;
   const barrier = await trial.send(op.put(barrierKey, '1'), reader);
+  const shows = (kvs: readonly EtcdKeyValue[], key: string): boolean => {
+    const { value, mod = 0 } = values.get(key)!;
+    return valueIn(kvs, key) === value && !kvs.some((kv) => kv.key === key && kv.mod < mod);
+  };
   const stateAt = async (member: number): Promise<'has' | 'misread' | 'lacks' | 'behind'> => {
     const kvsOf = async (read: RequestOf<'range'>) => {
       const outcome = await trial.send(read, member);
       return outcome.type === 'ok' ? outcome.value.kvs : undefined;
     };
     const isCaughtUp = barrier.type === 'ok' && (await kvsOf(op.range(barrierKey)))?.length === 1;
-    for (const [key, value] of values) {
+    for (const key of values.keys()) {
       const kvs = await kvsOf(op.range(key));
       if (kvs === undefined) return 'behind';
-      if (valueIn(kvs, key) !== value) return isCaughtUp ? 'lacks' : 'behind';
+      if (!shows(kvs, key)) return isCaughtUp ? 'lacks' : 'behind';
     }
     const reread = await kvsOf(missingRead);
     if (reread === undefined) return 'behind';
-    const showsWrites = [...values].every(([key, value]) => valueIn(reread, key) === value);
-    return showsWrites ? 'has' : 'misread';
+    return [...values.keys()].every((key) => shows(reread, key)) ? 'has' : 'misread';
   };
   const endMs = performance.now() + (trial.isConfirmation ? catchUpMs.final : catchUpMs.shrinking);
   for (;;) {

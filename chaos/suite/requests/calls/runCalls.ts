@@ -58,7 +58,7 @@ async function changeByRestart(trial: Trial): Promise<ResponseDiff | undefined> 
   const outdated = before.filter(
     ({ key, mod }) => !after.some((kv) => kv.key === key && kv.mod >= mod),
   );
-  const values = new Map(outdated.map(({ key, value }) => [key, value]));
+  const values = new Map(outdated.map((kv) => [kv.key, kv]));
   const shows = await classifyMissed(trial, 0, rangeOfAllKeys, values);
   return { actual, expected, wrong: 'kvs', offence, shows };
 }
