@@ -1,5 +1,7 @@
 import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
+import { Replay } from './replay';
 import { checkEtcdRules } from './rules';
+import { missedBy } from './watchExpectations';
 
 const put = (rev: number): WatchEvent => ({ type: 'put', key: 'a', value: `${rev}`, rev });
 const events = (...revs: readonly number[]): WatchResponse[] =>
@@ -24,6 +26,16 @@ describe('the events expected from a watch', () => {
     expect(failures(full, watchFromNow(progress(3), ...events(4, 5), progress(5)))).toEqual([]);
     expect(failures(full, watchFromNow(progress(3), progress(3)))).toEqual([]);
     expect(failures(full, watchFromNow(progress(3), progress(5)))).toEqual(['watch-reliable']);
+  });
+
+  it('count as delivered when they reach an open watch after it was first checked', () => {
+    const replay = new Replay([2, 3].map((rev) => ({ rev, key: 'a', value: `${rev}` })));
+    const responses = events(2);
+    const open = { name: 'open', request: { key: 'a', revision: 2 }, responses };
+    expect(missedBy(open, replay, 3)).toMatchObject([{ rev: 3 }]);
+    responses.push(...events(3));
+    expect(failures(full, open)).toEqual([]);
+    expect(missedBy(open, replay, 3)).toEqual([]);
   });
 
   it('are not inferred for revisions that no watch on all keys has covered', () => {

@@ -3,15 +3,16 @@
 import { covers, type WatchEvent, type WatchLog } from '../../src/history';
 import type { Replay, ReplayedEvent } from './replay';
 
-const eventCache = new WeakMap<WatchLog, readonly WatchEvent[]>();
+/** The log of an open watch still grows, so an entry says how many responses it covers. */
+const eventCache = new WeakMap<WatchLog, { responses: number; events: readonly WatchEvent[] }>();
 
 /** All events that a watch delivered, in the order of their arrival. */
 export function eventsOf(log: WatchLog): readonly WatchEvent[] {
   const cached = eventCache.get(log);
-  if (cached !== undefined) return cached;
+  if (cached?.responses === log.responses.length) return cached.events;
   const events: WatchEvent[] = [];
   for (const response of log.responses) for (const event of response.events) events.push(event);
-  eventCache.set(log, events);
+  eventCache.set(log, { responses: log.responses.length, events });
   return events;
 }
 
