@@ -9,8 +9,8 @@ import { etcdProcess, findOnPath } from '../../targets/etcdProcess';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
 import { waitFor } from '../../wait';
-import { etcdctlScripts } from './etcdctlScripts';
-import { EtcdctlSession } from './etcdctlSession';
+import { etcdctlScripts } from './testing/etcdctlScripts';
+import { EtcdctlSession } from './testing/etcdctlSession';
 
 const urlsOf = (cluster: RunningCluster): string[] =>
   cluster.members().map(({ clientUrl }) => clientUrl);
