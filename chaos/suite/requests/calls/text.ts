@@ -54,8 +54,10 @@ export function messageTraits(message: object, path: string): readonly string[] 
 
 function valueTraits(name: string, value: unknown, path: string): readonly string[] {
   if (Array.isArray(value)) {
-    const traits = value.flatMap((item: unknown) => valueTraits(name, item, path));
-    return value.length < HUGE_LIST_LENGTH ? traits : [`${path} huge`, ...new Set(traits)];
+    const traitsOf = (item: unknown): readonly string[] => valueTraits(name, item, path);
+    if (value.length < HUGE_LIST_LENGTH) return value.flatMap(traitsOf);
+    // A huge list repeats its items, so each is described only once.
+    return [`${path} huge`, ...new Set([...new Set(value)].flatMap(traitsOf))];
   }
   if (isMessage(value)) {
     const { $case: unionCase } = value;
