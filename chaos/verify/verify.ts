@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { requireEvidence, skipped } from '../../reports';
 import type { CheckResult, PropertyResult, RunReport } from '../../reports';
 import { emptyReport, reportOf } from '../report';
-import { EarlyScripts } from '../reproduce/runScripts';
 import { announcer } from '../schedule/announcer';
 import { Scheduler, type Job } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
@@ -58,15 +57,14 @@ async function fullReport(
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   const cases = new ExploreJob(scheduler, options, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
-  const early = new EarlyScripts(scheduler);
-  const situationJobs = queueSituations(scheduler, options, workers, early);
+  const situationJobs = queueSituations(scheduler, options, workers);
   await scheduler.run();
   const scripts = await situationJobs.outcome();
   const others = requireEvidence([
     simulation.result(),
     ...requests.results,
     ...cases.results,
-    ...early.attach(scripts.results),
+    ...scripts.results,
   ]);
   const { results, firstError } = workloads;
   const hasVerdicts = others.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
@@ -117,7 +115,6 @@ function queueSituations(
   scheduler: Scheduler,
   options: PartOptions,
   workers: SituationWorkers,
-  early: EarlyScripts,
 ): SituationJobs {
   const { amounts, signal, progress } = options;
   const target = withoutUsers(options.target);
@@ -130,10 +127,7 @@ function queueSituations(
     runOnce: workers.run,
     makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
     onNotice: (text) => progress.line(text),
-    onFailure: (name, results) => {
-      options.announce(name, results);
-      if (!options.hasKnownFindings) early.queue(results);
-    },
+    onFailure: options.announce,
   });
 }
 
