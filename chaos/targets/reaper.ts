@@ -8,7 +8,8 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { extname, join } from 'node:path';
+import { createRequire } from 'node:module';
+import { extname } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 /** The message that tells the cleanup process (reaper) to exit without cleaning up. */
@@ -18,8 +19,9 @@ const DISMISS_MESSAGE = 'done';
 export function nodeArgs(script: string): readonly string[] {
   const extension = extname(__filename);
   // When running from source, as tests do, Node needs a TypeScript loader.
-  const loader = ['--require', join(__dirname, '../../properties/setup/register.cjs')];
-  return [...(extension === '.ts' ? loader : []), `${script}${extension}`];
+  const { resolve } = createRequire(__filename);
+  const loader = extension === '.ts' ? ['--require', resolve('esbuild-register')] : [];
+  return [...loader, `${script}${extension}`];
 }
 
 /**
