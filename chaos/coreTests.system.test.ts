@@ -14,8 +14,6 @@ const ROOT = join(__dirname, '..');
 const OUT_DIR = mkdtempSync(join(tmpdir(), 'crucible-core-'));
 afterAll(() => rmSync(OUT_DIR, { recursive: true, force: true }));
 
-const noEngine = { DOCKER_HOST: `unix://${join(OUT_DIR, 'missing.sock')}`, CHAOS_RUNTIME: '' };
-
 async function runJest(argv: readonly string[], variables: Record<string, string>) {
   const env = { ...process.env, CHAOS_TARGET: '', CRUCIBLE_OUT: OUT_DIR, FORCE_COLOR: '0' };
   const child = spawn(process.execPath, [require.resolve('jest/bin/jest'), ...argv, '-i'], {
@@ -27,12 +25,10 @@ async function runJest(argv: readonly string[], variables: Record<string, string
   return { code: child.exitCode, output };
 }
 
-/** The defects reach only local processes, so each run also tests the fallback without Docker. */
 async function failureOn(DEFECT: string, ...argv: readonly string[]): Promise<string> {
   const defectScript = join(__dirname, 'testing', 'plantInMembers.cjs');
   const NODE_OPTIONS = `${process.env['NODE_OPTIONS'] ?? ''} --require "${defectScript}"`;
-  const { code, output } = await runJest(argv, { ...noEngine, DEFECT, NODE_OPTIONS });
-  expect(output).toMatch(/Running reference on local processes, not in containers, because /);
+  const { code, output } = await runJest(argv, { CHAOS_RUNTIME: 'process', DEFECT, NODE_OPTIONS });
   expect({ code, output }).toMatchObject({ code: 1 });
   return output;
 }
@@ -66,9 +62,20 @@ if (hasProc()) {
   });
 } else it.todo('skipped: needs Linux');
 
-test('the chaos tests fail without Docker if containers were explicitly requested', async () => {
-  const variables = { ...noEngine, CHAOS_RUNTIME: 'container' };
-  const { code, output } = await runJest(['chaos/kill.chaos.ts'], variables);
-  expect(output).toContain('error: cannot run in containers');
-  expect(code).toBe(64);
+describe('without a Docker engine', () => {
+  const noEngine = { DOCKER_HOST: `unix://${join(OUT_DIR, 'missing.sock')}` };
+  const argv = ['chaos/kill.chaos.ts'];
+
+  it('the chaos tests fall back to local processes and print a notice', async () => {
+    const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: '' });
+    expect(output).toMatch(/Running reference on local processes, not in containers, because /);
+    expect(output).toContain('1 passed, 1 total');
+    expect(code).toBe(0);
+  });
+
+  it('the chaos tests fail if containers were explicitly requested', async () => {
+    const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: 'container' });
+    expect(output).toContain('error: cannot run in containers');
+    expect(code).toBe(64);
+  });
 });
