@@ -43,6 +43,15 @@ function isOutdated() {
   return sourcesIn(ROOT).filter(isChanged).length > CHANGED_MAX;
 }
 
+/** Another Jest may be publishing its output at the same time, and either output will do. */
+function renameUnlessOvertaken(from, to) {
+  try {
+    renameSync(from, to);
+  } catch (error) {
+    if (!['ENOENT', 'ENOTEMPTY', 'EEXIST'].includes(error.code)) throw error;
+  }
+}
+
 export default function precompile() {
   if (!isOutdated()) return;
   // The output appears all at once, so that an interrupted run cannot leave new source maps beside
@@ -53,6 +62,8 @@ export default function precompile() {
   execFileSync(process.execPath, [compiler, '-p', CONFIG, '--outDir', partial], {
     stdio: 'inherit',
   });
-  rmSync(OUT_DIRECTORY, { recursive: true, force: true });
-  renameSync(partial, OUT_DIRECTORY);
+  const old = `${partial}-old`;
+  renameUnlessOvertaken(OUT_DIRECTORY, old);
+  renameUnlessOvertaken(partial, OUT_DIRECTORY);
+  for (const path of [old, partial]) rmSync(path, { recursive: true, force: true });
 }
