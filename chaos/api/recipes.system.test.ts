@@ -21,8 +21,8 @@ const recipes: readonly (readonly [store: string, title: string, failure?: RegEx
   ['zookeeper', 'weak', /Stale read|No order of the requests/],
 ];
 
-/** Whether a weakness shows depends on timing. */
-const ATTEMPTS_MAX = 3;
+/** Damage hits a random place, which may be harmless, so that test searches this many places. */
+const DAMAGES_MAX = 3;
 
 async function run(store: string, title: string): Promise<{ status: string; message: string }> {
   const project = new Project('ioredis', '@nats-io');
@@ -55,7 +55,8 @@ for (const [store, title, failure] of recipes) {
     `the recipe for ${store} has a test that ${failure ? 'fails' : 'passes'} (${title})`,
     async () => {
       let result = await run(store, title);
-      for (let n = 1; failure && !failure.test(result.message) && n < ATTEMPTS_MAX; n += 1)
+      const runsMax = title.includes('damaged') ? DAMAGES_MAX : 1;
+      for (let n = 1; result.status === 'passed' && n < runsMax; n += 1)
         result = await run(store, title);
       expect(result.message).toMatch(failure ?? /^$/);
       expect(result.status).toBe(failure ? 'failed' : 'passed');
