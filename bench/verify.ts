@@ -41,6 +41,8 @@ interface Run {
   readonly work: string;
   readonly situations: readonly string[];
   readonly findings: readonly string[];
+  /** How many of the findings a script reproduced without this tool. */
+  readonly reproducedCount: number;
   readonly inconclusive: readonly string[];
 }
 
@@ -80,6 +82,9 @@ function verify(target: string): Run {
     work: workOf({ properties, faults }),
     situations: [...new Set(situations)],
     findings: causes.map(({ upstream, signature }) => upstream?.id ?? signature),
+    reproducedCount: causes.filter((cause) =>
+      cause.properties.some((one) => one.counterexample?.script?.run?.outcome === 'reproduced'),
+    ).length,
     inconclusive: ran.filter(({ verdict }) => verdict === 'unknown').map(({ id }) => id),
   };
 }
@@ -114,6 +119,8 @@ for (const target of flags.targets.split(',')) {
     situations: situations.length,
     situationsInEveryRun: situations.filter((runCount) => runCount === runs.length).length,
     findings: occurrences(runs.map((run) => run.findings)),
+    findingCount: median(runs.map((run) => run.findings.length)),
+    reproducedByScripts: median(runs.map((run) => run.reproducedCount)),
     inconclusive: occurrences(runs.map((run) => run.inconclusive)),
   };
   process.stdout.write(`${JSON.stringify(figures)}\n`);
