@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { applyPatch } from '../properties/mutants/mutant';
 import { diagnose } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
 import { printJson } from './measure';
@@ -43,17 +44,17 @@ const { values: flags } = parseArgs({
   },
 });
 
-function plant(scratch: string, edits: readonly Edit[]): void {
+function plant(scratch: string, id: string): void {
   const module = execFileSync('go', ['-C', EXAMPLES, 'mod', 'download', '-json', LIBRARY]);
   const folder = join(scratch, 'raft');
   // Go's module cache is read-only, and a copy keeps those modes.
   execFileSync('cp', ['-R', (JSON.parse(String(module)) as { Dir: string }).Dir, folder]);
   execFileSync('chmod', ['-R', 'u+w', folder]);
   cpSync(EXAMPLES, join(scratch, 'go'), { recursive: true });
-  for (const [file, find, replacement] of edits) {
-    const parts = readFileSync(join(scratch, file), 'utf8').split(find);
-    if (parts.length !== 2) throw new Error(`${file} does not have "${find}" exactly once`);
-    writeFileSync(join(scratch, file), parts.join(replacement));
+  for (const [file, find, replace] of bugs[id]!) {
+    const patch = { id, edits: [{ file, find, replace }] };
+    const path = join(scratch, file);
+    writeFileSync(path, applyPatch(patch, file, readFileSync(path, 'utf8')));
   }
 }
 
@@ -86,11 +87,13 @@ function searchEtcd(scratch: string, replacement: string, version: string): obje
 
 for (const bug of flags.bugs.split(',')) {
   if (!Object.hasOwn(bugs, bug)) throw new Error(`--bugs takes ${Object.keys(bugs).join(', ')}`);
-  // A bug in the example is no part of etcd.
-  if (flags.etcd && bugs[bug]!.some(([file]) => file.startsWith('go/'))) continue;
+  if (flags.etcd && bugs[bug]!.some(([file]) => file.startsWith('go/'))) {
+    console.error(`skipped: ${bug} is a bug in the example, which is no part of etcd`);
+    continue;
+  }
   const scratch = mkdtempSync(join(tmpdir(), 'crucible-planted-'));
   try {
-    plant(scratch, bugs[bug]!);
+    plant(scratch, bug);
     const replacement = `${LIBRARY}=${join(scratch, 'raft')}`;
     const figures = flags.etcd
       ? searchEtcd(scratch, replacement, flags.etcd)
