@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { diagnose, type PropertyResult, type RunReport } from '../../reports';
+import { diagnose, type CheckResult, type PropertyResult, type RunReport } from '../../reports';
 import type { Script, ScriptRun } from '../../reports/runReport';
 import { Scheduler, type SchedulerOptions } from '../schedule/scheduler';
 import { PortReservation } from '../targets/freePorts';
@@ -12,6 +12,7 @@ import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { pause } from '../wait';
 
 const LIMIT_MS = 120_000;
+const USUAL_SECONDS = 3;
 const OUTPUT_BYTES = 4_096;
 /** Several checks may show one defect, and each has a script. */
 const CANDIDATES_MAX = 3;
@@ -47,6 +48,46 @@ export async function runScript(
   }
 }
 
+function withRun<T extends PropertyResult>(result: T, run: ScriptRun): T {
+  const { counterexample } = result;
+  const script = { ...counterexample!.script, run };
+  return { ...result, counterexample: { ...counterexample, script } };
+}
+
+/** Runs scripts beside the tests. They mostly wait, so at the end they would idle the machine. */
+export class EarlyScripts {
+  private readonly signatures = new Set<string>();
+  private readonly runs = new Map<string | undefined, ScriptRun | undefined>();
+
+  constructor(private readonly scheduler: Scheduler) {}
+
+  /** Queues the first script of each finding. Under a deadline, the time belongs to the tests. */
+  queue(results: readonly CheckResult[]): void {
+    if (this.scheduler.secondsLeft < Infinity) return;
+    for (const { id, finding, counterexample } of results) {
+      const script = counterexample?.script;
+      if (!script?.text || !finding || this.signatures.has(finding.signature)) continue;
+      this.signatures.add(finding.signature);
+      this.scheduler.add({
+        name: `the script of ${id}`,
+        kind: 'script',
+        seconds: USUAL_SECONDS,
+        // Its duration is unknown, so it starts before the short situations.
+        priority: LIMIT_MS / 1_000,
+        run: async ({ signal }) => void this.runs.set(script.text, await runScript(script, signal)),
+      });
+    }
+  }
+
+  /** Adds the runs that reproduced their defect. Load may have spoiled the others. */
+  attach(results: readonly CheckResult[]): readonly CheckResult[] {
+    return results.map((result) => {
+      const run = this.runs.get(result.counterexample?.script?.text);
+      return run?.outcome === 'reproduced' ? withRun(result, run) : result;
+    });
+  }
+}
+
 /** Returns the report with the outcomes of the scripts. Those of known findings are not run. */
 export async function withScriptRuns(
   report: RunReport,
@@ -65,13 +106,12 @@ export async function withScriptRuns(
     scheduler.add({
       name: `the script of finding ${i + 1}`,
       kind: 'script',
-      seconds: 3,
+      seconds: USUAL_SECONDS,
       run: async ({ signal }) => {
         for (const { result, script } of candidates.slice(0, CANDIDATES_MAX)) {
-          const run = await runScript(script, signal);
+          const run = script.run ?? (await runScript(script, signal));
           if (run === undefined) return;
-          const counterexample = { ...result.counterexample!, script: { ...script, run } };
-          tried.set(result, { ...result, counterexample });
+          tried.set(result, withRun(result, run));
           if (run.outcome === 'reproduced') return;
         }
       },

@@ -24,6 +24,8 @@ export interface VerifyOptions {
   readonly memberCount?: number | undefined;
   /** Path of the `kube-apiserver` binary for the `apiserver` workload. */
   readonly apiServer?: string | undefined;
+  /** Whether the report may accept findings, whose scripts then must not run. Default false. */
+  readonly hasKnownFindings?: boolean;
   readonly seed: string;
   readonly directory: string;
   readonly signal: AbortSignal;

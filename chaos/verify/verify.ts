@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { requireEvidence, skipped } from '../../reports';
 import type { CheckResult, PropertyResult, RunReport } from '../../reports';
 import { emptyReport, reportOf } from '../report';
+import { EarlyScripts } from '../reproduce/runScripts';
 import { announcer } from '../schedule/announcer';
 import { Scheduler, type Job } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
@@ -57,14 +58,15 @@ async function fullReport(
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   const cases = new ExploreJob(scheduler, options, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
-  const situationJobs = queueSituations(scheduler, options, workers);
+  const early = new EarlyScripts(scheduler);
+  const situationJobs = queueSituations(scheduler, options, workers, early);
   await scheduler.run();
   const scripts = await situationJobs.outcome();
   const others = requireEvidence([
     simulation.result(),
     ...requests.results,
     ...cases.results,
-    ...scripts.results,
+    ...early.attach(scripts.results),
   ]);
   const { results, firstError } = workloads;
   const hasVerdicts = others.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
@@ -115,6 +117,7 @@ function queueSituations(
   scheduler: Scheduler,
   options: PartOptions,
   workers: SituationWorkers,
+  early: EarlyScripts,
 ): SituationJobs {
   const { amounts, signal, progress } = options;
   const target = withoutUsers(options.target);
@@ -127,7 +130,10 @@ function queueSituations(
     runOnce: workers.run,
     makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
     onNotice: (text) => progress.line(text),
-    onFailure: options.announce,
+    onFailure: (name, results) => {
+      options.announce(name, results);
+      if (!options.hasKnownFindings && amounts.situations === 'all') early.queue(results);
+    },
   });
 }
 

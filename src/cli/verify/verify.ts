@@ -16,6 +16,7 @@ export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
       const line = (text: string): void => progress.line(text);
       return check({ amount, seed, directory, signal, progress: { update: report, line } });
     };
-    return verify({ ...request, directory, onTarget, simulate }, command);
+    const hasKnownFindings = request.known !== undefined;
+    return verify({ ...request, directory, onTarget, simulate, hasKnownFindings }, command);
   });
 }

@@ -1,0 +1,41 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { failed } from '../../reports';
+import { emptyReport } from '../report';
+import { Scheduler } from '../schedule/scheduler';
+import { EarlyScripts, withScriptRuns } from './runScripts';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-early-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const finding = {
+  kind: 'lost',
+  category: 'data',
+  signature: 'lost',
+  title: 'A write was lost',
+  expected: 'a value',
+  observed: 'none',
+} as const;
+
+it.each([
+  ['reproduces its defect runs once, beside the tests', 1, undefined, [1, 1], 'reproduced'],
+  ['does not reproduce it runs again at the end', 0, undefined, [1, 2], 'not reproduced'],
+  ['would take time from a deadline runs only at the end', 1, 600, [0, 1], 'reproduced'],
+])('a script that %s', async (_, exitCode, deadlineSeconds, runCounts, outcome) => {
+  const log = join(directory, 'runs');
+  writeFileSync(log, '');
+  const script = { text: `echo >>'${log}'; exit ${exitCode}` };
+  const results = [failed({ id: 'a', title: 'A' }, {}, finding, { title: '', lines: [], script })];
+  const scheduler = new Scheduler({ deadlineSeconds });
+  const early = new EarlyScripts(scheduler);
+  early.queue(results);
+  early.queue(results);
+  await scheduler.run();
+  const earlyCount = readFileSync(log).length;
+  const empty = emptyReport({ title: '', command: '' }, 'etcd', '');
+  const { properties } = await withScriptRuns({ ...empty, properties: early.attach(results) }, {});
+  expect([earlyCount, readFileSync(log).length]).toEqual(runCounts);
+  expect(properties[0]!.counterexample!.script!.run!.outcome).toBe(outcome);
+});
