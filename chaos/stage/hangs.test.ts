@@ -30,7 +30,8 @@ async function hangIn({ silent = [], withoutQuorum = [], script = noop, diskMs =
       pid: undefined,
       state: 'running' as const,
     }));
-  const cluster = stubCluster(CLIENT_URL, { members, kill: noop, start: noop, cut: noop });
+  const faults = { kill: noop, start: noop, cut: noop, mendAll: noop, pause: noop, resume: noop };
+  const cluster = stubCluster(CLIENT_URL, { members, ...faults, limit: noop });
   await using stage = await Stage.open(cluster, { name: 'test', seed: 'test' });
   await script(stage);
   const range = async ({ serializable = false }, { endpoint = 0, timeoutMs = 0 }) => {
@@ -46,6 +47,19 @@ async function hangIn({ silent = [], withoutQuorum = [], script = noop, diskMs =
 }
 
 const restartM2 = (stage: Stage) => stage.restart(['m2'], 'kill');
+const partitionM2 = ({ cluster }: Stage) => cluster.cut('m2', 'm1').then(() => cluster.mendAll());
+const pauseM2 = ({ cluster }: Stage) => cluster.pause('m2').then(() => cluster.resume('m2'));
+
+it.each([
+  ['partition', partitionM2],
+  ['pause', pauseM2],
+])('a member hangs if it responds to nothing after a healed %s', async (_, script) => {
+  expect(await hangIn({ silent: ['m2'], script })).toMatchObject({
+    actual: 'no response for 20 s, although m2 is running and its faults were healed',
+    kind: { kind: 'hang' },
+    isShared: false,
+  });
+});
 
 it('a restarted member hangs if it is silent while the others respond', async () => {
   expect(await hangIn({ silent: ['m2'], script: restartM2 })).toMatchObject({
@@ -66,6 +80,9 @@ it.each<[string, State]>([
     'a restarted member lacks a quorum',
     { silent: ['m2'], withoutQuorum: names, script: restartM2 },
   ],
+  ['a healed member is only behind', { withoutQuorum: ['m2'], script: partitionM2 }],
+  ['a healed member lacks a quorum', { silent: ['m2'], withoutQuorum: names, script: partitionM2 }],
+  ['a member has limits', { silent: ['m2'], script: ({ cluster }) => cluster.limit('m2', {}) }],
   ['a partition is active', { silent: ['m3'], script: (stage) => stage.cluster.cut('m1', 'm2') }],
   ['the disk of this machine is stalled', { silent: names, diskMs: 3_000 }],
 ])('nothing hangs if %s', async (_, state) => {

@@ -5,6 +5,7 @@
 import { findingKinds } from '../../models';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/client';
 import { PATIENCE, ResponsiveTime, touchDisk } from '../machine';
+import type { RunningCluster } from '../target';
 import { pause } from '../wait';
 import { hasResponse, type Session } from './session';
 import { violation, type FailVerdict } from './test';
@@ -38,6 +39,14 @@ const LIMIT_MS_DEFAULT = 20_000;
 const PROBE_MS = 2_000;
 const RETRY_MS = 100;
 const LAP_MS = 500;
+/** These actions leave a member's process and files as they were. */
+const transientActions: readonly (keyof RunningCluster & string)[] = [
+  'cut',
+  'shape',
+  'breakConnections',
+  'pause',
+  'resume',
+];
 
 const linearizableRead: Probe = (client, options) =>
   client.range({ key: client.healthKey }, options);
@@ -86,8 +95,10 @@ export async function findHangs(
 
 /**
  * Checks whether a hang explains why a script did not finish. The script may have cost the cluster
- * its quorum, so only two cases count: a restarted member is silent while all others respond, or a
- * member that the script never touched does not respond even to a serializable read.
+ * its quorum, so only three cases count:
+ * - A member that the script never touched does not respond even to a serializable read.
+ * - A member does not respond to that after a partition or a pause, while all others respond.
+ * - A restarted member is silent while all others respond.
  */
 export async function hangInScript(session: Session): Promise<FailVerdict | undefined> {
   const { names, running, restarted, untouched } = session;
@@ -95,15 +106,22 @@ export async function hangInScript(session: Session): Promise<FailVerdict | unde
     return undefined;
   const probeAll = (members: readonly string[], probe: Probe) =>
     findHangs(session, { members, probe, isRecorded: true });
-  const [afterRestart, [withoutFault]] = await Promise.all([
-    probeAll(restarted.length > 0 ? running : [], linearizableRead),
-    probeAll(untouched, serializableRead),
+  const unharmed = session.touchedOnlyBy(transientActions);
+  const hadFaults = restarted.length > 0 || unharmed.length > untouched.length;
+  const [[first, second], silent] = await Promise.all([
+    probeAll(hadFaults ? running : [], linearizableRead),
+    probeAll(unharmed, serializableRead),
   ]);
-  const isAlone = afterRestart.length === 1 && restarted.includes(afterRestart[0]!.member);
-  const hang = withoutFault ?? (isAlone ? afterRestart[0] : undefined);
-  if (hang === undefined) return undefined;
-  const details = { step: hang.outcome, kind: findingKinds.hang, isShared: hang === withoutFault };
-  const when = hang === withoutFault ? '' : ' after its restart';
+  const withoutFault = silent.find(({ member }) => untouched.includes(member));
+  if (withoutFault !== undefined) return hangVerdict(withoutFault, '', true);
+  if (first === undefined || second !== undefined) return undefined;
+  if (restarted.includes(first.member)) return hangVerdict(first, ' after its restart', false);
+  const afterHealing = silent.find(({ member }) => member === first.member);
+  return afterHealing && hangVerdict(afterHealing, ' and its faults were healed', false);
+}
+
+function hangVerdict(hang: Hang, when: string, isShared: boolean): FailVerdict {
+  const details = { step: hang.outcome, kind: findingKinds.hang, isShared };
   return violation(`${describeHang(hang)}${when}`, 'a response', details);
 }
 

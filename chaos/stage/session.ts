@@ -297,9 +297,16 @@ export class Session {
 
   /** The running members that the script has done nothing to. */
   get untouched(): readonly string[] {
+    return this.touchedOnlyBy([]);
+  }
+
+  /** The running members on which the script has called at most these methods of the cluster. */
+  touchedOnlyBy(methods: readonly string[]): readonly string[] {
     const isTouched = (name: string): boolean =>
       this.membersAllowedToExit.has(name) ||
-      this.actions.some(({ action }) => action?.subject === name);
+      this.actions.some(
+        ({ action }) => action?.subject === name && !methods.includes(action.method),
+      );
     return this.running.filter((name) => !isTouched(name));
   }
 
