@@ -27,7 +27,7 @@ export async function runMutants(flags: MutantsFlags): Promise<number> {
   const progress = new ProgressLine(process.stderr);
   using interrupt = onInterrupt((text) => progress.line(text));
   const store = flags.store === undefined ? undefined : new ScoreStore(flags.store);
-  let doneCount = 0;
+  let doneCount = mutants.filter(({ id }) => store?.scores.has(id)).length;
   const scores = await scoreAll(mutants, {
     seedsMax: flags.seeds,
     workers: Math.max(1, flags.workers),
