@@ -53,9 +53,11 @@ function descendantCpuSeconds(): number {
 }
 
 function workOf({ properties, faults }: Pick<StoredResult, 'properties' | 'faults'>): string {
-  const totals = ['seeds', 'random sequences', 'responses', 'crashes', 'MiB written'].map(
+  const totals = ['seeds', 'random sequences', 'responses', 'crashes', 'MiB written'].flatMap(
     (name) => {
-      return `${sum(properties.map(({ evidence }) => evidence.counts?.[name] ?? 0))} ${name}`;
+      // A check that failed may not say how much work it did.
+      const counts = properties.flatMap(({ evidence }) => evidence.counts?.[name] ?? []);
+      return counts.length === 0 ? [] : `${sum(counts)} ${name}`;
     },
   );
   return [...totals, `${sum(faults.map(({ count }) => count))} faults`].join(', ');
