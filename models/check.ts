@@ -126,6 +126,10 @@ export interface FindingDetails {
   readonly attempt?: Attempt;
   /** Set by `explore`: the path of the shrunk plan, which `--plan` runs again. */
   readonly planFile?: string;
+  /** The content of a file from which later runs replay the defect. */
+  readonly plan?: string;
+  /** The names of the stored plan that this failure repeats, whatever its own signature is. */
+  readonly aliases?: readonly string[];
   /** Whether Kubernetes sends requests like those of the counterexample. Default: unknown. */
   readonly isSentByKubernetes?: boolean | undefined;
 }

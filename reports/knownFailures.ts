@@ -5,6 +5,7 @@
  * one check, whatever makes it fail. Both also cover the failures that follow from theirs, except
  * crashes, which need their own entry. Known failures are still shown, with their reason.
  */
+import type { Finding } from '../models/check';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
 import { storedSignature, type KnownFailure } from './knownLines';
@@ -36,12 +37,16 @@ export function namesOf({
   upstream,
   properties,
 }: RootCause): readonly string[] {
-  const otherSignatures = properties.flatMap((result) => result.finding?.signature ?? []);
+  const otherSignatures = properties.flatMap((one) => (one.finding ? ownNames(one.finding) : []));
   // A crash that only resembles an upstream issue may be a new defect, so it gets no issue id.
   const issues = finding.crash === undefined && upstream !== undefined ? [upstream.id] : [];
   return [
     ...new Set([signature, finding.signature, ...otherSignatures, ...issues].map(storedSignature)),
   ];
+}
+
+function ownNames({ signature, aliases = [] }: Finding): readonly string[] {
+  return [storedSignature(signature), ...aliases];
 }
 
 export function isCurrent({ until }: KnownFailure, today: string): boolean {
@@ -90,22 +95,29 @@ export function withoutKnownMarks<T extends MarkableReport>(report: T): T {
   return { ...report, properties: report.properties.map(({ known: _, ...rest }) => rest) };
 }
 
-/** Returns the names by which known.yaml can match each failure, and an `isCrash` predicate. */
-function defectNamesIn(report: MarkableReport) {
+/** Like `namesOf`, but without an upstream issue that only resembles the defect. */
+export function certainNamesOf(cause: RootCause): readonly string[] {
+  return namesOf({ ...cause, upstream: undefined });
+}
+
+/** Returns the names of the defect behind each failure, and an `isCrash` predicate. */
+export function defectNamesIn(
+  report: DiagnosisInput,
+  namesOfCause = namesOf,
+): {
+  readonly names: ReadonlyMap<PropertyResult, readonly string[]>;
+  readonly isCrash: (result: PropertyResult) => boolean;
+} {
   const failures = new Map(failuresOf(report).map((failure) => [failure.property, failure]));
   const isCrash = (one: PropertyResult): boolean => failures.get(one)?.finding.crash !== undefined;
   const names = new Map<PropertyResult, readonly string[]>();
   for (const cause of separateCauses(report)) {
-    const causeNames = namesOf(cause);
+    const causeNames = namesOfCause(cause);
     for (const result of cause.properties) names.set(result, causeNames);
     for (const one of cause.symptoms) {
       const { finding, upstream } = failures.get(one)!;
       const issue = upstream === undefined || upstream.condition ? [] : [upstream.id];
-      names.set(one, [
-        storedSignature(finding.signature),
-        ...issue,
-        ...(isCrash(one) ? [] : causeNames),
-      ]);
+      names.set(one, [...ownNames(finding), ...issue, ...(isCrash(one) ? [] : causeNames)]);
     }
   }
   return { names, isCrash };

@@ -7,6 +7,7 @@
 import { counted, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
+import type { BaselineComparison, Replay, Trial } from './changes';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
 import type { Shard } from '../src/basics/shard';
@@ -130,8 +131,10 @@ export interface PropertyResult {
   readonly shows?: 'doubled' | 'missing' | 'unordered';
   /** The id of the failed check that caused this failure. */
   readonly symptomOf?: string;
-  /** For a known failure: the reason and the expiry date. */
+  /** For a failure that does not fail the run: the entry of known.yaml, or its trial. */
   readonly known?: string;
+  /** For a failure in a run with a baseline: how it was tried on both builds. */
+  readonly trial?: Trial;
   /** The check's name that is stable across runs, e.g. `kill/linearizable`. Default: the id. */
   readonly promise?: string;
   /** In a merged report: the target of this result, e.g. `etcd 3.6 in containers`. */
@@ -242,6 +245,10 @@ export interface RunReport {
   readonly histories: readonly NamedHistory[];
   /** Remarks for the reader, e.g. that the run was aborted. */
   readonly notes: readonly string[];
+  /** What became of the stored plans that the run replayed. */
+  readonly replays?: readonly Replay[];
+  /** Set by `--baseline`. */
+  readonly baseline?: BaselineComparison;
   /** Set if the run was one shard of a job. */
   readonly shard?: Shard;
   /** In a merged report: the runs that produced no verdict. */

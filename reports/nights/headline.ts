@@ -2,7 +2,8 @@
 import { counted, listed } from '../../src/basics/words';
 import { splitCheckName } from '../checkNames';
 import { missingReasonsIn } from './missing';
-import { countOf, nightlyFindings, isConclusive, nightStateOf, wasConclusive } from './nights';
+import { nightlyFindings } from './findings';
+import { countOf, isConclusive, nightStateOf, wasConclusive } from './nights';
 import type { Nights, TargetNights, Night } from './nights';
 import { groupBy } from '../../src/basics/lists';
 
@@ -65,8 +66,11 @@ export function nightHeadline(nightly: Nights): NightHeadline {
   const passed = total('ok');
   const targetsOf = (findings: typeof newFindings): string =>
     listed([...new Set(findings.map(({ target }) => target))], 4);
+  const fixedCount = ranTargets.flatMap(({ fixed }) => fixed).length;
+  const fixedLines = fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : [];
   const otherLines = [
     ...missing,
+    ...fixedLines,
     ...missingReasonsIn(nightly.nights.at(-1)?.runs ?? []).map((reason) => `Reason: ${reason}`),
     ...(inconclusive > 0 ? [counted(inconclusive, 'inconclusive check')] : []),
     ...(knownCount > 0 ? [`${counted(knownCount, 'known failure')}`] : []),
@@ -99,7 +103,11 @@ export function nightHeadline(nightly: Nights): NightHeadline {
       passed === 0
         ? 'No check passed in the latest nightly run.'
         : `No findings, but ${counted(inconclusive, 'check was', 'checks were')} inconclusive.`;
-    return { tone: 'unknown', sentence, details: knownCount > 0 ? otherLines.slice(-1) : [] };
+    return {
+      tone: 'unknown',
+      sentence,
+      details: [...fixedLines, ...(knownCount > 0 ? otherLines.slice(-1) : [])],
+    };
   }
   const targetCount = counted(ranTargets.length, 'target');
   const sentence = `No new findings: ${counted(passed, 'check')} passed on ${targetCount}.`;

@@ -2,11 +2,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import fc from 'fast-check';
 import type { PropertyResult, Verdict } from '../runReport';
 import { sampleReport } from '../testing';
 import { writeNightsSummary } from '../writers/nightsSummary';
 import { writeReports } from '../writeReports';
-import { nightlyFindings, nightStateOf, nightsOf, streakOf } from './nights';
+import { nightlyFindings, streakOf } from './findings';
+import { nightStateOf, nightsOf } from './nights';
 import { nightHeadline } from './headline';
 import type { StoredRun } from './storedRuns';
 import { writeNights } from './writeNights';
@@ -67,7 +69,7 @@ it('the nightly chat message says what was tested, and why a night did not run',
 });
 
 describe('a new failure in the nightly report', () => {
-  it('is a failed check whose previous conclusive result was a pass', () => {
+  it('is one that no earlier night had', () => {
     const all = nights(run(1, { a: 'ok' }), run(2, { a: 'unknown' }), run(3, { a: 'fail' }));
     expect(nightlyFindings(all, 'new')).toMatchObject([{ title: 'a holds', target: 'etcd 3.6' }]);
     expect(nightHeadline(all).sentence).toBe('1 new finding on etcd 3.6.');
@@ -95,6 +97,69 @@ describe('a new failure in the nightly report', () => {
     expect(others).toEqual([]);
     expect(finding).toMatchObject({ parts: ['kill', 'disk'] });
     expect(finding!.symptoms.map(({ promise }) => promise)).toEqual(['kill/agree']);
+  });
+});
+
+describe('a defect that a search finds', () => {
+  /** Builds a run whose checks are numbered in the order of these signatures. */
+  const found = (day: number, signatures: string[], overrides: Partial<StoredRun> = {}) => {
+    const properties = signatures.map((signature, i) => ({
+      ...property(`explore/generated-cases${i === 0 ? '' : `-${i + 1}`}`, 'fail'),
+      finding: { kind: 'x', signature, title: signature, category: 'api' as const, observed: '' },
+    }));
+    return run(
+      day,
+      { 'explore/generated-cases': 'ok' },
+      { ...(signatures[0] && { properties }), ...overrides },
+    );
+  };
+  const newIn = (...runs: StoredRun[]) =>
+    nightlyFindings(nights(...runs), 'new').map(({ cause }) => cause!.signature);
+  const replayOf = (outcome: 'fixed' | 'undecided') => ({
+    replays: [{ names: ['A'], title: 'A', outcome, tally: { runs: 3, failures: 0 } }],
+  });
+
+  it('is new exactly if no earlier night had it, whichever checks show it', () => {
+    const night = fc.shuffledSubarray(['A', 'B', 'C', 'D']);
+    fc.assert(
+      fc.property(fc.array(night, { maxLength: 5 }), night, night, (earlier, one, other) => {
+        const runs = earlier.map((signatures, i) => found(i + 1, signatures));
+        const expected = [...new Set([...one, ...other])].filter(
+          (x) => !earlier.flat().includes(x),
+        );
+        const actual = newIn(...runs, found(9, one), found(9, other, { path: 'second' }));
+        expect(actual.sort()).toEqual(expected.sort());
+      }),
+    );
+  });
+
+  it('is new although an accepted defect failed the same check before', () => {
+    const first = found(1, ['A']);
+    const accepted = { ...first, properties: [{ ...first.properties[0]!, known: 'accepted' }] };
+    expect(newIn(accepted, found(2, ['B']))).toEqual(['B']);
+  });
+
+  it('is not new if only a night that is no longer shown had it', () => {
+    const quiet = Array.from({ length: 35 }, (_, i) => found(i + 2, []));
+    expect(newIn(found(1, ['A']), ...quiet, found(40, ['A']))).toEqual([]);
+  });
+
+  it('is not new under another signature if it repeats the plan of an earlier night', () => {
+    const second = found(2, ['B']);
+    const [result] = second.properties;
+    const properties = [{ ...result!, finding: { ...result!.finding!, aliases: ['A'] } }];
+    expect(newIn(found(1, ['A']), { ...second, properties })).toEqual([]);
+  });
+
+  it('is fixed only by a replay of its plan, and then it is new if it returns', () => {
+    const [first, fixed] = [found(1, ['A']), found(2, [], replayOf('fixed'))];
+    expect(writeNightsSummary(nights(first, fixed))).toContain('## Fixed\n\n- A');
+    expect(writeNightsSummary(nights(first, found(2, [])))).not.toContain('Fixed');
+    expect(writeNightsSummary(nights(first, fixed, found(3, [], replayOf('fixed'))))).not.toContain(
+      'Fixed',
+    );
+    expect(newIn(first, fixed, found(3, ['A']))).toEqual(['A']);
+    expect(newIn(first, found(2, [], replayOf('undecided')), found(3, ['A']))).toEqual([]);
   });
 });
 

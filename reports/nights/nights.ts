@@ -1,18 +1,13 @@
-/**
- * Groups nightly test runs by night, and tracks which checks passed and failed on each target.
- *
- * A failure is new if the check passed the last time that it ran on the same target, or never ran.
- * Nights in which the check was skipped or inconclusive do not count.
- */
+/** Groups test runs by night, and tracks the checks and the defects of each target. */
 import { groupBy } from '../../src/basics/lists';
-import { diagnose, type RootCause } from '../diagnosis/diagnose';
-import { rankOf } from '../../models/check';
-import { splitCheckName, plainTitle, checkNameOf, worstOf } from '../checkNames';
+import type { Replay } from '../changes';
+import { checkNameOf } from '../checkNames';
 import type { MissingRun, PropertyResult } from '../runReport';
+import { DefectHistory } from './defectHistory';
 import { missingRunsIn } from './missing';
 import type { StoredRun, UnreadableRun } from './storedRuns';
 
-/** Nightly results of a check, worst first. `new` is a first failure, `broken` a repeated one. */
+/** Nightly results of a check, worst first. `broken` is a defect that an earlier night had. */
 export const nightStates = ['new', 'broken', 'unknown', 'known', 'ok', 'skipped'] as const;
 
 export type NightState = (typeof nightStates)[number];
@@ -36,9 +31,18 @@ export interface CheckTrack {
   readonly run: StoredRun;
 }
 
+/** One result of a check in the night with this index. */
+export interface NightResult extends Omit<CheckTrack, 'states'> {
+  readonly night: number;
+}
+
 export interface TargetNights {
   readonly target: string;
   readonly tracks: readonly CheckTrack[];
+  /** The failures of the last night. Their `states` follow the defect, whichever check shows it. */
+  readonly failures: readonly CheckTrack[];
+  /** The defects whose plans passed in the last night, for the first time. */
+  readonly fixed: readonly Replay[];
   /** Per nightly run: whether a run or shard of this target produced no verdict. */
   readonly isIncomplete: readonly boolean[];
 }
@@ -52,7 +56,7 @@ export interface Nights {
 
 /** Test runs that start within this time of the first one are grouped as one nightly run. */
 const NIGHT_MS = 12 * 3_600_000;
-/** Maximum number of nightly runs shown in detail; older runs are only listed. */
+/** Maximum number of nightly runs shown in detail. Older ones still decide what is new. */
 const NIGHTS_MAX = 30;
 
 function groupByNight(
@@ -68,7 +72,7 @@ function groupByNight(
     if (last !== undefined && elapsedMs < NIGHT_MS) last.runs.push(run);
     else nights.push({ startedAt: run.startedAt, runs: [run] });
   }
-  return nights.slice(-NIGHTS_MAX).map((night) => {
+  return nights.map((night) => {
     const damaged = unreadable.filter(
       ({ writtenAt }) => night === nights.at(-1) && writtenAt >= night.startedAt,
     );
@@ -85,23 +89,13 @@ function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
 }
 
 /** Returns the results of a nightly run, each with its target and the name of its check. */
-function resultsOf({ runs }: Night, night: number) {
+function resultsOf({ runs }: Night, night: number): readonly NightResult[] {
   return runs.flatMap((run) =>
     resultsWithTarget(run).map((property) => {
       const { target = run.label } = property;
       return { night, run, property, target, promise: checkNameOf(property) };
     }),
   );
-}
-
-function nextState(
-  { verdict, known }: PropertyResult,
-  earlierStates: readonly (NightState | undefined)[],
-): NightState {
-  if (verdict !== 'fail') return verdict;
-  if (known !== undefined) return 'known';
-  const last = earlierStates.findLast((state) => state !== undefined && isConclusive(state));
-  return last === undefined || last === 'ok' ? 'new' : 'broken';
 }
 
 /** Whether the check was conclusive: it passed or failed. */
@@ -118,26 +112,37 @@ export function nightsOf(
   runs: readonly StoredRun[],
   unreadable: readonly UnreadableRun[] = [],
 ): Nights {
-  const nights = groupByNight(runs, unreadable);
-  const results = nights.map(resultsOf);
-  const names = results.toReversed().flatMap((night) => night.map(({ target }) => target).sort());
+  const all = groupByNight(runs, unreadable);
+  const results = all.map(resultsOf);
+  const shown = results.slice(-NIGHTS_MAX);
+  const names = shown.toReversed().flatMap((night) => night.map(({ target }) => target).sort());
   const byTarget = groupBy(results.flat(), ({ target }) => target);
-  const targets = [...new Set(names)].map((target): TargetNights => {
-    const byCheck = groupBy(byTarget.get(target)!, ({ promise }) => promise);
-    const tracks = [...byCheck].map(([promise, all]): CheckTrack => {
-      const states = nights.map((): NightState | undefined => undefined);
-      let newest = all[0]!;
-      for (const [night, duplicates] of groupBy(all, (result) => result.night)) {
-        const worst = worstOf(duplicates.map(({ property }) => property));
-        states[night] = nextState(worst, states);
-        newest = duplicates.findLast(({ property }) => property === worst)!;
-      }
-      return { target, promise, states, property: newest.property, run: newest.run };
-    });
-    const isIncomplete = nights.map(({ missing }) => missing.some((run) => run.target === target));
-    return { target, tracks, isIncomplete };
+  const targets = [...new Set(names)].map((name) => targetNights(name, byTarget.get(name)!, all));
+  return { nights: all.slice(-NIGHTS_MAX), targets };
+}
+
+function targetNights(
+  target: string,
+  results: readonly NightResult[],
+  nights: readonly Night[],
+): TargetNights {
+  const history = new DefectHistory(results);
+  const shown = [...nights.keys()].slice(-NIGHTS_MAX);
+  const rankOf = (result: NightResult): number => nightStates.indexOf(history.stateOf(result));
+  const recent = results.filter(({ night }) => night >= shown[0]!);
+  const tracks = [...groupBy(recent, ({ promise }) => promise).values()].map((ofCheck) => {
+    const byNight = groupBy(ofCheck, ({ night }) => night);
+    const worst = shown.map(
+      (night) => byNight.get(night)?.sort((a, b) => rankOf(a) - rankOf(b))[0],
+    );
+    const states = worst.map((result) => result && history.stateOf(result));
+    return { ...worst.findLast((result) => result !== undefined)!, states };
   });
-  return { nights, targets };
+  const failures = results
+    .filter(({ night, property }) => night === shown.at(-1) && property.verdict === 'fail')
+    .map((result) => ({ ...result, states: history.statesOf(result, shown) }));
+  const isIncomplete = shown.map((i) => nights[i]!.missing.some((run) => run.target === target));
+  return { target, tracks, failures, fixed: history.fixedIn(shown.at(-1)!), isIncomplete };
 }
 
 /** Returns a target's worst check result in a nightly run; undefined if the target did not run. */
@@ -154,108 +159,4 @@ export function wasConclusive({ tracks }: TargetNights, night: number): boolean 
 
 export function countOf({ tracks }: TargetNights, night: number, state: NightState): number {
   return tracks.filter(({ states }) => states[night] === state).length;
-}
-
-/** One problem on a target: a check that failed in some workloads, with its symptoms. */
-export interface NightlyFinding {
-  readonly target: string;
-  readonly title: string;
-  /** The affected workloads or scenarios; empty for a check of the whole run. */
-  readonly parts: readonly string[];
-  readonly state: NightState;
-  /** Per nightly run: the worst result among the finding's checks. */
-  readonly states: readonly (NightState | undefined)[];
-  /** The finding's checks; the first has the most useful counterexample. */
-  readonly tracks: readonly CheckTrack[];
-  /** Checks that most likely failed for the same reason. */
-  readonly symptoms: readonly CheckTrack[];
-  /** The diagnosed root cause; undefined for an inconclusive check. */
-  readonly cause: RootCause | undefined;
-}
-
-function worstStates(tracks: readonly CheckTrack[]): readonly (NightState | undefined)[] {
-  return tracks[0]!.states.map((_, night) =>
-    nightStates.find((state) => tracks.some(({ states }) => states[night] === state)),
-  );
-}
-
-/** Groups the checks by the failure that they are a symptom of. */
-function symptomsIn(
-  tracks: readonly CheckTrack[],
-): ReadonlyMap<CheckTrack | undefined, readonly CheckTrack[]> {
-  const nameOf = (run: StoredRun, id: string | undefined): string => `${run.path}\n${id}`;
-  const byName = new Map(tracks.map((track) => [nameOf(track.run, track.property.id), track]));
-  return groupBy(tracks, ({ run, property }) => byName.get(nameOf(run, property.symptomOf)));
-}
-
-/** Finds the root cause of each of these failed checks, ignoring the other checks of its run. */
-function causesOf(tracks: readonly CheckTrack[]): ReadonlyMap<PropertyResult, RootCause> {
-  const causes = [...new Set(tracks.map(({ run }) => run))].flatMap((run) => {
-    const properties = tracks.filter((track) => track.run === run).map(({ property }) => property);
-    return diagnose({ ...run, properties });
-  });
-  return new Map(
-    causes.flatMap((cause) => [...cause.properties, ...cause.symptoms].map((one) => [one, cause])),
-  );
-}
-
-/** Merges duplicates of one root cause into the first, combining their known.yaml entries. */
-function mergeCauses(causes: readonly RootCause[]): RootCause | undefined {
-  const [first] = causes;
-  return (
-    first && { ...first, knownYaml: [...new Set(causes.flatMap(({ knownYaml }) => knownYaml))] }
-  );
-}
-
-/** Returns the latest nightly run's findings in a state, one per root cause, most severe first. */
-export function nightlyFindings(
-  { nights, targets }: Nights,
-  wanted: NightState,
-): readonly NightlyFinding[] {
-  const last = nights.length - 1;
-  const findings = targets.flatMap(({ target, tracks }) => {
-    const latest = tracks.filter(({ states }) => states[last] !== undefined);
-    const symptoms = symptomsIn(latest);
-    const symptomsOf = (group: readonly CheckTrack[]): readonly CheckTrack[] =>
-      group.flatMap((track) => symptoms.get(track) ?? []);
-    // A symptom is reported with its cause, whether that cause is new or not.
-    const isSymptom = new Set(symptomsOf(latest));
-    const roots = latest.filter((track) => track.states[last] === wanted && !isSymptom.has(track));
-    const causes = causesOf([...roots, ...symptomsOf(roots)]);
-    const groups = groupBy(
-      roots,
-      ({ property, promise }) => causes.get(property)?.signature ?? splitCheckName(promise).rule,
-    );
-    return [...groups.values()].map((group): NightlyFinding => ({
-      target,
-      parts: [...new Set(group.flatMap(({ promise }) => splitCheckName(promise).part ?? []))],
-      state: wanted,
-      tracks: group,
-      states: worstStates(group),
-      title: plainTitle(group[0]!.property),
-      symptoms: symptomsOf(group),
-      cause: mergeCauses(group.flatMap(({ property }) => causes.get(property) ?? [])),
-    }));
-  });
-  const rank = ({ cause }: NightlyFinding): number => rankOf(cause?.harm ?? 'other');
-  return findings.sort((a, b) => rank(a) - rank(b));
-}
-
-/** How long and how often a check has failed in the recorded nightly runs. */
-export interface Streak {
-  /** Index of the nightly run in which the current failure streak began. */
-  readonly since: number;
-  readonly broken: number;
-  readonly checked: number;
-}
-
-export function streakOf(states: readonly (NightState | undefined)[]): Streak {
-  const checked = states.flatMap((state, i) => (state && isConclusive(state) ? [i] : []));
-  const lastPassed = checked.findLastIndex((i) => !isFailed(states[i]));
-  const since = checked[lastPassed + 1] ?? states.length - 1;
-  return {
-    since,
-    broken: checked.filter((i) => isFailed(states[i])).length,
-    checked: checked.length,
-  };
 }

@@ -8,7 +8,8 @@ import { overallVerdict, type Verdict } from '../runReport';
 import { writeAtomically } from '../writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
-import { nightlyFindings, nightsOf, wasConclusive, type Nights } from './nights';
+import { nightlyFindings } from './findings';
+import { nightsOf, wasConclusive, type Nights } from './nights';
 import { environmentChanges, missingResultLines, nightHeadline } from './headline';
 import { storedRuns, type StoredRun } from './storedRuns';
 
@@ -17,7 +18,7 @@ export interface NightsDocuments {
   readonly paths: Readonly<Record<'index.html' | 'summary.md', string>>;
   /** Verdict of the latest nightly run; at best inconclusive if a store or shard is missing. */
   readonly verdict: Verdict;
-  /** Verdict of the latest nightly run, ignoring checks that also failed in earlier runs. */
+  /** Verdict of the latest nightly run, ignoring the findings that earlier nights had. */
   readonly newVerdict: Verdict;
   readonly sentence: string;
   /** The chat message: the headline, the new findings, and further details. */
@@ -52,7 +53,11 @@ function messageOf(all: Nights): string {
     (change) => `Changed since the night before: ${change}`,
   );
   const firstLine = `${subjectOf(all.nights.at(-1)?.runs ?? [])}: ${sentence}`;
-  const lines = [firstLine, ...newFindings.slice(0, FINDINGS_MAX), ...details, ...changes];
+  const fixed = all.targets.flatMap((target) =>
+    target.fixed.map(({ title }) => `• fixed: ${title}`),
+  );
+  const findings = [...newFindings, ...fixed].slice(0, FINDINGS_MAX);
+  const lines = [firstLine, ...findings, ...details, ...changes];
   return lines.map(escapeChat).join('\n');
 }
 

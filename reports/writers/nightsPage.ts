@@ -7,15 +7,9 @@
 import { counted } from '../../src/basics/words';
 import { causeTitle } from '../diagnosis/findingText';
 import { environmentChanges, nightHeadline } from '../nights/headline';
-import { countOf, nightlyFindings, nightStateOf, nightStates, streakOf } from '../nights/nights';
-import type {
-  NightlyFinding,
-  NightState,
-  Nights,
-  TargetNights,
-  CheckTrack,
-  Night,
-} from '../nights/nights';
+import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
+import { countOf, nightStateOf, nightStates } from '../nights/nights';
+import type { NightState, Nights, TargetNights, CheckTrack, Night } from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';
 import { pageFiles, pageStyle } from '../page/assets';
 import {
@@ -122,7 +116,7 @@ function describeFrequency({ nights }: Nights, { states, state }: NightlyFinding
   const failedNights = `${broken} of ${checked} nights`;
   if (since === nights.length - 1) {
     return broken === 1
-      ? `passed in ${counted(checked - 1, 'earlier night')}`
+      ? `not seen in ${counted(checked - 1, 'earlier night')}`
       : `failed in ${failedNights}`;
   }
   return `since ${formatDay(nights[since]!.startedAt)}, in ${failedNights}`;
@@ -202,6 +196,9 @@ export function writeNightsPage(all: Nights, runs: readonly StoredRun[], base = 
   }
   const { sentence, details, tone } = nightHeadline(all);
   const changes = tags('p', environmentChanges(all));
+  const fixed = all.targets.flatMap((one) =>
+    one.fixed.map(({ title }) => `${title} (${one.target})`),
+  );
   const body = [
     tag(`header.morning.${tone}`, [
       tag('p.date', formatWeekday(newest.startedAt)),
@@ -211,6 +208,7 @@ export function writeNightsPage(all: Nights, runs: readonly StoredRun[], base = 
     nightGrid(all, base),
     changes.length > 0 && section('Changed since the night before', changes, { class: 'open' }),
     findingList(all, 'new', 'New', base),
+    fixed.length > 0 && section('Fixed', tags('p', fixed), { class: 'open' }),
     findingList(all, 'broken', 'Still failing', base),
     findingList(all, 'unknown', 'Inconclusive', base),
     findingList(all, 'known', 'Known failures', base),

@@ -1,8 +1,8 @@
 /** Renders the latest nightly run as Markdown: headline, one row per target, and findings. */
 import { escapeMarkdown } from '../../src/basics/escapes';
 import { redactCause, causeTitle } from '../diagnosis/findingText';
-import { nightlyFindings, nightStateOf, streakOf } from '../nights/nights';
-import type { NightlyFinding, Nights } from '../nights/nights';
+import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
+import { nightStateOf, type Nights } from '../nights/nights';
 import { environmentChanges, nightHeadline } from '../nights/headline';
 import { formatDay } from './dates';
 import { fitToSize, type Piece } from './fit';
@@ -12,7 +12,6 @@ import { countsText } from './nightsPage';
 const stateIcons = { new: '🟥', broken: '🟧', unknown: '🟨', known: '⬜', ok: '🟩', skipped: '▫️' };
 /** The sections below the table, most severe first. */
 const states = ['new', 'broken'] as const;
-const titles = { new: 'New', broken: 'Still failing' };
 const ranks = {
   new: { rank: 0, names: ['new finding', 'new findings'] },
   broken: { rank: 1, names: ['earlier finding', 'earlier findings'] },
@@ -38,10 +37,13 @@ export function writeNightsSummary(nightly: Nights): string {
     nightlyFindings(nightly, state).map((finding) => findingLine(nightly, finding)),
   );
   const { has, leftOut } = fitToSize(findings.flat());
-  const sections = findings.flatMap((pieces, i) => {
-    const lines = pieces.filter(has).map(({ text }) => text);
-    return lines.length === 0 ? [] : ['', `## ${titles[states[i]!]}`, '', ...lines];
-  });
+  const [fresh, earlier] = findings.map((pieces) => pieces.filter(has).map(({ text }) => text));
+  const fixed = targets.flatMap(({ target, fixed }) =>
+    fixed.map(({ title }) => `- ${escapeMarkdown(`${title} (${target})`)}`),
+  );
+  const sections = Object.entries({ New: fresh!, Fixed: fixed, 'Still failing': earlier! }).flatMap(
+    ([title, lines]) => (lines.length === 0 ? [] : ['', `## ${title}`, '', ...lines]),
+  );
   return [
     `# ${escapeMarkdown(sentence)}`,
     ...(details.length === 0 ? [] : ['', escapeMarkdown(details.join('; '))]),

@@ -1,0 +1,49 @@
+/** What a run says about change: how it compares with stored plans, and with a baseline. */
+import type { TargetReport } from './runReport';
+
+/** How many runs of a plan or a check reached a verdict, and how many of those had the defect. */
+export interface Tally {
+  readonly runs: number;
+  readonly failures: number;
+}
+
+/** The result of running a stored plan again. */
+export interface Replay {
+  /** The names of its defect: in known.yaml or in an earlier run, and its signature. */
+  readonly names: readonly string[];
+  readonly title: string;
+  readonly outcome: 'present' | 'fixed' | 'undecided';
+  readonly tally: Tally;
+  /** Why the outcome is `undecided`. */
+  readonly reason?: string;
+}
+
+/** The result of trying one finding on both builds. */
+export interface Trial {
+  readonly signature: string;
+  readonly title: string;
+  /** `undecided` is a race that the runs could not tell apart; `untried` lacks those runs. */
+  readonly outcome: 'regression' | 'fixed' | 'both' | 'undecided' | 'untried';
+  readonly target: Tally;
+  readonly baseline: Tally;
+  /** What kept the finding from being tried. */
+  readonly reason?: string;
+}
+
+/** A response that differs between the builds in every run of a shrunk plan. */
+export interface ResponseChange {
+  /** Names the fields that differ, such as `kvs.lease`. It has no value of the plan. */
+  readonly signature: string;
+  /** One sentence with the request and both values. */
+  readonly title: string;
+  /** The cluster and the steps of the plan. */
+  readonly lines: readonly string[];
+  /** The plan for `--plan`, if the command stores a run. */
+  readonly planFile?: string;
+}
+
+export interface BaselineComparison {
+  readonly target: TargetReport;
+  readonly findings: readonly Trial[];
+  readonly responses: readonly ResponseChange[];
+}

@@ -1,0 +1,87 @@
+/**
+ * Follows the defects of one target from night to night, by their names and never by their checks.
+ *
+ * A defect is new if no earlier night had it. A night that does not meet it proves nothing: only a
+ * replay of its plan makes it fixed, and then it is new again if it returns.
+ */
+import { firstResult, groupBy } from '../../src/basics/lists';
+import type { Replay } from '../changes';
+import { checkIdOf, splitCheckName } from '../checkNames';
+import { certainNamesOf, defectNamesIn } from '../knownFailures';
+import type { NightResult, NightState } from './nights';
+
+interface NightRecord {
+  /** A failure for each name of a defect. */
+  readonly failures: ReadonlyMap<string, NightResult>;
+  /** The tests that passed or failed. */
+  readonly tests: ReadonlySet<string>;
+  readonly fixed: readonly Replay[];
+}
+
+export class DefectHistory {
+  private readonly records = new Map<number, NightRecord>();
+  private readonly names = new Map<NightResult, readonly string[]>();
+  private readonly firstSightings = new Set<NightResult>();
+
+  /** `results` begins with the oldest night. */
+  constructor(results: readonly NightResult[]) {
+    for (const [run, ofRun] of groupBy(results, (result) => result.run)) {
+      const { names } = defectNamesIn(run, certainNamesOf);
+      for (const result of ofRun) this.names.set(result, names.get(result.property) ?? []);
+    }
+    const open = new Set<string>();
+    for (const [night, ofNight] of groupBy(results, (result) => result.night))
+      this.addNight(night, ofNight, open);
+  }
+
+  stateOf(result: NightResult): NightState {
+    const { verdict, known } = result.property;
+    if (verdict !== 'fail') return verdict;
+    if (known !== undefined) return 'known';
+    return this.firstSightings.has(result) ? 'new' : 'broken';
+  }
+
+  /** Returns the state of a failure's defect in these nights; `ok` if its test did not meet it. */
+  statesOf(failure: NightResult, nights: readonly number[]): readonly (NightState | undefined)[] {
+    const names = this.names.get(failure)!;
+    const test = testOf(failure);
+    return nights.map((night) => {
+      if (night === failure.night) return this.stateOf(failure);
+      const { failures, tests } = this.records.get(night) ?? {};
+      const same = firstResult(names, (name) => failures?.get(name));
+      if (same !== undefined) return this.stateOf(same);
+      return tests?.has(test) ? 'ok' : undefined;
+    });
+  }
+
+  fixedIn(night: number): readonly Replay[] {
+    return this.records.get(night)?.fixed ?? [];
+  }
+
+  /** `open` has the names of the defects that were seen before, and were not fixed since. */
+  private addNight(night: number, results: readonly NightResult[], open: Set<string>): void {
+    for (const result of results)
+      if (!this.names.get(result)!.some((name) => open.has(name))) this.firstSightings.add(result);
+    const failures = new Map(
+      results.flatMap((one) => this.names.get(one)!.map((name) => [name, one] as const)),
+    );
+    const decided = results.filter(({ property }) => ['ok', 'fail'].includes(property.verdict));
+    // The replays of a report of several targets do not say which of them they ran on.
+    const runs = new Set(results.flatMap(({ run, target }) => (run.label === target ? run : [])));
+    const replays = [...runs].flatMap((run) => run.replays ?? []);
+    const remaining = replays.flatMap(({ outcome, names }) => (outcome === 'fixed' ? [] : names));
+    const isGone = (name: string): boolean => !failures.has(name) && !remaining.includes(name);
+    const fixed = replays.filter(
+      ({ names }) => names.every(isGone) && names.some((one) => open.has(one)),
+    );
+    const distinct = [...new Map(fixed.map((one) => [one.names[0], one])).values()];
+    this.records.set(night, { failures, tests: new Set(decided.map(testOf)), fixed: distinct });
+    for (const name of fixed.flatMap(({ names }) => names)) open.delete(name);
+    for (const name of failures.keys()) open.add(name);
+  }
+}
+
+/** Names a check without the number that it got from the order of discovery. */
+function testOf({ promise, property }: NightResult): string {
+  return `${splitCheckName(promise).part} ${checkIdOf(property)}`;
+}
