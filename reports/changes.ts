@@ -7,10 +7,21 @@ export interface Tally {
   readonly failures: number;
 }
 
+/** The plan of a defect that was accepted, or that an earlier run found. */
+export interface StoredPlan {
+  /** The names under which known.yaml or that run has the defect. */
+  readonly names: readonly string[];
+  /** The content of the plan file. */
+  readonly text: string;
+  /** Restricts the plan to the target with this name. Default: all targets. */
+  readonly target?: string | undefined;
+}
+
 /** The result of running a stored plan again. */
 export interface Replay {
   /** The names of its defect: in known.yaml or in an earlier run, and its signature. */
   readonly names: readonly string[];
+  readonly signature: string;
   readonly title: string;
   readonly outcome: 'present' | 'fixed' | 'undecided';
   readonly tally: Tally;

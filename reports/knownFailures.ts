@@ -10,6 +10,7 @@ import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
+import { whyUnmatchable } from './knownNames';
 import { checkNameOf, checkIdOf, targetNameOf } from './checkNames';
 import type { PropertyResult, RunReport } from './runReport';
 
@@ -191,11 +192,23 @@ function noteForEntry(
 
 const LISTED_MAX = 5;
 
+export function unmatchableNotes(entries: readonly KnownFailure[]): readonly string[] {
+  return entries.flatMap((entry) => {
+    const reason = whyUnmatchable(entry);
+    return reason === undefined
+      ? []
+      : `the known failure ${entry.finding} can match nothing: ${reason}`;
+  });
+}
+
 function notesOnUnused(unusedEntries: readonly KnownFailure[]): readonly string[] {
-  const findings = unusedEntries.flatMap(({ finding }) => finding ?? []);
+  const findings = unusedEntries.flatMap((entry) =>
+    whyUnmatchable(entry) ? [] : (entry.finding ?? []),
+  );
   const listedNames = findings.slice(0, LISTED_MAX).join(', ');
   const tail = findings.length > LISTED_MAX ? ` and ${findings.length - LISTED_MAX} more` : '';
   return [
+    ...unmatchableNotes(unusedEntries),
     ...unusedEntries
       .filter(({ finding }) => finding === undefined)
       .map(({ promise }) => `known failure ${promise} matches no check of this run`),

@@ -2,6 +2,7 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
 import type { Document, Scalar, YAMLError, YAMLMap } from 'yaml';
 import { KnownFailuresError, type KnownFailure } from './knownLines';
+import { canonicalName } from './knownNames';
 
 /** A known.yaml entry with the YAML node that it was read from. */
 export interface ParsedEntry {
@@ -12,6 +13,11 @@ export interface ParsedEntry {
 const fields = ['finding', 'promise', 'reason', 'until', 'target'];
 const EXAMPLE = '- { finding: etcd-io/etcd#18667, reason: upgrade in March, until: 2027-03-31 }';
 
+/** An issue number without quotes, where YAML would see a comment: `finding: #1` or `- #1`. */
+const BARE_NUMBER = /(\bfinding: +(?=#\d+\b)|^ *- +(?=#\d+ *\r?$(?!\s*\w+:)))#/gm;
+/** Stands for `#` while the text is parsed. It has the same length, so positions stay valid. */
+const NUMBER_SIGN = '\uff03';
+
 type Reject = (node: unknown, message: string) => never;
 
 /** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
@@ -21,13 +27,18 @@ export function readKnownFile(text: string): {
 } {
   const lineCounter = new LineCounter();
   // Parse strings only, so that dates do not become timestamps. A lone CR is a line break too.
-  const source = text.replaceAll(/\r(?!\n)/g, '\n');
+  const source = text.replaceAll(/\r(?!\n)/g, '\n').replaceAll(BARE_NUMBER, `$1${NUMBER_SIGN}`);
   const document = parseDocument(source, { schema: 'failsafe', lineCounter, prettyErrors: false });
   const reject: Reject = (node, message) => {
     const offset = (node as { range?: readonly number[] }).range?.[0] ?? 0;
     throw new KnownFailuresError(`line ${lineCounter.linePos(offset).line}: ${message}`);
   };
   visit(document, {
+    Node: (_, node) => {
+      node.commentBefore &&= node.commentBefore.replaceAll(NUMBER_SIGN, '#');
+      node.comment &&= node.comment.replaceAll(NUMBER_SIGN, '#');
+      if (isScalar(node)) node.value = String(node.value).replaceAll(NUMBER_SIGN, '#');
+    },
     Alias: (_, alias) => {
       if (alias.resolve(document) !== undefined) return;
       const pattern = `*${alias.source}`;
@@ -54,7 +65,7 @@ export function readKnownFile(text: string): {
     const id = isScalar(node) ? String(node.value).trim() : '';
     if (id === '') return reject(item, `an entry must be an id, or look like this: ${EXAMPLE}`);
     return {
-      entry: { finding: id, promise: id, reason: 'listed as a known failure' },
+      entry: { finding: canonicalName(id), promise: id, reason: 'listed as a known failure' },
       node: node as Scalar,
     };
   });
@@ -83,7 +94,7 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
     if (name === 'until' && !isValidDate(text)) {
       reject(key, `until "${text}" is not a valid date; write it as 2027-03-31`);
     }
-    entry[name] = text;
+    entry[name] = name === 'finding' ? canonicalName(text) : text;
   }
   if ('finding' in entry && 'promise' in entry) {
     reject(map, 'the entry has both a "finding" and a "promise" field; keep one of them');

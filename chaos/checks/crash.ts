@@ -23,7 +23,7 @@ export function crashSignature(crash: Crash, context: string): string {
   const { function: name, line, reason = '', isPanic, exit } = crash;
   if (line !== undefined) return `crash:${[name, line].filter(Boolean).join('@')}`;
   if (!isPanic) return `crash:${context}:${exit.replaceAll(' ', '-')}`;
-  const message = reason.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:0x)?[\da-f]*\d[\da-f]*\b/g, '#');
+  const message = withoutValues(reason);
   return `crash:${[name, crc32(message).toString(16).padStart(8, '0')].filter(Boolean).join('@')}`;
 }
 
@@ -56,4 +56,21 @@ export function crashFinding(
     crash,
     ...details,
   });
+}
+
+type Panic = Pick<Crash, 'function' | 'reason'>;
+
+/** Returns the fields of a crash that `isSameCrash` compares. */
+export function panicFields({ function: name, reason }: Crash): Panic {
+  return { ...(name !== undefined && { function: name }), ...(reason !== undefined && { reason }) };
+}
+
+/** Whether one test crashed two builds in the same way. Their line numbers may differ. */
+export function isSameCrash(one: Panic, other: Panic): boolean {
+  if (one.function !== undefined && one.function === other.function) return true;
+  return withoutValues(one.reason ?? '') === withoutValues(other.reason ?? '');
+}
+
+function withoutValues(reason: string): string {
+  return reason.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:0x)?[\da-f]*\d[\da-f]*\b/g, '#');
 }

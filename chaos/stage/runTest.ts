@@ -51,8 +51,8 @@ export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileNam
 
 function settingsOf(options: RunTestOptions): RunSettings {
   const { seed, seconds = 0, isShort = false, profile = 'etcd', memberCount, point } = options;
-  const { planFile, disk } = options;
-  return { seed, seconds, isShort, profile, memberCount, point, planFile, disk };
+  const { planFile, earlier, disk } = options;
+  return { seed, seconds, isShort, profile, memberCount, point, planFile, earlier, disk };
 }
 
 export function clusterOptionsOf(

@@ -1,6 +1,7 @@
 /** The shape of every cluster test: a name, a guarantee, required capabilities and a script. */
 import type { Finding, FindingKind } from '../../models';
 import type { TraceLine } from '../../reports';
+import type { Replay, StoredPlan } from '../../reports/changes';
 import type { Script } from '../../reports/runReport';
 import type { DiskModel } from '../crashState';
 import type { ProfileName } from '../profile';
@@ -39,6 +40,16 @@ export interface RunSettings {
   readonly disk?: DiskModel | 'loop' | undefined;
   /** The file of the one plan that the user wants `explore` to run. */
   readonly planFile?: string | undefined;
+  /** The defects that `explore` knows from the start. Default none. */
+  readonly earlier?: EarlierDefects | undefined;
+}
+
+export interface EarlierDefects {
+  /** The plans to replay. Of several with one signature, the first is used. */
+  readonly plans: readonly StoredPlan[];
+  /** The signatures of accepted crashes, whose plans are not stored. */
+  readonly crashes: readonly string[];
+  readonly onReplays?: (replays: readonly Replay[]) => void;
 }
 
 export type MakeCluster = (directory: string, clusterOptions: TargetOptions) => Promise<Cluster>;

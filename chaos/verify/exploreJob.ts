@@ -55,6 +55,7 @@ export class ExploreJob {
       seed,
       profile,
       memberCount,
+      earlier: this.options.earlier,
       signal,
       onTarget,
       onProgress: report,

@@ -2,6 +2,7 @@
 import type { CheckResult, TargetReport } from '../../reports';
 import type { ProfileName } from '../profile';
 import type { Slot } from '../schedule/scheduler';
+import type { EarlierDefects } from '../stage/test';
 import type { TargetChoice } from '../targets/makeTarget';
 import type { Amount, Amounts } from './amounts';
 
@@ -26,6 +27,7 @@ export interface VerifyOptions {
   readonly apiServer?: string | undefined;
   /** Whether the report may accept findings, whose scripts then must not run. Default false. */
   readonly hasKnownFindings?: boolean;
+  readonly earlier?: EarlierDefects | undefined;
   readonly seed: string;
   readonly directory: string;
   readonly signal: AbortSignal;

@@ -1,12 +1,12 @@
 /** The plans of `explore` find no defect in the simulated reference store, and repeat exactly. */
 import fc from 'fast-check';
-import { plans } from '../../chaos/suite/explore/plan/drawPlan';
+import { plansOf } from '../../chaos/suite/explore/plan/drawPlan';
 import { addMarks, noMarks, simulate } from '../../src/simulator';
 import { propertyRuns } from '../setup/propertyRuns';
 import { simulationOf, simulatorScope } from './explorePlans';
 
 const simulations = fc
-  .tuple(plans(simulatorScope), fc.nat())
+  .tuple(plansOf(simulatorScope), fc.nat())
   .map(([plan, seed]) => simulationOf(plan, String(seed)));
 
 it('the reference store keeps every invariant in the plans of explore', () => {

@@ -121,7 +121,9 @@ function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): C
   const { crash } = finding;
   if (crash === undefined) {
     const symptom = symptoms.find((entry) => hasSymptom(finding, entry));
-    return symptom !== undefined && { id, ...(symptom.isAmbiguous && { isAmbiguous: true }) };
+    // A plan that the deadline left unshrunk may have the traits by chance.
+    const isAmbiguous = symptom?.isAmbiguous === true || finding.counts?.['replays'] === 0;
+    return symptom !== undefined && { id, ...(isAmbiguous && { isAmbiguous }) };
   }
   const isShrunk = (finding.counts?.['steps'] ?? Infinity) <= SHRUNK_STEPS_MAX;
   if (isShrunk && crashTriggers.some((traits) => hasTraits(finding, traits))) return { id };

@@ -116,7 +116,9 @@ describe('a defect that a search finds', () => {
   const newIn = (...runs: StoredRun[]) =>
     nightlyFindings(nights(...runs), 'new').map(({ cause }) => cause!.signature);
   const replayOf = (outcome: 'fixed' | 'undecided') => ({
-    replays: [{ names: ['A'], title: 'A', outcome, tally: { runs: 3, failures: 0 } }],
+    replays: [
+      { names: ['A'], signature: 'A', title: 'A', outcome, tally: { runs: 3, failures: 0 } },
+    ],
   });
 
   it('is new exactly if no earlier night had it, whichever checks show it', () => {

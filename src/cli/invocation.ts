@@ -16,6 +16,7 @@ const outputFlags = [
   '--metrics-file',
   '--known',
   '--update-known',
+  '--earlier',
 ];
 
 /** Flags not needed to reproduce a run, because it records its scenarios and its `--target`. */

@@ -4,10 +4,14 @@ import { realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseKnownFailures, updateKnown, withKnown } from '../../reports';
 import type { KnownFailure, MarkableReport } from '../../reports';
+import { unmatchableNotes } from '../../reports/knownFailures';
+import { acceptedPlans } from '../../reports/storedPlans';
 import { writeAtomically } from '../../reports/writeAtomically';
+import { counted } from '../basics/words';
 import { readText } from '../runtime/textFile';
 import { UsageError, orUsageError } from '../runtime/command/usageError';
 import type { Flags } from './flags';
+import { planFolderOf, storePlans } from './knownPlans';
 import { printWarning } from './output';
 
 /** The parsed value of the `--known` option, as a command's action receives it. */
@@ -32,7 +36,8 @@ export const knownFlag = {
 
 export const knownFlags = {
   ...knownFlag,
-  '--update-known': "add this run's findings to the --known file for 90 days; creates it if needed",
+  '--update-known':
+    "add this run's findings to the --known file for 90 days, and store their plans beside it",
 };
 
 /** Reads the `--known` file before the run, so that a bad file does not waste a long run. */
@@ -44,7 +49,9 @@ export function openKnownFile(path: string, isUpdated: boolean): KnownFile {
     } else if (!existsSync(path)) {
       throw new Error('there is no such file; a run with --update-known creates it');
     }
-    return { path, entries: parseKnownFailures(textOf(path)), isUpdated };
+    const entries = parseKnownFailures(textOf(path));
+    for (const note of unmatchableNotes(entries)) printWarning(`${path}: ${note}`);
+    return { path, entries, isUpdated };
   });
 }
 
@@ -57,6 +64,10 @@ function realPathOf(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
 }
 
+function today(): string {
+  return new Date().toISOString().slice(0, 10);
+}
+
 /** Marks the report's known failures. With `--update-known`, it updates the file first. */
 export function markKnown<T extends MarkableReport>(
   report: T,
@@ -64,29 +75,43 @@ export function markKnown<T extends MarkableReport>(
   isInterrupted = false,
 ): T {
   if (known === undefined) return report;
-  const today = new Date().toISOString().slice(0, 10);
-  if (!known.isUpdated) return withKnown(report, known.entries, today);
-  const { entries, messages } = isInterrupted
-    ? { ...known, messages: ['not updated, because the run was interrupted'] }
-    : updateFile(known, report, today);
-  for (const message of messages) printWarning(`${known.path}: ${message}`);
-  return withKnown(report, entries, today);
+  if (known.isUpdated && isInterrupted)
+    printWarning(`${known.path}: not updated, because the run was interrupted`);
+  const { entries } = isInterrupted ? known : accept([report], known);
+  return withKnown(report, entries, today());
 }
 
-function updateFile({ path, entries }: KnownFile, report: MarkableReport, today: string) {
+/** With `--update-known`, adds the findings of these runs to the file. Returns its new state. */
+export function accept(reports: readonly MarkableReport[], known: KnownFile): KnownFile {
+  if (!known.isUpdated) return known;
+  const { path } = known;
+  const messages: string[] = [];
+  let { entries } = known;
   try {
     // Read the file again, because a user or another run may have changed it since.
     const oldText = textOf(path);
-    const { text, messages } = updateKnown(oldText, report, today);
+    let text = oldText;
+    for (const report of reports) {
+      const update = updateKnown(text, report, today());
+      text = update.text;
+      messages.push(...update.messages);
+    }
     const newEntries = parseKnownFailures(text);
+    const plans = new Map(reports.flatMap((report) => [...acceptedPlans(report, newEntries)]));
+    const count = storePlans(planFolderOf(path), plans);
+    if (count > 0)
+      messages.push(`stored ${counted(count, 'plan')} in ${planFolderOf(path)}; commit it too`);
     const mode = statSync(path, { throwIfNoEntry: false })?.mode;
     if (text !== oldText || mode === undefined) {
       writeAtomically(realPathOf(path), text);
       if (mode !== undefined) chmodSync(path, mode);
     }
-    return { entries: newEntries, messages: messages.length > 0 ? messages : ['nothing to add'] };
+    entries = newEntries;
   } catch (error) {
     // If the file cannot be updated, keep its old entries, so that the run is still reported.
-    return { entries, messages: [`not updated: ${(error as Error).message}`] };
+    messages.splice(0, Infinity, `not updated: ${(error as Error).message}`);
   }
+  for (const message of new Set(messages.length > 0 ? messages : ['nothing to add']))
+    printWarning(`${path}: ${message}`);
+  return { path, entries, isUpdated: false };
 }

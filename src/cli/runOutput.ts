@@ -13,6 +13,7 @@ import { pastable, type CliInvocation } from '../../reports/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../runtime/command/exitCodes';
 import { knownFlags } from './knownOptions';
+import { earlierDefects, earlierFlag } from './knownPlans';
 import { shellWord } from '../basics/shell';
 import { columnsOf } from '../basics/wrap';
 import { jsonFlag, type Flags, type OptionsOf } from './flags';
@@ -27,6 +28,7 @@ export const runFlags = {
     'shell command to run at the end, for up to 60 s, with the result in CRUCIBLE_* variables',
   '--rows': 'print every check, the reasons for skips, and every finding in full',
   ...knownFlags,
+  ...earlierFlag,
   ...notifyFlags,
   ...jsonFlag,
 } satisfies Flags;
@@ -48,7 +50,17 @@ function drawSeed(): string {
 export function planOf(options: RunOptions, invocation: CliInvocation, { progress, signal }: Task) {
   const { seed = drawSeed(), out: runsDirectory, known, minutes } = options;
   const limits = { signal, deadlineSeconds: minutes && minutes * 60 };
-  return { invocation, seed, runsDirectory, known, announcements: options, progress, ...limits };
+  const earlier = earlierDefects(options);
+  return {
+    invocation,
+    seed,
+    runsDirectory,
+    known,
+    earlier,
+    announcements: options,
+    progress,
+    ...limits,
+  };
 }
 
 /** Prints the result and sets the exit code. */
@@ -91,5 +103,6 @@ function asJson(report: RunReport, directory: string): string {
   const result = { title, verdict, directory, startedAt, seconds, command, target, seed };
   const rootCauses = diagnose(report);
   const [causes, upgrades] = [rootCauses.map(causeRecord), upgradeAdviceFor(rootCauses, target)];
-  return `${JSON.stringify({ ...result, properties, faults, notes, causes, upgrades })}\n`;
+  const changes = { replays: report.replays, baseline: report.baseline };
+  return `${JSON.stringify({ ...result, ...changes, properties, faults, notes, causes, upgrades })}\n`;
 }

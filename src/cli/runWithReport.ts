@@ -10,8 +10,10 @@ import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
 import { withScriptRuns } from '../../chaos/reproduce/runScripts';
+import type { EarlierDefects } from '../../chaos/stage/test';
 import { commandLineOf, withOptions, writeReports, createRunDirectory } from '../../reports';
 import type { CliInvocation, RunReport, TargetReport } from '../../reports';
+import type { Replay } from '../../reports/changes';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
 import type { Shard } from '../basics/shard';
@@ -30,6 +32,8 @@ export interface ReportedRunPlan {
   readonly announcements?: NotifyOptions | undefined;
   /** The known failures, if any. */
   readonly known?: KnownFile | undefined;
+  /** The defects that the run knows from the start. Default none. */
+  readonly earlier?: EarlierDefects | undefined;
   /** Aborted if the run is interrupted. */
   readonly signal?: AbortSignal;
   /** The time in which the run must end, with the scripts of its findings. Default none. */
@@ -50,6 +54,7 @@ export interface RunContext {
   readonly command: string;
   /** To be called whenever a cluster has started. */
   readonly onTarget: (target: TargetReport) => void;
+  readonly earlier: EarlierDefects;
 }
 
 /** Disk space that is reserved at the start, so that a report without histories always fits. */
@@ -89,6 +94,23 @@ function writeFinal(report: RunReport, directory: string, write: typeof writeRep
   } finally {
     rmSync(join(directory, RESERVE_NAME), { force: true });
   }
+}
+
+/** Adds what became of the stored plans to the report of a run. */
+async function withReplays(
+  { plans, crashes }: EarlierDefects = { plans: [], crashes: [] },
+  run: (earlier: EarlierDefects) => Promise<RunReport>,
+): Promise<RunReport> {
+  const replays: Replay[] = [];
+  const report = await run({ plans, crashes, onReplays: (all) => replays.push(...all) });
+  // Another test may show a defect whose plan passes.
+  const seen = report.properties.map(({ finding }) => finding?.signature);
+  const checked = replays.map(({ reason, ...replay }): Replay =>
+    seen.includes(replay.signature)
+      ? { ...replay, outcome: 'present' }
+      : { ...replay, ...(reason && { reason }) },
+  );
+  return replays.length === 0 ? report : { ...report, replays: checked };
 }
 
 /**
@@ -138,7 +160,10 @@ export async function runWithReport(
   let report: RunReport;
   let failure: Error | undefined;
   try {
-    const result = await run(directory, { title: plan.title, command, onTarget });
+    const context = { title: plan.title, command, onTarget };
+    const result = await withReplays(plan.earlier, (earlier) =>
+      run(directory, { ...context, earlier }),
+    );
     report = markKnown({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
     const spentSeconds = (performance.now() - startedMs) / 1_000;
     report = await withScriptRuns(report, {

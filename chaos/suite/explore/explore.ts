@@ -12,15 +12,15 @@ import { groupDigits, type CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
-import { stopReasonOf, Unsupported, type Stage, type TestContext } from '../../stage';
+import { stopReasonOf, type Stage, type TestContext } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
-import { harmless, plans, type Scope } from './plan/drawPlan';
-import { respelled } from './plan/flags';
-import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan/plan';
+import { plans } from './plan/drawPlan';
+import { fitted } from './plan/fit';
 import { readPlan } from './plan/planFile';
-import { featuresOfCluster, featuresOfStep, leasesIn } from './plan/traits';
 import { Ground } from './run/ground';
+import { Memory } from './search/memory';
 import { coverageTable, doubtsText, findingOfDefect, notesOf, resultsOf } from './search/results';
+import { workCheck, workResult } from './search/results';
 import { Search } from './search/search';
 import { survey } from './survey';
 
@@ -67,8 +67,14 @@ async function explore(
   const stop = AbortSignal.any([signal, ...(live?.part ? [live.part.spent] : [])]);
   const { makeCluster, planFile } = context;
   const admission = new Admission(thisMachine());
+  const ground = new Ground({ ...store, ...scope, makeCluster, live, directory, signal: stop });
+  const { plans: stored = [], crashes = [], onReplays } = context.earlier ?? {};
+  const { target } = stage.target.description;
+  const own = stored.filter((one) => (one.target ?? target) === target);
+  const memory = new Memory({ stored: own, crashes, ground, scope, directory });
   const search: Search = new Search({
-    ground: new Ground({ ...store, ...scope, makeCluster, live, directory, signal: stop }),
+    ground,
+    memory,
     plans: plans(scope),
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
@@ -91,6 +97,7 @@ async function explore(
       .catch((error: unknown) => stop.aborted || Promise.reject(error as Error));
   } else {
     await search.run();
+    onReplays?.(memory.replays);
     stage.notes.push(...notesOf(search, scope));
     await mkdir(directory, { recursive: true });
     await writeFile(join(directory, 'coverage.tsv'), coverageTable(search));
@@ -102,46 +109,16 @@ async function explore(
     : stop.aborted
       ? (stop.reason as Error).message
       : undefined;
-  return resultsOf(search, scope, planFile === undefined ? cases : 1, stopReason);
+  const casesMin = planFile === undefined ? cases : 1;
+  const results = resultsOf(search, scope, casesMin, stopReason);
+  // If all findings are accepted, only this result says whether the search did its work.
+  const hasFindings = results[0]!.verdict === 'fail';
+  return hasFindings
+    ? [...results, workResult(workCheck, search, scope, casesMin, stopReason)]
+    : results;
 }
 
 function describeProgress({ totals, defects }: Search): string {
   const shrinking = totals.attempts === 0 ? '' : `, ${groupDigits(totals.attempts)} runs to shrink`;
   return `${groupDigits(totals.cases)} cases, ${counted(defects.length, 'defect')}${shrinking}`;
-}
-
-/** Whether a step that no search draws could reach the leases or watches of other clients. */
-function mayAffectOthers(step: Step): boolean {
-  if (step.f === 'watch') return step.value.offset !== undefined;
-  const leases = isRequest(step) ? leasesIn(step) : [];
-  return isOpaque(step) || leases.some((id) => !implicitLeases.includes(id));
-}
-
-/** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */
-export function fitted(
-  { cluster, steps }: Plan,
-  { features, isLive, flags: offered }: Scope,
-): Plan {
-  const sizes = [...features.keys()];
-  if (sizes.length === 1 && !features.has(cluster.members))
-    throw new Unsupported(
-      `the plan needs ${counted(cluster.members, 'member')}, and the target has ${sizes[0]}`,
-    );
-  const possible = features.get(cluster.members) ?? features.get(3)!;
-  const needed = [...featuresOfCluster(cluster), ...steps.flatMap(featuresOfStep)];
-  const missing = needed.find((name) => !possible.includes(name));
-  const reason = isLive ? 'is not safe on a live cluster' : 'this target or profile lacks';
-  if (missing !== undefined) throw new Unsupported(`the plan uses ${missing}, which ${reason}`);
-  const unsafe = isLive && steps.find(mayAffectOthers);
-  if (unsafe) throw new Unsupported(`the plan has a ${unsafe.f} step that ${reason}`);
-  // A plan may come from someone else, so it may set no flag that a search would not draw.
-  const flags = (cluster.flags ?? []).map((flag) => {
-    const spelled = respelled(flag, offered);
-    if (spelled === undefined) throw new Unsupported(`plans cannot set ${flag} on this target`);
-    return spelled;
-  });
-  return {
-    cluster: { ...cluster, ...(cluster.flags && { flags }) },
-    steps: isLive ? steps.flatMap(harmless) : steps,
-  };
 }

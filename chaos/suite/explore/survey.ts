@@ -3,7 +3,7 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { profiles } from '../../profile';
 import type { Stage, TestContext } from '../../stage';
 import type { Cluster } from '../../target';
-import type { Scope } from './plan/drawPlan';
+import { suits, type Scope } from './plan/drawPlan';
 import { featureNames, features, type FeatureName } from './plan/features';
 import { offeredFlags } from './plan/flags';
 import type { GroundOptions } from './run/ground';
@@ -29,10 +29,8 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
   const sender = new Sender(client, stage.storeKey('survey/'), 0n);
   const supported: FeatureName[] = [];
   for (const name of featureNames) {
-    const { sample, isSafe, isForKubernetes, flags: purposes = [] } = features[name];
-    if ((isLive && !isSafe) || (isKubernetes && !isForKubernetes)) continue;
-    if (purposes.some((purpose) => flags[purpose].length === 0)) continue;
-    if (name === 'tls' && flags.tls.length === 0) continue;
+    if (!suits(name, { flags, isKubernetes, isLive })) continue;
+    const { sample } = features[name];
     const reply = sample && (await sender.send({ request: sample, user: ROOT_ROLE }, 0, SAMPLE_MS));
     if (reply?.type !== 'rejected' && !(reply && 'isUnsupported' in reply)) supported.push(name);
   }

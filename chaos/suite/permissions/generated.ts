@@ -7,7 +7,7 @@ import { checkOf, type Situation } from '../situation';
 import type { Plan } from '../explore/plan/plan';
 import { isAboutPermissions, kinds } from '../explore/run/failure';
 import { Ground } from '../explore/run/ground';
-import { detailsOf, findingOfDefect, storyOf } from '../explore/search/results';
+import { detailsOf, findingOfDefect, storyOf, withPlan } from '../explore/search/results';
 import { Search } from '../explore/search/search';
 
 interface Focus {
@@ -80,11 +80,16 @@ async function searchOn(
     return pass({ requests: totals.compared, denied: totals.denied });
   }
   const { kind, crash, actual, expected } = defect.failure;
+  // With several members, a plan depends on the situation's options and cannot be replayed alone.
+  const stored = (finding: Finding): Finding =>
+    names.length === 1 ? withPlan(finding, defect) : finding;
   const failure = (finding: Finding): TestVerdict => ({
     verdict: 'fail',
     actual,
     expected,
-    findings: [{ finding, lines: storyOf(defect), script: defect.script }],
+    findings: [
+      { finding: withPlan(finding, defect), lines: storyOf(defect), script: defect.script },
+    ],
   });
   const { name, trigger, isSentByKubernetes } = situation;
   if (crash !== undefined) return failure(findingOfDefect(defect));

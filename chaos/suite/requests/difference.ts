@@ -37,6 +37,8 @@ export interface SequenceFailure extends ResponseDiff {
   readonly script?: Script;
   /** The file from which `explore` repeats the sequence, once that has been written. */
   planFile?: string;
+  /** The content of a file from which later runs replay the defect. */
+  plan?: string;
 }
 
 export function isOutage({ crash, shows }: SequenceFailure): boolean {

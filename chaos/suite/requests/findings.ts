@@ -74,6 +74,7 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
     traits: [...traits, ...(isRejected ? ['rejected'] : [])],
     trigger: triggerOf(sent),
     ...(failure.planFile !== undefined && { planFile: failure.planFile }),
+    ...(failure.plan !== undefined && { plan: failure.plan }),
     counts: { steps: sent.length },
     ...(last && { step: { text: describeStep(last), ...(member !== undefined && { member }) } }),
     ...(hasRestart(sent) && { fault: { name: 'a restart of all members', isActive: false } }),

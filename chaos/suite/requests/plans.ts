@@ -4,10 +4,12 @@ import { join } from 'node:path';
 
 import type { Check } from '../../../models';
 import { packageDirectory } from '../../../reports';
+import { panicFields } from '../../checks/crash';
 import { isRequest, requestOf, type Step } from '../explore/plan/plan';
-import { readPlan, writePlan } from '../explore/plan/planFile';
+import { planText, readPlan, writePlan } from '../explore/plan/planFile';
 import { rpcs } from './calls/rpcs';
-import type { SequenceFailure } from './difference';
+import { sequenceFinding } from './findings';
+import type { Discovery } from './search';
 import { isModelStep, type Sequence } from './steps';
 
 /** Returns the sequences with which a search begins, so that every seed finds their defects. */
@@ -28,10 +30,7 @@ export function savedSequences({ id }: Check): readonly Sequence[] {
   );
 }
 
-export async function writePlans(
-  failures: readonly SequenceFailure[],
-  directory: string,
-): Promise<void> {
+export async function writePlans(failures: readonly Discovery[], directory: string): Promise<void> {
   for (const [i, failure] of failures.entries()) {
     const members = failure.script?.setup?.memberCount;
     if (members === undefined) continue;
@@ -41,6 +40,13 @@ export async function writePlans(
         : [{ ...step, member: at % members }],
     );
     failure.planFile = join(directory, `plan-${i + 1}.json`);
-    await writePlan(failure.planFile, { cluster: { members }, steps });
+    const plan = { cluster: { members }, steps };
+    await writePlan(failure.planFile, plan);
+    // The runner of plans accepts any error text, so it would call such a defect fixed.
+    if (failure.field === 'error' || failure.shows === 'compactionIgnored') continue;
+    const { signature, title, crash } = sequenceFinding(failure);
+    const replays = { runs: 2, failures: failure.isUnrepeated ? 0 : 2 };
+    const shows = { signature, title, ...replays, isMinimal: !failure.isUnrepeated };
+    failure.plan = planText(plan, { ...shows, ...(crash && { crash: panicFields(crash) }) });
   }
 }

@@ -146,6 +146,7 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
       point: options.point,
       disk: options.disk,
       planFile: options.plan,
+      earlier: context.earlier,
       signal,
       directory,
       makeCluster: async (place, settings) => makeTarget(choice, place, settings, signal),

@@ -4,8 +4,10 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { mergeRuns, overallVerdict, readRun, writeNights, writeReports } from '../../../reports';
 import type { RunReport } from '../../../reports';
+import { storedRuns } from '../../../reports/nights/storedRuns';
+import { withoutFixed } from '../../../reports/storedPlans';
 import { notify, chatFlags } from '../notify';
-import { markKnown, knownFlags } from '../knownOptions';
+import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
 import { chatMessageOf } from '../../../reports';
@@ -32,6 +34,7 @@ const examplesHelp = examples(
   ['Every check, and why any was skipped', 'crucible report reports/runs/latest --rows'],
   ['One report for several runs', 'crucible report --out merged shard-1 shard-2 shard-3'],
   ['The nightly report: new and earlier findings', 'crucible report reports/runs'],
+  ['Accept all that the nights found', 'crucible report nights --known known.yaml --update-known'],
 );
 
 export function reportCommand(): Command {
@@ -79,13 +82,10 @@ function isFolderOfRuns(path: string): boolean {
 
 /** Writes the nightly report for a folder of runs. @returns false if it contains no runs. */
 async function reportNights(folder: string, options: ReportOptions): Promise<boolean> {
-  if (options.known?.isUpdated === true) {
-    // Older runs may show defects that are fixed by now; those must not enter known.yaml.
-    throw new UsageError(`--update-known needs runs, not a folder: try ${join(folder, 'latest')}`);
-  }
+  const known = options.known?.isUpdated ? acceptNights(folder, options.known) : options.known;
   const documents = writeNights(folder, {
     out: options.out ?? folder,
-    mark: (run) => markKnown(run, options.known),
+    mark: (run) => markKnown(run, known),
   });
   if (documents === undefined) return false;
   print(documents.paths, options, () =>
@@ -95,6 +95,12 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
   const verdict = options.onlyNew === true ? documents.newVerdict : documents.verdict;
   if (options.exitCode === true) process.exitCode = exitCodeOf(verdict);
   return true;
+}
+
+/** Accepts the findings of all runs in a folder, except those that a later run showed fixed. */
+function acceptNights(folder: string, known: KnownFile): KnownFile {
+  const runs = withoutFixed(storedRuns(folder).runs).filter(({ isInterrupted }) => !isInterrupted);
+  return runs.length === 0 ? { ...known, isUpdated: false } : accept(runs, known);
 }
 
 async function read(runs: readonly string[], out: string | undefined): Promise<RunReport> {

@@ -11,12 +11,15 @@ export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
   const { target, profile, seed, progress } = request;
   const plan = { ...request, title: `verify ${target.kind}`, target: target.kind };
   const check = profile === 'kubernetes' ? kubernetesCheck : simulationCheck;
-  return runWithReport(plan, async (directory, { command, onTarget }) => {
+  return runWithReport(plan, async (directory, { command, onTarget, earlier }) => {
     const simulate: VerifyOptions['simulate'] = (amount, { signal, report }) => {
       const line = (text: string): void => progress.line(text);
       return check({ amount, seed, directory, signal, progress: { update: report, line } });
     };
     const hasKnownFindings = request.known !== undefined;
-    return verify({ ...request, directory, onTarget, simulate, hasKnownFindings }, command);
+    return verify(
+      { ...request, directory, onTarget, earlier, simulate, hasKnownFindings },
+      command,
+    );
   });
 }

@@ -3,11 +3,12 @@ import fc from 'fast-check';
 import { weighted } from '../../../../models/oracle/requests';
 import { leavesOf, mapFields } from '../../../../src/history';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from '../../requests/steps';
-import { features, type Episode, type FeatureName, type Setting } from './features';
+import { featureNames, features, type Episode, type FeatureName, type Setting } from './features';
 import { limitsOf, nameOfFlag, type OfferedFlags } from './flags';
 import { isEtcdRequest, isFault, isRequest } from './plan';
 import type { ClusterPlan, Plan, Step } from './plan';
 import * as drawn from './requests';
+import { featuresOfStep } from './traits';
 
 /** What plans may use on one store. */
 export interface Scope {
@@ -30,7 +31,46 @@ const drawCounts = { minLength: 8, maxLength: 26, size: 'max' } as const;
 /** A case on three members costs five times as much as on one, so they get most of the time. */
 const weightsOfSizes: Readonly<Record<number, number>> = { 1: 76, 3: 23, 5: 1 };
 
+/**
+ * Capabilities depend on the machine and the user. So plans are drawn as if the target had them
+ * all, and then lose what it cannot do, and a seed gives the same cases everywhere.
+ */
 export function plans(scope: Scope): fc.Arbitrary<Plan> {
+  const drawable = [...scope.features].map(([size, possible]) => {
+    const isDrawn = (name: FeatureName): boolean => {
+      const { needs, cost } = features[name];
+      if (needs === undefined) return possible.includes(name);
+      return suits(name, scope) && (size > 1 || cost !== 'peers');
+    };
+    return [size, featureNames.filter(isDrawn)] as const;
+  });
+  const all = new Map(drawable);
+  return plansOf({ ...scope, features: all }).map(({ cluster, steps }) => {
+    const possible = scope.features.get(cluster.members)!;
+    const lacking = all.get(cluster.members)!.filter((name) => !possible.includes(name));
+    return { cluster, steps: steps.flatMap((step) => withoutFeatures(step, lacking)) };
+  });
+}
+
+/** Whether the profile, the store's flags and the safety of a live cluster allow a feature. */
+export function suits(name: FeatureName, scope: Omit<Scope, 'features'>): boolean {
+  const { isSafe, isForKubernetes, flags: purposes = [] } = features[name];
+  if ((scope.isLive && !isSafe) || (scope.isKubernetes && !isForKubernetes)) return false;
+  if (name === 'tls') return scope.flags.tls.length > 0;
+  return purposes.every((purpose) => scope.flags[purpose].length > 0);
+}
+
+function withoutFeatures(step: Step, lacking: readonly FeatureName[]): readonly Step[] {
+  const plain = withoutGaps({
+    ...step,
+    ...(lacking.includes('load') && { isUnderLoad: undefined }),
+    ...(lacking.includes('snapshot') && { bySnapshot: undefined }),
+  });
+  return featuresOfStep(plain).some((name) => lacking.includes(name)) ? [] : [plain];
+}
+
+/** Draws from exactly the features of the scope. */
+export function plansOf(scope: Scope): fc.Arbitrary<Plan> {
   const sizes = [...scope.features.keys()].map(
     (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
   );

@@ -10,18 +10,41 @@ import { capabilities } from '../../../target';
 import { rpcs } from '../../requests/calls/rpcs';
 import { clusterShape, label, stepShape, type Plan, type Step } from './plan';
 import { expanded } from './repeats';
-import { anyObject, each, encode, few, flag, listOf, oneOf, record, text } from './shapes';
+import { anyObject, count, each, encode, few, flag, listOf, oneOf, record, text } from './shapes';
 
 const FORMAT = 'raft-crucible plan 1';
 
 /** A plan file that cannot be used. The message names the file and the field. */
 export class PlanFileError extends Error {}
 
-export async function writePlan(file: string, { cluster, steps }: Plan): Promise<void> {
+/** The field `shows` of a plan file: the defect that a later run looks for when it replays it. */
+export type Shown = ReturnType<typeof shownShape>;
+const shownShape = record(
+  /** The plan failed in `failures` of `runs` replays. */
+  { signature: text, title: text, runs: count, failures: count },
+  {
+    /** Missing if another runner found the defect. It then shows in the plan's last step. */
+    symptom: text,
+    crash: record({}, { function: text, reason: text }),
+    /** The features and options without which the defect does not show. */
+    needs: listOf(text),
+    phase: oneOf('steps', 'checks', 'probes'),
+    /** Whether the plan always fails, and nothing can be removed from it. */
+    isMinimal: flag,
+  },
+);
+
+export function planText({ cluster, steps }: Plan, shows?: Shown): string {
   const lines = steps.map((step) => `    ${JSON.stringify(step, encode)}`).join(',\n');
-  const head = `  "format": "${FORMAT}",\n  "cluster": ${JSON.stringify(cluster)}`;
+  const head = Object.entries({ format: FORMAT, ...(shows && { shows }), cluster })
+    .map(([name, value]) => `  "${name}": ${JSON.stringify(value)},\n`)
+    .join('');
+  return `{\n${head}  "steps": [\n${lines}\n  ]\n}\n`;
+}
+
+export async function writePlan(file: string, plan: Plan): Promise<void> {
   await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, `{\n${head},\n  "steps": [\n${lines}\n  ]\n}\n`);
+  await writeFile(file, planText(plan));
 }
 
 function decode(_: string, value: unknown): unknown {
@@ -30,16 +53,21 @@ function decode(_: string, value: unknown): unknown {
   return typeof $int === 'string' ? BigInt($int) : value;
 }
 
+/** @throws Error that names the field which is wrong. */
+export function parsePlan(content: string): { plan: Plan; shows: Shown | undefined } {
+  const written = Object(JSON.parse(content, decode)) as Record<string, unknown>;
+  const { format, blocks } = written;
+  if (format !== FORMAT) throw new Error(`not a plan: "format" must be "${FORMAT}"`);
+  const fields = { ...written, steps: expanded(written['steps'], Object(blocks) as never) };
+  const { cluster, steps, shows } = planShape(fields, '');
+  steps.forEach(assertEncodable);
+  return { plan: { cluster, steps }, shows };
+}
+
 /** @throws PlanFileError */
 export function readPlan(file: string): Plan {
   try {
-    const written = Object(JSON.parse(readText(file), decode)) as Record<string, unknown>;
-    const { format, blocks } = written;
-    if (format !== FORMAT) throw new Error(`not a plan: "format" must be "${FORMAT}"`);
-    const content = { ...written, steps: expanded(written['steps'], Object(blocks) as never) };
-    const { cluster, steps } = planShape(content, '');
-    steps.forEach(assertEncodable);
-    return { cluster, steps };
+    return parsePlan(readText(file)).plan;
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
     throw new PlanFileError(`${file}: ${isMissing ? 'no such file' : (error as Error).message}`);
@@ -78,5 +106,5 @@ const situation = record(
 );
 const planShape = record(
   { format: text, cluster: clusterShape, steps: listOf(stepShape) },
-  { situation, blocks: anyObject },
+  { situation, blocks: anyObject, shows: shownShape },
 );

@@ -6,8 +6,10 @@ import type { Script } from '../../../../reports/runReport';
 import { featuresOf } from '../../requests/features';
 import type { FeatureName } from '../plan/features';
 import { isEtcdRequest, requestOf, type Plan, type Step } from '../plan/plan';
+import type { Shown } from '../plan/planFile';
 import { featuresOfStep, traitsOfCluster, traitsOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
+import type { Phase } from '../run/runCase';
 
 /** A failure with the features that its case had used. */
 export type Sighting = Pick<Counterexample, 'failure' | 'used'>;
@@ -19,6 +21,7 @@ export interface Counterexample {
   readonly used: ReadonlySet<FeatureName>;
   readonly script?: Script;
   readonly lines: readonly string[];
+  readonly phase: Phase;
 }
 
 export interface Defect extends Counterexample {
@@ -29,6 +32,18 @@ export interface Defect extends Counterexample {
   readonly seconds: number;
   /** Where the plan is stored. */
   readonly planFile: string;
+  /** Whether the plan always fails, and its shrinking came to an end. */
+  readonly isMinimal: boolean;
+  /** Set if the run knew the defect from the start: its names, and its plan if that is stored. */
+  readonly earlier?: { readonly names: readonly string[]; readonly stored?: Stored };
+  /** Set if it looks like a stored defect, but is another one. This tells their signatures apart. */
+  readonly distinction?: string;
+}
+
+/** The content of a plan file, and the defect that it shows. */
+export interface Stored {
+  readonly text: string;
+  readonly shows: Shown;
 }
 
 /** These features only change timing or appear in most plans, so they tell no defects apart. */
@@ -62,6 +77,10 @@ export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[
   return options.filter((option) => option !== 'txn' && option !== 'nested txn');
 }
 
+export function needsOf({ failure, used }: Sighting): readonly string[] {
+  return [...ingredientsOf(used), ...optionsOf(failure)];
+}
+
 /** Whether the defect can be the cause of a failure in a case that used these features. */
 export function explains(defect: Sighting, { failure, used }: Sighting): boolean {
   const { symptom, ignored, step: own } = defect.failure;
@@ -93,7 +112,7 @@ export function explains(defect: Sighting, { failure, used }: Sighting): boolean
 }
 
 /** Removes the steps that would complete the plan of a defect which always recurs. */
-export function avoiding(defects: readonly Defect[], plan: Plan): Plan {
+export function avoiding(defects: readonly Pick<Defect, 'plan' | 'replays'>[], plan: Plan): Plan {
   const clusterTraits = traitsOfCluster(plan.cluster);
   const patterns = defects
     .filter(({ replays }) => replays.runs > 0 && replays.failures === replays.runs)

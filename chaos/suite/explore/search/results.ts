@@ -1,6 +1,6 @@
 /** Turns the defects and counts of a search into check results and notes. */
 import { defineCheck, findingOf, type Finding, type FindingDetails } from '../../../../models';
-import type { Trigger } from '../../../../models/check';
+import type { Check, Trigger } from '../../../../models/check';
 import {
   comparisonLines,
   failed,
@@ -12,17 +12,19 @@ import {
   withSteps,
   type TraceLine,
 } from '../../../../reports';
-import type { CheckResult } from '../../../../reports';
+import type { CheckResult, Evidence } from '../../../../reports';
+import { INCIDENTAL } from '../../../../reports/diagnosis/upstreamIssue';
 import { counted, listed } from '../../../../src/basics/words';
-import { crashFinding } from '../../../checks/crash';
+import { crashFinding, panicFields } from '../../../checks/crash';
 import { numbered } from '../../requests/checks';
 import { triggerOfStep } from '../../requests/features';
 import type { Scope } from '../plan/drawPlan';
 import { featureNames } from '../plan/features';
 import { isEtcdRequest, isFault, type Step } from '../plan/plan';
+import { planText } from '../plan/planFile';
 import { describePlanned, traitsOfCluster, traitsOfStep } from '../plan/traits';
 import { nameOfRequest } from '../run/responses';
-import { ingredientsOf, optionsOf, type Defect } from './defects';
+import { needsOf, type Defect } from './defects';
 import type { Search } from './search';
 
 export const casesCheck = defineCheck({
@@ -31,6 +33,13 @@ export const casesCheck = defineCheck({
   failureTitle: 'A generated case failed',
   category: 'other',
   evidence: { operations: 1, 'compared responses': 1 },
+});
+
+/** The verdict on the work of a search that has findings. */
+export const workCheck = defineCheck({
+  ...casesCheck,
+  id: 'cases-completed',
+  title: 'The search completed its generated cases',
 });
 
 function triggerOf(steps: readonly Step[]): Trigger {
@@ -47,20 +56,24 @@ function triggerOf(steps: readonly Step[]): Trigger {
 /** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
 export function storyOf(defect: Defect): readonly TraceLine[] {
   const { lines, failure } = defect;
-  const { runs, failures } = defect.replays;
   const shown = offendingAt(lines, failure.line ?? -1);
-  const replays =
-    runs === 0
-      ? 'The run ended before this plan was fully shrunk and replayed.'
-      : `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
-  return [replays, ...shown, ...comparisonLines(failure.actual, failure.expected)];
+  return [describeReplays(defect), ...shown, ...comparisonLines(failure.actual, failure.expected)];
+}
+
+function describeReplays({ replays: { runs, failures }, earlier }: Defect): string {
+  if (earlier?.stored !== undefined) return 'This defect is known from a stored plan.';
+  if (runs > 0) return `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
+  if (earlier !== undefined) return 'This crash is accepted, so its plan was not shrunk.';
+  return 'The run ended before this plan was fully shrunk and replayed.';
 }
 
 export function detailsOf(defect: Defect): FindingDetails {
   const { plan, failure, used, replays, planFile } = defect;
   const { symptom, sent, crash, actual, expected } = failure;
   const text = sent && describePlanned(sent);
-  // A plan that could not be shrunk has traits that have nothing to do with its failure.
+  // A plan that could not be shrunk has traits that have nothing to do with its failure. If it only
+  // lacked the time, they still suggest an upstream issue, which is then marked as uncertain.
+  const hasTraits = replays.failures > 0 || (replays.runs === 0 && crash === undefined);
   const traits = [...used, ...traitsOfCluster(plan.cluster), ...plan.steps.flatMap(traitsOfStep)];
   return {
     observed: crash
@@ -68,7 +81,13 @@ export function detailsOf(defect: Defect): FindingDetails {
       : `${text === undefined ? '' : `${text}: `}${actual}; expected: ${expected}`,
     actual,
     expected,
-    traits: [...new Set([symptom, ...(replays.failures === 0 ? [] : traits)])],
+    traits: [
+      ...new Set([
+        symptom,
+        ...(hasTraits ? traits : []),
+        ...(defect.distinction ? [INCIDENTAL] : []),
+      ]),
+    ],
     trigger: triggerOf(plan.steps),
     counts: {
       steps: plan.steps.length,
@@ -81,20 +100,40 @@ export function detailsOf(defect: Defect): FindingDetails {
   };
 }
 
+/** Adds the plan from which a later run replays the defect, and the names that it had before. */
+export function withPlan(finding: Finding, defect: Defect): Finding {
+  const { plan, failure, replays, phase, isMinimal, earlier } = defect;
+  const { signature, title } = finding;
+  if (earlier?.stored !== undefined) {
+    const { text, shows } = earlier.stored;
+    // The signature of a crash has its line, which must stay true.
+    const name = failure.crash === undefined ? shows.signature : signature;
+    return { ...finding, signature: name, plan: text, aliases: earlier.names };
+  }
+  if (earlier !== undefined && replays.runs === 0) return finding;
+  const { symptom, crash } = failure;
+  const shows = { signature, title, ...replays, symptom, needs: needsOf(defect), phase, isMinimal };
+  const text = planText(plan, { ...shows, ...(crash && { crash: panicFields(crash) }) });
+  return { ...finding, plan: text, ...(earlier && { aliases: earlier.names }) };
+}
+
 export function findingOfDefect(defect: Defect): Finding {
-  const { failure, used, replays } = defect;
+  const { failure, replays, distinction, earlier } = defect;
   const { kind, symptom, sent, crash } = failure;
   const details = detailsOf(defect);
-  if (crash !== undefined) return crashFinding(crash, 'explore', details);
-  const needs = replays.failures === 0 ? [] : [...ingredientsOf(used), ...optionsOf(failure)];
-  const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
-  const words = [...subject, ...needs];
   // The faults of a plan that was not shrunk may be irrelevant. Only lost data is blamed on them.
   const { trigger, ...untriggered } = details;
+  // Without a trigger, an accepted crash counts as a vulnerability and stays out of the summaries.
+  const isAccepted = earlier !== undefined && replays.runs === 0;
+  if (crash !== undefined)
+    return crashFinding(crash, 'explore', isAccepted ? untriggered : details);
+  const needs = replays.failures === 0 ? [] : needsOf(defect);
+  const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
+  const words = [...subject, ...needs];
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
   return findingOf(kind, {
     ...(isUnproven ? untriggered : details),
-    signature: ['explore', symptom, needs.join('+')]
+    signature: ['explore', symptom, needs.join('+'), distinction]
       .filter(Boolean)
       .join(':')
       .replaceAll(/:? /g, '-'),
@@ -118,14 +157,8 @@ function pairsOf(
   return { count: pairs.length, missing: missing.map((pair) => pair.join(' with ')) };
 }
 
-/** Returns one result for each defect or, without any, the verdict on the whole search. */
-export function resultsOf(
-  search: Search,
-  scope: Scope,
-  casesMin: number,
-  stopReason?: string,
-): readonly CheckResult[] {
-  const { totals, doubts, defects, sightings } = search;
+function evidenceOf(search: Search, scope: Scope): Evidence {
+  const { totals, doubts } = search;
   const { count, missing } = pairsOf(search, scope);
   const counts = {
     cases: totals.cases,
@@ -133,23 +166,44 @@ export function resultsOf(
     ...(count > 0 && { 'pairs of features': count - missing.length }),
     ...(doubts.length > 0 && { 'inconclusive cases': doubts.length }),
   };
-  const evidence = { operations: totals.answered, counts };
-  if (defects.length === 0) {
-    if (totals.cases >= casesMin)
-      return [passed(needing(casesCheck, { cases: casesMin }), evidence)];
-    const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
-    const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
-    return [inconclusive(casesCheck, evidence, reasons.join('; '))];
-  }
-  return defects.map((defect, i) => {
+  return { operations: totals.answered, counts };
+}
+
+/** Passes if enough cases had a verdict. */
+export function workResult(
+  check: Check,
+  search: Search,
+  scope: Scope,
+  casesMin: number,
+  stopReason?: string,
+): CheckResult {
+  const { totals, doubts } = search;
+  const evidence = evidenceOf(search, scope);
+  if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
+  const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
+  const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
+  return inconclusive(check, evidence, reasons.join('; '));
+}
+
+/** Returns one result for each defect or, without any, the verdict on the whole search. */
+export function resultsOf(
+  search: Search,
+  scope: Scope,
+  casesMin: number,
+  stopReason?: string,
+): readonly CheckResult[] {
+  const { allDefects, sightings } = search;
+  if (allDefects.length === 0) return [workResult(casesCheck, search, scope, casesMin, stopReason)];
+  const evidence = evidenceOf(search, scope);
+  return allDefects.map((defect, i) => {
     const { seconds, caseNumber } = defect;
-    const finding = findingOfDefect(defect);
-    const own = {
-      ...counts,
-      'first failed case': caseNumber,
-      'failed cases': sightings.get(defect)!,
+    const finding = withPlan(findingOfDefect(defect), defect);
+    const failedCases = sightings.get(defect);
+    const counts = {
+      ...evidence.counts,
+      ...(failedCases && { 'first failed case': caseNumber, 'failed cases': failedCases }),
     };
-    return failed(numbered(casesCheck, i + 1), { ...evidence, seconds, counts: own }, finding, {
+    return failed(numbered(casesCheck, i + 1), { ...evidence, seconds, counts }, finding, {
       title: finding.title,
       ...withSteps(storyOf(defect)),
       script: defect.script,

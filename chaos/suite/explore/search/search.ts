@@ -17,12 +17,15 @@ import { writePlan } from '../plan/planFile';
 import { featuresOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
-import type { CaseResult, Phase } from '../run/runCase';
+import type { CaseResult } from '../run/runCase';
 import { avoiding, explains, type Counterexample, type Defect, type Sighting } from './defects';
+import type { Entry, Memory } from './memory';
 import { shrinkPlan, type ShrinkLimits } from './shrink';
 
 export interface SearchOptions extends ShrinkLimits {
   readonly ground: Ground;
+  /** The defects that are known from the start. Their plans run before any case. Default none. */
+  readonly memory?: Memory;
   readonly plans: fc.Arbitrary<Plan>;
   readonly random: Random;
   /** How many cases must reach a verdict. */
@@ -62,6 +65,13 @@ const DOUBTS_MAX = 12;
 const recheckedSightings = [2, 6, 18, 54, 162];
 const racyFeatures: readonly FeatureName[] = ['concurrency', 'contention', 'cancellation', 'load'];
 
+/** Where a failure comes from. Only a plan that the user gave has a `planFile` already. */
+interface Source extends Pick<Defect, 'caseNumber' | 'earlier'> {
+  readonly planFile?: string;
+  /** Whether its shrinking came to an end. Default false. */
+  readonly isShrunk?: boolean;
+}
+
 export class Search {
   readonly defects: Defect[] = [];
   /** The cases that ended without a verdict. */
@@ -79,15 +89,24 @@ export class Search {
 
   constructor(private readonly options: SearchOptions) {}
 
+  /** The new defects, and then the stored ones that this build still has. */
+  get allDefects(): readonly Defect[] {
+    return [...this.defects, ...(this.options.memory?.defects ?? [])];
+  }
+
   /** Searches until the work is done. After an abort, the results so far remain. */
   async run(): Promise<void> {
-    const { hasRoom, signal } = this.options;
+    const { hasRoom, signal, memory } = this.options;
+    const stored = [...(memory?.entries ?? [])];
     const running = new Set<Promise<unknown>>();
     let error: Error | undefined;
     for (;;) {
-      const isWanted = error === undefined && this.needsCase;
+      const isWanted = error === undefined && (stored.length > 0 || this.needsCase);
       if (isWanted && (running.size === 0 || hasRoom?.(running.size))) {
-        const work: Promise<unknown> = this.runCase(++this.startedCount)
+        const entry = stored.shift();
+        const work: Promise<unknown> = (
+          entry ? this.runStored(entry) : this.runCase(++this.startedCount)
+        )
           .catch((cause: Error) => (error ??= cause))
           .finally(() => running.delete(work));
         running.add(work);
@@ -99,12 +118,17 @@ export class Search {
 
   /** Runs one plan as often as a shrunk one is replayed, and records its failure. */
   async replay(plan: Plan, planFile: string): Promise<void> {
-    const run = () => this.options.ground.run(plan, { isKnown: () => false });
-    for (let count = 0; count < replayCounts.race && this.defects.length === 0; count++) {
+    const { ground, memory } = this.options;
+    const run = () => ground.run(plan, { isKnown: () => false });
+    for (let count = 0; count < replayCounts.race && this.allDefects.length === 0; count++) {
       const result = await run();
       this.count(result);
       const { failure } = result;
-      if (failure !== undefined) await this.confirm({ ...result, failure, plan }, 1, planFile);
+      if (failure === undefined) continue;
+      const found = { ...result, failure, plan };
+      // Only a shrunk plan can be compared with a stored defect that has the same symptom.
+      if (!memory?.resembles(failure)) await this.confirm(found, { caseNumber: 1, planFile });
+      else if (!(await memory.explains(found))) await this.investigate(found, 1);
     }
   }
 
@@ -116,19 +140,49 @@ export class Search {
     return this.startedCount - this.doubts.length < cases || hasTime?.() === true;
   }
 
+  private async runStored(entry: Entry): Promise<void> {
+    await this.options.memory!.replay(entry);
+    this.options.onProgress?.();
+    if (entry.defect === undefined || entry.shows.runs > 0) return;
+    // The deadline of an earlier run has interrupted the shrinking of this plan.
+    const { earlier: _, ...found } = entry.defect;
+    await this.investigate(found, 0);
+  }
+
   private async runCase(number: number): Promise<void> {
-    const { plans, random, ground } = this.options;
+    const { plans, random, ground, memory } = this.options;
     const seed = random.stream(String(number)).integer(2 ** 31);
     const drawn = fc.sample(plans, { seed, numRuns: 1 })[0]!;
-    const plan = number % UNFILTERED_EVERY === 0 ? drawn : avoiding(this.defects, drawn);
-    const result = await ground.run(plan, {
-      isKnown: (failure, used) => this.isKnown(failure, used),
-    });
+    const avoided = [...this.defects, ...(memory?.patterns ?? [])];
+    const plan = number % UNFILTERED_EVERY === 0 ? drawn : avoiding(avoided, drawn);
+    // The case goes on after a failure that looks like a stored defect, and that is checked later.
+    const sightings = new Map<string, Sighting>();
+    const isKnown: RunOptions['isKnown'] = (failure, used) => {
+      if (sightings.has(failure.symptom) || this.isKnown(failure, used)) return true;
+      if (memory?.resembles(failure) !== true) return false;
+      sightings.set(failure.symptom, { failure, used: new Set(used) });
+      return true;
+    };
+    const result = await ground.run(plan, { isKnown });
     const { failure, used, stepCount } = result;
     this.count(result);
-    if (failure === undefined || this.isKnown(failure, used)) return;
-    const steps = plan.steps.slice(0, stepCount);
-    await this.investigate({ ...result, failure, plan: { ...plan, steps } }, result.phase, number);
+    if (failure !== undefined && !isKnown(failure, used))
+      sightings.set(failure.symptom, { failure, used });
+    for (const sighting of sightings.values()) {
+      const found = {
+        ...result,
+        ...sighting,
+        plan: { ...plan, steps: plan.steps.slice(0, stepCount) },
+      };
+      if (memory?.resembles(found.failure) && (await memory.explains(found))) continue;
+      if (memory?.isAcceptedCrash(found.failure))
+        await this.record(
+          found,
+          { runs: 0, failures: 0 },
+          { caseNumber: number, earlier: { names: [] } },
+        );
+      else await this.investigate(found, number);
+    }
   }
 
   private count({ doubt, counts, used, lines }: CaseResult): void {
@@ -168,6 +222,7 @@ export class Search {
     const isKnown: RunOptions['isKnown'] = (failure) =>
       failure.symptom !== symptom &&
       (this.options.isSought?.(failure) === false ||
+        this.options.memory?.resembles(failure) === true ||
         this.defects.some((one) => one.failure.symptom === failure.symptom));
     this.totals.attempts += 1;
     this.options.onProgress?.();
@@ -178,13 +233,10 @@ export class Search {
   }
 
   /** Shrinks and replays a failure. If the run is stopped meanwhile, it is recorded as it is. */
-  private async investigate(
-    first: Counterexample,
-    lastPhase: Phase,
-    caseNumber: number,
-  ): Promise<void> {
+  private async investigate(first: Counterexample, caseNumber: number): Promise<void> {
     const { signal, hasRoom } = this.options;
     const { symptom, isTimeout } = first.failure;
+    const lastPhase = first.phase;
     const recurred: Counterexample[] = [];
     let budget = this.options.shrinkMembersMax ?? SHRINK_MEMBERS_MAX;
     /** Returns the plan up to its failure, and the number of the run that had it. */
@@ -203,7 +255,7 @@ export class Search {
     try {
       const again = await failingRun(first.plan, FIRST_TRIES);
       if (again === undefined)
-        return await this.record(first, { runs: FIRST_TRIES, failures: 0 }, caseNumber);
+        return await this.record(first, { runs: FIRST_TRIES, failures: 0 }, { caseNumber });
       const attempt = async (plan: Plan): Promise<Plan | undefined> => {
         const isRacy = plan.steps.flatMap(featuresOfStep).some((one) => racyFeatures.includes(one));
         const tries = again.run > 1 ? 3 : isRacy && plan.steps.length <= 4 ? 2 : 1;
@@ -214,7 +266,7 @@ export class Search {
       const shrunk = await shrinkPlan(again.plan, attempt, this.options, lookaheadOf);
       await this.confirm(
         recurred.find(({ plan }) => plan === shrunk)!,
-        caseNumber,
+        { caseNumber, isShrunk: budget > 0 },
       );
     } catch (error) {
       const [best = first] = recurred
@@ -222,7 +274,7 @@ export class Search {
         .sort((a, b) => a.plan.steps.length - b.plan.steps.length);
       const needsRepeat = best.failure.needsRepeat === true && recurred.length < REPEATS_MIN;
       const found = { ...best, failure: { ...best.failure, needsRepeat } };
-      if (signal.aborted) await this.record(found, { runs: 0, failures: 0 }, caseNumber);
+      if (signal.aborted) await this.record(found, { runs: 0, failures: 0 }, { caseNumber });
       throw error;
     } finally {
       this.suspects.delete(first);
@@ -230,11 +282,7 @@ export class Search {
   }
 
   /** Replays a plan with all checks and the whole time limits, and records how often it fails. */
-  private async confirm(
-    found: Counterexample,
-    caseNumber: number,
-    planFile?: string,
-  ): Promise<void> {
+  private async confirm(found: Counterexample, source: Source): Promise<void> {
     const { plan, failure } = found;
     if (this.defectOf(found)?.replays.failures) return;
     const number = ++this.fileCount;
@@ -248,11 +296,17 @@ export class Search {
       replays.failures += Number(again !== undefined);
       latest = again ?? latest;
     }
-    await this.record({ ...latest, plan }, replays, caseNumber, number, planFile);
+    await this.record({ ...latest, plan }, replays, source, number);
   }
 
   private defectOf(sighting: Sighting): Defect | undefined {
     return this.defects.find((one) => explains(one, sighting));
+  }
+
+  /** Whether the search has the defect already, with a plan that is at least as good. */
+  private isRecorded(found: Sighting, { failures }: Defect['replays']): boolean {
+    const known = this.defectOf(found);
+    return known !== undefined && (known.replays.failures > 0 || failures === 0);
   }
 
   private countSighting(defect: Defect | undefined): void {
@@ -262,22 +316,30 @@ export class Search {
   private async record(
     found: Counterexample,
     replays: Defect['replays'],
-    caseNumber: number,
+    { planFile: savedFile, isShrunk = false, ...source }: Source,
     number = ++this.fileCount,
-    savedFile?: string,
   ): Promise<void> {
-    const { directory, onDefect } = this.options;
+    const { directory, memory } = this.options;
     const { failure } = found;
     if (failure.needsRepeat && replays.failures < REPEATS_MIN) {
       this.totals.cases -= 1;
       const reason = `a failure did not recur: ${failure.actual}; expected: ${failure.expected}`;
       return void this.doubts.push({ reason, lines: found.lines });
     }
-    const known = this.defectOf(found);
-    if (known !== undefined && (known.replays.failures > 0 || replays.failures === 0)) return;
+    if (this.isRecorded(found, replays)) return;
     const planFile = savedFile ?? join(directory, `plan-${number}.json`);
     const seconds = (performance.now() - this.startMs) / 1_000;
-    const defect = { ...found, replays, caseNumber, seconds, planFile };
+    const isMinimal = isShrunk && replays.failures === replays.runs;
+    const shrunk = { ...found, ...source, replays, isMinimal, seconds, planFile };
+    if (savedFile === undefined) await writePlan(planFile, found.plan);
+    const defect = memory ? await memory.withoutVariant(shrunk) : shrunk;
+    if (defect !== undefined) this.add(defect);
+  }
+
+  private add(defect: Defect): void {
+    const { failure } = defect;
+    // Another case may have shown the same defect while this one was compared with stored plans.
+    if (this.isRecorded(defect, defect.replays)) return;
     // A defect that needs fewer features replaces the special cases of itself.
     const special = this.defects.filter(
       (one) => one.failure.symptom === failure.symptom && explains(defect, one),
@@ -285,7 +347,6 @@ export class Search {
     for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
     this.defects.push(defect);
     this.sightings.set(defect, 1 + sum(special.map((one) => this.sightings.get(one)!)));
-    if (savedFile === undefined) await writePlan(planFile, found.plan);
-    onDefect?.(defect);
+    if (defect.earlier === undefined) this.options.onDefect?.(defect);
   }
 }

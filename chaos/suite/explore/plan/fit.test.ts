@@ -1,7 +1,7 @@
-import { op } from '../../../src/history';
-import { fitted } from './explore';
-import type { Scope } from './plan/drawPlan';
-import type { Step } from './plan/plan';
+import { op } from '../../../../src/history';
+import { fitted } from './fit';
+import type { Scope } from './drawPlan';
+import type { Step } from './plan';
 
 const live = { features: new Map([[3, ['leases', 'watches']]]), isLive: true } as unknown as Scope;
 const fit = (step: object) => fitted({ cluster: { members: 3 }, steps: [step as Step] }, live);

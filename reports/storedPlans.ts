@@ -1,0 +1,83 @@
+/** Chooses the plans that later runs replay: those of accepted findings, and of earlier runs. */
+import { crc32 } from 'node:zlib';
+
+import type { Finding } from '../models/check';
+import type { StoredPlan } from './changes';
+import { slugOf } from './checkNames';
+import { separateCauses, type RootCause } from './diagnosis/diagnose';
+import type { DiagnosisInput } from './diagnosis/failures';
+import {
+  certainNamesOf,
+  entriesFor,
+  namesOf,
+  targetNameIn,
+  withoutKnownMarks,
+} from './knownFailures';
+import type { KnownFailure, MarkableReport } from './knownFailures';
+import type { StoredRun } from './nights/storedRuns';
+
+const SLUG_LENGTH_MAX = 120;
+
+type Replayable = Finding & { readonly plan: string };
+
+function replayableIn({ properties }: RootCause): readonly Replayable[] {
+  return properties.flatMap(({ finding }) =>
+    finding?.plan === undefined ? [] : (finding as Replayable),
+  );
+}
+
+function prefixOf(name: string): string {
+  return slugOf(name).slice(0, SLUG_LENGTH_MAX);
+}
+
+/** Whether a file beside known.yaml belongs to this entry. One entry can have several plans. */
+export function isPlanOf({ finding }: KnownFailure, file: string): boolean {
+  return finding !== undefined && file.replace(/\.\w+\.json$/, '') === prefixOf(finding);
+}
+
+/** Whether a plan may be committed. Until a crash is shrunk, a mere request may be its cause. */
+function isPublic({ vulnerability }: RootCause, { crash, counts }: Finding): boolean {
+  return vulnerability === undefined && (crash === undefined || counts?.['reproduced'] !== 0);
+}
+
+/** Returns the plans of the findings that these entries accept, by the names of their files. */
+export function acceptedPlans(
+  report: MarkableReport,
+  known: readonly KnownFailure[],
+): ReadonlyMap<string, string> {
+  const files = separateCauses(withoutKnownMarks(report)).flatMap((cause) => {
+    const { witness: property } = cause;
+    const subject = { property, names: namesOf(cause), target: targetNameIn(property, report) };
+    const name = entriesFor(known, subject).find(({ finding }) => finding)?.finding;
+    if (name === undefined) return [];
+    return replayableIn(cause)
+      .filter((finding) => isPublic(cause, finding))
+      .map(({ signature, plan }) => {
+        const hash = crc32(signature).toString(16).padStart(8, '0');
+        return [`${prefixOf(name)}.${hash}.json`, plan] as const;
+      });
+  });
+  return new Map(files);
+}
+
+export function plansOfRun(run: DiagnosisInput): readonly StoredPlan[] {
+  return separateCauses(run).flatMap((cause) =>
+    replayableIn(cause).map(({ plan }) => ({ names: certainNamesOf(cause), text: plan })),
+  );
+}
+
+/** Drops the failures that a later run showed to be fixed. `runs` begins with the newest. */
+export function withoutFixed(runs: readonly StoredRun[]): readonly StoredRun[] {
+  const fixed = new Map<string, readonly string[]>();
+  return runs.map((run) => {
+    const later = fixed.get(run.label) ?? [];
+    const own = (run.replays ?? []).flatMap(({ outcome, names }) =>
+      outcome === 'fixed' ? names : [],
+    );
+    fixed.set(run.label, [...later, ...own]);
+    const properties = run.properties.filter(
+      ({ finding }) => !later.includes(finding?.signature ?? ''),
+    );
+    return { ...run, properties };
+  });
+}
