@@ -2,8 +2,12 @@
  * A compatibility table that shows how a store responds to each call and option of the etcd API.
  */
 import { COLUMNS_DEFAULT, hanging, wrap } from '../src/basics/wrap';
+import { capitalized } from '../src/basics/words';
+import type { BaselineComparison } from './changes';
+import { baselineHeadline, changeSections } from './changeText';
 import { printable } from './terminal';
-import { pill, tag, section } from './writers/markup';
+import { changeLines, changeMarkup } from './writers/changeLists';
+import { pill, tag, tags, section } from './writers/markup';
 import { table } from './writers/table';
 import { plainPage } from './page/assets';
 import { groupBy } from '../src/basics/lists';
@@ -26,6 +30,8 @@ export interface ApiTable {
   /** The version that the store reports; empty if it reports none. */
   readonly version: string;
   readonly findings: readonly ApiTableRow[];
+  /** Set by `--baseline`. */
+  readonly baseline?: BaselineComparison;
 }
 
 /** The label of each outcome, and its CSS class, which reuses the verdict colours. */
@@ -58,7 +64,11 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     ]),
     '',
   ]);
-  return `${[...lines, ...wrap(printable(apiSummary(api)), columns)].join('\n')}\n`;
+  const changes = changeSections(api).flatMap((list) => [...changeLines(list, columns, true), '']);
+  const closing = [apiSummary(api), capitalized(baselineHeadline(api) ?? '')].filter(Boolean);
+  // With a baseline, the lists say all that is wrong, and the table would bury them.
+  const body = api.baseline ? changes : lines;
+  return `${[...body, ...closing.flatMap((line) => wrap(printable(line), columns))].join('\n')}\n`;
 }
 
 /** Renders the API compatibility table as a self-contained HTML page. */
@@ -71,7 +81,11 @@ export function apiPage(api: ApiTable): string {
   const title = `The etcd API on ${api.target} ${api.version}`;
   return plainPage(
     `etcd API · ${api.target}`,
-    tag('header', [tag('h1', title), tag('p', apiSummary(api))]),
+    tag('header', [
+      tag('h1', title),
+      tags('p', [baselineHeadline(api), apiSummary(api)].filter(Boolean)),
+    ]),
+    changeMarkup(changeSections(api)),
     areas.map(([area, rows]) => section(area, table(columns, rows.map(rowOf)))),
   );
 }

@@ -1,5 +1,5 @@
 /** What a run says about change: how it compares with stored plans, and with a baseline. */
-import type { TargetReport } from './runReport';
+import type { RunReport, TargetReport } from './runReport';
 
 /** How many runs of a plan or a check reached a verdict, and how many of those had the defect. */
 export interface Tally {
@@ -43,7 +43,7 @@ export interface Trial {
 
 /** A response that differs between the builds in every run of a shrunk plan. */
 export interface ResponseChange {
-  /** Names the fields that differ, such as `kvs.lease`. It has no value of the plan. */
+  /** Names what differs: a field such as `kvs.lease`, or the old and the new error. */
   readonly signature: string;
   /** One sentence with the request and both values. */
   readonly title: string;
@@ -57,4 +57,22 @@ export interface BaselineComparison {
   readonly target: TargetReport;
   readonly findings: readonly Trial[];
   readonly responses: readonly ResponseChange[];
+}
+
+/** Combines the changes of several runs. Shards compare the same responses, which count once. */
+export function mergedChanges(
+  reports: readonly RunReport[],
+): Pick<RunReport, 'replays' | 'baseline'> {
+  const replays = reports.flatMap((report) => report.replays ?? []);
+  const compared = reports.flatMap((report) => report.baseline ?? []);
+  const findings = compared.flatMap((one) => one.findings);
+  const bySignature = new Map(
+    compared.flatMap((one) => one.responses).map((one) => [one.signature, one]),
+  );
+  return {
+    ...(replays.length > 0 && { replays }),
+    ...(compared[0] && {
+      baseline: { ...compared[0], findings, responses: [...bySignature.values()] },
+    }),
+  };
 }

@@ -1,5 +1,5 @@
 /** Tests parsing of hand-written known.yaml files. */
-import { KnownFailuresError, parseKnownFailures } from './knownFailures';
+import { KnownFailuresError, parseKnownFailures, unmatchableNotes } from './knownFailures';
 
 it.each(['', '\n', '# Nothing yet.\n', '---\n# Nothing yet.\n', '[]'])(
   'parseKnownFailures finds no entries in: %j',
@@ -45,4 +45,34 @@ it.each([
   expect(read).toThrow(KnownFailuresError);
   expect(read).toThrow(message);
   expect(read).toThrow(/^line 2: /);
+});
+
+it.each([
+  '- { finding: #22209, reason: a, until: 2027-03-31 }',
+  '- finding: #22209 # Ours.\r\n  reason: a\r\n  until: 2027-03-31',
+  '- #22209',
+  '- "#22209"',
+  '- etcd#22209',
+  '- https://github.com/etcd-io/etcd/issues/22209#issuecomment-1',
+  '- { finding: "https://github.com/etcd-io/etcd/pull/22209/", reason: a, until: 2027-03-31 }',
+  '- #1\n  finding: etcd-io/etcd#22209\n  reason: a\n  until: 2027-03-31',
+])('parseKnownFailures reads the number or URL of an issue: %j', (text) => {
+  const entries = parseKnownFailures(text);
+  expect(entries).toMatchObject([{ finding: 'etcd-io/etcd#22209' }]);
+  expect(unmatchableNotes(entries)).toEqual([]);
+});
+
+it.each([
+  ['#1', 1],
+  ['https://example.com/bugs/7', 1],
+  ['kv/durable', 1],
+  ['watch-*', 1],
+  ['Acknowledged writes were lost', 1],
+  ['explore:wrong:users', 0],
+  ['crash:main.(*a).b@src/b.go:1', 0],
+])('the finding %j gets %i warnings that it can match nothing', (finding, count) => {
+  const entries = parseKnownFailures(
+    JSON.stringify([{ finding, reason: 'a', until: '2027-03-31' }]),
+  );
+  expect(unmatchableNotes(entries)).toHaveLength(count);
 });

@@ -10,6 +10,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 
 import { counted } from '../src/basics/words';
 import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
+import { mergedChanges } from './changes';
 import { foldRuns, type NamedRun } from './foldRuns';
 import { placeOf, plainTitle, checkNameOf, slugOf, targetLabels, targetNameOf } from './checkNames';
 import { hasNoVerdict } from './runReport';
@@ -203,6 +204,7 @@ export async function mergeRuns(runs: readonly string[], directory: string): Pro
       `merged from ${counted(reports.length, 'run')}: ${inputs.map(({ name }) => name).join(', ')}`,
       ...combined.notes,
     ],
+    ...mergedChanges(reports),
     ...(missing.length === 0 ? {} : { missing }),
     ...(caveats === '' ? {} : { caveat: caveats }),
     ...(reports.some(({ isInterrupted }) => isInterrupted) && { isInterrupted: true }),

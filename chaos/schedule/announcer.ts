@@ -9,8 +9,9 @@ export function announcer(
   return (test, results) => {
     for (const result of results) {
       if (result.verdict !== 'fail' || result.symptomOf !== undefined) continue;
-      const { signature, title } = result.finding;
-      if (!signatures.has(signature)) print(`${test}: FOUND: ${title}`);
+      const { signature, title, aliases } = result.finding;
+      // A defect with aliases was known before the run.
+      if (!signatures.has(signature) && aliases === undefined) print(`${test}: FOUND: ${title}`);
       signatures.add(signature);
     }
   };

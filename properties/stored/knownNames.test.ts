@@ -3,29 +3,42 @@ import { readFileSync } from 'node:fs';
 
 import { crashSignature } from '../../chaos/checks/crash';
 import { situations } from '../../chaos/suite';
+import { kinds } from '../../chaos/suite/explore/run/failure';
+import type { Defect } from '../../chaos/suite/explore/search/defects';
+import { findingOfDefect } from '../../chaos/suite/explore/search/results';
 import { parseKnownFailures } from '../../reports';
 import { issueWithId } from '../../reports/diagnosis/upstream';
 import { affects } from '../../reports/diagnosis/upstreamIssue';
+import { unmatchableNotes } from '../../reports/knownFailures';
 import { storedBy, versionsWith } from './testing/versions';
 
-const FILE = 'known-etcd-3.5.0.yaml';
-
-/** Whether a finding of a run on etcd 3.5.0 can have this name. */
-function isReportable(name: string): boolean {
+/** Whether a finding of a run on this etcd release can have this name. */
+function isReportable(name: string, release = '3.5.0'): boolean {
   const [, inFunction, line] = /^crash:(.+)@(.+)$/.exec(name) ?? [];
   if (inFunction !== undefined && line !== undefined) {
     const crash = { process: 'm1', exit: 'exit code 2', isPanic: true, function: inFunction, line };
     return crashSignature(crash, 'requests') === name;
   }
+  if (name.startsWith('explore:')) {
+    const failure = { kind: kinds.tokens, symptom: 'no valid token', actual: '', expected: '' };
+    const plan = { cluster: { members: 1 }, steps: [] };
+    const defect = { plan, failure, used: new Set(), replays: { runs: 5, failures: 0 } };
+    return findingOfDefect(defect as unknown as Defect).signature === name;
+  }
   const issue = issueWithId(name);
   if (issue === undefined) return situations.some((situation) => situation.name === name);
-  return affects(issue, '3.5.0') && issue.checks.length + (issue.panics?.length ?? 0) > 0;
+  return affects(issue, release) && issue.checks.length + (issue.panics?.length ?? 0) > 0;
 }
 
-it.each(versionsWith(FILE))(`every entry of ${FILE} can still match a finding: %s`, (version) => {
-  const known = parseKnownFailures(readFileSync(storedBy(version, FILE), 'utf8'));
-  expect(known.length).toBeGreaterThan(40);
-  expect(known.map(({ finding }) => finding!).filter((name) => !isReportable(name))).toEqual([]);
+describe.each(['3.5.0', '3.7.5'])('every entry for etcd %s', (release) => {
+  const file = `known-etcd-${release}.yaml`;
+
+  it.each(versionsWith(file))('can still match a finding: %s', (version) => {
+    const known = parseKnownFailures(readFileSync(storedBy(version, file), 'utf8'));
+    expect(known.length).toBeGreaterThan(15);
+    expect(known.filter(({ finding }) => !isReportable(finding!, release))).toEqual([]);
+    expect(unmatchableNotes(known)).toEqual([]);
+  });
 });
 
 it.each(['etcd-io/etcd#1', 'etcd-io/etcd#22376', 'a-renamed-situation'])(

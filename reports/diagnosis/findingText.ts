@@ -1,6 +1,13 @@
 /** Formats findings. The terminal, Markdown, chat and HTML outputs all use these texts. */
-import { counted } from '../../src/basics/words';
-import { reportHeadline, type PropertyResult, type RunReport, type Script } from '../runReport';
+import { capitalized, counted } from '../../src/basics/words';
+import {
+  overallVerdict,
+  reportHeadline,
+  type PropertyResult,
+  type RunReport,
+  type Script,
+} from '../runReport';
+import { baselineHeadline, changeCounts, describeTrial, type Changes } from '../changeText';
 import type { RootCause } from './diagnose';
 import { upstreamDetails, type TestedStore } from './upstream';
 import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
@@ -70,13 +77,29 @@ export function describeScript({ text, run, whyNone }: Script = {}): string {
 }
 
 export type Detail = readonly [
-  label: 'observed' | 'effect' | 'where' | 'trigger' | 'upstream' | 'security' | 'known',
+  label:
+    | 'observed'
+    | 'effect'
+    | 'where'
+    | 'trigger'
+    | 'upstream'
+    | 'security'
+    | 'known'
+    | 'baseline',
   text: string,
 ];
 
 export function findingDetails(cause: RootCause): readonly Detail[] {
-  const { seen, effect, upstream, vulnerability, known } = cause;
+  const {
+    seen,
+    effect,
+    upstream,
+    vulnerability,
+    known,
+    witness: { trial },
+  } = cause;
   const details = {
+    baseline: trial?.outcome === 'regression' && describeTrial(trial),
     observed: seen,
     effect,
     where: describeOccurrence(cause),
@@ -90,24 +113,30 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
   );
 }
 
+type Summarized = Pick<RunReport, 'properties' | 'caveat'> & Changes;
+
 /** Returns the verdict with counts: `2 findings: 39 of 78 checks failed`. */
-export function verdictSummary(
-  report: Pick<RunReport, 'properties' | 'caveat'>,
-  causes: readonly RootCause[],
-): string {
+export function verdictSummary(report: Summarized, causes: readonly RootCause[]): string {
+  const compared = baselineHeadline(report);
+  if (compared !== undefined) {
+    const isOpen = overallVerdict(report.properties) === 'unknown';
+    return capitalized(
+      [`${isOpen ? 'inconclusive: ' : ''}${compared}`, report.caveat].filter(Boolean).join(', '),
+    );
+  }
   const count = causes.filter(({ known }) => known === undefined).length;
   // Omit the headline's own count of findings, since the count is added below.
   const verdict = reportHeadline(report, false);
-  return count === 0 ? verdict : `${counted(count, 'finding')}: ${verdict}`;
+  const plans = changeCounts(report).join(', ');
+  const summary = count === 0 ? verdict : `${counted(count, 'finding')}: ${verdict}`;
+  return plans === '' ? summary : `${summary}. Of the stored plans, ${plans}`;
 }
 
 /** Returns the title of the most severe new finding, or else the verdict with counts. */
-export function reportTitle(
-  report: Pick<RunReport, 'properties' | 'caveat'>,
-  causes: readonly RootCause[],
-): string {
+export function reportTitle(report: Summarized, causes: readonly RootCause[]): string {
   const mostSevere = causes.find(({ known }) => known === undefined);
-  return mostSevere === undefined ? verdictSummary(report, causes) : causeTitle(mostSevere);
+  if (mostSevere === undefined) return verdictSummary(report, causes);
+  return `${mostSevere.witness.trial ? 'Regression: ' : ''}${causeTitle(mostSevere)}`;
 }
 
 /** Converts a finding for result.json, replacing its check results with their ids. */

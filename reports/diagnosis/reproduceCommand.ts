@@ -39,6 +39,16 @@ function scenarioCommand({ options }: CliInvocation, name: string, flags: readon
   };
 }
 
+export function planCommand(
+  invocation: CliInvocation,
+  planFile: string,
+  flags: readonly string[],
+): string {
+  return commandLineOf(
+    withOptions(scenarioCommand(invocation, 'explore', flags), { '--plan': planFile }),
+  );
+}
+
 function narrowTo(
   invocation: CliInvocation,
   part: string,
@@ -66,10 +76,7 @@ export function reproduceCommand(
   if (part === 'simulation' && replay !== undefined) return replay;
   if (invocation !== undefined) {
     const { attempt, planFile } = property.finding ?? {};
-    if (planFile !== undefined) {
-      const explore = scenarioCommand(invocation, 'explore', accessFlags);
-      return commandLineOf(withOptions(explore, { '--plan': planFile }));
-    }
+    if (planFile !== undefined) return planCommand(invocation, planFile, accessFlags);
     if (attempt !== undefined) {
       // This command repeats the one attempt until it fails again.
       const repeat = scenarioCommand(invocation, attempt.scenario, ['--seed', '--disk']);

@@ -6,10 +6,12 @@
  */
 import { counted, plural } from '../../src/basics/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/basics/wrap';
+import { changeSections } from '../changeText';
 import { pastable } from '../invocation';
 import { groupDigits, overallVerdict, type RunReport, faultCountOf } from '../runReport';
 import { closingLines, colourize, noteLines, printable, printableLines } from '../terminal';
 import type { TerminalOptions } from '../terminal';
+import { changeLines } from '../writers/changeLists';
 import { diagnose, type RootCause } from './diagnose';
 import {
   causeTitle,
@@ -187,7 +189,8 @@ export function renderDiagnosis(report: RunReport, options: ScreenOptions): stri
   const screen = { columns: COLUMNS_DEFAULT, ...options };
   const causes = diagnose(report);
   const shown = causes.filter(({ known }) => known === undefined || screen.isFull === true);
-  const upgrades = upgradeLines(causes, report.target);
+  // With a baseline, the question is what changed, and not which release is better.
+  const upgrades = report.baseline ? [] : upgradeLines(causes, report.target);
   const ending = [
     ...upgrades.flatMap((line) => wrap(printable(line), screen.columns)),
     ...scriptLines(shown, screen),
@@ -196,6 +199,13 @@ export function renderDiagnosis(report: RunReport, options: ScreenOptions): stri
     ...omissionLines(report, causes, screen),
     ...closingLines(report, verdictSummary(report, causes), screen),
   ];
-  const sections = [...findingSections(shown, screen), ending];
+  const { columns, isFull = false } = screen;
+  const changes = changeSections(report).filter(({ kind }) => kind !== 'unchanged' || isFull);
+  const [first, rest] = [true, false].map((leads) =>
+    changes
+      .filter(({ kind }) => (kind === 'regressions') === leads)
+      .map((one) => changeLines(one, columns, isFull)),
+  );
+  const sections = [...first!, ...findingSections(shown, screen), ...rest!, ending];
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }

@@ -1,5 +1,6 @@
 /** Formats the summary of a run as a chat message. */
 import { escapeChat } from '../../src/basics/escapes';
+import { changeSections } from '../changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import {
   redactCause,
@@ -30,6 +31,13 @@ export function chatMessageOf(report: RunReport): string {
   const more = causes.length > CAUSES_MAX ? [`• and ${causes.length - CAUSES_MAX} more`] : [];
   const summaryLine =
     `${report.title} on ${targetText(report.target)}: ` + `${verdictSummary(report, causes)}`;
+  if (report.baseline !== undefined || report.replays !== undefined) {
+    const changes = changeSections(report)
+      .filter(({ kind }) => kind === 'changed')
+      .flatMap(({ title, items }) => items.map(({ text }) => `• ${title}: ${text}`));
+    const shown = changes.slice(0, CAUSES_MAX).map(escapeChat);
+    return [escapeChat(summaryLine), ...lines, ...more, ...shown].join('\n');
+  }
   const closing = [...upgradeLines(causes, report.target), summaryLine].map(escapeChat);
   return [...lines, ...more, ...closing].join('\n');
 }

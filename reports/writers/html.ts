@@ -5,9 +5,11 @@
  * Everything is plain markup and readable without scripts, except for the timeline and the charts,
  * which the scripts in `reports/page` draw from compact data (`columns.ts`).
  */
+import { changeSections } from '../changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
 import type { RunReport } from '../runReport';
+import { changeMarkup } from './changeLists';
 import { checksSection, reasonsSection } from './checksSection';
 import { findingsSection } from './findingCards';
 import { htmlDocument, tag, verbatim, withScript } from './markup';
@@ -25,6 +27,7 @@ export function writeHtml(report: RunReport): string {
   );
   // By element id. A section is undefined if the run has nothing to show in it.
   const sections = {
+    changes: changeMarkup(changeSections(report)),
     reasons: reasonsSection(properties),
     findings: findingsSection(causes, histories),
     notes: notesSection(report),

@@ -4,6 +4,7 @@
  * A failed check is a failure with its counterexample. An inconclusive check is an error, because
  * the run must not look like a pass. A skipped check is skipped with its reason.
  */
+import { changeSections, describeTrial } from '../changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import { plainTitle, checkNameOf, slugOf, targetLabel } from '../checkNames';
 import {
@@ -13,7 +14,7 @@ import {
   type RunReport,
   type Verdict,
 } from '../runReport';
-import { redactResults } from '../diagnosis/findingText';
+import { redactResults, verdictSummary } from '../diagnosis/findingText';
 import { escapeHtml } from './markup';
 
 const NOT_XML = /[^\t\n\r\u{20}-\u{d7ff}\u{e000}-\u{fffd}\u{10000}-\u{10ffff}]/gu;
@@ -32,16 +33,25 @@ function element(name: string, attributes: Readonly<Record<string, string>>, bod
   return body === '' ? `<${name}${list.join('')}/>` : `<${name}${list.join('')}>${body}</${name}>`;
 }
 
-function outcome({ verdict, known, reason = '', counterexample }: PropertyResult): string {
+function outcome({ verdict, known, trial, reason = '', counterexample }: PropertyResult): string {
   if (known !== undefined) return element('skipped', { message: `known failure: ${known}` });
   const { title = reason, lines = [], replay } = counterexample ?? {};
-  const details = [reason, ...lines, ...(replay === undefined ? [] : [`replay: ${replay}`])];
+  const details = [
+    trial ? describeTrial(trial) : '',
+    reason,
+    ...lines,
+    ...(replay === undefined ? [] : [`replay: ${replay}`]),
+  ];
   const body = escapeXml(details.filter((line) => line !== '').join('\n'));
   switch (verdict) {
     case 'ok':
       return '';
     case 'fail':
-      return element('failure', { message: title || 'the check failed', type: 'fail' }, body);
+      return element(
+        'failure',
+        { message: `${trial ? 'Regression: ' : ''}${title || 'the check failed'}`, type: 'fail' },
+        body,
+      );
     case 'unknown':
       return element('error', { message: reason || 'inconclusive', type: 'unknown' }, body);
     case 'skipped':
@@ -66,7 +76,17 @@ export function writeJunit(report: RunReport): string {
   };
   const runInfo = { target: `${target.name} (${target.how})`, seed, command, ...environment };
   const tags = Object.entries(runInfo).map(([name, value]) => element('property', { name, value }));
-  const cases = redactResults(report, diagnose(report)).map((property) => {
+  const causes = diagnose(report);
+  const hasChanges = report.baseline !== undefined || report.replays !== undefined;
+  const isNew = (one: PropertyResult): number => Number(hasChanges && countedAs(one) === 'fail');
+  const results = redactResults(report, causes).toSorted((a, b) => isNew(b) - isNew(a));
+  const changes = changeSections(report).flatMap(({ title, items }) =>
+    items.map(({ text }) => `${title}: ${text}`),
+  );
+  const summary = hasChanges
+    ? [verdictSummary(report, causes), ...changes]
+    : [reportHeadline(report)];
+  const cases = results.map((property) => {
     const time = (property.evidence.seconds ?? 0).toFixed(3);
     const name = `${checkNameOf(property)}: ${plainTitle(property)}`;
     const evidence = evidencePhrases(property.evidence).join(', ');
@@ -81,7 +101,7 @@ export function writeJunit(report: RunReport): string {
   const children = [
     `<properties>${tags.join('')}</properties>`,
     ...cases,
-    element('system-out', {}, escapeXml(reportHeadline(report))),
+    element('system-out', {}, escapeXml(summary.join('\n'))),
   ];
   const body = `\n    ${children.join('\n    ')}\n  `;
   const inner = element('testsuite', { ...suite, ...counts, time }, body);

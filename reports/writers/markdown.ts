@@ -14,10 +14,12 @@ import {
   upgradeLines,
 } from '../diagnosis/findingText';
 import type { Detail } from '../diagnosis/findingText';
+import { changeSections } from '../changeText';
 import { targetText } from '../checkNames';
 import { pastable } from '../invocation';
 import { evidencePhrases, formatSeconds, memberLines, overallVerdict, stateOf } from '../runReport';
 import type { NamedHistory, PropertyResult, RunReport, Verdict } from '../runReport';
+import { changeMarkdown } from './changeLists';
 import { truncate, firstLines, fitToSize, type Piece } from './fit';
 import { summarizeHistory } from './json';
 import { escapeHtml } from './markup';
@@ -152,6 +154,8 @@ export function writeMarkdown(report: RunReport): string {
       `seed \`${seed}\`, ${startedAt}`,
     ...memberLines(target).flatMap((line) => ['', `Versions: ${escapeMarkdown(line)}`]),
     ...omissionNotice(leftOut),
+    ...changeSections(report).flatMap(changeMarkdown),
+    ...(changeSections(report).length > 0 && causes.length > 0 ? ['', '## Findings'] : []),
     ...includedText(examples),
     '',
     ...overviewLines(properties),

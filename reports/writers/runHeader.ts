@@ -1,8 +1,9 @@
 /** Renders the top of a run's page: the store and the result, then the main facts of the run. */
 import { counted, plural } from '../../src/basics/words';
+import { regressionCount } from '../changeText';
 import { targetText } from '../checkNames';
 import type { RootCause } from '../diagnosis/diagnose';
-import { upgradeLines } from '../diagnosis/findingText';
+import { upgradeLines, verdictSummary } from '../diagnosis/findingText';
 import {
   formatSeconds,
   groupDigits,
@@ -24,11 +25,14 @@ interface RunResult {
   readonly text: string;
 }
 
-function resultOf(
-  { properties, isInterrupted }: RunReport,
-  causes: readonly RootCause[],
-): RunResult {
+function resultOf(report: RunReport, causes: readonly RootCause[]): RunResult {
+  const { properties, isInterrupted } = report;
   const verdict = overallVerdict(properties);
+  // A run that fails without a regression was asked to fail on any changed response.
+  const isRegressed = causes.some(({ known, witness }) => known === undefined && witness.trial);
+  const regressions = regressionCount(report);
+  if (regressions && !isInterrupted && (verdict === 'ok' || isRegressed))
+    return { verdict, text: regressions };
   const knownCount = causes.filter(({ known }) => known !== undefined).length;
   if (verdict === 'fail') {
     const parts = [
@@ -69,7 +73,9 @@ export function runHeader(report: RunReport, causes: readonly RootCause[]): Mark
   const upgrades = upgradeLines(causes, target).map((line) => html` <b>${line}</b>`);
   return html`<header class="run">
     <h1>${subject}: <span class="result ${verdict}">${text}</span></h1>
-    <p>${reportHeadline(report, false)}.${upgrades}</p>
+    <p>
+      ${report.baseline ? verdictSummary(report, causes) : reportHeadline(report, false)}.${upgrades}
+    </p>
     <div class="facts">
       <span><b>${subject === targetText(target) ? title : targetText(target)}</b></span>
       ${countFact(memberCount, 'member')} ${countFact(operations, 'operation')}

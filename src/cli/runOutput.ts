@@ -13,7 +13,7 @@ import { pastable, type CliInvocation } from '../../reports/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../runtime/command/exitCodes';
 import { knownFlags } from './knownOptions';
-import { earlierDefects, earlierFlag } from './knownPlans';
+import { earlierDefects } from './knownPlans';
 import { shellWord } from '../basics/shell';
 import { columnsOf } from '../basics/wrap';
 import { jsonFlag, type Flags, type OptionsOf } from './flags';
@@ -28,12 +28,14 @@ export const runFlags = {
     'shell command to run at the end, for up to 60 s, with the result in CRUCIBLE_* variables',
   '--rows': 'print every check, the reasons for skips, and every finding in full',
   ...knownFlags,
-  ...earlierFlag,
   ...notifyFlags,
   ...jsonFlag,
 } satisfies Flags;
 
-type RunOptions = OptionsOf<typeof runFlags> & { readonly minutes?: number };
+type RunOptions = OptionsOf<typeof runFlags> & {
+  readonly minutes?: number;
+  readonly earlier?: string;
+};
 
 /** `--rows` with its alias. Not for `chaos`, where `--all` selects the scenarios. */
 export const rowsFlags = {

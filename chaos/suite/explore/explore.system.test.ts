@@ -29,7 +29,16 @@ function run(plan: Plan, makeCluster: MakeCluster, patienceMs = 20_000) {
 const reference: MakeCluster = (directory, options) =>
   makeTarget({ kind: 'reference', runtime: 'process' }, directory, options);
 
-it.each(versionsWith('plan.json'))(
+it('the reference passes the shrunk plan of c5da816a', async () => {
+  const { failure, doubt, counts } = await run(
+    readPlan(storedBy('c5da816a', 'plan.json')),
+    reference,
+  );
+  expect({ failure, doubt }).toEqual({});
+  expect(counts.denied).toBeGreaterThan(0);
+});
+
+it.each(versionsWith('plan.json').filter((version) => version !== 'c5da816a'))(
   'the reference passes the plan of %s, with every kind of step',
   async (version) => {
     const { failure, doubt, used, counts } = await run(

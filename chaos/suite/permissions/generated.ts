@@ -87,9 +87,7 @@ async function searchOn(
     verdict: 'fail',
     actual,
     expected,
-    findings: [
-      { finding: withPlan(finding, defect), lines: storyOf(defect), script: defect.script },
-    ],
+    findings: [{ finding: stored(finding), lines: storyOf(defect), script: defect.script }],
   });
   const { name, trigger, isSentByKubernetes } = situation;
   if (crash !== undefined) return failure(findingOfDefect(defect));

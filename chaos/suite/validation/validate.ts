@@ -27,18 +27,20 @@ export const probesByArea: Readonly<Record<string, Probes>> = {
 export interface ValidateOptions {
   readonly cluster: Cluster;
   readonly signal?: AbortSignal;
+  /** The ids of the rows to test. Default: all. */
+  readonly only?: readonly string[] | undefined;
   readonly onProgress?: (done: number, total: number, what: string) => void;
 }
 
 /** Runs all API probes on a cluster. @throws TargetError when the store cannot be reached. */
 export async function validate(options: ValidateOptions): Promise<ApiTable> {
-  const { cluster, signal, onProgress } = options;
+  const { cluster, signal } = options;
   const test: ClusterTest<ApiTable> = {
     name: 'validate',
     promise: 'Every call and option of the API gets the same response as from etcd',
     needs: [],
     seconds: 20,
-    run: (stage) => probeAll(stage, onProgress),
+    run: (stage) => probeAll(stage, options),
   };
   const makeCluster = () => Promise.resolve(cluster);
   const run = await runTest(test, { makeCluster, seed: '', signal, timeoutMs: TIMEOUT_MS });
@@ -47,10 +49,7 @@ export async function validate(options: ValidateOptions): Promise<ApiTable> {
 }
 
 /** Runs all probes on one cluster, each with its own keys. */
-async function probeAll(
-  stage: Stage,
-  onProgress: ValidateOptions['onProgress'],
-): Promise<ApiTable> {
+async function probeAll(stage: Stage, { only, onProgress }: ValidateOptions): Promise<ApiTable> {
   const { client, signal, target: cluster } = stage;
   const { part } = stage.cluster;
   const all = Object.entries(probesByArea).flatMap(([area, probes]) =>
@@ -68,6 +67,7 @@ async function probeAll(
   for (const [done, probe] of ordered.entries()) {
     if (signal.aborted) break;
     const { area, what } = probe;
+    if (only?.includes(probeIds[what] ?? what) === false) continue;
     const i = all.indexOf(probe);
     onProgress?.(done, all.length, what);
     const ctx = probeContextOf(client, `${keyPrefix}${i}/`, part, i, writeMode);

@@ -7,15 +7,13 @@ import {
   readPlan,
   scenarios,
   situations,
-  announcer,
-  runScenarioList,
   makeTarget,
-  reportOf,
-  emptyReport,
   TargetError,
 } from '../../../chaos';
 import type { Scenario, TargetChoice } from '../../../chaos';
 import { startTask } from '../../runtime/command/interrupt';
+import { baselineFlags, baselineFromOptions, runOnBuilds } from '../baselineOptions';
+import { earlierFlag } from '../knownPlans';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
 import { finishRun, runFlags, planOf } from '../runOutput';
@@ -32,12 +30,7 @@ import { parseShard } from '../numbers';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
 import { runWithReport } from '../runWithReport';
-import { sum } from '../../basics/lists';
-import type { PropertyResult } from '../../../reports/runReport';
-import { verdictLabels, overallVerdict } from '../../../reports';
-
-/** The time that the timed scenarios share if there is no deadline. */
-const TIMED_MINUTES = 5;
+import { runScenarios, TIMED_MINUTES } from '../runScenarios';
 
 const scenarioNames = scenarios.map(({ name }) => name);
 
@@ -70,6 +63,8 @@ const flags = {
   ...profileFlag,
   ...listFlag,
   ...runFlags,
+  ...earlierFlag,
+  ...baselineFlags,
   '--members <n>': {
     help: 'number of members for the timed scenarios (default: set by each scenario)',
     parse: parseMemberCount,
@@ -122,6 +117,7 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
   checkPoint(options.point, selected);
   using task = startTask();
   const { print, progress, signal } = task;
+  const baseline = baselineFromOptions(options);
   const wanted = targetFromOptions(options, print);
   checkMemberCount(wanted, members);
   const fixed = selected.filter(({ tests }) => !hasTag(tests[0]!, 'anySize'));
@@ -134,38 +130,21 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
   const run = await runWithReport({ ...plan, target: wanted.kind }, async (directory, context) => {
     const { choice, caveat, notes } = await resolveTarget(wanted, options, directory, signal);
     notes.forEach(print);
-    const announce = announcer(print);
-    const results = await runScenarioList({
-      scenarios: selected,
-      seed: plan.seed,
-      seconds: options.minutes === undefined ? TIMED_MINUTES * 60 : 0,
-      deadlineSeconds: plan.deadlineSeconds,
-      isShort: options.short === true,
+    // The baseline falls back to processes too.
+    const runtime = caveat === undefined ? {} : ({ runtime: 'process' } as const);
+    const report = await runOnBuilds({
+      ...plan,
+      target: choice,
+      baseline: baseline && { ...baseline, target: { ...baseline.target, ...runtime } },
       profile: options.profile,
-      memberCount: members,
-      point: options.point,
-      disk: options.disk,
+      isShort: options.short === true,
       planFile: options.plan,
-      earlier: context.earlier,
-      signal,
       directory,
-      makeCluster: async (place, settings) => makeTarget(choice, place, settings, signal),
-      onTarget: context.onTarget,
-      onProgress: (text) => progress.update(text),
-      onNotice: print,
-      onScenario: ({ name }, outcomes) => {
-        const checks = outcomes.flatMap(({ properties }) => properties);
-        print(`${name}: ${summaryOf(checks, sum(outcomes.map(({ seconds }) => seconds)))}`);
-        announce(name, checks);
-      },
+      earlier: context.earlier,
+      runTests: (tests) =>
+        runScenarios(tests, { ...options, seed: plan.seed, selected, context, progress }),
     });
-    progress.update('writing the report');
-    const report =
-      results.length > 0
-        ? reportOf(results, { title, command: context.command, isNested: true })
-        : emptyReport(context, choice.kind, 'nothing to do');
-    const { target } = results.find((result) => result.target.name !== 'none') ?? report;
-    return { ...report, target, notes: [...notes, ...report.notes], ...(caveat && { caveat }) };
+    return { ...report, notes: [...notes, ...report.notes], ...(caveat && { caveat }) };
   });
   finishRun(run, options, task);
 }
@@ -236,10 +215,4 @@ async function resolveTarget(
       notes: [`using processes instead of containers: ${error.message}`],
     };
   }
-}
-
-function summaryOf(checks: readonly PropertyResult[], seconds: number): string {
-  const isSkipped = checks.length > 0 && checks.every(({ verdict }) => verdict === 'skipped');
-  if (isSkipped) return checks[0]!.reason ?? 'skipped';
-  return `${verdictLabels[overallVerdict(checks)]}, ${seconds.toFixed(0)} s`;
 }

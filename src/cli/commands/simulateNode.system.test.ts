@@ -24,6 +24,13 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(Object.keys(faults)).toEqual(expect.arrayContaining(expected));
   });
 
+  it('replays the plan that c5da816a stored', () => {
+    const { stdout, status } = simulate(
+      '--node docs/go/etcd --plan properties/stored/c5da816a/go-plan.json --json',
+    );
+    expect([JSON.parse(stdout), status]).toMatchObject([{ verdict: 'ok' }, 0]);
+  });
+
   it("finds hashicorp/raft's snapshot loop", () => {
     const { stdout } = simulate(
       '--node docs/go/hashicorp --env TRAILING_LOGS=0 --seed 2 --shrink-seconds 0.001',

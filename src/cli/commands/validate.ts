@@ -2,7 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { makeTarget, validate } from '../../../chaos';
-import { apiPage, apiText } from '../../../reports';
+import { validateWithBaseline, type ComparedTable } from '../../../chaos/baseline/validation';
+import { apiPage, apiText, type ApiTable } from '../../../reports';
+import { baselineFlags, baselineFromOptions } from '../baselineOptions';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
 import { settleTarget, targetFromOptions, targetFlags } from '../verify/targetOptions';
@@ -11,9 +13,9 @@ import { examples, paragraph } from '../help/layout';
 import { htmlFlag, jsonFlag, newCommand, type OptionsOf } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
 import { scratchDirectory } from '../scratchDirectory';
-import { printJson } from '../output';
+import { printJson, printWarning } from '../output';
 
-const flags = { ...targetFlags, ...htmlFlag, ...jsonFlag };
+const flags = { ...targetFlags, ...baselineFlags, ...htmlFlag, ...jsonFlag };
 
 const helpSections = [
   examples(
@@ -29,7 +31,7 @@ const helpSections = [
   ),
   paragraph(
     'Exit codes: 0 every call matches etcd or is rejected, 1 a response differs or is missing, ' +
-      '64 bad usage.',
+      '64 bad usage. With --baseline: 0 no regression, 1 a regression, 2 not all was compared.',
   ),
 ];
 
@@ -46,16 +48,33 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
   using task = startTask();
   using directory = scratchDirectory('validate');
   const { signal, progress } = task;
-  const api = await validate({
-    cluster: await makeTarget(targetFromOptions(options, task.print), directory.path, {}, signal),
-    signal,
-    onProgress: (done, total, call) => progress.update(`${done} of ${total}: ${call}`),
-  });
+  const baseline = baselineFromOptions(options);
+  const target = targetFromOptions(options, task.print);
+  const onProgress = (text: string): void => progress.update(text);
+  const api: ApiTable & Partial<ComparedTable> = baseline
+    ? await validateWithBaseline({
+        targets: { target, baseline: baseline.target },
+        directory: directory.path,
+        signal,
+        onProgress,
+      })
+    : await validate({
+        cluster: await makeTarget(target, directory.path, {}, signal),
+        signal,
+        onProgress: (done, total, call) => onProgress(`${done} of ${total}: ${call}`),
+      });
   progress.clear();
   if (options.json) printJson(api);
   else process.stdout.write(apiText(api, columnsOf(process.stdout)));
+  if (api.doubt !== undefined) printWarning(`The comparison is incomplete: ${api.doubt}`);
   if (options.html !== undefined) writeFileSync(options.html, apiPage(api));
   if (signal.aborted) process.exitCode = exitCodes.interrupted;
-  else if (api.findings.some(({ answer }) => answer === 'other'))
-    process.exitCode = exitCodes.violated;
+  else if (hasFailed(api, baseline?.failsOnChange)) process.exitCode = exitCodes.violated;
+  else if (api.doubt !== undefined) process.exitCode = exitCodes.undecided;
+}
+
+function hasFailed({ findings, baseline }: ApiTable, failsOnChange = false): boolean {
+  if (baseline === undefined) return findings.some(({ answer }) => answer === 'other');
+  const hasRegression = baseline.findings.some(({ outcome }) => outcome === 'regression');
+  return hasRegression || (failsOnChange && baseline.responses.length > 0);
 }

@@ -13,6 +13,8 @@ import {
 import type { Amounts } from '../../../chaos';
 import { quickSteps } from '../../../chaos/verify/quick';
 import { startTask } from '../../runtime/command/interrupt';
+import { baselineFlags, baselineFromOptions } from '../baselineOptions';
+import { earlierFlag } from '../knownPlans';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
 import { positiveInteger } from '../numbers';
@@ -46,6 +48,7 @@ const helpSections = [
       'A store that only has to serve Kubernetes',
       'crucible verify store.yaml --profile kubernetes',
     ],
+    ['What a branch broke', 'crucible verify etcd:new/etcd --baseline etcd:old/etcd'],
     ['In CI: fail only on new findings', 'crucible verify etcd --known known.yaml'],
   ),
   paragraph('A time is a number in the unit of its flag, or a duration: 90s, 5m, 1h30m.'),
@@ -70,6 +73,8 @@ const flags = {
   ...profileFlag,
   ...listFlag,
   ...runFlags,
+  ...earlierFlag,
+  ...baselineFlags,
   ...rowsFlags,
   '--auth': 'enable authentication; workloads run as an etcd user other than root',
   '--quick': {
@@ -181,12 +186,14 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
   await checkApiServerOption(options);
   const { profile, apiserver, members } = options;
   using task = startTask();
+  const baseline = baselineFromOptions(options);
   const target = targetFromOptions(options, task.print);
   checkMemberCount(target, members);
   const usual = [...profiles[profile].workloads, ...(apiserver ? [API_SERVER_TEST_NAME] : [])];
   const run = await runVerify({
     ...planOf(options, invocationOf(command, []), task),
     target,
+    baseline,
     isQuick: options.quick === true,
     steps: options.step,
     amounts: amountsOf(options),

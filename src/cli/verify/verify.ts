@@ -1,25 +1,58 @@
 /** Runs `crucible verify` in a run directory, which is tested for write access first. */
 import { verify, type VerifyOptions } from '../../../chaos';
+import type { TestRun } from '../../../chaos/baseline/baseline';
+import { narrowed } from '../../../chaos/verify/narrowing';
 import { kubernetesCheck } from '../../simulator/sweep/kubernetesCheck';
 import { simulationCheck } from '../../simulator/sweep/simulationCheck';
+import { progressOf, runOnBuilds, type Baseline } from '../baselineOptions';
 import { runWithReport, type FinishedRun, type ReportedRunPlan } from '../runWithReport';
 
 export type VerifyRequest = Omit<VerifyOptions, 'directory' | 'simulate'> &
-  Omit<ReportedRunPlan, 'title' | 'target' | 'signal'>;
+  Omit<ReportedRunPlan, 'title' | 'target' | 'signal'> & {
+    readonly baseline?: Baseline | undefined;
+  };
 
 export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
-  const { target, profile, seed, progress } = request;
+  const {
+    target,
+    baseline,
+    profile = 'etcd',
+    seed,
+    deadlineSeconds,
+    isQuick: isShort = false,
+  } = request;
   const plan = { ...request, title: `verify ${target.kind}`, target: target.kind };
   const check = profile === 'kubernetes' ? kubernetesCheck : simulationCheck;
-  return runWithReport(plan, async (directory, { command, onTarget, earlier }) => {
-    const simulate: VerifyOptions['simulate'] = (amount, { signal, report }) => {
-      const line = (text: string): void => progress.line(text);
-      return check({ amount, seed, directory, signal, progress: { update: report, line } });
+  const hasKnownFindings = request.known !== undefined || baseline !== undefined;
+  return runWithReport(plan, (directory, { command, onTarget, earlier }) => {
+    const runTests = (run: TestRun) => {
+      const progress = progressOf(run, request.progress);
+      const simulate: VerifyOptions['simulate'] = (amount, { signal, report }) =>
+        check({
+          amount,
+          seed,
+          directory: run.directory,
+          signal,
+          progress: { ...progress, update: report },
+        });
+      const options = {
+        ...request,
+        ...run,
+        progress,
+        simulate,
+        hasKnownFindings,
+        ...(run.side === 'target' && { onTarget }),
+      };
+      return verify(run.only ? narrowed(options, run.only) : options, command);
     };
-    const hasKnownFindings = request.known !== undefined;
-    return verify(
-      { ...request, directory, onTarget, earlier, simulate, hasKnownFindings },
-      command,
-    );
+    return runOnBuilds({
+      ...request,
+      profile,
+      deadlineSeconds,
+      isShort,
+      directory,
+      earlier,
+      runTests,
+    });
   });
 }

@@ -50,6 +50,17 @@ describe('generated plans', () => {
     expect(sample(scopeOf(), 3)).toEqual(drawn.slice(0, 3));
   });
 
+  it.each(['power', 'pause', 'partition'])('are the same without %s, less its steps', (name) => {
+    const expected = drawn.map((plan) => ({
+      ...plan,
+      steps: plan.steps.filter(({ f }) => f !== name),
+    }));
+    expect(expected).not.toEqual(drawn);
+    expect(sample(scopeOf(featureNames.filter((other) => other !== name)), 30)).toEqual(
+      expected.slice(0, 30),
+    );
+  });
+
   it('use every feature and every RPC', () => {
     const steps = drawn.flatMap((plan) => plan.steps);
     const snapshots = steps.some((step) => 'bySnapshot' in step) ? ['snapshot'] : [];
@@ -59,7 +70,9 @@ describe('generated plans', () => {
   });
 
   it('have no fault and no user if the store has neither', () => {
-    const used = sample(scopeOf(['leases', 'watches', 'transactions']), 20).flatMap(featuresOf);
+    const none = offeredFlags({ helpTexts: [], listed: [], fixed: [] });
+    const scope = scopeOf(['leases', 'watches', 'transactions'], { flags: none });
+    const used = sample(scope, 20).flatMap(featuresOf);
     expect(new Set(used)).toEqual(new Set(['leases', 'watches', 'transactions']));
   });
 

@@ -4,6 +4,7 @@ import { join, parse, resolve } from 'node:path';
 
 import { sum } from '../../../../src/basics/lists';
 import { MIB } from '../../../../src/basics/sizes';
+import type { WireTap } from '../../../../src/client/wireTap';
 import { clientOf } from '../../../storeClient';
 import type { MakeCluster } from '../../../stage';
 import { TargetError, type RunningCluster } from '../../../target';
@@ -36,6 +37,10 @@ export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'> {
   readonly patienceMs?: number;
   /** Where to keep the logs of the members if the case fails. Default: they are removed. */
   readonly logDirectory?: string;
+  /** Runs the steps. Default: `runCase`, which judges them. */
+  readonly runner?: typeof runCase;
+  /** Sees every call of the case, in place of the cluster's transcript. */
+  readonly tap?: WireTap;
 }
 
 export const PATIENCE_MS = 20_000;
@@ -116,12 +121,14 @@ export class Ground {
     const isLive = live !== undefined;
     const ownLimits = limitsOf([...fixedFlags, ...(plan.cluster.flags ?? [])]);
     const limits = isLive ? { ...ownLimits, compactsItself: true, hasSmallQuota: true } : ownLimits;
-    const client = clientOf(cluster);
+    const { runner = runCase, tap } = options;
+    const access = { ...cluster.access, ...(tap && { tap }) };
+    const client = clientOf({ members: () => cluster.members(), access });
     try {
       const patienceMs = (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan);
       const scene = new Scene(cluster, new Sender(client, prefix, leaseOffset), signal, patienceMs);
       const store = { limits, isLive, isKubernetes, hasGaps: isLive || isKubernetes };
-      const result = await runCase(plan, scene, { ...options, ...store });
+      const result = await runner(plan, scene, { ...options, ...store });
       signal.throwIfAborted();
       return result;
     } finally {

@@ -6,18 +6,16 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { op } from '../../../../src/history';
 import { Random } from '../../../random';
-import { plans, type Scope } from '../plan/drawPlan';
+import { plansOf as plans, type Scope } from '../plan/drawPlan';
 import { offeredFlags } from '../plan/flags';
 import type { Plan, Step } from '../plan/plan';
 import { readPlan } from '../plan/planFile';
-import { featuresOfStep } from '../plan/traits';
-import { kinds, type Failure } from '../run/failure';
-import type { Ground, RunOptions } from '../run/ground';
-import type { CaseResult } from '../run/runCase';
+import type { Failure } from '../run/failure';
 import { explains } from './defects';
 import { resultsOf } from './results';
 import { Search } from './search';
 import { shrinkPlan } from './shrink';
+import { after, stubGround, type StubDefect as Defect } from './testing';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-search-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -30,43 +28,14 @@ const scope: Scope = {
   isLive: false,
 };
 
-/** Returns the symptom of the last step, given those before it. */
-type Defect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;
-
 async function searchWith(
   defect: Defect,
   changes: Partial<Failure> = {},
   doubt?: string,
   spareCases = 0,
 ) {
-  const run = (plan: Plan, { isKnown }: RunOptions): Promise<CaseResult> => {
-    const used = new Set<ReturnType<typeof featuresOfStep>[number]>();
-    const counts = { answered: 1, compared: 1, denied: 0 };
-    const result = {
-      used,
-      counts,
-      lines: ['cluster'],
-      phase: 'steps' as const,
-      stepCount: plan.steps.length,
-    };
-    for (const [i, step] of plan.steps.entries()) {
-      for (const name of featuresOfStep(step)) used.add(name);
-      const symptom = defect(step, plan.steps.slice(0, i), plan);
-      if (symptom === undefined) continue;
-      const failure = {
-        kind: kinds.broken,
-        symptom,
-        actual: 'x',
-        expected: 'y',
-        needsRepeat: false,
-        ...changes,
-      };
-      if (!isKnown(failure, used)) return Promise.resolve({ ...result, failure, stepCount: i + 1 });
-    }
-    return Promise.resolve({ ...result, ...(doubt !== undefined && { doubt }) });
-  };
   const { signal } = new AbortController();
-  const ground = { run } as Ground;
+  const ground = stubGround(defect, changes, doubt);
   const search: Search = new Search({
     ground,
     plans: plans(scope),
@@ -80,11 +49,6 @@ async function searchWith(
   await search.run();
   return { search, results: resultsOf(search, scope, 60) };
 }
-
-const after =
-  (first: Step['f'], then: Step['f']): Defect =>
-  (step, before) =>
-    step.f === then && before.some(({ f }) => f === first) ? `${then} after ${first}` : undefined;
 
 it('a search without a failure passes, with its cases and pairs as evidence', async () => {
   const { results } = await searchWith(() => undefined);

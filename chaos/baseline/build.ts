@@ -1,0 +1,112 @@
+/** One of the two builds in a comparison, with what it takes to run plans on it. */
+import { join } from 'node:path';
+
+import type { TargetReport } from '../../reports';
+import { thisMachine } from '../machine';
+import type { ProfileName } from '../profile';
+import { Admission, SAMPLE_MS } from '../schedule/admission';
+import { runTest, Unsupported, type MakeCluster } from '../stage';
+import type { Scope } from '../suite/explore/plan/drawPlan';
+import { fitted } from '../suite/explore/plan/fit';
+import type { Plan } from '../suite/explore/plan/plan';
+import { Ground } from '../suite/explore/run/ground';
+import { survey } from '../suite/explore/survey';
+import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
+import { pause } from '../wait';
+
+export type Side = 'target' | 'baseline';
+export type Pair<T> = Readonly<Record<Side, T>>;
+
+export function otherSide(side: Side): Side {
+  return side === 'target' ? 'baseline' : 'target';
+}
+
+export interface Build {
+  readonly report: TargetReport;
+  readonly scope: Scope;
+  /** Returns a runner of plans that stops at this signal. */
+  readonly groundUntil: (signal: AbortSignal) => Ground;
+}
+
+export interface BuildOptions {
+  readonly profile: ProfileName;
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+/** Starts a member to learn what plans may use. @throws the error that keeps it from starting. */
+export async function openBuild(choice: TargetChoice, options: BuildOptions): Promise<Build> {
+  const { directory, signal } = options;
+  const makeCluster: MakeCluster = (place, cluster) =>
+    makeTarget(withoutUsers(choice), place, cluster, signal);
+  let report: TargetReport | undefined;
+  const run = await runTest(
+    {
+      name: 'survey',
+      promise: 'The store starts',
+      needs: [],
+      clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
+      seconds: 1,
+      tags: ['kubernetes'],
+      run: survey,
+    },
+    { ...options, makeCluster, seed: '', onTarget: (started) => (report = started) },
+  );
+  if (run.stop !== undefined) throw run.stop.error;
+  const { scope, ...store } = run.result;
+  const { target: name, how, memberCount } = run.target.description;
+  let groundCount = 0;
+  return {
+    report: report ?? { name, how, memberCount },
+    scope,
+    groundUntil: (stop) => {
+      const place = { directory: join(directory, String(++groundCount)), signal: stop };
+      return new Ground({ ...store, ...scope, ...place, makeCluster, live: undefined });
+    },
+  };
+}
+
+/** Returns the plan as this build needs it, or the reason why it cannot run there. */
+export function planFor({ scope }: Build, plan: Plan): Plan | string {
+  try {
+    return fitted(plan, scope);
+  } catch (error) {
+    if (error instanceof Unsupported) return error.message;
+    throw error;
+  }
+}
+
+/** Starts work in the order of arrival, and runs as much at once as the machine has room for. */
+export class Turns {
+  private readonly admission = new Admission(thisMachine());
+  private queue: Promise<void> = Promise.resolve();
+  private runningCount = 0;
+  private workEnd = new AbortController();
+
+  async take<T>(work: () => Promise<T>): Promise<T> {
+    await (this.queue = this.queue.then(() => this.admit()));
+    try {
+      return await work();
+    } finally {
+      this.runningCount -= 1;
+      this.workEnd.abort();
+    }
+  }
+
+  private async admit(): Promise<void> {
+    while (this.runningCount > 0 && !this.admission.admitsCase(this.runningCount)) {
+      this.workEnd = new AbortController();
+      await pause(SAMPLE_MS, this.workEnd.signal);
+    }
+    this.runningCount += 1;
+  }
+}
+
+/** Waits for all work, so that no cluster is left behind. Errors after the signal are expected. */
+export async function allSettled(
+  work: readonly Promise<unknown>[],
+  signal: AbortSignal,
+): Promise<void> {
+  const failure = (await Promise.allSettled(work)).find((one) => one.status === 'rejected');
+  if (failure !== undefined && !signal.aborted) throw failure.reason;
+}

@@ -1,0 +1,238 @@
+/** Runs the same sequential plans on both builds, and shrinks each difference in their responses. */
+import { join } from 'node:path';
+
+import type { Crash } from '../../models';
+import type { ResponseChange } from '../../reports/changes';
+import { addTo } from '../../src/basics/lists';
+import type { Plan } from '../suite/explore/plan/plan';
+import { planText, writePlan } from '../suite/explore/plan/planFile';
+import type { Ground } from '../suite/explore/run/ground';
+import { shrinkPlan } from '../suite/explore/search/shrink';
+import { allSettled, planFor, Turns, type Build, type Pair, type Side } from './build';
+import { differencesOf, type Difference } from './differences';
+import { record, type Recording } from './recording';
+
+export interface ResponseOptions {
+  readonly builds: Pair<Build>;
+  readonly plans: readonly Plan[];
+  /** Where the shrunk plans are stored. Default: nowhere. */
+  readonly directory?: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (text: string) => void;
+}
+
+/** A difference that was seen in every run of a plan, with the crash that causes it, if any. */
+export interface Confirmed extends ResponseChange {
+  readonly crash?: { readonly side: Side; readonly crash: Crash };
+}
+
+export interface ComparedResponses {
+  readonly changes: readonly Confirmed[];
+  /** The plans and the calls that were compared. */
+  readonly counts: { readonly plans: number; readonly responses: number };
+  /** Why a plan was not compared, or a difference was not followed up. */
+  readonly doubt: string | undefined;
+}
+
+/** A plan that has shown a difference in the field with this name. */
+interface Lead {
+  readonly plan: Plan;
+  readonly signature: string;
+}
+
+interface Shrunk extends Lead, Pick<Confirmed, 'lines' | 'crash'> {
+  readonly difference: Difference;
+}
+
+/** How many runs a plan gets on both builds together, and which of them are delayed. */
+interface Repetition {
+  readonly count: number;
+  readonly delayedFrom?: number;
+}
+
+/** A difference must show in this many new runs on each build, after its plan was shrunk. */
+export const CONFIRMING_RUNS = 5;
+/** A delay of this length changes any time in seconds, so such a field shows to be noise. */
+const PAUSE_MS = 1_200;
+const repetitions = {
+  scan: { count: 4 },
+  beforeShrinking: { count: 4, delayedFrom: 2 },
+  shrinking: { count: 3 },
+  confirming: { count: 2 * CONFIRMING_RUNS, delayedFrom: 2 * CONFIRMING_RUNS - 2 },
+} satisfies Record<string, Repetition>;
+const SHRINK_ATTEMPTS_MAX = 60;
+const FIELDS_SHOWN_MAX = 3;
+/** A difference that does not recur is tried in this many of the plans that showed it. */
+const LEADS_MAX = 3;
+const CHANGES_MAX = 40;
+/** A busy machine may spoil a run, which is then repeated. */
+const RUN_TRIES = 2;
+
+export function compareResponses(options: ResponseOptions): Promise<ComparedResponses> {
+  return new Comparison(options).run();
+}
+
+class Comparison {
+  private readonly grounds: Pair<Ground>;
+  private readonly turns = new Turns();
+  private readonly counts = { plans: 0, responses: 0 };
+  private readonly confirmed: Shrunk[] = [];
+  private doubt: string | undefined;
+
+  constructor(private readonly options: ResponseOptions) {
+    const { builds, signal } = options;
+    this.grounds = {
+      target: builds.target.groundUntil(signal),
+      baseline: builds.baseline.groundUntil(signal),
+    };
+  }
+
+  async run(): Promise<ComparedResponses> {
+    const { plans, signal } = this.options;
+    const { turns, counts } = this;
+    const scanned = plans.map((plan) => ({ plan, differences: [] as readonly Difference[] }));
+    const scans = scanned.map(
+      async (one) => (one.differences = await turns.take(() => this.scan(one.plan))),
+    );
+    await allSettled(scans, signal);
+    const groups = leadsIn(scanned);
+    if (groups.length > CHANGES_MAX)
+      this.doubt = `only ${CHANGES_MAX} of ${groups.length} differences were followed up`;
+    await allSettled(
+      groups.slice(0, CHANGES_MAX).map((leads) => turns.take(() => this.follow(leads))),
+      signal,
+    );
+    return {
+      changes: await this.changes(),
+      counts,
+      doubt: signal.aborted ? 'the run ended first' : this.doubt,
+    };
+  }
+
+  /** Lists each field once, with the shortest plan that shows it, and stores that plan. */
+  private async changes(): Promise<readonly Confirmed[]> {
+    const { directory } = this.options;
+    const sizeOf = ({ plan }: Shrunk): number => planText(plan).length;
+    const listed = new Set<string>();
+    const changes: Confirmed[] = [];
+    for (const { plan, difference, ...change } of this.confirmed.toSorted(
+      (a, b) => sizeOf(a) - sizeOf(b),
+    )) {
+      if (listed.has(change.signature)) continue;
+      const fresh = [...difference.fields].filter(([name]) => !listed.has(name));
+      for (const [name] of fresh) listed.add(name);
+      const texts = fresh.slice(0, FIELDS_SHOWN_MAX).map(([, text]) => text);
+      const planFile = directory && join(directory, `change-${changes.length + 1}.json`);
+      if (planFile) await writePlan(planFile, plan);
+      changes.push({
+        ...change,
+        title: `${difference.request}: ${texts.join('; ')}`,
+        ...(planFile && { planFile }),
+      });
+    }
+    return changes;
+  }
+
+  private async record(side: Side, plan: Plan, pauseMs = 0): Promise<Recording> {
+    const { builds, signal } = this.options;
+    const fitted = planFor(builds[side], plan);
+    if (typeof fitted === 'string') return { observations: new Map(), lines: [], doubt: fitted };
+    for (let tries = 1; ; tries++) {
+      signal.throwIfAborted();
+      const recording = await record(this.grounds[side], fitted, pauseMs);
+      if (recording.doubt === undefined || tries === RUN_TRIES) return recording;
+    }
+  }
+
+  /** Runs a plan on the builds in turn, while a difference, or this one, remains in all runs. */
+  private async repeat(plan: Plan, { count, delayedFrom = count }: Repetition, signature?: string) {
+    const runs = { baseline: [] as Recording[], target: [] as Recording[] };
+    const isWanted = ({ fields }: Difference): boolean =>
+      signature === undefined || fields.has(signature);
+    let differences: readonly Difference[] = [];
+    for (let run = 0; run < count && (run < 2 || differences.length > 0); run++) {
+      const side = run % 2 === 0 ? 'baseline' : 'target';
+      runs[side].push(await this.record(side, plan, run < delayedFrom ? 0 : PAUSE_MS));
+      if (run > 0) differences = differencesOf(runs).filter(isWanted);
+    }
+    return { runs, differences };
+  }
+
+  private async scan(plan: Plan): Promise<readonly Difference[]> {
+    const { counts, options } = this;
+    const { runs, differences } = await this.repeat(plan, repetitions.scan);
+    const [old, now] = [runs.baseline[0]!, runs.target[0]!];
+    const shared = [...old.observations.keys()].filter((key) => now.observations.has(key));
+    // A crash at the start is a finding of the search, and leaves nothing to compare.
+    if (shared.length > 0 || old.crash || now.crash) counts.plans += 1;
+    else this.doubt = old.doubt ?? now.doubt;
+    counts.responses += shared.length;
+    options.onProgress(
+      `the responses to ${counts.plans} of ${options.plans.length} plans were compared`,
+    );
+    return differences;
+  }
+
+  /** Shrinks the first of these plans whose difference recurs, and confirms it with new runs. */
+  private async follow(leads: readonly Lead[]): Promise<void> {
+    for (const { plan, signature } of leads) {
+      this.options.onProgress(`following a difference in ${signature}`);
+      // Most differences that are noise end here, before any time goes to shrinking.
+      const early = await this.repeat(plan, repetitions.beforeShrinking, signature);
+      if (early.differences.length === 0) continue;
+      const shrunk = await this.shrink({ plan, signature });
+      const { runs, differences } = await this.repeat(shrunk, repetitions.confirming, signature);
+      const [difference] = differences;
+      if (difference === undefined) continue;
+      const side = (['target', 'baseline'] as const).find((one) =>
+        runs[one].every(({ crash }) => crash),
+      );
+      const crash = side && { crash: { side, crash: runs[side][0]!.crash! } };
+      this.confirmed.push({
+        plan: shrunk,
+        signature,
+        difference,
+        lines: runs[side ?? 'target'][0]!.lines,
+        ...crash,
+      });
+      return;
+    }
+  }
+
+  private shrink({ plan, signature }: Lead): Promise<Plan> {
+    let attempts = 0;
+    const attempt = async (candidate: Plan): Promise<Plan | undefined> => {
+      if (++attempts > SHRINK_ATTEMPTS_MAX) return undefined;
+      const [again] = (await this.repeat(candidate, repetitions.shrinking, signature)).differences;
+      return again && upTo(candidate, again);
+    };
+    const keepsRequests = this.options.builds.target.scope.isKubernetes;
+    return shrinkPlan(plan, attempt, { sizes: [plan.cluster.members], keepsRequests }, () => 0);
+  }
+}
+
+function upTo(plan: Plan, { stepCount }: Difference): Plan {
+  return { ...plan, steps: plan.steps.slice(0, stepCount) };
+}
+
+/** Groups the plans by difference, the shortest first. Fields that differ together count once. */
+function leadsIn(
+  scanned: readonly { readonly plan: Plan; readonly differences: readonly Difference[] }[],
+): readonly (readonly Lead[])[] {
+  const all = scanned.flatMap(({ plan, differences }) =>
+    differences.map((difference) => ({ plan, difference })),
+  );
+  const groups = new Map<string, Lead[]>();
+  const seen = new Set<string>();
+  for (const { plan, difference } of all.sort(
+    (a, b) => a.difference.stepCount - b.difference.stepCount,
+  )) {
+    const names = [...difference.fields.keys()];
+    const signature =
+      names.find((name) => !seen.has(name)) ?? names.find((name) => groups.has(name));
+    for (const name of names) seen.add(name);
+    if (signature === undefined || groups.get(signature)?.length === LEADS_MAX) continue;
+    addTo(groups, signature, { plan: upTo(plan, difference), signature });
+  }
+  return [...groups.values()];
+}

@@ -1,0 +1,82 @@
+/** Draws the plans whose responses are compared between two builds. */
+import fc from 'fast-check';
+import { rangeOfAllKeys } from '../../models/oracle/requests';
+import { Random } from '../random';
+import { plansOf } from '../suite/explore/plan/drawPlan';
+import type { FeatureName } from '../suite/explore/plan/features';
+import {
+  implicitLeases,
+  isRequest,
+  SHORT_LEASE,
+  type Plan,
+  type Step,
+} from '../suite/explore/plan/plan';
+import { objectList } from '../suite/explore/plan/requests';
+import { featuresOfStep, leasesIn } from '../suite/explore/plan/traits';
+import type { Build, Pair } from './build';
+
+export const planCounts = { usual: 40, short: 10 };
+
+/** The features whose responses do not depend on timing. */
+const sequentialFeatures: readonly FeatureName[] = [
+  'transactions',
+  'nesting',
+  'history',
+  'compaction',
+  'leases',
+  'watches',
+  'auth',
+  'users',
+  'maintenance',
+  'calls',
+  'limits',
+  'data',
+  'alarms',
+  'kill',
+  'stop',
+];
+
+/** Draws plans from the features that both builds have, on the smallest cluster of the target. */
+export function sequentialPlans(
+  { target, baseline }: Pair<Build>,
+  seed: string,
+  count: number,
+): readonly Plan[] {
+  const size = Math.min(...target.scope.features.keys());
+  const isShared = (name: FeatureName): boolean =>
+    [target, baseline].every(({ scope }) => scope.features.get(size)?.includes(name));
+  const scope = {
+    ...target.scope,
+    features: new Map([[size, sequentialFeatures.filter(isShared)]]),
+  };
+  const random = new Random(`${seed}/responses`);
+  return Array.from({ length: count }, () => {
+    const { cluster, steps } = fc.sample(plansOf(scope), {
+      seed: random.integer(2 ** 31),
+      numRuns: 1,
+    })[0]!;
+    return {
+      cluster,
+      steps: [...steps, ...(scope.isKubernetes ? [objectList] : lastReads(steps))],
+    };
+  });
+}
+
+/** Reads the state that the steps have left, since the response to a write shows little of it. */
+function lastReads(steps: readonly Step[]): readonly Step[] {
+  const used = steps.flatMap(featuresOfStep);
+  const leases = steps.filter(isRequest).flatMap(leasesIn);
+  const names = used.includes('users') ? ['u1', 'u2'] : [];
+  return [
+    rangeOfAllKeys,
+    { ...rangeOfAllKeys, value: { ...rangeOfAllKeys.value, revision: -3 } },
+    ...implicitLeases
+      .filter((lease) => lease !== SHORT_LEASE && leases.includes(lease))
+      .map((lease): Step => ({ f: 'leaseTimeToLive', value: { lease, keys: true } })),
+    ...names.flatMap((name) =>
+      (['userGet', 'roleGet'] as const).map((f) => ({ f, value: { name } })),
+    ),
+    { f: 'leaseLeases', value: {} },
+    ...(['alarmList', 'hashKv', 'status'] as const).map((f) => ({ f })),
+  ];
+}

@@ -1,0 +1,93 @@
+/** Tests the trials on stubs of two builds, whose runs fail in a given pattern. */
+import { findingKinds, findingOf, type Finding } from '../../models';
+import { failed, overallVerdict, passed, type PropertyResult } from '../../reports';
+import { op } from '../../src/history';
+import { planText } from '../suite/explore/plan/planFile';
+import type { Build, Side } from './build';
+import { comparedResult, withTrials } from './results';
+import { tryFindings } from './trials';
+
+/** `x` is a run with the defect, `.` one without it, and `?` one without a verdict. */
+type Patterns = Record<Side, string>;
+
+const check = { id: 'situations/a', title: 'a', evidence: {} };
+const lost = findingOf(findingKinds.lost, { observed: 'gone' });
+const shows = {
+  signature: 'lost',
+  title: 'lost',
+  symptom: 'lost',
+  runs: 3,
+  failures: 3,
+  isMinimal: true,
+};
+const plan = planText({ cluster: { members: 1 }, steps: [op.put('a', '1')] }, shows);
+
+async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = finding) {
+  const counts = { target: 0, baseline: 0 };
+  const next = (side: Side) => patterns[side][counts[side]++ % patterns[side].length];
+  const resultsOf = (side: Side): PropertyResult[] => {
+    const mark = next(side);
+    if (mark === '?') return [];
+    return [
+      mark === 'x' ? failed(check, {}, side === 'target' ? finding : other) : passed(check, {}),
+    ];
+  };
+  const buildOf = (side: Side) => {
+    const outcomes = { x: { failure: { symptom: 'lost' } }, '.': {}, '?': { doubt: 'no start' } };
+    const run = () => Promise.resolve(outcomes[next(side) as 'x']);
+    return {
+      scope: { features: new Map([[1, []]]) },
+      groundUntil: () => ({ run }),
+    } as unknown as Build;
+  };
+  const results = { target: resultsOf('target'), baseline: resultsOf('baseline') };
+  const trials = await tryFindings({
+    builds: { target: buildOf('target'), baseline: buildOf('baseline') },
+    results,
+    rerun: (side) => Promise.resolve(resultsOf(side)),
+    signal: new AbortController().signal,
+    onProgress: () => undefined,
+  });
+  const responses = { changes: [], counts: { plans: 1, responses: 1 }, doubt: undefined };
+  const verdict = overallVerdict([
+    ...withTrials(results.target, trials),
+    comparedResult(trials, responses, 1),
+  ]);
+  return [...trials.map(({ outcome }) => outcome), verdict];
+}
+
+describe.each([
+  ['its plan', { ...lost, plan }],
+  ['its check', lost],
+])('a finding that is tried by %s', (_, finding) => {
+  it.each([
+    ['x', '.', 'regression', 'fail'],
+    ['xxx.', '.', 'regression', 'fail'],
+    ['.', 'x', 'fixed', 'ok'],
+    ['x', 'x', 'both', 'ok'],
+    ['x', '...x', 'both', 'ok'],
+    [`x${'.'.repeat(50)}`, '.', 'undecided', 'ok'],
+    ['x', '?', 'untried', 'unknown'],
+  ])(
+    'with runs %s on the target and %s on the baseline is %s',
+    async (target, baseline, ...expected) => {
+      expect(await trialsOf({ target, baseline }, finding)).toEqual(expected);
+    },
+  );
+});
+
+it('a crash is the same on both builds if a patch has only moved its line', async () => {
+  const crashAt = (name: string, line: number) => ({
+    ...lost,
+    signature: `crash:${name}@${line}`,
+    crash: { process: 'm1', exit: '2', function: name, reason: 'nil' },
+  });
+  const always = { target: 'x', baseline: 'x' };
+  expect(await trialsOf(always, crashAt('put', 1), crashAt('put', 2))).toEqual(['both', 'ok']);
+  // The baseline's own crash is not fixed, since the target's script never got that far.
+  expect(await trialsOf(always, crashAt('put', 1), crashAt('get', 2))).toEqual([
+    'regression',
+    'undecided',
+    'fail',
+  ]);
+});

@@ -1,0 +1,96 @@
+/** `validate --baseline`: compares the compatibility tables and the responses of two builds. */
+import { join } from 'node:path';
+
+import type { ApiTable, ApiTableRow } from '../../reports';
+import type { BaselineComparison, Trial } from '../../reports/changes';
+import { validate } from '../suite/validation/validate';
+import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { openBaseline } from './baseline';
+import { openBuild, otherSide, type Pair, type Side } from './build';
+import { chanceLimits, decide, noRuns, withRun } from './decision';
+import { compareResponses } from './responses';
+import { crashesIn } from './results';
+import { planCounts, sequentialPlans } from './sequentialPlans';
+
+export interface ValidationOptions {
+  readonly targets: Pair<TargetChoice>;
+  readonly directory: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (text: string) => void;
+}
+
+export interface ComparedTable extends ApiTable {
+  readonly baseline: BaselineComparison;
+  /** Why the comparison is incomplete, if it is. */
+  readonly doubt?: string;
+}
+
+/** The outcomes of a row, from the best to the worst. */
+const ranks: readonly ApiTableRow['answer'][] = ['etcd', 'refused', 'other'];
+const RUNS_MAX = 12;
+
+function rankIn({ findings }: ApiTable, what: string): number | undefined {
+  const rank = ranks.indexOf(findings.find((row) => row.what === what)?.answer ?? 'notAsked');
+  return rank < 0 ? undefined : rank;
+}
+
+export async function validateWithBaseline(options: ValidationOptions): Promise<ComparedTable> {
+  const { targets, directory, signal, onProgress } = options;
+  const place = (name: string) =>
+    ({ profile: 'etcd', signal, directory: join(directory, name) }) as const;
+  const builds = {
+    target: await openBuild(targets.target, place('target')),
+    baseline: await openBaseline(targets.baseline, place('baseline')),
+  };
+  let runCount = 0;
+  const tableOf = async (side: Side, only?: readonly string[]): Promise<ApiTable> =>
+    validate({
+      cluster: await makeTarget(targets[side], join(directory, `run-${++runCount}`), {}, signal),
+      signal,
+      only,
+      onProgress: (done, total, call) => onProgress(`${side}: ${done} of ${total}: ${call}`),
+    });
+  const first = { target: await tableOf('target'), baseline: await tableOf('baseline') };
+  const runs = { target: [first.target], baseline: [first.baseline] };
+  const trialsNow = () => first.target.findings.flatMap((row) => trialOf(row, runs) ?? []);
+  for (let round = 1; round < RUNS_MAX && !signal.aborted; round++) {
+    const open = trialsNow().flatMap(({ outcome, signature }) =>
+      outcome === 'untried' ? signature : [],
+    );
+    for (const side of open.length > 0 ? (['baseline', 'target'] as const) : [])
+      runs[side].push(await tableOf(side, open));
+  }
+  const plans = sequentialPlans(builds, 'validate', planCounts.usual);
+  const compared = await compareResponses({ builds, plans, signal, onProgress });
+  const findings = [...trialsNow(), ...crashesIn(compared).map(({ trial }) => trial)];
+  const responses = compared.changes.filter(({ crash }) => crash === undefined);
+  const doubt = findings.find(({ outcome }) => outcome === 'untried')?.reason ?? compared.doubt;
+  return {
+    ...first.target,
+    baseline: { target: builds.baseline.report, findings, responses },
+    ...(doubt && { doubt }),
+  };
+}
+
+/** Compares a row that is wrong on either build, or that is worse on one than on the other. */
+function trialOf({ what, title }: ApiTableRow, runs: Pair<readonly ApiTable[]>): Trial | undefined {
+  const [now, old] = [rankIn(runs.target[0]!, what), rankIn(runs.baseline[0]!, what)];
+  if (now === undefined || ((old ?? now) === now && ranks[now] !== 'other')) return undefined;
+  const worst = Math.max(now, old ?? 0);
+  const tallyOf = (side: Side) =>
+    runs[side]
+      .map((table) => rankIn(table, what))
+      .reduce(
+        (tally, rank) => withRun(tally, rank === undefined ? undefined : rank >= worst),
+        noRuns,
+      );
+  const tallies = { target: tallyOf('target'), baseline: tallyOf('baseline') };
+  const finder = now === worst ? 'target' : 'baseline';
+  const change = finder === 'target' ? 'regression' : 'fixed';
+  const limits = { chanceMax: chanceLimits[change], runsMax: RUNS_MAX };
+  const outcome = decide(tallies[finder], tallies[otherSide(finder)], limits);
+  const trial = { signature: what, title, ...tallies };
+  if (outcome === undefined)
+    return { ...trial, outcome: 'untried', reason: `"${title}" has too few runs on both builds` };
+  return { ...trial, outcome: outcome === 'only' ? change : outcome };
+}

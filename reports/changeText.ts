@@ -1,0 +1,107 @@
+/** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
+import { counted } from '../src/basics/words';
+import type { ResponseChange, Tally, Trial } from './changes';
+import { targetText } from './checkNames';
+import { planCommand } from './diagnosis/reproduceCommand';
+import type { RunReport } from './runReport';
+
+export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'invocation'> &
+  Partial<Pick<RunReport, 'properties'>>;
+
+export interface ChangeItem {
+  readonly text: string;
+  /** The steps that show a changed response, and the command that repeats them. */
+  readonly lines?: readonly string[];
+}
+
+export interface ChangeSection {
+  /** `unchanged` lists may be long, so outputs with little room only count them. */
+  readonly kind: 'regressions' | 'changed' | 'unchanged';
+  readonly title: string;
+  readonly items: readonly ChangeItem[];
+}
+
+function describeTally({ runs, failures }: Tally): string {
+  return `${failures} of ${counted(runs, 'run')}`;
+}
+
+function describeCounts({ target, baseline, outcome, reason }: Trial): string {
+  // The plan of a finding needs no further run on the build that showed it.
+  if (outcome === 'both' && (target.runs === 0 || baseline.runs === 0))
+    return 'seen on both builds';
+  const counts = `failed in ${describeTally(target)}, and in ${describeTally(baseline)} of the baseline`;
+  return reason === undefined ? counts : `${counts}; ${reason}`;
+}
+
+export function describeTrial(trial: Trial): string {
+  if (trial.outcome === 'both') return 'the baseline has it too';
+  const label = trial.outcome === 'regression' ? 'a regression' : 'not decided';
+  return `${label}: ${describeCounts(trial)}`;
+}
+
+function responseItem(
+  { title, lines, planFile }: ResponseChange,
+  { invocation }: Changes,
+): ChangeItem {
+  const command = planFile && invocation && planCommand(invocation, planFile, ['--baseline']);
+  return { text: title, lines: [...lines, ...(command ? [`npx ${command}`] : [])] };
+}
+
+/** Returns the lists that are not empty, the most urgent first. */
+export function changeSections(report: Changes): readonly ChangeSection[] {
+  const { baseline, replays = [], properties = [] } = report;
+  const isAccepted = ({ signature }: Trial): boolean =>
+    properties.some(
+      ({ trial, known }) =>
+        trial?.signature === signature && trial.outcome === 'regression' && known,
+    );
+  const tried = (...outcomes: readonly Trial['outcome'][]): readonly ChangeItem[] =>
+    (baseline?.findings ?? [])
+      .filter((trial) => outcomes.includes(trial.outcome) && !isAccepted(trial))
+      .map((trial) => ({ text: `${trial.title} (${describeCounts(trial)})` }));
+  const replayed = (wanted: string): readonly ChangeItem[] =>
+    replays
+      .filter(({ outcome }) => outcome === wanted)
+      .map(({ names, title, tally, reason }) => {
+        const counts = tally.runs === 0 ? [] : [`its plan failed in ${describeTally(tally)}`];
+        return { text: `${title} (${[names[0], ...counts, reason].filter(Boolean).join('; ')})` };
+      });
+  const responses = (baseline?.responses ?? []).map((change) => responseItem(change, report));
+  const sections: readonly ChangeSection[] = [
+    { kind: 'regressions', title: 'Regressions', items: tried('regression') },
+    { kind: 'changed', title: 'Fixed', items: [...tried('fixed'), ...replayed('fixed')] },
+    {
+      kind: 'changed',
+      title: 'Not decided',
+      items: [...tried('untried', 'undecided'), ...replayed('undecided')],
+    },
+    { kind: 'changed', title: 'Changed responses', items: responses },
+    { kind: 'unchanged', title: 'In both builds', items: tried('both') },
+    { kind: 'unchanged', title: 'Still there', items: replayed('present') },
+  ];
+  return sections.filter(({ items }) => items.length > 0);
+}
+
+/** Counts the lists other than the regressions: `fixed: 2`, `in both builds: 7`. */
+export function changeCounts(report: Changes): readonly string[] {
+  return changeSections(report)
+    .filter(({ kind }) => kind !== 'regressions')
+    .map(({ title, items }) => `${title.toLowerCase()}: ${items.length}`);
+}
+
+/** Returns `2 regressions`; undefined if the run had no baseline. */
+export function regressionCount(report: Changes): string | undefined {
+  if (report.baseline === undefined) return undefined;
+  const count = changeSections(report).find(({ kind }) => kind === 'regressions')?.items.length;
+  if (count !== undefined) return counted(count, 'regression');
+  const isOpen = report.baseline.findings.some(({ outcome }) => outcome === 'untried');
+  return isOpen ? 'no proven regression' : 'no regression';
+}
+
+/** Returns `1 regression against the baseline, etcd 3.6.17; fixed: 2; in both builds: 7`. */
+export function baselineHeadline(report: Changes): string | undefined {
+  const count = regressionCount(report);
+  if (count === undefined) return undefined;
+  const first = `${count} against the baseline, ${targetText(report.baseline!.target)}`;
+  return [first, ...changeCounts(report)].join('; ');
+}

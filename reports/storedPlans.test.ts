@@ -1,0 +1,56 @@
+import { findingKinds, findingOf, type FindingDetails } from '../models';
+import { failed } from './checkResults';
+import { parseKnownFailures } from './knownFailures';
+import { updateKnown } from './knownUpdate';
+import type { StoredRun } from './nights/storedRuns';
+import { acceptedPlans, isPlanOf, withoutFixed } from './storedPlans';
+
+function runWith(signature: string, details: Partial<FindingDetails> = {}) {
+  const finding = findingOf(findingKinds.crash, {
+    observed: '',
+    signature,
+    plan: 'the plan',
+    ...details,
+  });
+  const properties = [failed({ id: 'generated-cases', title: '' }, {}, finding)];
+  return {
+    properties,
+    notes: [],
+    label: 'store',
+    target: { name: 'store', how: '', memberCount: 1 },
+  };
+}
+
+function accepted(run: ReturnType<typeof runWith>) {
+  const known = parseKnownFailures(updateKnown('', run, '2027-01-01').text);
+  return { known, files: [...acceptedPlans(run, known).keys()] };
+}
+
+it('the plan of an accepted finding belongs to its entry, and to no other', () => {
+  const { known, files } = accepted(runWith('explore:a:b'));
+  expect(files).toEqual([expect.stringMatching(/^explore-a-b\.\w{8}\.json$/)]);
+  expect(isPlanOf(known[0]!, files[0]!)).toBe(true);
+  expect(isPlanOf({ finding: 'explore:a', reason: '' }, files[0]!)).toBe(false);
+});
+
+it.each([
+  ['a request', 'client', 3, 0],
+  ['a fault', 'fault', 3, 1],
+  ['a plan that was not shrunk', 'fault', 0, 0],
+] as const)(
+  'a crash by %s is accepted, but its plan is stored only if it is no vulnerability',
+  (_, trigger, reproduced, count) => {
+    const crash = { process: 'm1', exit: 'exit code 2', isPanic: true };
+    const { known, files } = accepted(
+      runWith('crash:a', { crash, trigger, counts: { reproduced } }),
+    );
+    expect([known.length, files.length]).toEqual([1, count]);
+  },
+);
+
+it('a defect that a later night showed to be fixed is left out, unless it came back', () => {
+  const replays = [{ names: ['a'], outcome: 'fixed' }];
+  const fixed = { ...runWith('b'), replays };
+  const runs = [runWith('a'), fixed, runWith('a')] as unknown as StoredRun[];
+  expect(withoutFixed(runs).map(({ properties }) => properties.length)).toEqual([1, 1, 0]);
+});
