@@ -3,7 +3,7 @@
  */
 import { COLUMNS_DEFAULT, hanging, wrap } from '../src/basics/wrap';
 import { capitalized } from '../src/basics/words';
-import type { BaselineComparison } from './changes';
+import type { BaselineComparison } from './runReport';
 import { baselineHeadline, changeSections } from './changeText';
 import { printable } from './terminal';
 import { changeLines, changeMarkup } from './writers/changeLists';

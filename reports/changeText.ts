@@ -29,7 +29,8 @@ function describeCounts({ target, baseline, outcome, reason }: Trial): string {
   // The plan of a finding needs no further run on the build that showed it.
   if (outcome === 'both' && (target.runs === 0 || baseline.runs === 0))
     return 'seen on both builds';
-  const counts = `failed in ${describeTally(target)}, and in ${describeTally(baseline)} of the baseline`;
+  const [now, old] = [target, baseline].map(describeTally);
+  const counts = `failed in ${now}, and in ${old} of the baseline`;
   return reason === undefined ? counts : `${counts}; ${reason}`;
 }
 

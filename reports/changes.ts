@@ -1,5 +1,4 @@
 /** What a run says about change: how it compares with stored plans, and with a baseline. */
-import type { RunReport, TargetReport } from './runReport';
 
 /** How many runs of a plan or a check reached a verdict, and how many of those had the defect. */
 export interface Tally {
@@ -51,28 +50,4 @@ export interface ResponseChange {
   readonly lines: readonly string[];
   /** The plan for `--plan`, if the command stores a run. */
   readonly planFile?: string;
-}
-
-export interface BaselineComparison {
-  readonly target: TargetReport;
-  readonly findings: readonly Trial[];
-  readonly responses: readonly ResponseChange[];
-}
-
-/** Combines the changes of several runs. Shards compare the same responses, which count once. */
-export function mergedChanges(
-  reports: readonly RunReport[],
-): Pick<RunReport, 'replays' | 'baseline'> {
-  const replays = reports.flatMap((report) => report.replays ?? []);
-  const compared = reports.flatMap((report) => report.baseline ?? []);
-  const findings = compared.flatMap((one) => one.findings);
-  const bySignature = new Map(
-    compared.flatMap((one) => one.responses).map((one) => [one.signature, one]),
-  );
-  return {
-    ...(replays.length > 0 && { replays }),
-    ...(compared[0] && {
-      baseline: { ...compared[0], findings, responses: [...bySignature.values()] },
-    }),
-  };
 }

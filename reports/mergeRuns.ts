@@ -10,7 +10,6 @@ import { basename, dirname, join, resolve } from 'node:path';
 
 import { counted } from '../src/basics/words';
 import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
-import { mergedChanges } from './changes';
 import { foldRuns, type NamedRun } from './foldRuns';
 import { placeOf, plainTitle, checkNameOf, slugOf, targetLabels, targetNameOf } from './checkNames';
 import { hasNoVerdict } from './runReport';
@@ -208,6 +207,22 @@ export async function mergeRuns(runs: readonly string[], directory: string): Pro
     ...(missing.length === 0 ? {} : { missing }),
     ...(caveats === '' ? {} : { caveat: caveats }),
     ...(reports.some(({ isInterrupted }) => isInterrupted) && { isInterrupted: true }),
+  };
+}
+
+/** Combines the changes of several runs. Shards compare the same responses, which count once. */
+function mergedChanges(reports: readonly RunReport[]): Pick<RunReport, 'replays' | 'baseline'> {
+  const replays = reports.flatMap((report) => report.replays ?? []);
+  const compared = reports.flatMap((report) => report.baseline ?? []);
+  const findings = compared.flatMap((one) => one.findings);
+  const bySignature = new Map(
+    compared.flatMap((one) => one.responses).map((one) => [one.signature, one]),
+  );
+  return {
+    ...(replays.length > 0 && { replays }),
+    ...(compared[0] && {
+      baseline: { ...compared[0], findings, responses: [...bySignature.values()] },
+    }),
   };
 }
 

@@ -7,7 +7,7 @@
 import { counted, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
-import type { BaselineComparison, Replay, Trial } from './changes';
+import type { Replay, ResponseChange, Trial } from './changes';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
 import type { Shard } from '../src/basics/shard';
@@ -223,6 +223,12 @@ export interface MemberReport {
   readonly name: string;
   /** The versions that the member ran, in chronological order. */
   readonly versions: readonly string[];
+}
+
+export interface BaselineComparison {
+  readonly target: TargetReport;
+  readonly findings: readonly Trial[];
+  readonly responses: readonly ResponseChange[];
 }
 
 export interface RunReport {

@@ -19,7 +19,7 @@ import type { TargetChoice } from '../targets/makeTarget';
 import { openBuild, type Build, type BuildOptions, type Pair, type Side } from './build';
 import { compareResponses } from './responses';
 import { changeResults, comparedResult, crashesIn, withTrials } from './results';
-import { planCounts, sequentialPlans } from './sequentialPlans';
+import { sequentialPlans } from './sequentialPlans';
 import { tryFindings } from './trials';
 
 /** One execution of a command's tests. */
@@ -39,8 +39,8 @@ export interface BaselineOptions extends BuildOptions {
   readonly seed: string;
   readonly deadlineSeconds: number | undefined;
   readonly earlier: EarlierDefects;
-  /** Whether fewer responses are compared. */
-  readonly isShort: boolean;
+  /** How many plans are drawn to compare responses. */
+  readonly planCount: number;
   /** The only plan whose responses are compared. Default: drawn ones. */
   readonly planFile?: string | undefined;
   readonly failsOnChange: boolean;
@@ -133,12 +133,10 @@ async function compare(
   secondsFor: (stage: keyof typeof timeShares) => number | undefined,
   options: BaselineOptions,
 ): Promise<Pick<RunReport, 'properties' | 'baseline'>> {
-  const { targets, planFile, seed, isShort, runTests, progress } = options;
+  const { targets, planFile, seed, planCount, runTests, progress } = options;
   const onProgress = (text: string): void => progress.update(text);
   const plans =
-    planFile === undefined
-      ? sequentialPlans(builds, seed, planCounts[isShort ? 'short' : 'usual'])
-      : [readPlan(planFile)];
+    planFile === undefined ? sequentialPlans(builds, seed, planCount) : [readPlan(planFile)];
   const directory = join(options.directory, 'responses');
   const responses = await compareResponses({
     builds,

@@ -1,4 +1,4 @@
-/** Runs the same sequential plans on both builds, and shrinks each difference in their responses. */
+/** Runs the same sequential plans on both builds, and shrinks each difference in a response. */
 import { join } from 'node:path';
 
 import type { Crash } from '../../models';

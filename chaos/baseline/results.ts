@@ -67,7 +67,7 @@ export function comparedResult(
   const untried = trials.filter(({ outcome }) => outcome === 'untried');
   const reasons = [
     untried.length > 0 &&
-      `${counted(untried.length, 'finding')} could not be tried on the baseline: ${untried[0]!.reason}`,
+      `${counted(untried.length, 'finding')} could not be compared: ${untried[0]!.reason}`,
     doubt !== undefined &&
       `the responses to ${counts.plans} of ${counted(planCount, 'plan')} were compared: ${doubt}`,
   ].filter(Boolean);

@@ -1,6 +1,7 @@
 /** Draws the plans whose responses are compared between two builds. */
 import fc from 'fast-check';
 import { rangeOfAllKeys } from '../../models/oracle/requests';
+import { MIB } from '../../src/basics/sizes';
 import { Random } from '../random';
 import { plansOf } from '../suite/explore/plan/drawPlan';
 import type { FeatureName } from '../suite/explore/plan/features';
@@ -13,11 +14,12 @@ import {
 } from '../suite/explore/plan/plan';
 import { objectList } from '../suite/explore/plan/requests';
 import { featuresOfStep, leasesIn } from '../suite/explore/plan/traits';
+import { blockingRpcs } from '../suite/requests/calls/rpcs';
 import type { Build, Pair } from './build';
 
 export const planCounts = { usual: 40, short: 10 };
 
-/** The features whose responses do not depend on timing. */
+/** The features that are quick, and whose responses do not depend on timing. */
 const sequentialFeatures: readonly FeatureName[] = [
   'transactions',
   'nesting',
@@ -30,7 +32,6 @@ const sequentialFeatures: readonly FeatureName[] = [
   'maintenance',
   'calls',
   'limits',
-  'data',
   'alarms',
   'kill',
   'stop',
@@ -57,9 +58,18 @@ export function sequentialPlans(
     })[0]!;
     return {
       cluster,
-      steps: [...steps, ...(scope.isKubernetes ? [objectList] : lastReads(steps))],
+      steps: [
+        ...steps.filter((step) => !isLeftOut(step)),
+        ...(scope.isKubernetes ? [objectList] : lastReads(steps)),
+      ],
     };
   });
+}
+
+/** Whether a step is slow, or ends at a time limit that a slower build would exceed more often. */
+function isLeftOut(step: Step): boolean {
+  if (step.f === 'call') return step.rpc === 'watch' || blockingRpcs.includes(step.rpc);
+  return isRequest(step) && (step.padding ?? 0) > MIB;
 }
 
 /** Reads the state that the steps have left, since the response to a write shows little of it. */

@@ -2,7 +2,8 @@
 import { join } from 'node:path';
 
 import type { ApiTable, ApiTableRow } from '../../reports';
-import type { BaselineComparison, Trial } from '../../reports/changes';
+import type { Trial } from '../../reports/changes';
+import type { BaselineComparison } from '../../reports/runReport';
 import { validate } from '../suite/validation/validate';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { openBaseline } from './baseline';

@@ -42,8 +42,10 @@ problem=
 [ -x "$etcd/etcd" ] || output=$(download 2>&1) || problem="the download of etcd $version failed: $output"
 touch known.yaml
 earlier=$(readlink "$night/latest" || true)
+# Each night has a new seed, and first replays the plans of the accepted and the earlier findings.
 # Without etcd this still stores a run, so that the report shows the gap. The report sets the exit code.
 npx --no -- crucible chaos explore kill partition rolling membership --minutes "${MINUTES:-20}" \
+  --seed "$(date -u +%FT%T)" --known known.yaml --earlier nights \
   --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" 2>&1 | tee "$work/log" >&2
 [ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$work/log")}"
 if [ -n "$problem" ]; then

@@ -8,7 +8,22 @@ import { firstResult, groupBy } from '../../src/basics/lists';
 import type { Replay } from '../changes';
 import { checkIdOf, splitCheckName } from '../checkNames';
 import { certainNamesOf, defectNamesIn } from '../knownFailures';
-import type { NightResult, NightState } from './nights';
+import type { PropertyResult } from '../runReport';
+import type { StoredRun } from './storedRuns';
+
+/** Nightly results of a check, worst first. `broken` is a defect that an earlier night had. */
+export const nightStates = ['new', 'broken', 'unknown', 'known', 'ok', 'skipped'] as const;
+
+export type NightState = (typeof nightStates)[number];
+
+/** One result of a check in the night with this index. */
+export interface NightResult {
+  readonly night: number;
+  readonly target: string;
+  readonly promise: string;
+  readonly property: PropertyResult;
+  readonly run: StoredRun;
+}
 
 interface NightRecord {
   /** A failure for each name of a defect. */

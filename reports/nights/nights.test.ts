@@ -301,6 +301,13 @@ describe('the nightly report files', () => {
     expect(text).toMatch(/^Omitted: [\d,]+ new findings, 1,000 earlier findings\. /m);
   });
 
+  it('are inconclusive if known failures are all that a night could show', () => {
+    mkdirSync(join(root, 'run'));
+    const properties = [property('a', 'known'), property('b', 'unknown')];
+    writeReports({ ...sampleReport(), properties }, join(root, 'run'));
+    expect(writeNights(root)).toMatchObject({ newVerdict: 'unknown' });
+  });
+
   it('are not written for a folder without runs', () => {
     expect(writeNights(root)).toBeUndefined();
   });

@@ -3,14 +3,11 @@ import { groupBy } from '../../src/basics/lists';
 import type { Replay } from '../changes';
 import { checkNameOf } from '../checkNames';
 import type { MissingRun, PropertyResult } from '../runReport';
-import { DefectHistory } from './defectHistory';
+import { DefectHistory, nightStates, type NightResult, type NightState } from './defectHistory';
 import { missingRunsIn } from './missing';
 import type { StoredRun, UnreadableRun } from './storedRuns';
 
-/** Nightly results of a check, worst first. `broken` is a defect that an earlier night had. */
-export const nightStates = ['new', 'broken', 'unknown', 'known', 'ok', 'skipped'] as const;
-
-export type NightState = (typeof nightStates)[number];
+export { nightStates, type NightState };
 
 export interface Night {
   /** Start time of the first test run of this night, in ISO 8601. */
@@ -29,11 +26,6 @@ export interface CheckTrack {
   /** The newest result; `run` is the run that produced it. */
   readonly property: PropertyResult;
   readonly run: StoredRun;
-}
-
-/** One result of a check in the night with this index. */
-export interface NightResult extends Omit<CheckTrack, 'states'> {
-  readonly night: number;
 }
 
 export interface TargetNights {

@@ -9,7 +9,7 @@ import { writeAtomically } from '../writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
 import { nightlyFindings } from './findings';
-import { nightsOf, wasConclusive, type Nights } from './nights';
+import { countOf, nightsOf, wasConclusive, type Nights, type NightState } from './nights';
 import { environmentChanges, missingResultLines, nightHeadline } from './headline';
 import { storedRuns, type StoredRun } from './storedRuns';
 
@@ -82,7 +82,12 @@ export function writeNights(
   const lastVerdict = overallVerdict(
     all.nights.at(-1)?.runs.flatMap(({ properties }) => properties) ?? [],
   );
-  const isConclusive = all.targets.some((target) => wasConclusive(target, all.nights.length - 1));
+  const last = all.nights.length - 1;
+  const has = (state: NightState): boolean =>
+    all.targets.some((one) => countOf(one, last, state) > 0);
+  // Stored plans fail again even in a night whose tests could not do their work.
+  const isConclusive =
+    has('ok') || (!has('unknown') && all.targets.some((one) => wasConclusive(one, last)));
   const isIncomplete = missingResultLines(all).length > 0 || !isConclusive;
   const hasNewFindings = nightlyFindings(all, 'new').length > 0;
   return {

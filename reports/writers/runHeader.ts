@@ -71,11 +71,10 @@ export function runHeader(report: RunReport, causes: readonly RootCause[]): Mark
   // Without a history, the run had only searches and scripts, whose clusters have many sizes.
   const memberCount = operations === 0 ? 0 : target.memberCount;
   const upgrades = upgradeLines(causes, target).map((line) => html` <b>${line}</b>`);
+  const summary = report.baseline ? verdictSummary(report, causes) : reportHeadline(report, false);
   return html`<header class="run">
     <h1>${subject}: <span class="result ${verdict}">${text}</span></h1>
-    <p>
-      ${report.baseline ? verdictSummary(report, causes) : reportHeadline(report, false)}.${upgrades}
-    </p>
+    <p>${summary}.${upgrades}</p>
     <div class="facts">
       <span><b>${subject === targetText(target) ? title : targetText(target)}</b></span>
       ${countFact(memberCount, 'member')} ${countFact(operations, 'operation')}

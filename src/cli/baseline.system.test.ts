@@ -18,7 +18,8 @@ function store(name: string, ...defects: PlantedDefect[]): string {
     defects.length === 0 ? [] : nodeArgvFor(defects, mkdtempSync(join(DIRECTORY, name)));
   const urls = '--listen-client-urls http://127.0.0.1:{port} --listen-peer-urls http://127.0.0.1:0';
   const node = [process.execPath, ...preload, MAIN].map((word) => `"${word}"`).join(' ');
-  const command = `${node} serve --data-dir {data}/store --election-timeout 100 --heartbeat-interval 20 ${urls}`;
+  const timing = '--election-timeout 100 --heartbeat-interval 20';
+  const command = `${node} serve --data-dir {data}/store ${timing} ${urls}`;
   writeFileSync(join(DIRECTORY, `${name}.yaml`), JSON.stringify({ command }));
   return `${name}.yaml`;
 }

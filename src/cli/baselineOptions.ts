@@ -60,7 +60,7 @@ export function runOnBuilds(tests: Tests): Promise<RunReport> {
   });
 }
 
-type Progress = BaselineOptions['progress'];
+type Progress = Readonly<Record<'update' | 'line', (text: string) => void>>;
 
 /** Marks the output of the baseline's run. A repeated test only shows its status. */
 export function progressOf({ side, only }: TestRun, progress: Progress): Progress {

@@ -71,7 +71,7 @@ async function explore(
   const { plans: stored = [], crashes = [], onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
-  const memory = new Memory({ stored: own, crashes, ground, scope, directory });
+  const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal: stop });
   const search: Search = new Search({
     ground,
     memory,

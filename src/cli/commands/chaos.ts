@@ -11,6 +11,7 @@ import {
   TargetError,
 } from '../../../chaos';
 import type { Scenario, TargetChoice } from '../../../chaos';
+import { planCounts } from '../../../chaos/baseline/sequentialPlans';
 import { startTask } from '../../runtime/command/interrupt';
 import { baselineFlags, baselineFromOptions, runOnBuilds } from '../baselineOptions';
 import { earlierFlag } from '../knownPlans';
@@ -137,7 +138,7 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
       target: choice,
       baseline: baseline && { ...baseline, target: { ...baseline.target, ...runtime } },
       profile: options.profile,
-      isShort: options.short === true,
+      planCount: planCounts[options.short ? 'short' : 'usual'],
       planFile: options.plan,
       directory,
       earlier: context.earlier,

@@ -10,6 +10,7 @@ import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parse } from 'yaml';
 import { packageDirectory } from '../../runtime/packageDirectory';
+import { commands } from './registry';
 
 const TEMPLATES = join(packageDirectory(), 'docs/nightly');
 const SCRIPT = join(TEMPLATES, 'nightly.sh');
@@ -66,6 +67,25 @@ if (spawnSync('sh', ['-c', 'command -v curl && command -v sha256sum']).status ==
     expect([code, chat]).toEqual([2, expect.stringContaining('did not run: error: "progress"')]);
   }, 60_000);
 } else it.todo('skipped: the nightly script needs curl and sha256sum');
+
+it('the commands of the templates have only flags that exist', () => {
+  const texts = ['nightly.sh', 'pull-request.yml'].map((name) =>
+    readFileSync(join(TEMPLATES, name), 'utf8'),
+  );
+  const lines = [
+    ...texts
+      .join('\n')
+      .replaceAll('\\\n', '')
+      .matchAll(/ crucible (chaos|verify) (.*)/g),
+  ];
+  expect(lines).toHaveLength(2);
+  for (const [, name, words] of lines) {
+    const { options } = commands.find((entry) => entry.name === name)!.load();
+    expect(options.map(({ long }) => long)).toEqual(
+      expect.arrayContaining(words!.match(/--[\w-]+/g)!),
+    );
+  }
+});
 
 it('each attempt of the GitHub workflow saves its cache and artifact under a new name', () => {
   const { jobs } = parse(readFileSync(join(TEMPLATES, 'github.yml'), 'utf8')) as {

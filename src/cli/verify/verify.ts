@@ -1,6 +1,7 @@
 /** Runs `crucible verify` in a run directory, which is tested for write access first. */
 import { verify, type VerifyOptions } from '../../../chaos';
 import type { TestRun } from '../../../chaos/baseline/baseline';
+import { planCounts } from '../../../chaos/baseline/sequentialPlans';
 import { narrowed } from '../../../chaos/verify/narrowing';
 import { kubernetesCheck } from '../../simulator/sweep/kubernetesCheck';
 import { simulationCheck } from '../../simulator/sweep/simulationCheck';
@@ -13,16 +14,13 @@ export type VerifyRequest = Omit<VerifyOptions, 'directory' | 'simulate'> &
   };
 
 export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
-  const {
-    target,
-    baseline,
-    profile = 'etcd',
-    seed,
-    deadlineSeconds,
-    isQuick: isShort = false,
-  } = request;
+  const { target, baseline, profile = 'etcd', seed, deadlineSeconds } = request;
   const plan = { ...request, title: `verify ${target.kind}`, target: target.kind };
   const check = profile === 'kubernetes' ? kubernetesCheck : simulationCheck;
+  // A user who asks for few cases gets as few plans for the comparison of responses.
+  const planCount = request.isQuick
+    ? planCounts.short
+    : Math.min(planCounts.usual, request.amounts.cases || planCounts.short);
   const hasKnownFindings = request.known !== undefined || baseline !== undefined;
   return runWithReport(plan, (directory, { command, onTarget, earlier }) => {
     const runTests = (run: TestRun) => {
@@ -49,7 +47,7 @@ export async function runVerify(request: VerifyRequest): Promise<FinishedRun> {
       ...request,
       profile,
       deadlineSeconds,
-      isShort,
+      planCount,
       directory,
       earlier,
       runTests,

@@ -36,7 +36,7 @@ export interface Defect extends Counterexample {
   readonly isMinimal: boolean;
   /** Set if the run knew the defect from the start: its names, and its plan if that is stored. */
   readonly earlier?: { readonly names: readonly string[]; readonly stored?: Stored };
-  /** Set if it looks like a stored defect, but is another one. This tells their signatures apart. */
+  /** Tells its signature from that of a stored defect which only looks the same. */
   readonly distinction?: string;
 }
 

@@ -37,7 +37,7 @@ async function night(
     stop.signal.throwIfAborted();
   });
   const stored = plansOfRun({ properties: earlier });
-  const memory = new Memory({ stored, crashes: [], ground, scope, directory });
+  const memory = new Memory({ stored, crashes: [], ground, scope, directory, signal: stop.signal });
   const options = { ground, memory, plans: plansOf(scope), sizes: [1], cases: 150, directory };
   const search = new Search({ ...options, random: new Random(seed), signal: stop.signal });
   await search.run();
@@ -118,6 +118,20 @@ it('a stored defect that needs a restart does not cover the same failure without
       )
     ).fresh,
   ).toEqual(['explore:wrong']);
+});
+
+it('a stored defect does not cover the same failure after fewer steps of its kind', async () => {
+  const afterKills =
+    (count: number): StubDefect =>
+    (step, before) =>
+      step.f === 'put' && before.filter(({ f }) => f === 'kill').length >= count
+        ? 'wrong'
+        : undefined;
+  const { results } = await night('1', afterKills(2));
+  expect((await night('2', afterKills(2), results)).fresh).toEqual([]);
+  expect((await night('2', afterKills(1), results)).fresh).toEqual([
+    'explore:wrong:restart:other-1',
+  ]);
 });
 
 it('a defect whose shrinking was cut short is shrunk by the next run, and is not new', async () => {

@@ -24,6 +24,7 @@ export interface MemoryOptions {
   readonly ground: Ground;
   readonly scope: Scope;
   readonly directory: string;
+  readonly signal: AbortSignal;
 }
 
 /** A stored plan, and what this run has learned about it. */
@@ -36,6 +37,7 @@ export interface Entry extends Stored {
   isFixed?: boolean;
   doubt?: string;
   replayed?: Promise<void>;
+  hasWorsened?: Promise<boolean | undefined>;
 }
 
 /** A defect is called fixed once its passes would be this unlikely if it were still there. */
@@ -96,7 +98,9 @@ export class Memory {
       // A plan that is not minimal has too many kinds of step to narrow a case down.
       if (!entry.defect.isMinimal) continue;
       const shows = { ...entry.shows, symptom: failure.symptom, phase: 'probes' } as const;
-      const { found } = await replayOnce(this.options.ground, narrowedTo(entry.plan, plan), shows);
+      const narrowed = narrowedTo(entry.plan, plan);
+      const { found } =
+        (await this.unlessStopped(replayOnce(this.options.ground, narrowed, shows))) ?? {};
       if (found && isSubset(profileOf(entry).needs, needsOf(found))) return true;
     }
     return false;
@@ -113,6 +117,13 @@ export class Memory {
       entry.defect = { ...defect, earlier: { names } };
     entry.defect ??= { ...defect, earlier: { names, stored: entry } };
     return undefined;
+  }
+
+  /** A failure must be recorded even if the run is stopped while it is compared. */
+  private unlessStopped<T>(work: Promise<T>): Promise<T | undefined> {
+    return work.catch((error: Error) =>
+      this.options.signal.aborted ? undefined : Promise.reject(error),
+    );
   }
 
   private async decide(entry: Entry): Promise<void> {
@@ -143,11 +154,28 @@ export class Memory {
     else entry.isFixed = true;
   }
 
-  /** Returns the stored defects with this symptom that the build may still have. */
+  /** Whether a minimal plan now fails with a step fewer, so that this build has a wider defect. */
+  private async hasWorsened({ plan, shows, defect }: Entry): Promise<boolean> {
+    if (!shows.isMinimal || !shows.symptom || shows.crash || defect === undefined) return false;
+    const fails = async (shorter: Plan): Promise<boolean> =>
+      (await replayOnce(this.options.ground, shorter, shows)).found !== undefined;
+    for (const at of plan.steps.keys()) {
+      const shorter = { ...plan, steps: plan.steps.toSpliced(at, 1) };
+      if ((await fails(shorter)) && (await fails(shorter))) return true;
+    }
+    return false;
+  }
+
+  /** Returns the stored defects with this symptom that the build may still have, as they were. */
   private async withSymptomOf(failure: Failure): Promise<readonly Entry[]> {
     const alike = this.entries.filter((entry) => hasSymptom(entry, failure));
-    for (const entry of alike) await this.replay(entry);
-    return alike.filter(({ isFixed }) => !isFixed);
+    const unchanged: Entry[] = [];
+    for (const entry of alike) {
+      await this.unlessStopped(this.replay(entry));
+      entry.hasWorsened ??= this.unlessStopped(this.hasWorsened(entry));
+      if (!entry.isFixed && !(await entry.hasWorsened)) unchanged.push(entry);
+    }
+    return unchanged;
   }
 
   private async entryOf(defect: Defect): Promise<Entry | undefined> {
@@ -172,7 +200,7 @@ export class Memory {
     return undefined;
   }
 
-  /** Marks a new defect that the name or the upstream issue of a stored one would otherwise cover. */
+  /** Marks a new defect that the name or the upstream issue of a stored one would cover. */
   private distinguished(defect: Defect): Defect {
     const covering = this.entries.filter(
       (entry) =>

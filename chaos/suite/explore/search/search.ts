@@ -127,8 +127,8 @@ export class Search {
       if (failure === undefined) continue;
       const found = { ...result, failure, plan };
       // Only a shrunk plan can be compared with a stored defect that has the same symptom.
-      if (!memory?.resembles(failure)) await this.confirm(found, { caseNumber: 1, planFile });
-      else if (!(await memory.explains(found))) await this.investigate(found, 1);
+      if (memory?.resembles(failure)) await this.examine(found, 1);
+      else await this.confirm(found, { caseNumber: 1, planFile });
     }
   }
 
@@ -145,8 +145,8 @@ export class Search {
     this.options.onProgress?.();
     if (entry.defect === undefined || entry.shows.runs > 0) return;
     // The deadline of an earlier run has interrupted the shrinking of this plan.
-    const { earlier: _, ...found } = entry.defect;
-    await this.investigate(found, 0);
+    const { plan, failure, used, lines, phase } = entry.defect;
+    await this.investigate({ plan, failure, used, lines, phase }, 0);
   }
 
   private async runCase(number: number): Promise<void> {
@@ -164,25 +164,24 @@ export class Search {
       return true;
     };
     const result = await ground.run(plan, { isKnown });
-    const { failure, used, stepCount } = result;
+    const { failure, used, stepCount, lines, phase } = result;
     this.count(result);
+    const ran = { plan: { ...plan, steps: plan.steps.slice(0, stepCount) }, lines, phase };
     if (failure !== undefined && !isKnown(failure, used))
-      sightings.set(failure.symptom, { failure, used });
-    for (const sighting of sightings.values()) {
-      const found = {
-        ...result,
-        ...sighting,
-        plan: { ...plan, steps: plan.steps.slice(0, stepCount) },
-      };
-      if (memory?.resembles(found.failure) && (await memory.explains(found))) continue;
-      if (memory?.isAcceptedCrash(found.failure))
-        await this.record(
-          found,
-          { runs: 0, failures: 0 },
-          { caseNumber: number, earlier: { names: [] } },
-        );
-      else await this.investigate(found, number);
-    }
+      await this.examine({ ...result, ...ran, failure }, number);
+    for (const sighting of sightings.values())
+      await this.examine(
+        { ...(sighting.failure === failure && result), ...ran, ...sighting },
+        number,
+      );
+  }
+
+  /** Shrinks a failure, unless the run knew its defect from the start. */
+  private async examine(found: Counterexample, caseNumber: number): Promise<void> {
+    const { memory } = this.options;
+    if (await memory?.explains(found)) return;
+    if (!memory?.isAcceptedCrash(found.failure)) return this.investigate(found, caseNumber);
+    await this.record(found, { runs: 0, failures: 0 }, { caseNumber, earlier: { names: [] } });
   }
 
   private count({ doubt, counts, used, lines }: CaseResult): void {

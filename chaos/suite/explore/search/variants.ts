@@ -1,4 +1,4 @@
-/** Decides whether two plans with one symptom show the same defect, from what each of them needs. */
+/** Decides whether two plans with one symptom show the same defect, from what each needs. */
 import { op } from '../../../../src/history';
 import { isTxnOperation } from '../../requests/shrinker';
 import { deliveryFields, isFault, isRequest, requestOf, type Plan, type Step } from '../plan/plan';
@@ -8,7 +8,7 @@ import { ingredientsOf, type Counterexample } from './defects';
 
 export interface Profile {
   readonly plan: Plan;
-  /** The features and options that the plan uses. It may not need them all, unless it is minimal. */
+  /** The features and options that the plan uses. Only a minimal plan needs them all. */
   readonly needs: readonly string[];
   readonly isMinimal: boolean;
   /** Whether the plan was replayed, and never failed again. */

@@ -30,7 +30,7 @@ interface ServiceMethod extends Method<never, object> {
 }
 
 /** These RPCs may block forever. A call that is abandoned leaves only leased keys. */
-const blockingRpcs = ['lock', 'campaign', 'observe'];
+export const blockingRpcs = ['lock', 'campaign', 'observe'];
 /** Long enough to acquire a free lock. */
 const BLOCK_LIMIT_MS = 40;
 /** How long a watch stream stays open; long enough for the watch to be created and catch up. */
