@@ -3,7 +3,7 @@ import { counted } from '../src/basics/words';
 import type { ResponseChange, Tally, Trial } from './changes';
 import { targetText } from './checkNames';
 import { planCommand } from './diagnosis/reproduceCommand';
-import type { RunReport } from './runReport';
+import { stateOf, type RunReport } from './runReport';
 
 export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'invocation'> &
   Partial<Pick<RunReport, 'properties'>>;
@@ -95,7 +95,9 @@ export function regressionCount(report: Changes): string | undefined {
   if (report.baseline === undefined) return undefined;
   const count = changeSections(report).find(({ kind }) => kind === 'regressions')?.items.length;
   if (count !== undefined) return counted(count, 'regression');
-  const isOpen = report.baseline.findings.some(({ outcome }) => outcome === 'untried');
+  const isOpen =
+    report.baseline.findings.some(({ outcome }) => outcome === 'untried') ||
+    report.properties?.some((result) => stateOf(result) === 'unknown');
   return isOpen ? 'no proven regression' : 'no regression';
 }
 

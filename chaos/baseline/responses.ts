@@ -98,10 +98,13 @@ class Comparison {
     const groups = leadsIn(scanned);
     if (groups.length > CHANGES_MAX)
       this.doubt = `only ${CHANGES_MAX} of ${groups.length} differences were followed up`;
-    await allSettled(
-      groups.slice(0, CHANGES_MAX).map((leads) => turns.take(() => this.follow(leads))),
-      signal,
-    );
+    const followed = groups.slice(0, CHANGES_MAX);
+    let endedCount = 0;
+    const follow = async (leads: readonly Lead[]): Promise<void> => {
+      await turns.take(() => this.follow(leads));
+      this.options.onProgress(`${++endedCount} of ${followed.length} differences were examined`);
+    };
+    await allSettled(followed.map(follow), signal);
     return {
       changes: await this.changes(),
       counts,
@@ -176,7 +179,6 @@ class Comparison {
   /** Shrinks the first of these plans whose difference recurs, and confirms it with new runs. */
   private async follow(leads: readonly Lead[]): Promise<void> {
     for (const { plan, signature } of leads) {
-      this.options.onProgress(`following a difference in ${signature}`);
       // Most differences that are noise end here, before any time goes to shrinking.
       const early = await this.repeat(plan, repetitions.beforeShrinking, signature);
       if (early.differences.length === 0) continue;

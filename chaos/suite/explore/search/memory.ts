@@ -103,12 +103,15 @@ export class Memory {
         (await this.unlessStopped(replayOnce(this.options.ground, narrowed, shows))) ?? {};
       if (found && isSubset(profileOf(entry).needs, needsOf(found))) return true;
     }
-    return false;
+    return (await this.entryOfDamage(sighting)) !== undefined;
   }
 
   /** Compares a shrunk defect with the stored ones. Returns it, unless it is one of them. */
   async withoutVariant(defect: Defect): Promise<Defect | undefined> {
-    const entry = (await this.entryOf(defect)) ?? (await this.entryOfOtherForm(defect));
+    const entry =
+      (await this.entryOf(defect)) ??
+      (await this.entryOfOtherForm(defect)) ??
+      (await this.entryOfDamage(defect));
     if (entry === undefined) return this.distinguished(defect);
     this.variants.push(defect);
     const { names, shows } = entry;
@@ -167,8 +170,11 @@ export class Memory {
   }
 
   /** Returns the stored defects with this symptom that the build may still have, as they were. */
-  private async withSymptomOf(failure: Failure): Promise<readonly Entry[]> {
-    const alike = this.entries.filter((entry) => hasSymptom(entry, failure));
+  private withSymptomOf(failure: Failure): Promise<readonly Entry[]> {
+    return this.unchangedOf(this.entries.filter((entry) => hasSymptom(entry, failure)));
+  }
+
+  private async unchangedOf(alike: readonly Entry[]): Promise<readonly Entry[]> {
     const unchanged: Entry[] = [];
     for (const entry of alike) {
       await this.unlessStopped(this.replay(entry));
@@ -196,6 +202,33 @@ export class Memory {
       const entry =
         failure?.kind.kind === kind && (await this.entryOf({ ...defect, plan, failure, used }));
       if (entry) return entry;
+    }
+    return undefined;
+  }
+
+  /**
+   * Finds a stored defect that had damaged the store's state before the failing request, so that
+   * the model expected the wrong response. One that a single step causes would explain too much.
+   */
+  private async entryOfDamage(found: Counterexample): Promise<Entry | undefined> {
+    const { plan, failure } = found;
+    if (failure.step === undefined || failure.crash !== undefined) return undefined;
+    const at = plan.steps.indexOf(failure.step);
+    const before = at < 0 ? plan : { ...plan, steps: plan.steps.slice(0, at) };
+    const damaging = this.entries.filter(({ plan: stored, shows }) => {
+      const isOfState =
+        shows.isMinimal && shows.phase === 'checks' && !shows.crash && stored.steps.length > 1;
+      return (
+        isOfState &&
+        shows.symptom !== failure.symptom &&
+        isSubset(actionsOf(stored), actionsOf(before))
+      );
+    });
+    for (const entry of await this.unchangedOf(damaging)) {
+      const run =
+        entry.defect &&
+        (await this.unlessStopped(replayOnce(this.options.ground, before, entry.shows)));
+      if (run?.found) return entry;
     }
     return undefined;
   }

@@ -5,10 +5,13 @@ import { join } from 'node:path';
 
 import type { CheckResult } from '../../../../reports';
 import { plansOfRun } from '../../../../reports/storedPlans';
+import { op } from '../../../../src/history';
 import { Random } from '../../../random';
 import { plansOf, type Scope } from '../plan/drawPlan';
 import { offeredFlags } from '../plan/flags';
 import type { Step } from '../plan/plan';
+import { planText } from '../plan/planFile';
+import type { Counterexample } from './defects';
 import { Memory } from './memory';
 import { resultsOf } from './results';
 import { Search } from './search';
@@ -158,4 +161,30 @@ it('a stored defect is not new when its operation is sent in a transaction', asy
   const { results } = await night('1', alone);
   expect((await night('2', either(alone, inside), results)).fresh).toEqual([]);
   expect((await night('2', inside, results)).fresh).toEqual(['explore:wrong-txn']);
+});
+
+it.each([
+  [['kill', 'stop'], true],
+  [['stop', 'kill'], false],
+])('after the steps %j, a stored defect explains another symptom: %s', async (faults, expected) => {
+  const damage = after('kill', 'stop');
+  const plan = { cluster: { members: 1 }, steps: [{ f: 'kill' }, { f: 'stop' }] } as const;
+  const shows = { signature: 'a', title: '', symptom: 'stop after kill', runs: 3, failures: 3 };
+  const stored = [
+    { names: [], text: planText(plan, { ...shows, phase: 'checks', isMinimal: true }) },
+  ];
+  const { signal } = new AbortController();
+  const withStops = { ...scope, features: new Map([[1, ['kill', 'stop'] as const]]) };
+  const memory = new Memory({
+    stored,
+    crashes: [],
+    ground: stubGround(damage),
+    scope: withStops,
+    directory,
+    signal,
+  });
+  const steps = [...faults.map((f) => ({ f }) as Step), op.range('a')];
+  const failure = { symptom: 'wrong read', step: steps.at(-1) };
+  const found = { plan: { ...plan, steps }, failure } as unknown as Counterexample;
+  expect(await memory.explains(found)).toBe(expected);
 });
