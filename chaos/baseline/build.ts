@@ -1,4 +1,5 @@
 /** One of the two builds in a comparison, with what it takes to run plans on it. */
+import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 
 import type { TargetReport } from '../../reports';
@@ -37,6 +38,8 @@ export interface BuildOptions {
 /** Starts a member to learn what plans may use. @throws the error that keeps it from starting. */
 export async function openBuild(choice: TargetChoice, options: BuildOptions): Promise<Build> {
   const { directory, signal } = options;
+  // Every run on this build adds listeners to the signals.
+  setMaxListeners(0, signal);
   const makeCluster: MakeCluster = (place, cluster) =>
     makeTarget(withoutUsers(choice), place, cluster, signal);
   let report: TargetReport | undefined;
@@ -60,6 +63,7 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
     report: report ?? { name, how, memberCount },
     scope,
     groundUntil: (stop) => {
+      setMaxListeners(0, stop);
       const place = { directory: join(directory, String(++groundCount)), signal: stop };
       return new Ground({ ...store, ...scope, ...place, makeCluster, live: undefined });
     },

@@ -74,3 +74,13 @@ it.each([
     expect(namesIn([served], [denied])).toHaveLength(count);
   },
 );
+
+it.each([
+  [{ succeeded: true }, 1],
+  [{ header: { revision: 2 } }, 1],
+  [{ header: { raftTerm: 2 } }, 2],
+])('after a write that differs in %j, there are %i differences', (fields, count) => {
+  const old = run(call({ header: {} }, { mayWrite: true }), call({ count: 1 }));
+  const now = run(call({ header: {}, ...fields }, { mayWrite: true }), call({}));
+  expect(namesIn([old], [now])).toHaveLength(count);
+});

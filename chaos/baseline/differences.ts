@@ -58,7 +58,8 @@ export function differencesOf(recordings: Pair<readonly Recording[]>): readonly 
     found.push(
       ...groups.filter((group) => group.length > 0).map((group) => fieldDifference(old, group)),
     );
-    if (old.mayWrite && inHeader.some(({ path }) => path.join('.') === 'header.revision')) break;
+    const isOfEffect = ({ path }: Field): boolean => path[0] !== 'header' || path[1] === 'revision';
+    if (old.mayWrite && old.outcome === 'served' && fields.some(isOfEffect)) break;
   }
   return found;
 }

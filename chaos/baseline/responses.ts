@@ -59,6 +59,8 @@ const repetitions = {
   beforeShrinking: { count: 4, delayedFrom: 2 },
   shrinking: { count: 3 },
   confirming: { count: 2 * CONFIRMING_RUNS, delayedFrom: 2 * CONFIRMING_RUNS - 2 },
+  // A field that a race sets in half of all runs can pass the usual confirmation by chance.
+  unsteady: { count: 6 * CONFIRMING_RUNS, delayedFrom: 6 * CONFIRMING_RUNS - 2 },
 } satisfies Record<string, Repetition>;
 const SHRINK_ATTEMPTS_MAX = 60;
 const FIELDS_SHOWN_MAX = 3;
@@ -77,6 +79,8 @@ class Comparison {
   private readonly turns = new Turns();
   private readonly counts = { plans: 0, responses: 0 };
   private readonly confirmed: Shrunk[] = [];
+  /** The fields in which a difference has disappeared again when its plan was repeated. */
+  private readonly unsteady = new Set<string>();
   private doubt: string | undefined;
 
   constructor(private readonly options: ResponseOptions) {
@@ -156,7 +160,10 @@ class Comparison {
     for (let run = 0; run < count && (run < 2 || differences.length > 0); run++) {
       const side = run % 2 === 0 ? 'baseline' : 'target';
       runs[side].push(await this.record(side, plan, run < delayedFrom ? 0 : PAUSE_MS));
+      const before = namesIn(differences);
       if (run > 0) differences = differencesOf(runs).filter(isWanted);
+      const after = namesIn(differences);
+      for (const name of before) if (!after.includes(name)) this.unsteady.add(name);
     }
     return { runs, differences };
   }
@@ -183,7 +190,8 @@ class Comparison {
       const early = await this.repeat(plan, repetitions.beforeShrinking, signature);
       if (early.differences.length === 0) continue;
       const shrunk = await this.shrink({ plan, signature });
-      const { runs, differences } = await this.repeat(shrunk, repetitions.confirming, signature);
+      const confirming = repetitions[this.unsteady.has(signature) ? 'unsteady' : 'confirming'];
+      const { runs, differences } = await this.repeat(shrunk, confirming, signature);
       const [difference] = differences;
       if (difference === undefined) continue;
       const side = (['target', 'baseline'] as const).find((one) =>
@@ -211,6 +219,10 @@ class Comparison {
     const keepsRequests = this.options.builds.target.scope.isKubernetes;
     return shrinkPlan(plan, attempt, { sizes: [plan.cluster.members], keepsRequests }, () => 0);
   }
+}
+
+function namesIn(differences: readonly Difference[]): readonly string[] {
+  return differences.flatMap(({ fields }) => [...fields.keys()]);
 }
 
 function upTo(plan: Plan, { stepCount }: Difference): Plan {

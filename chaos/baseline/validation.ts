@@ -15,6 +15,8 @@ import { planCounts, sequentialPlans } from './sequentialPlans';
 
 export interface ValidationOptions {
   readonly targets: Pair<TargetChoice>;
+  /** How many plans are drawn to compare responses. Default 40. */
+  readonly planCount?: number;
   readonly directory: string;
   readonly signal: AbortSignal;
   readonly onProgress: (text: string) => void;
@@ -61,7 +63,7 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
     for (const side of open.length > 0 ? (['baseline', 'target'] as const) : [])
       runs[side].push(await tableOf(side, open));
   }
-  const plans = sequentialPlans(builds, 'validate', planCounts.usual);
+  const plans = sequentialPlans(builds, 'validate', options.planCount ?? planCounts.usual);
   const compared = await compareResponses({ builds, plans, signal, onProgress });
   const findings = [...trialsNow(), ...crashesIn(compared).map(({ trial }) => trial)];
   const responses = compared.changes.filter(({ crash }) => crash === undefined);

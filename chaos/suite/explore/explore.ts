@@ -112,10 +112,10 @@ async function explore(
   const casesMin = planFile === undefined ? cases : 1;
   const results = resultsOf(search, scope, casesMin, stopReason);
   // If all findings are accepted, only this result says whether the search did its work.
-  const hasFindings = results[0]!.verdict === 'fail';
-  return hasFindings
-    ? [...results, workResult(workCheck, search, scope, casesMin, stopReason)]
-    : results;
+  if (results[0]!.verdict !== 'fail') return results;
+  // A single plan may fail at its first request, before any response agrees with the model.
+  const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
+  return [...results, workResult(check, search, scope, casesMin, stopReason)];
 }
 
 function describeProgress({ totals, defects }: Search): string {
