@@ -4,9 +4,17 @@ import { join } from 'node:path';
 
 import type { Check } from '../../../models';
 import { packageDirectory } from '../../../reports';
+import { mapFields } from '../../../src/history';
 import { panicFields } from '../../checks/crash';
-import { isRequest, requestOf, type Step } from '../explore/plan/plan';
+import {
+  implicitLeases,
+  isEtcdRequest,
+  isRequest,
+  requestOf,
+  type Step,
+} from '../explore/plan/plan';
 import { planText, readPlan, writePlan } from '../explore/plan/planFile';
+import { leasesIn } from '../explore/plan/traits';
 import { rpcs } from './calls/rpcs';
 import { sequenceFinding } from './findings';
 import type { Discovery } from './search';
@@ -30,15 +38,24 @@ export function savedSequences({ id }: Check): readonly Sequence[] {
   );
 }
 
+/** A plan grants some leases at their first use, so one that must be missing gets another id. */
+export function stepsOf(sent: Sequence, members: number): readonly Step[] {
+  const requests = sent.flatMap((step) => (isEtcdRequest(step) ? [step] : []));
+  const isMissing = (id: string): boolean =>
+    implicitLeases.includes(id) &&
+    requests.find((one) => leasesIn(one).includes(id))?.f !== 'leaseGrant';
+  const lease = (id: string): string => (isMissing(id) ? `10${id}` : id);
+  return sent.flatMap((step, at): readonly Step[] => {
+    if (step.f === 'restart') return [{ f: 'kill', member: 'all' }, { f: 'recover' }];
+    return [{ ...(isEtcdRequest(step) ? mapFields(step, { lease }) : step), member: at % members }];
+  });
+}
+
 export async function writePlans(failures: readonly Discovery[], directory: string): Promise<void> {
   for (const [i, failure] of failures.entries()) {
     const members = failure.script?.setup?.memberCount;
     if (members === undefined) continue;
-    const steps = failure.sent.flatMap((step, at): readonly Step[] =>
-      step.f === 'restart'
-        ? [{ f: 'kill', member: 'all' }, { f: 'recover' }]
-        : [{ ...step, member: at % members }],
-    );
+    const steps = stepsOf(failure.sent, members);
     failure.planFile = join(directory, `plan-${i + 1}.json`);
     const plan = { cluster: { members }, steps };
     await writePlan(failure.planFile, plan);
