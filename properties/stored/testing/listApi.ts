@@ -46,7 +46,7 @@ function describe(checker: ts.TypeChecker, symbol: ts.Symbol): ApiExport {
   if (target.flags & ts.SymbolFlags.Value) {
     const type = checker.getTypeOfSymbol(target);
     const isFunction = type.getCallSignatures().length > 0;
-    if (isFunction) return { name, kind: 'function' };
+    if (isFunction) return { name, kind: 'function', signature: textOf(checker, type) };
     return { name, kind: 'const', members: membersOf(checker, type) };
   }
   if (target.flags & ts.SymbolFlags.Interface) {

@@ -34,7 +34,6 @@ const examplesHelp = examples(
   ['Every check, and why any was skipped', 'crucible report reports/runs/latest --rows'],
   ['One report for several runs', 'crucible report --out merged shard-1 shard-2 shard-3'],
   ['The nightly report: new and earlier findings', 'crucible report reports/runs'],
-  ['Accept all that the nights found', 'crucible report nights --known known.yaml --update-known'],
 );
 
 export function reportCommand(): Command {
