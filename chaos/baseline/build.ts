@@ -6,14 +6,12 @@ import type { TargetReport } from '../../reports';
 import { thisMachine } from '../machine';
 import type { ProfileName } from '../profile';
 import { Admission, SAMPLE_MS } from '../schedule/admission';
-import { runTest, Unsupported, type MakeCluster } from '../stage';
+import { runTest, type MakeCluster } from '../stage';
 import type { Scope } from '../suite/explore/plan/drawPlan';
-import { fitted } from '../suite/explore/plan/fit';
-import type { Plan } from '../suite/explore/plan/plan';
 import { Ground } from '../suite/explore/run/ground';
 import { survey } from '../suite/explore/survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import { pause } from '../wait';
+import { pause, settleAll } from '../wait';
 
 export type Side = 'target' | 'baseline';
 export type Pair<T> = Readonly<Record<Side, T>>;
@@ -70,16 +68,6 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
   };
 }
 
-/** Returns the plan as this build needs it, or the reason why it cannot run there. */
-export function planFor({ scope }: Build, plan: Plan): Plan | string {
-  try {
-    return fitted(plan, scope);
-  } catch (error) {
-    if (error instanceof Unsupported) return error.message;
-    throw error;
-  }
-}
-
 /** Starts work in the order of arrival, and runs as much at once as the machine has room for. */
 export class Turns {
   private readonly admission = new Admission(thisMachine());
@@ -111,6 +99,7 @@ export async function allSettled(
   work: readonly Promise<unknown>[],
   signal: AbortSignal,
 ): Promise<void> {
-  const failure = (await Promise.allSettled(work)).find((one) => one.status === 'rejected');
-  if (failure !== undefined && !signal.aborted) throw failure.reason;
+  await settleAll(work).catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
 }

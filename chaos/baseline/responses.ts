@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import type { Crash } from '../../models';
 import type { ResponseChange } from '../../reports/changes';
 import { addTo } from '../../src/basics/lists';
+import { fittedOrReason } from '../suite/explore/plan/fit';
 import type { Plan } from '../suite/explore/plan/plan';
 import { planText, writePlan } from '../suite/explore/plan/planFile';
 import type { Ground } from '../suite/explore/run/ground';
 import { shrinkPlan } from '../suite/explore/search/shrink';
-import { allSettled, planFor, Turns, type Build, type Pair, type Side } from './build';
+import { allSettled, Turns, type Build, type Pair, type Side } from './build';
 import { differencesOf, type Difference } from './differences';
 import { record, type Recording } from './recording';
 
@@ -142,7 +143,7 @@ class Comparison {
 
   private async record(side: Side, plan: Plan, pauseMs = 0): Promise<Recording> {
     const { builds, signal } = this.options;
-    const fitted = planFor(builds[side], plan);
+    const fitted = fittedOrReason(plan, builds[side].scope);
     if (typeof fitted === 'string') return { observations: new Map(), lines: [], doubt: fitted };
     for (let tries = 1; ; tries++) {
       signal.throwIfAborted();

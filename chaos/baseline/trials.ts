@@ -7,10 +7,10 @@ import type { PropertyResult } from '../../reports';
 import type { Tally, Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { groupBy } from '../../src/basics/lists';
-import { isSameCrash } from '../checks/crash';
+import { fittedOrReason } from '../suite/explore/plan/fit';
 import { parsePlan } from '../suite/explore/plan/planFile';
 import { replayOnce, type Replayed } from '../suite/explore/search/replay';
-import { allSettled, otherSide, planFor, Turns, type Build, type Pair, type Side } from './build';
+import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
 import { chanceLimits, decide, noRuns, withRun } from './decision';
 
 type Results = readonly PropertyResult[];
@@ -85,11 +85,7 @@ function suspectsOf(finder: Side, results: Results): readonly Suspect[] {
 function isSame({ finding }: PropertyResult, { signature, crash }: Finding): boolean {
   if (finding?.signature === signature) return true;
   // A patch moves the line that a signature names.
-  return (
-    crash?.function !== undefined &&
-    crash.function === finding?.crash?.function &&
-    isSameCrash(crash, finding.crash)
-  );
+  return crash?.function !== undefined && crash.function === finding?.crash?.function;
 }
 
 function settle(suspect: Suspect, runsMax: number): void {
@@ -120,7 +116,7 @@ function planTrials({
     const replay = (side: Side): Promise<Replayed> =>
       turns.take(async () => {
         signal.throwIfAborted();
-        const fitted = planFor(builds[side], plan);
+        const fitted = fittedOrReason(plan, builds[side].scope);
         return typeof fitted === 'string'
           ? { doubt: fitted }
           : replayOnce(grounds[side], fitted, shows);

@@ -60,8 +60,8 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
     const open = trialsNow().flatMap(({ outcome, signature }) =>
       outcome === 'untried' ? signature : [],
     );
-    for (const side of open.length > 0 ? (['baseline', 'target'] as const) : [])
-      runs[side].push(await tableOf(side, open));
+    if (open.length === 0) break;
+    for (const side of ['baseline', 'target'] as const) runs[side].push(await tableOf(side, open));
   }
   const plans = sequentialPlans(builds, 'validate', options.planCount ?? planCounts.usual);
   const compared = await compareResponses({ builds, plans, signal, onProgress });

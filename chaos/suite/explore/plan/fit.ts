@@ -41,3 +41,13 @@ export function fitted(
     steps: isLive ? steps.flatMap(harmless) : steps,
   };
 }
+
+/** Like `fitted`, but returns the reason if the target cannot run the plan. */
+export function fittedOrReason(plan: Plan, scope: Scope): Plan | string {
+  try {
+    return fitted(plan, scope);
+  } catch (error) {
+    if (error instanceof Unsupported) return error.message;
+    throw error;
+  }
+}

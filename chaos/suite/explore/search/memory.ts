@@ -6,9 +6,8 @@ import { join } from 'node:path';
 
 import type { Replay, StoredPlan } from '../../../../reports/changes';
 import { groupBy } from '../../../../src/basics/lists';
-import { Unsupported } from '../../../stage';
 import type { Scope } from '../plan/drawPlan';
-import { fitted } from '../plan/fit';
+import { fittedOrReason } from '../plan/fit';
 import type { Plan } from '../plan/plan';
 import { parsePlan, writePlan, type Shown } from '../plan/planFile';
 import type { Failure } from '../run/failure';
@@ -132,12 +131,9 @@ export class Memory {
   private async decide(entry: Entry): Promise<void> {
     const { ground, scope, directory } = this.options;
     const { shows, tally, names } = entry;
-    try {
-      entry.plan = fitted(entry.plan, scope);
-    } catch (error) {
-      if (!(error instanceof Unsupported)) throw error;
-      return void (entry.doubt = error.message);
-    }
+    const fitted = fittedOrReason(entry.plan, scope);
+    if (typeof fitted === 'string') return void (entry.doubt = fitted);
+    entry.plan = fitted;
     const needed = passesNeeded(shows);
     const place = join(directory, `stored-${this.entries.indexOf(entry) + 1}`);
     for (let doubts = 0; tally.runs < (needed ?? passCounts.few);) {
