@@ -18,7 +18,7 @@ import { readPlan } from '../suite/explore/plan/planFile';
 import type { TargetChoice } from '../targets/makeTarget';
 import { openBuild, type Build, type BuildOptions, type Pair, type Side } from './build';
 import { compareResponses } from './responses';
-import { changeResults, comparedResult, crashesIn, withTrials } from './results';
+import { changeResults, comparedResult, crashesIn, notComparedResult, withTrials } from './results';
 import { sequentialPlans } from './sequentialPlans';
 import { tryFindings } from './trials';
 
@@ -88,7 +88,10 @@ export async function runWithBaseline(options: BaselineOptions): Promise<RunRepo
       if (isInternalError(error)) throw error;
     });
     // The usual run says best why the target does not start. Nothing excuses its failures.
-    if (target === undefined) return await wholeRun('target', earlier);
+    if (target === undefined) {
+      const alone = await wholeRun('target', earlier);
+      return { ...alone, properties: [...alone.properties, notComparedResult] };
+    }
     const builds = { target, baseline: await openBaseline(targets.baseline, place('baseline')) };
     progress.line('Testing the baseline.');
     const startedAt = new Date().toISOString();

@@ -35,6 +35,13 @@ const aliveCheck = defineCheck({
   evidence: { responses: 1 },
 });
 
+/** A target may fail only its first start, and its later passes say nothing about the baseline. */
+export const notComparedResult: CheckResult = inconclusive(
+  comparedCheck,
+  {},
+  'the builds were not compared, because the first start of the target failed',
+);
+
 /** Gives each failure its trial. Only a regression still fails the run. */
 export function withTrials(
   results: readonly PropertyResult[],

@@ -69,6 +69,13 @@ describeWithEtcd('a comparison with a baseline', () => {
     600_000,
   );
 
+  it('is inconclusive if the target fails only its first start', () => {
+    const once = 'case "$*" in *--data-dir*) mkdir "$0.started" 2>/dev/null && exit 1;; esac';
+    const script = `#!/bin/sh\n${once}\nexec etcd "$@"\n`;
+    writeFileSync(join(DIRECTORY, 'late'), script, { mode: 0o755 });
+    expect(chaos(`--plan txn.json --target etcd:./late --baseline ${good}`).status).toBe(2);
+  }, 600_000);
+
   it('fails on request if a response differs that no check judges', () => {
     const run = chaos(`--plan invalid.json --target ${broken} --baseline ${good} --fail-on-change`);
     expect(run).toMatchObject({
