@@ -5,8 +5,8 @@ export interface DiskUnderTest {
   readonly disk: Disk;
   /** A directory that exists and is empty. */
   readonly root: string;
-  /** Waits for syncs in progress to finish. */
-  settle(): Promise<void>;
+  /** Completes the syncs in progress. A real disk completes them by itself. */
+  settle?(): void;
   remove(): void;
 }
 
@@ -163,21 +163,25 @@ export function describeDisk(name: string, makeDisk: () => DiskUnderTest): void 
         const file = disk.create(path);
         file.append(bytes(1));
         const results: unknown[] = [];
-        file.sync((error) => results.push(error));
-        disk.syncDirectory(fixture.root, (error) => results.push(error));
+        const syncs = [
+          new Promise((resolve) => file.sync((error) => resolve(results.push(error)))),
+          new Promise((resolve) => {
+            disk.syncDirectory(fixture.root, (error) => resolve(results.push(error)));
+          }),
+        ];
         expect(results).toEqual([]);
-        await fixture.settle();
+        fixture.settle?.();
+        await Promise.all(syncs);
         expect(results).toEqual([undefined, undefined]);
         file.close();
       });
 
       test('a sync in progress completes even if the file is closed', async () => {
         const file = disk.create(path);
-        let results = 0;
-        file.sync((error) => (results += error === undefined ? 1 : 100));
+        const sync = new Promise((resolve) => file.sync(resolve));
         file.close();
-        await fixture.settle();
-        expect(results).toBe(1);
+        fixture.settle?.();
+        await expect(sync).resolves.toBeUndefined();
       });
 
       test('synchronous file and directory syncs succeed', () => {

@@ -10,36 +10,13 @@ import { TestDisk } from './testDisk';
 
 describeDisk('the disk of a real file system', () => {
   const root = mkdtempSync(join(tmpdir(), 'crucible-disk-'));
-  const disk = new FileDisk();
-  return {
-    disk,
-    root,
-    // Thread-pool work finishes in any order, so wait for several more rounds of syncs.
-    settle: async () => {
-      const files = [0, 1, 2, 3, 4].map((n) => disk.create(`${root}/settle${n}`));
-      for (let round = 0; round < 3; round++) {
-        await Promise.all(
-          files.map((file) => new Promise<void>((resolve) => file.sync(() => resolve()))),
-        );
-      }
-      for (const file of files) file.close();
-    },
-    remove: () => rmSync(root, { recursive: true }),
-  };
+  return { disk: new FileDisk(), root, remove: () => rmSync(root, { recursive: true }) };
 });
 
 describeDisk('the simulated disk', () => {
   const disk = new TestDisk(1);
   disk.createDirectory('root');
-  return {
-    disk,
-    root: 'root',
-    settle: () => {
-      disk.settle();
-      return Promise.resolve();
-    },
-    remove: () => undefined,
-  };
+  return { disk, root: 'root', settle: () => disk.settle(), remove: () => undefined };
 });
 
 describe('a simulated disk that loses power', () => {
