@@ -3,6 +3,7 @@ import { createReadStream, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 import { createReader, encodeHistory, type History } from '../src/history';
+import { withoutSecretsIn } from '../src/runtime/secrets';
 import type { RunReport } from './runReport';
 import { writeNights } from './nights/writeNights';
 import { updateLatestLink } from './runs';
@@ -28,10 +29,11 @@ export interface WriteReportsOptions {
  * @returns the absolute path of each report file.
  */
 export function writeReports(
-  report: RunReport,
+  run: RunReport,
   directory: string,
   options: WriteReportsOptions = {},
 ): Readonly<Record<DocumentName, string>> {
+  const report = withoutSecretsIn(run);
   const root = resolve(directory);
   const histories = report.histories.map((entry, i) => {
     if (entry.file !== undefined || entry.counts !== undefined) return entry;

@@ -19,6 +19,11 @@ import { layoutNames, layoutOf, processCount, setupSchema } from '../targets/set
 import type { PortLayout } from '../targets/setupSchema';
 import { withUsers, type UserAccess } from '../targets/users';
 import { checkOptions, type Schema } from '../checkOptions';
+import {
+  noteCredentials,
+  noteInheritedCredentials,
+  noteVariables,
+} from '../../src/runtime/secrets';
 
 /** The store to test. Without `binary`, `image`, `command` or `cluster`: the reference store. */
 export interface StoreOptions extends Partial<CustomApi>, PortLayout {
@@ -196,6 +201,9 @@ export async function buildTestTarget(
 }
 
 function clusterOptions(store: StoreOptions) {
+  noteInheritedCredentials();
+  noteVariables(store.environment);
+  noteCredentials(store.flags?.map(String) ?? []);
   const { electionMs = 500, disks = 'shared', fakeClock, fileCalls, ready, leader } = store;
   const noPowerReason = "power failures need the option `fileCalls: true` or `disks: 'own'`";
   const noDiskReason = "disk faults need the option `disks: 'own'`";

@@ -72,13 +72,16 @@ export class Absences {
   async cameBackBy(member: string): Promise<'snapshot' | 'log'> {
     const { session } = this;
     const { snapshotsBefore, needsSnapshot } = this.absenceOf(member);
-    if (snapshotsBefore === undefined) throw new Unsupported(`the log of ${member} cannot be read`);
+    const unreadable = new Unsupported(`the whole log of ${member} cannot be read`);
+    if (snapshotsBefore === undefined) throw unreadable;
     const endpoint = session.names.indexOf(member);
     await session.until(`${member} to catch up`, () => session.client.healthy({ endpoint }));
     const isLogged = (): boolean =>
       (snapshotsInstalled(session.cluster, member) ?? 0) > snapshotsBefore;
     const limitMs = snapshotLogLimitsMs[needsSnapshot ? 'expected' : 'unexpected'];
-    return (await session.becomesTrue(limitMs, isLogged)) ? 'snapshot' : 'log';
+    if (await session.becomesTrue(limitMs, isLogged)) return 'snapshot';
+    if (snapshotsInstalled(session.cluster, member) === undefined) throw unreadable;
+    return 'log';
   }
 
   private absenceOf(member: string): Absence {

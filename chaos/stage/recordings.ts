@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 
 import type { NamedHistory } from '../../reports';
 import { HistoryRecorder, type HistoryMeta } from '../../src/history';
+import { withoutSecrets } from '../../src/runtime/secrets';
 
 type FaultStep = Parameters<HistoryRecorder['fault']>[0];
 
@@ -44,7 +45,9 @@ export class Recordings {
       clock: this.clock,
       keepsReferences,
       meta: { name, ...this.meta, ...meta },
-      ...(file === undefined ? {} : { sink: { write: (line) => writeSync(file, line) } }),
+      ...(file === undefined
+        ? {}
+        : { sink: { write: (line) => writeSync(file, withoutSecrets(line)) } }),
     });
     for (const step of this.activeSteps) recorder.fault(step);
     this.recorders.set(name, recorder);

@@ -30,6 +30,7 @@ import {
 } from './memberSetup';
 import type { RunningMembers, StartWait } from './runningMembers';
 import type { ClusterTlsFiles } from './tlsFiles';
+import { noteCredentials } from '../../src/runtime/secrets';
 
 /** Most attempts to start, each with new ports because another process took one of them. */
 export const START_ATTEMPTS_MAX = 5;
@@ -115,6 +116,7 @@ export abstract class StartedCluster<Options extends StartedClusterOptions> impl
     if (memberCommand === undefined) return undefined;
     const helper = role.helper === undefined ? undefined : helpers?.[role.helper];
     const words = buildMemberCommand(helper?.command ?? memberCommand, setup);
+    noteCredentials(words);
     return helper
       ? { ...helper, words }
       : { ...(files && { files }), words: [...words, ...argvExtra] };

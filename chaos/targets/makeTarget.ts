@@ -1,6 +1,12 @@
 /** Creates the target that a command line or a test chose. */
 import { join } from 'node:path';
 
+import {
+  noteCredentials,
+  noteInheritedCredentials,
+  noteSecret,
+  noteVariables,
+} from '../../src/runtime/secrets';
 import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
@@ -81,6 +87,15 @@ export function withoutUsers(choice: TargetChoice): TargetChoice {
   return 'auth' in choice ? { ...choice, auth: false } : choice;
 }
 
+/** A worker process learns the secrets of its run only from the target. */
+function noteSecretsOf(choice: TargetChoice): void {
+  noteInheritedCredentials();
+  if (choice.kind === 'etcd') noteCredentials(choice.flags ?? []);
+  if (choice.kind === 'image') noteCredentials(choice.entrypoint ?? []);
+  if (choice.kind !== 'endpoints') noteVariables(choice.environment);
+  else if (choice.user) noteSecret({ name: choice.user.name, value: choice.user.password });
+}
+
 /** Creates the target, with its data and logs in `directory`. Throws if it is unavailable. */
 export async function makeTarget(
   choice: TargetChoice,
@@ -88,6 +103,7 @@ export async function makeTarget(
   options: TargetOptions = {},
   signal?: AbortSignal,
 ): Promise<Cluster> {
+  noteSecretsOf(choice);
   const hasUsers = 'auth' in choice && choice.auth === true;
   if (hasUsers)
     return withUsers((access) => buildTarget(choice, directory, { ...options, access }, signal));

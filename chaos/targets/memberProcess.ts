@@ -12,12 +12,14 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeFileSync } fr
 import { resolve as resolvePath, sep, dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
+import { withoutSecrets } from '../../src/runtime/secrets';
 import type { Action, Program } from '../reproduce/transcript';
 import { MachineLimit, TargetError } from '../target';
 import { waitUntil } from '../wait';
 import { lastLines, REASON_BYTES } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
+import { superviseLog } from './logFiles';
 import { chainFrom, familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { forgetChild, MARKER_VARIABLE, rememberChild } from './processRegistry';
 import type { FileContents } from './memberSetup';
@@ -56,6 +58,7 @@ export class MemberProcess extends MemberUnit {
   argv: readonly string[];
   private child: Launched | undefined;
   private starting: Promise<void> | undefined;
+  private logSupervision: Disposable | undefined;
 
   /** Each file is written once, because a store may rewrite or delete it. */
   private unwrittenFiles: FileContents;
@@ -134,6 +137,7 @@ export class MemberProcess extends MemberUnit {
       this.state = 'running';
       this.exitIsExpected = false;
       rememberChild(child.pid!, marker);
+      this.logSupervision = superviseLog(logFile);
       child.once('exit', () => this.onExit(child));
       // If the process exited before the listener was added, 'exit' is never emitted.
       if ((child.exitCode ?? child.signalCode) !== null) this.onExit(child);
@@ -242,6 +246,7 @@ export class MemberProcess extends MemberUnit {
     }
     forgetChild(child.pid!);
     this.options.gate?.detach();
+    this.logSupervision?.[Symbol.dispose]();
     this.child = undefined;
     this.state = 'down';
     if (this.exitIsExpected) return;
@@ -282,7 +287,7 @@ export function endOfLog(file: string): string {
   return lastLines(fileTail(file, REASON_BYTES));
 }
 
-/** The last `bytesMax` bytes of a file, from the start of a line; empty when it is missing. */
+/** The last `bytesMax` bytes of a file, in whole lines and masked; empty when it is missing. */
 export function fileTail(file: string, bytesMax: number): string {
   let descriptor: number;
   try {
@@ -295,7 +300,7 @@ export function fileTail(file: string, bytesMax: number): string {
     const start = Math.max(0, size - bytesMax);
     const buffer = Buffer.alloc(size - start);
     const bytesRead = readSync(descriptor, buffer, 0, buffer.length, start);
-    const text = buffer.toString('utf8', 0, bytesRead);
+    const text = withoutSecrets(buffer.toString('utf8', 0, bytesRead));
     return start === 0 ? text : text.slice(text.indexOf('\n') + 1);
   } finally {
     closeSync(descriptor);

@@ -20,7 +20,7 @@ const samples: Readonly<Record<string, string>> = {
   '--only': 'requests,workloads',
   '--allow': intrusionNames.join(','),
   '--etcd-flags': '--snapshot-count=10 --debug',
-  '--env': `NAME=${AWKWARD}`,
+  '--env': 'PATH',
   '--members': '5',
   '--user': 'root:PASSWORD',
 };
@@ -80,6 +80,6 @@ it('the reproduce command omits secrets and output options, but keeps repeated o
   const secrets = '--user root:hunter2 --password hunter2 --webhook https://localhost/hunter2';
   const words = `--env A=1 ${secrets} --on-finish hunter2 --json --out x --env B=2 --seeds 3`;
   expect(commandLineOf(invocationOf(parseCommand(verifyCommand, words.split(' '))))).toBe(
-    'crucible verify --target reference --env A=1 --user root:PASSWORD --env B=2 --seeds 3',
+    'crucible verify --target reference --env A --user root:PASSWORD --env B --seeds 3',
   );
 });

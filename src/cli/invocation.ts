@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 
 import type { CommandOption, CliInvocation } from '../../reports';
-import { secretFlags, withoutSecret } from './usage/mistake';
+import { secretFlags, withoutSecret } from './secretOptions';
 
 /** Flags left out of the reproduce command, as they only affect how the result is reported. */
 const outputFlags = [
@@ -42,9 +42,7 @@ export function recordOptions(command: Command): Command {
     command.on(`option:${option.name()}`, (value: string | null | undefined) => {
       options.push({
         flag,
-        ...(typeof value === 'string' && {
-          value: flag === '--user' ? withoutSecret(flag, value) : value,
-        }),
+        ...(typeof value === 'string' && { value: withoutSecret(flag, value) }),
       });
     });
   }

@@ -5,7 +5,9 @@ import { describeInternalError, isInternalError } from '../basics/internalError'
 import { columnsOf } from '../basics/wrap';
 import { exitCodes } from '../runtime/command/exitCodes';
 import { watchOutput } from '../runtime/command/brokenPipe';
+import { withoutSecrets } from '../runtime/secrets';
 import { buildProgram } from './program';
+import { noteSecretOptions } from './secretOptions';
 import type * as ErrorText from './usage/errorText';
 
 /**
@@ -20,7 +22,16 @@ function reportUnexpected(error: unknown): void {
   process.exitCode = exitCodes.internal;
 }
 
+/** Errors, warnings and progress come from everywhere, and a CI job publishes them. */
+function maskStandardError(): void {
+  const write = process.stderr.write.bind(process.stderr);
+  process.stderr.write = (text: string | Uint8Array, ...rest: never[]) =>
+    write(typeof text === 'string' ? withoutSecrets(text) : text, ...rest);
+}
+
 async function main(words: readonly string[]): Promise<void> {
+  noteSecretOptions(words);
+  maskStandardError();
   const program = buildProgram(words);
   if (words.length === 0) {
     program.outputHelp();

@@ -17,6 +17,8 @@ import type { Replay } from '../../reports/changes';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
 import type { Shard } from '../basics/shard';
+import { maskFilesIn } from '../runtime/secretFiles';
+import { withoutSecretsIn } from '../runtime/secrets';
 
 export interface ReportedRunPlan {
   readonly title: string;
@@ -175,7 +177,8 @@ export async function runWithReport(
     report = incompleteReport(plan, command, (error as Error).message);
     if (!isDiskFull(error)) failure = error as Error;
   }
-  const finalReport = writeFinal(withRunInfo(report), directory, write);
+  maskFilesIn(directory);
+  const finalReport = writeFinal(withoutSecretsIn(withRunInfo(report)), directory, write);
   await notifyRunFinished(finalReport, directory, announcements);
   if (failure !== undefined) throw failure;
   return { report: finalReport, directory };

@@ -7,7 +7,7 @@
 
 import { fetchMetrics, metricsUrl } from '../../../src/client';
 import type { RunningCluster } from '../../target';
-import { tryReadFile } from '../../targets/systemFiles';
+import { wholeLog } from '../../targets/logFiles';
 
 const FIRST_INDEX_GAUGE = /^log_first_index (\d+)$/m;
 const compactionPatterns = [
@@ -34,9 +34,8 @@ export async function compactedIndex(
   const firstIndex = FIRST_INDEX_GAUGE.exec(metrics?.text ?? '')?.[1];
   if (firstIndex !== undefined) return Number(firstIndex) - 1;
   if (!cluster.description.target.includes('etcd')) return undefined;
-  const file = cluster.log(name);
-  if (file === undefined) return undefined;
-  const log = tryReadFile(file) ?? '';
+  const log = wholeLog(cluster.log(name));
+  if (log === undefined) return undefined;
   const loggedIndex = compactedInLog(log);
   if (loggedIndex !== undefined) return loggedIndex;
   const retainedCount = retainedEntries(log);

@@ -1,7 +1,7 @@
 /** Detects snapshot installs in the logs of etcd (both log formats) and the reference store. */
 
 import type { RunningCluster } from '../../target';
-import { tryReadFile } from '../../targets/systemFiles';
+import { wholeLog } from '../../targets/logFiles';
 
 const installLines = [
   /"msg":"applied snapshot"/, // etcd with the zap logger
@@ -9,10 +9,8 @@ const installLines = [
   /installed a snapshot/, // the reference store
 ];
 
-/** Counts the snapshot installs in the member's log file; undefined if there is no log. */
+/** Counts the snapshot installs in the member's log file; undefined without a whole log. */
 export function snapshotsInstalled(cluster: RunningCluster, name: string): number | undefined {
-  const file = cluster.log(name);
-  if (file === undefined) return undefined;
-  const text = tryReadFile(file);
+  const text = wholeLog(cluster.log(name));
   return text?.split('\n').filter((line) => installLines.some((regex) => regex.test(line))).length;
 }

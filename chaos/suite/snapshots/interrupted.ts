@@ -101,7 +101,8 @@ async function interrupt(
     }
   });
   const converged = await converges(stage, follower, kind, wasInFlight);
-  const count = (snapshotsInstalled(cluster, follower) ?? 0) - (countBefore ?? 0);
+  const countAfter = snapshotsInstalled(cluster, follower);
+  const count = countAfter === undefined ? 0 : countAfter - (countBefore ?? 0);
   return [
     converged,
     checkNoLoop(kind, count),

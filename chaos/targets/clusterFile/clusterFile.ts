@@ -11,6 +11,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { parseDocument, Scalar, visit } from 'yaml';
 
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
+import { noteCredentials, noteVariables } from '../../../src/runtime/secrets';
 import { readText } from '../../../src/runtime/textFile';
 import type { Cluster } from '../../target';
 import { HAS_SET_UP, lacking, needProxies } from '../abilities';
@@ -65,6 +66,7 @@ export function clusterFileNamed(name: string): string {
 /** Reads and validates a cluster file. @throws ClusterFileError if it is invalid. */
 export function readClusterFile(file: string): ClusterDocument | RunningDocument {
   const content = contentOf(file);
+  noteSecretsIn(content);
   try {
     const isRunning = typeof content === 'object' && content !== null && 'urls' in content;
     if (isRunning) return runningDocument(file, content);
@@ -75,6 +77,15 @@ export function readClusterFile(file: string): ClusterDocument | RunningDocument
     if (!(error instanceof TemplateError)) throw error;
     throw new ClusterFileError(`${file}: ${error.message}`);
   }
+}
+
+/** Runs before the validation, whose errors may quote any field. */
+function noteSecretsIn(content: unknown, field = ''): void {
+  if (typeof content === 'string') noteCredentials(content);
+  if (typeof content !== 'object' || content === null) return;
+  if (field === 'environment') noteVariables({ ...content });
+  if (Array.isArray(content)) noteCredentials(content.map(String));
+  for (const [key, value] of Object.entries(content)) noteSecretsIn(value, key);
 }
 
 function contentOf(file: string): unknown {
@@ -180,7 +191,8 @@ function parseAsTyped(text: string): unknown {
     const advice = PLACEHOLDER_AT_START.test(line)
       ? 'put a value with a placeholder in quotes: '
       : '';
-    throw new Error(advice + error.message);
+    // The rest of the message quotes the file, in which no secret is known yet.
+    throw new Error(advice + error.message.replace(/:?\n.*/s, ''));
   }
   visit(document, {
     Scalar(position, node, path) {

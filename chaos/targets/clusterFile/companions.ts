@@ -15,6 +15,7 @@ import { isTargetError, TargetError, type Companions, type CompanionView } from 
 import { waitUntil, type WaitOptions } from '../../wait';
 import { freePorts } from '../freePorts';
 import { LinkProxies, type LinkRoute } from '../linkProxies';
+import { superviseLog } from '../logFiles';
 import { fileTail, MemberProcess } from '../memberProcess';
 import { UnitGroup, type UnitAction } from '../memberUnit';
 import { forgetDirectory, rememberDirectory } from '../processRegistry';
@@ -184,10 +185,12 @@ export class RunningCompanions extends UnitGroup implements Companions {
 /** Runs a command, appending its output to the log, and returns its exit code. */
 async function run(
   text: CommandText,
-  { document, variables, logFile }: Companion,
+  { document, unit, variables, logFile }: Companion,
 ): Promise<number> {
   const { command, argv } = expandCommand(text, variables);
   const log = openSync(logFile, 'a');
+  // While the companion runs, its own process supervises the log.
+  const supervision = unit.state === 'down' ? superviseLog(logFile) : undefined;
   try {
     const env = programEnvironment(document.environment);
     const options = { outputTo: log, cwd: String(variables['data']), env };
@@ -196,6 +199,7 @@ async function run(
     return typeof exit === 'number' ? exit : 1;
   } finally {
     closeSync(log);
+    supervision?.[Symbol.dispose]();
   }
 }
 

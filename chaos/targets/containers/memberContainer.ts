@@ -17,6 +17,7 @@ import { EngineMemory } from './engineMemory';
 import { shadowedVariables } from './images';
 import { imageMissing, type Pod } from './pod';
 import { statusOf, type ContainerRuntime, type EngineContainer } from './runtime';
+import { superviseLog } from '../logFiles';
 
 export interface MemberContainerOptions {
   readonly name: string;
@@ -50,6 +51,7 @@ export class MemberContainer extends MemberUnit {
   private container: EngineContainer | undefined;
   private isClosed = false;
   private readonly log: number;
+  private readonly logSupervision: Disposable;
 
   constructor(
     private readonly runtime: ContainerRuntime,
@@ -57,6 +59,7 @@ export class MemberContainer extends MemberUnit {
   ) {
     super(options.name, options.logFile);
     this.log = openSync(options.logFile, 'a');
+    this.logSupervision = superviseLog(options.logFile);
     this.command = options.command;
   }
 
@@ -130,6 +133,7 @@ export class MemberContainer extends MemberUnit {
     this.exitIsExpected = true;
     this.engineMemory?.stop();
     closeSync(this.log);
+    this.logSupervision[Symbol.dispose]();
   }
 
   private async create(): Promise<void> {

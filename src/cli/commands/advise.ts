@@ -30,6 +30,7 @@ import { chosenTarget, endpointsFlag } from '../verify/targetChoice';
 import { endpointsIn } from '../verify/targetSpelling';
 import { htmlFlag, jsonFlag, type Flags, type OptionsOf, newCommand } from '../flags';
 import { printWarning, printJson } from '../output';
+import { withoutSecrets, withoutSecretsIn } from '../../runtime/secrets';
 
 /** The memory that etcd's documentation recommends for a member of a typical cluster. */
 const MEMORY_LIMIT_DEFAULT = 8 * GIB;
@@ -185,7 +186,7 @@ async function run(_: unknown, options: AdviseOptions, command: Command): Promis
       startedAt = new Date();
       const observed = await observe({ ...base, signal, earlier, onSamples, onLongSearch });
       progress.clear();
-      const { store, verdict } = applyKnown(observed, options);
+      const { store, verdict } = applyKnown(withoutSecretsIn(observed), options);
       print(store, verdict, options);
       // An interrupted observation is too short to show health, so do not store or announce it.
       if (signal.aborted) break;
@@ -206,7 +207,10 @@ async function run(_: unknown, options: AdviseOptions, command: Command): Promis
   } catch (error) {
     progress.clear();
     if (!(error instanceof TargetError || error instanceof StoreUnreachable)) throw error;
-    await notify(unreachableNotification(options.name, error.message, startedAt), options);
+    await notify(
+      unreachableNotification(options.name, withoutSecrets(error.message), startedAt),
+      options,
+    );
     // Scripts rely on exit code 64 here, although the command line may well be right.
     const prefix = error instanceof StoreUnreachable ? 'the cluster is unreachable: ' : '';
     throw new UsageError(prefix + error.message);

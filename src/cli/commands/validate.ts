@@ -14,6 +14,7 @@ import { htmlFlag, jsonFlag, newCommand, type OptionsOf } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
 import { scratchDirectory } from '../scratchDirectory';
 import { printJson, printWarning } from '../output';
+import { withoutSecretsIn } from '../../runtime/secrets';
 
 const flags = { ...targetFlags, ...baselineFlags, ...htmlFlag, ...jsonFlag };
 
@@ -51,7 +52,7 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
   const baseline = baselineFromOptions(options);
   const target = targetFromOptions(options, task.print);
   const onProgress = (text: string): void => progress.update(text);
-  const api: ApiTable & Partial<ComparedTable> = baseline
+  const table: ApiTable & Partial<ComparedTable> = baseline
     ? await validateWithBaseline({
         targets: { target, baseline: baseline.target },
         directory: directory.path,
@@ -64,6 +65,7 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
         onProgress: (done, total, call) => onProgress(`${done} of ${total}: ${call}`),
       });
   progress.clear();
+  const api = withoutSecretsIn(table);
   if (options.json) printJson(api);
   else process.stdout.write(apiText(api, columnsOf(process.stdout)));
   if (api.doubt !== undefined) printWarning(`The comparison is incomplete: ${api.doubt}`);

@@ -3,7 +3,9 @@ import { CommanderError, type Command } from 'commander';
 
 import { escapeTerminalLines } from '../../basics/escapes';
 import { fitLines } from '../../basics/wrap';
-import { correctedCommands, Mistake, splitFlag, type Correction } from './mistake';
+import { withoutSecrets } from '../../runtime/secrets';
+import { splitFlag } from '../secretOptions';
+import { correctedCommands, Mistake, type Correction } from './mistake';
 import { closest } from './names';
 
 /** Returns the commands that were being parsed, from the program down to the subcommand. */
@@ -30,7 +32,7 @@ export function usageErrorText(
 ): string {
   const path = commandPath(program);
   const mistake = error instanceof CommanderError ? mistakeOf(error, path.at(-1)!) : error;
-  const message = `error: ${escapeTerminalLines(mistake.message)}`;
+  const message = `error: ${escapeTerminalLines(withoutSecrets(mistake.message))}`;
   // A program that asks for JSON, such as a fleet worker, reads the error as one line.
   if (words.includes('--json')) return `${message}\n`;
   const lines = [fitLines(message, columns)];

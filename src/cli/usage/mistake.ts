@@ -5,6 +5,7 @@
  */
 import { shellWord } from '../../basics/shell';
 import { UsageError } from '../../runtime/command/usageError';
+import { splitFlag, withoutSecret } from '../secretOptions';
 
 /** Turns the words after `crucible`, as typed, into the words that were probably meant. */
 export type Correction = (words: readonly string[]) => readonly string[];
@@ -16,12 +17,6 @@ export class Mistake extends UsageError {
     super(message);
     this.corrections = corrections;
   }
-}
-
-/** Splits `--flag=value` into its two parts. Any other word has no value. */
-export function splitFlag(word: string): readonly [flag: string, value?: string] {
-  const [, flag, value] = /^(-[^=]+)=(.*)$/s.exec(word) ?? [];
-  return flag === undefined ? [word] : [flag, value!];
 }
 
 /** Replaces a value where it was typed last: as a word, after `--flag=`, or in a list. */
@@ -52,21 +47,6 @@ export function withoutFlag(flag: string): Correction {
 export function withoutOperand(operand: string): Correction {
   return (words) =>
     words.filter((word, i) => word !== operand || /^--(?:target|endpoints)$/.test(words[i - 1]!));
-}
-
-const placeholders: ReadonlyMap<string, string> = new Map([
-  ['--password', 'PASSWORD'],
-  ['--webhook', 'URL'],
-  ['--on-finish', 'COMMAND'],
-]);
-
-/** The flags whose values can contain a token. */
-export const secretFlags: readonly string[] = [...placeholders.keys()];
-
-/** Returns the value of a flag with a placeholder for any secret, since output is often shared. */
-export function withoutSecret(flag: string, value: string): string {
-  if (flag === '--user') return value.replace(/:.*/s, ':PASSWORD');
-  return placeholders.get(flag) ?? value.replaceAll(/(?<=\/\/[^/:@]*:)[^/]*@/g, 'PASSWORD@');
 }
 
 /** Returns each corrected command line, ready to be pasted into a shell. */

@@ -3,6 +3,7 @@ import { InvalidArgumentError } from 'commander';
 import { isStoreVariable, readClusterFile, type TargetChoice } from '../../../chaos';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
+import { noteInheritedCredentials, noteVariables } from '../../runtime/secrets';
 import { runtimeFlag, type Flags, type OptionsOf } from '../flags';
 
 export const memberFlags = {
@@ -71,6 +72,8 @@ export function withMemberOptions(
     throw new UsageError('--env applies only to members that crucible starts');
   }
   const environment = Object.fromEntries(env.map(entryOf));
+  noteVariables(environment);
+  noteInheritedCredentials();
   const ignoredNames = Object.keys(process.env)
     .filter((name) => isStoreVariable(name) && !Object.hasOwn(environment, name))
     // Do not warn about variables for clients such as etcdctl, which never affect a member.

@@ -1,6 +1,7 @@
 /** Shows progress: one updating line on a terminal, or an occasional new line in a CI log. */
 import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { columnsOf, fitLines, wrap } from '../../basics/wrap';
+import { withoutSecrets } from '../secrets';
 
 export interface ProgressStream {
   readonly isTTY?: boolean;
@@ -34,7 +35,7 @@ export class ProgressLine {
       return;
     }
     // The line is rewritten in place, so it must not reach the edge of the terminal.
-    const [first, ...rest] = wrap(escapeTerminal(text), columnsOf(this.stream) - 5);
+    const [first, ...rest] = wrap(escapeTerminal(withoutSecrets(text)), columnsOf(this.stream) - 5);
     const shown = first!.slice(0, columnsOf(this.stream) - 5) + (rest.length > 0 ? ' ...' : '');
     this.stream.write(`\r\u001b[K${shown}`);
     this.isLineVisible = true;
@@ -54,6 +55,7 @@ export class ProgressLine {
   }
 
   private write(text: string): void {
-    this.stream.write(`${fitLines(escapeTerminalLines(text), columnsOf(this.stream))}\n`);
+    const safe = escapeTerminalLines(withoutSecrets(text));
+    this.stream.write(`${fitLines(safe, columnsOf(this.stream))}\n`);
   }
 }

@@ -1,0 +1,69 @@
+/**
+ * Bounds the log of a process. A store writes straight to its file, since a pipe would block it
+ * whenever the runner is busy. So a timer cuts the middle out of a log that has grown too long.
+ */
+import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
+
+import { MIB } from '../../src/basics/sizes';
+import { maskFile } from '../../src/runtime/secretFiles';
+import { tryReadFile } from './systemFiles';
+
+const LOG_MIB_DEFAULT = 32;
+const CHECK_INTERVAL_MS = 50;
+/** The share of the limit that a cut keeps, at each end of the log. */
+const KEPT_SHARE = 1 / 16;
+
+/** Where each log was cut, and how much of it is gone. */
+const cuts = new Map<string, { readonly startBytes: number; readonly goneBytes: number }>();
+
+function logBytesMax(): number {
+  const mebibytes = Number(process.env['CRUCIBLE_LOG_MIB']);
+  return (mebibytes > 0 ? mebibytes : LOG_MIB_DEFAULT) * MIB;
+}
+
+function bytesAt(descriptor: number, position: number, length: number): Buffer {
+  const buffer = Buffer.alloc(length);
+  return buffer.subarray(0, readSync(descriptor, buffer, 0, length, position));
+}
+
+/** Keeps only whole lines, because masking would not recognise a part of a secret. */
+function cutIfTooLong(file: string, descriptor: number, bytesMax: number): void {
+  const { size } = fstatSync(descriptor);
+  if (size <= bytesMax) return;
+  const keptBytes = Math.floor(bytesMax * KEPT_SHARE);
+  const startBytes =
+    cuts.get(file)?.startBytes ?? bytesAt(descriptor, 0, keptBytes).lastIndexOf('\n') + 1;
+  const tail = bytesAt(descriptor, fstatSync(descriptor).size - keptBytes, keptBytes);
+  const end = tail.subarray(tail.indexOf('\n') + 1);
+  const goneBytes = (cuts.get(file)?.goneBytes ?? 0) + size - startBytes - end.length;
+  cuts.set(file, { startBytes, goneBytes });
+  const notice =
+    `[raft-crucible cut about ${Math.round(goneBytes / MIB)} MiB here, ` +
+    `because the log exceeded ${bytesMax / MIB} MiB (CRUCIBLE_LOG_MIB)]\n`;
+  const rest = Buffer.concat([Buffer.from(notice), end]);
+  // The store goes on appending. Truncating first puts its next lines after the kept ones.
+  ftruncateSync(descriptor, startBytes + rest.length);
+  writeSync(descriptor, rest, 0, rest.length, startBytes);
+}
+
+/** Keeps a log within its limit until disposal, which also masks the secrets in it. */
+export function superviseLog(file: string): Disposable {
+  const descriptor = openSync(file, 'r+');
+  // A new cluster may reuse the directory of one whose logs were removed.
+  if (fstatSync(descriptor).size <= (cuts.get(file)?.startBytes ?? 0)) cuts.delete(file);
+  const check = (): void => cutIfTooLong(file, descriptor, logBytesMax());
+  const timer = setInterval(check, CHECK_INTERVAL_MS).unref();
+  return {
+    [Symbol.dispose]: () => {
+      clearInterval(timer);
+      check();
+      closeSync(descriptor);
+      maskFile(file);
+    },
+  };
+}
+
+/** Returns a log, or undefined if it is missing or was cut: it then cannot show what is absent. */
+export function wholeLog(file: string | undefined): string | undefined {
+  return file === undefined || cuts.has(file) ? undefined : tryReadFile(file);
+}

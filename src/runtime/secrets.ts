@@ -1,0 +1,145 @@
+/**
+ * Keeps the user's secrets out of all output. Code that receives a command or a variable from the
+ * user notes it here, and each output passes through `withoutSecrets`.
+ *
+ * Masking works by value, because a store may repeat a secret anywhere and in any encoding.
+ */
+import { existsSync } from 'node:fs';
+
+import { credentialsIn, isCredentialName, type Secret } from '../basics/credentials';
+
+export const MASK = 'REDACTED';
+
+/**
+ * Reports are full of short words, numbers and addresses. Masking one of them everywhere would ruin
+ * the report and reveal the secret too, so such a value is masked only after its name.
+ */
+const ORDINARY_VALUE =
+  /^(?:.{0,5}|[a-z]{0,8}|\d{0,8}|\d+000|(?:localhost|(?:\d+\.){3}\d+)(?::\d+)?)$/;
+/** Separators, or the text between a name and its value in etcd's log. */
+const AFTER_NAME = String.raw`(?:[^\w\n]{1,5}(?:variable-value\W{1,5})?|(?<=-p))`;
+/** A log may show the lines of a key one by one, and a pattern has a limited size. */
+const PIECE = /.{1,300}/gu;
+const VARIABLE_REFERENCE = /^\$\{?(\w+)\}?$/;
+
+/** Each secret by the source of the pattern that finds it. */
+const secrets = new Map<string, Secret>();
+let finder: { readonly pattern: RegExp; readonly secrets: readonly Secret[] } | undefined;
+
+/** Matches a character as itself, or as JSON, a URL, a shell, Markdown or HTML escapes it. */
+function characterPattern(character: string): string {
+  if (/[a-z\d]/i.test(character)) return character;
+  const units = character.split('').map((unit) => unit.charCodeAt(0).toString(16).padStart(4, '0'));
+  const percent = Buffer.from(character).toString('hex').replaceAll(/../g, '%$&');
+  const spellings = [
+    String.raw`\\{0,3}${units.map((unit) => `\\u${unit}`).join('')}`,
+    units.map((unit) => String.raw`\\{1,2}u${unit}`).join(''),
+    percent,
+    percent.toUpperCase(),
+    String.raw`&#?\w{2,5};`,
+    ...(character === "'" ? [String.raw`'\\{1,2}''`] : []),
+    ...(character === ' ' ? [String.raw`\+`] : []),
+  ];
+  return `(?:${spellings.join('|')})`;
+}
+
+function patternOf(text: string): string {
+  return Array.from(text, characterPattern).join('');
+}
+
+function percentDecoded(text: string): string {
+  return text.replaceAll(/(?:%[\da-f]{2})+/gi, (bytes) =>
+    Buffer.from(bytes.replaceAll('%', ''), 'hex').toString(),
+  );
+}
+
+function add(source: string, secret: Secret): void {
+  if (secrets.has(source)) return;
+  secrets.set(source, secret);
+  finder = undefined;
+}
+
+export function noteSecret({ name, value }: Secret): void {
+  for (const line of new Set(
+    [value, percentDecoded(value)].flatMap((one) => one.match(PIECE) ?? []),
+  )) {
+    const secret = { name, value: line.trim() };
+    if (secret.value === '' || secret.value === MASK) continue;
+    const pattern = patternOf(secret.value);
+    if (!ORDINARY_VALUE.test(secret.value) && !existsSync(secret.value)) {
+      const base64 = Buffer.from(secret.value).toString('base64').replace(/.?=+$/, '');
+      add(pattern, secret);
+      add(patternOf(base64), { name, value: base64 });
+    } else if (name !== '') {
+      add(
+        String.raw`${pattern}(?<=(?<!\w)${patternOf(name)}${AFTER_NAME}${pattern})(?!\w)`,
+        secret,
+      );
+    }
+  }
+}
+
+/** Notes the credentials in a command or a configuration file. */
+export function noteCredentials(text: string | readonly string[]): void {
+  for (const { name, value } of credentialsIn(text)) {
+    const [, variable] = VARIABLE_REFERENCE.exec(value) ?? [];
+    const isReference = variable !== undefined && /^[A-Z_\d]+$/.test(variable);
+    if (!isReference) noteSecret({ name, value });
+    if (variable !== undefined) noteSecret({ name: variable, value: process.env[variable] ?? '' });
+  }
+}
+
+/** Notes variables that the user set for a store. Any of their values may be a secret. */
+export function noteVariables(variables: Readonly<Record<string, unknown>> = {}): void {
+  for (const [name, value] of Object.entries(variables)) {
+    noteSecret({ name, value: String(value) });
+    noteCredentials(String(value));
+  }
+}
+
+/** Notes the credentials among our own variables, which a store inherits. */
+export function noteInheritedCredentials(): void {
+  for (const [name, value = ''] of Object.entries(process.env)) {
+    if (isCredentialName(name) && !existsSync(value)) noteSecret({ name, value });
+    else if (value.includes('://')) noteCredentials(value);
+  }
+}
+
+export function hasSecrets(): boolean {
+  return secrets.size > 0;
+}
+
+/** Replaces each secret that was noted. `replace` also gets the secret as the text spells it. */
+export function withoutSecrets(
+  text: string,
+  replace: (spelling: string, secret: Secret) => string = () => MASK,
+): string {
+  if (secrets.size === 0) return text;
+  finder ??= newFinder();
+  const { pattern, secrets: all } = finder;
+  return text.replaceAll(pattern, (spelling, ...groups: readonly unknown[]) =>
+    replace(spelling, all[groups.indexOf(spelling)]!),
+  );
+}
+
+/** The longest secret comes first, since a shorter one may be a part of it. */
+function newFinder(): NonNullable<typeof finder> {
+  const sorted = [...secrets].sort(([, a], [, b]) => b.value.length - a.value.length);
+  const pattern = new RegExp(sorted.map(([source]) => `(${source})`).join('|'), 'g');
+  return { pattern, secrets: sorted.map(([, secret]) => secret) };
+}
+
+/** Masks all strings in plain data. Parts without a secret are shared with the original. */
+export function withoutSecretsIn<Data>(data: Data): Data {
+  if (typeof data === 'string') return withoutSecrets(data) as Data;
+  const isPlain = Array.isArray(data) || (data as object | undefined)?.constructor === Object;
+  if (!isPlain || secrets.size === 0) return data;
+  let copy: Data | undefined;
+  for (const key of Object.keys(data as object) as (keyof Data)[]) {
+    const masked = withoutSecretsIn(data[key]);
+    if (Object.is(masked, data[key])) continue;
+    copy ??= (Array.isArray(data) ? [...data] : { ...data }) as Data;
+    copy[key] = masked;
+  }
+  return copy ?? data;
+}
