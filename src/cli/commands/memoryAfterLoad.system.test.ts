@@ -16,6 +16,8 @@ const GROWTH_RATIO_MAX = 1.4;
 const IDLE_RATIO_MAX = 1.25;
 /** How long a member may take to release memory (bound M11). */
 const RELEASE_MS = 60_000;
+/** A put that is sent again adds to the load, so only a hang may reach this limit. */
+const PUT_LIMIT_MS = 170_000;
 
 /** Overwrites one key with `valueCount` values of 1 MiB each. */
 async function load(member: ServedMember, valueCount: number): Promise<void> {
@@ -23,7 +25,7 @@ async function load(member: ServedMember, valueCount: number): Promise<void> {
   const put = async (): Promise<void> => {
     while (next < valueCount) {
       const value = ''.padEnd(MIB, `${next++}`);
-      await untilOk(() => member.client.put({ key: 'status', value }));
+      await untilOk(() => member.client.put({ key: 'status', value }, { timeoutMs: PUT_LIMIT_MS }));
     }
   };
   await Promise.all(Array.from({ length: CONCURRENCY }, put));

@@ -148,8 +148,10 @@ export async function soloStore(faults: SoloDefects, signal: AbortSignal): Promi
     await cluster.start();
     return cluster as unknown as RunningCluster;
   };
+  // Only a member that stops responding may cause a timeout, however slow the machine is.
+  const timeoutMs = faults.hangs || faults.writesMax !== undefined ? HANG_MS : 60_000;
   const openStage = () =>
-    Stage.open({ ...stubCluster(''), start }, { name: NAME, seed: '', signal, timeoutMs: 1_000 });
+    Stage.open({ ...stubCluster(''), start }, { name: NAME, seed: '', signal, timeoutMs });
   return new SearchedStore(await openStage(), openStage, faults.hangs && HANG_MS);
 }
 
