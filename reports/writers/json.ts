@@ -15,6 +15,7 @@ import {
   type RunReport,
   type Verdict,
 } from '../runReport';
+import { noteOption, withoutSecretsIn } from '../../src/runtime/secrets';
 
 /** Incremented whenever an older reader would misinterpret the file. */
 export const RESULT_FORMAT_VERSION = 1;
@@ -74,7 +75,11 @@ export function reportIn({
   upgrades: _upgrades,
   ...report
 }: StoredResult) {
-  if (formatVersion === RESULT_FORMAT_VERSION && Array.isArray(report.properties)) return report;
+  if (formatVersion === RESULT_FORMAT_VERSION && Array.isArray(report.properties)) {
+    // Older versions stored secrets with the command, and those must not reach new outputs.
+    for (const { flag, value = '' } of report.invocation?.options ?? []) noteOption(flag, value);
+    return withoutSecretsIn(report);
+  }
   throw new Error(
     `expected a result in format version ${RESULT_FORMAT_VERSION}, ` +
       `but it has version ${formatVersion}`,

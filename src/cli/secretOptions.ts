@@ -1,5 +1,5 @@
 /** The secrets on our own command line, and what is shown in their place. */
-import { noteCredentials, noteSecret, noteVariables, withoutSecrets } from '../runtime/secrets';
+import { noteCredentials, noteOption, withoutSecrets } from '../runtime/secrets';
 
 const placeholders: ReadonlyMap<string, string> = new Map([
   ['--password', 'PASSWORD'],
@@ -16,22 +16,23 @@ export function splitFlag(word: string): readonly [flag: string, value?: string]
   return flag === undefined ? [word] : [flag, value!];
 }
 
+/** Reads the value of `--env`, which may give only the name of one of our own variables. */
+export function entryOf(text: string): readonly [name: string, value: string] {
+  const at = text.indexOf('=');
+  return at < 0 ? [text, process.env[text]!] : [text.slice(0, at), text.slice(at + 1)];
+}
+
 /** Runs before the command line is parsed, since a usage error may repeat any of its words. */
 export function noteSecretOptions(words: readonly string[]): void {
-  noteCredentials(words);
   const parts = words.flatMap((word) => splitFlag(word));
-  for (const [i, value = ''] of parts.entries()) {
-    const flag = parts[i - 1];
-    const [, name, assigned] = /^([^=]*)=(.*)$/s.exec(value) ?? [];
-    if (flag === '--env' && name !== undefined) noteVariables({ [name]: assigned });
-    if (flag === '--webhook') noteSecret({ name: flag, value });
-  }
+  noteCredentials(words);
+  for (const [i, value = ''] of parts.entries()) noteOption(parts[i - 1] ?? '', value);
 }
 
 /** Returns the value of a flag as it may be shared. `--env NAME` reads the variable again. */
 export function withoutSecret(flag: string, value: string): string {
   if (flag === '--user') return value.replace(/:.*/s, ':PASSWORD');
   if (flag === '--env') return value.replace(/=.*/s, '');
-  noteCredentials(value);
+  noteOption(flag, value);
   return placeholders.get(flag) ?? withoutSecrets(value);
 }

@@ -27,6 +27,7 @@ const spellings = [
   (text) => new URLSearchParams({ text }).toString(),
   (text) => text.replaceAll('&', '&amp;').replaceAll('"', '&#34;'),
   shellWord,
+  (text) => JSON.stringify(shellWord(shellWord(text))),
   (text) => text.replaceAll(/[*_#<>\\]/g, '\\$&'),
 ] satisfies ((text: string) => string)[];
 

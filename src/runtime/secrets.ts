@@ -37,7 +37,7 @@ function characterPattern(character: string): string {
     percent,
     percent.toUpperCase(),
     String.raw`&#?\w{2,5};`,
-    ...(character === "'" ? [String.raw`'\\{1,2}''`] : []),
+    ...(character === "'" ? [String.raw`'[\\'"]{2,30}'`] : []),
     ...(character === ' ' ? [String.raw`\+`] : []),
   ];
   return `(?:${spellings.join('|')})`;
@@ -95,6 +95,14 @@ export function noteVariables(variables: Readonly<Record<string, unknown>> = {})
     noteSecret({ name, value: String(value) });
     noteCredentials(String(value));
   }
+}
+
+/** Notes the secrets in an option of our own command line. */
+export function noteOption(flag: string, value: string): void {
+  const [, name, assigned] = /^([^=]*)=(.*)$/s.exec(value) ?? [];
+  if (flag === '--env' && name !== undefined) noteVariables({ [name]: assigned });
+  else if (flag === '--webhook') noteSecret({ name: flag, value });
+  else noteCredentials(value);
 }
 
 /** Notes the credentials among our own variables, which a store inherits. */

@@ -81,7 +81,7 @@ export function readClusterFile(file: string): ClusterDocument | RunningDocument
 
 /** Runs before the validation, whose errors may quote any field. */
 function noteSecretsIn(content: unknown, field = ''): void {
-  if (typeof content === 'string') noteCredentials(content);
+  if (typeof content === 'string') noteCredentials([field, content]);
   if (typeof content !== 'object' || content === null) return;
   if (field === 'environment') noteVariables({ ...content });
   if (Array.isArray(content)) noteCredentials(content.map(String));

@@ -13,6 +13,9 @@ import { UsageError } from '../../runtime/command/usageError';
 import { positiveInteger, atMost } from '../numbers';
 import { duration } from '../units';
 import type { Flags, OptionsOf } from '../flags';
+import { credentialsIn } from '../../basics/credentials';
+import { withoutSecrets } from '../../runtime/secrets';
+import { entryOf } from '../secretOptions';
 
 export const SEEDS_DEFAULT = 100;
 /** The largest cluster to simulate: more than real clusters have. Cost grows quadratically. */
@@ -61,12 +64,13 @@ function readPlan(file: string): string {
 function optionsOf({ members = 3, env = [], faults, ...flags }: NodeFlags): GoNodeOptions {
   const seed = Number(flags.seed ?? flags.from);
   if (!Number.isInteger(seed)) throw new UsageError('with --node, --seed must be an integer');
-  if (!env.every((word) => /^\w+=/.test(word))) throw new UsageError('--env needs NAME=VALUE');
+  if (!env.every((word) => /^\w+=/.test(word) || process.env[word] !== undefined))
+    throw new UsageError('--env needs NAME=VALUE, or the NAME of a variable that is set');
   const switches = faults?.split(',').map((f) => [f.replace(/^no-/, ''), !f.startsWith('no-')]);
   return {
     seed,
     count: members,
-    env: Object.fromEntries(env.map((word) => word.split(/=(.*)/s) as [string, string])),
+    env: Object.fromEntries(env.map(entryOf)),
     faults: Object.fromEntries((switches ?? []) as [string, boolean][]),
     numRuns: flags.seeds ?? (flags.minutes === undefined ? PLANS_DEFAULT : Infinity),
     timeLimitMs: flags.minutes && flags.minutes * 60_000,
@@ -74,16 +78,22 @@ function optionsOf({ members = 3, env = [], faults, ...flags }: NodeFlags): GoNo
   };
 }
 
+/** A replay needs the settings of the nodes, so only a credential is left to the environment. */
+function shownVariable(word: string): readonly string[] {
+  return ['--env', credentialsIn(word).length > 0 ? entryOf(word)[0] : word];
+}
+
 /** Saves a failure, and returns its description. */
 function save(failure: PropertyFailure, folder: string, flags: NodeFlags): string {
   const [plan, trace] = [join(folder, 'plan.json'), join(folder, 'trace.txt')];
   mkdirSync(folder, { recursive: true });
   writeFileSync(plan, `${JSON.stringify(failure.plan)}\n`);
-  writeFileSync(trace, `${failure.story}\n`);
-  const words = ['--node', flags.node!, ...(flags.env ?? []).flatMap((word) => ['--env', word])];
+  writeFileSync(trace, `${withoutSecrets(failure.story)}\n`);
+  const words = ['--node', flags.node!, ...(flags.env ?? []).flatMap(shownVariable)];
   if (flags.members !== undefined) words.push('--members', String(flags.members));
   const replay = `crucible simulate ${[...words, '--plan', plan].map(shellWord).join(' ')}`;
-  return `${failure.summary}\nFull trace, with the nodes' logs: ${trace}\nReplay: ${replay}`;
+  const summary = withoutSecrets(failure.summary);
+  return `${summary}\nFull trace, with the nodes' logs: ${trace}\nReplay: ${replay}`;
 }
 
 export async function simulateNode(path: string, flags: NodeFlags): Promise<number> {

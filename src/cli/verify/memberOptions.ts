@@ -5,6 +5,7 @@ import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
 import { noteInheritedCredentials, noteVariables } from '../../runtime/secrets';
 import { runtimeFlag, type Flags, type OptionsOf } from '../flags';
+import { entryOf } from '../secretOptions';
 
 export const memberFlags = {
   ...runtimeFlag,
@@ -48,11 +49,6 @@ function parseEntrypoint(text: string): readonly string[] {
   const words = text.split(/\s+/).filter(Boolean);
   if (words.length === 0) throw new InvalidArgumentError('Expected a program, such as "etcd".');
   return words;
-}
-
-function entryOf(text: string): readonly [name: string, value: string] {
-  const at = text.indexOf('=');
-  return at < 0 ? [text, process.env[text]!] : [text.slice(0, at), text.slice(at + 1)];
 }
 
 /**
