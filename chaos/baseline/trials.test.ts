@@ -77,10 +77,10 @@ describe.each([
 });
 
 it('a crash is the same on both builds if a patch has only moved its line', async () => {
-  const crashAt = (name: string, line: number) => ({
+  const crashAt = (name: string, line: number, reason = 'nil') => ({
     ...lost,
     signature: `crash:${name}@${line}`,
-    crash: { process: 'm1', exit: '2', function: name, reason: 'nil' },
+    crash: { process: 'm1', exit: '2', function: name, reason },
   });
   const always = { target: 'x', baseline: 'x' };
   expect(await trialsOf(always, crashAt('put', 1), crashAt('put', 2))).toEqual(['both', 'ok']);
@@ -90,4 +90,6 @@ it('a crash is the same on both builds if a patch has only moved its line', asyn
     'undecided',
     'fail',
   ]);
+  const [outcome] = await trialsOf(always, crashAt('put', 1, 'no bucket'), crashAt('put', 2));
+  expect(outcome).toBe('regression');
 });

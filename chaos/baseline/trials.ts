@@ -7,6 +7,7 @@ import type { PropertyResult } from '../../reports';
 import type { Tally, Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { groupBy } from '../../src/basics/lists';
+import { hasSameReason } from '../checks/crash';
 import { fittedOrReason } from '../suite/explore/plan/fit';
 import { parsePlan } from '../suite/explore/plan/planFile';
 import { replayOnce, type Replayed } from '../suite/explore/search/replay';
@@ -84,8 +85,10 @@ function suspectsOf(finder: Side, results: Results): readonly Suspect[] {
 
 function isSame({ finding }: PropertyResult, { signature, crash }: Finding): boolean {
   if (finding?.signature === signature) return true;
-  // A patch moves the line that a signature names.
-  return crash?.function !== undefined && crash.function === finding?.crash?.function;
+  // A patch moves the line that a signature names, and may add another panic to a function.
+  const other = finding?.crash;
+  if (crash?.function === undefined || crash.function !== other?.function) return false;
+  return hasSameReason(crash, other);
 }
 
 function settle(suspect: Suspect, runsMax: number): void {

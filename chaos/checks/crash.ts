@@ -68,6 +68,10 @@ export function panicFields({ function: name, reason }: Crash): Panic {
 /** Whether one test crashed two builds in the same way. Their line numbers may differ. */
 export function isSameCrash(one: Panic, other: Panic): boolean {
   if (one.function !== undefined && one.function === other.function) return true;
+  return hasSameReason(one, other);
+}
+
+export function hasSameReason(one: Panic, other: Panic): boolean {
   return withoutValues(one.reason ?? '') === withoutValues(other.reason ?? '');
 }
 
