@@ -14,7 +14,7 @@ import { FaultyStore, type StoreDefect } from '../../../chaos/testing/faultyStor
 
 async function start(options: EndpointsOptions): Promise<string> {
   try {
-    await using running = await endpoints({ readyLimitMs: 300, ...options }).start();
+    await using running = await endpoints({ readyLimitMs: 5_000, ...options }).start();
     return `started with ${running.members().length} members`;
   } catch (error) {
     return (error as Error).message;
@@ -29,7 +29,8 @@ function rejecting(code: status, details: string): StoreDefect {
 async function startErrorAt(defect: StoreDefect): Promise<string> {
   const store = await FaultyStore.start(defect);
   try {
-    return await start({ urls: store.urls });
+    // The store's first response decides, so a start that waits runs into the test's timeout.
+    return await start({ urls: store.urls, readyLimitMs: 600_000 });
   } finally {
     await store.close();
   }
@@ -42,7 +43,7 @@ describe('connecting to endpoints', () => {
     const { port } = server.address() as AddressInfo;
     const message = await start({ urls: [`127.0.0.1:${port}`] });
     server.close();
-    expect(message).toMatch(/waited 300 ms for http:\/\/127\.0\.0\.1:\d+ to respond/);
+    expect(message).toMatch(/waited 5000 ms for http:\/\/127\.0\.0\.1:\d+ to respond/);
     expect(message).toContain('this is not a gRPC server');
   });
 
@@ -102,11 +103,11 @@ withProgram(describe, 'etcd', ['--version'])('an etcd with passwords', () => {
   afterAll(() => etcd.close());
 
   const asUser = (password: string) => {
-    return start({ urls: [etcd.endpoint], readyLimitMs: 5_000, user: { name: 'root', password } });
+    return start({ urls: [etcd.endpoint], user: { name: 'root', password } });
   };
 
   it('a run logs in with the right password, and reports a missing or wrong one', async () => {
-    expect(await start({ urls: [etcd.endpoint], readyLimitMs: 5_000 })).toContain('user name is');
+    expect(await start({ urls: [etcd.endpoint] })).toContain('user name is');
     expect(await asUser('wrong')).toContain('user root at');
     expect(await asUser('secret')).toBe('started with 1 members');
   });

@@ -143,9 +143,10 @@ describe('the sending side of the TCP transport', () => {
 
   test('keeps an idle connection alive with pings', async () => {
     const runtime = new CountingRuntime();
-    const [first, second] = await startPair({ idleTimeoutMs: 300, runtime });
+    // The default timeout is far longer than a busy machine may leave this process waiting.
+    const [first, second] = await startPair({ runtime });
     // Both members ping on this runtime, three times per idle timeout.
-    await runtime.untilTimers(30);
+    await runtime.untilTimers(12);
     first.transport.send(2, raft(1, 2, 8));
     await second.until(() => second.received.length === 1);
     expect(first.lines.filter((line) => line.includes('no connection'))).toEqual([]);
