@@ -49,6 +49,8 @@ export interface Outcome {
   readonly rejection?: { readonly ground: Ground; readonly text: string };
   /** The response. Absent if the model does not predict it. */
   readonly value?: object;
+  /** For a valid request that is rejected: its outcome at a store that ignores the ground. */
+  readonly ifIgnored?: Outcome;
 }
 
 /** A request this close to the size limit may be on either side, as the store adds a header. */
@@ -59,7 +61,7 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
   const { request } = call;
   const names = state.alarms.filter((alarm) => alarm === 'NOSPACE');
   const listsAlarms = request.f === 'alarmList' && !limits.hasSmallQuota;
-  const executed = listsAlarms ? { state, value: { names } } : execute(state, request);
+  const executed: Outcome = listsAlarms ? { state, value: { names } } : execute(state, request);
   const isChange = executed.state !== state;
   const decision = permissionOf(state, call);
   const excess = request.f === 'put' ? request.value.value.length - limits.requestBytes : -Infinity;
@@ -79,9 +81,23 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
   const rejected = ([ground, text]: (typeof grounds)[number]): Outcome => ({
     state,
     rejection: { ground, text },
+    ...(executed.rejection === undefined && { ifIgnored: executed }),
   });
   const certain = possible.find(([, , , isCertain]) => isCertain);
   return certain ? [rejected(certain)] : [executed, ...possible.map(rejected)];
+}
+
+/** Returns the reads that show whether a store has the alarms and access rules of a state. */
+export function inspectionsOf({ rules, passwords: current }: State): readonly Request[] {
+  const login = { name: ROOT_ROLE, password: current[ROOT_ROLE] ?? passwords[0] };
+  const users = [...rules.rolesByUser.keys()];
+  const roles = [...rules.grantsByRole.keys()];
+  return [
+    { f: 'alarmList' },
+    ...(users.includes(ROOT_ROLE) ? [{ f: 'login', value: login } as const] : []),
+    ...users.map((name) => ({ f: 'userGet', value: { name } }) as const),
+    ...roles.map((name) => ({ f: 'roleGet', value: { name } }) as const),
+  ];
 }
 
 /** Whether etcd counts the request against its quota: it has a put in any branch, or is a grant. */

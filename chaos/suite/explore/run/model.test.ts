@@ -2,6 +2,7 @@ import { op } from '../../../../src/history';
 import { limitsOf } from '../plan/flags';
 import type { Request } from '../plan/plan';
 import { access } from '../plan/requests';
+import { inspectionsOf } from './expected';
 import { Model } from './model';
 import { failureOfMismatch, type Exchange } from './responses';
 import type { Reply } from './sender';
@@ -42,8 +43,9 @@ function modelAfter(
     const mismatch = model.observe(
       group.map(([request, reply, more]) => ({ request, reply, user: 'root', ...times, ...more })),
     );
-    if (mismatch !== undefined)
-      return { model, symptom: failureOfMismatch(mismatch, model).symptom };
+    if (mismatch === undefined) continue;
+    const { symptom } = failureOfMismatch(mismatch, model);
+    return { model, symptom, suspicion: mismatch.suspicion };
   }
   return { model, symptom: model.isOn ? 'none' : 'gave up' };
 }
@@ -187,4 +189,51 @@ it('a write that an alarm forbids is blamed, and not the read beside it that sho
     [put, served(2)],
   ];
   expect(modelAfter([noSpace, together]).symptom).toBe('served despite NOSPACE of put');
+});
+
+describe('a store that ignores a rule, while a write without a response could have lifted it', () => {
+  const asUser = { user: 'u' };
+  const compact: Request = { f: 'compact', value: { revision: 1 } };
+  const grant: Request = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 60 } };
+  const lostDisable: Row = [access({ change: 'disable' }), lost];
+  const lostDisarm: Row = [{ f: 'alarmDisarm', value: { alarm: 'NOSPACE' } }, lost];
+  const denied: Row = [get, rejected('denied'), asUser];
+  const nestedPut = op.txn({ success: [op.txn({ success: [put] })] });
+  const written = { succeeded: true, results: [{ succeeded: true, results: [{}] }] };
+  const login: Request = { f: 'login', value: { name: 'root', password: 'first' } };
+
+  it.each<[string, readonly Row[]]>([
+    ['permissions of compact', [...enable, lostDisable, [compact, served(1), asUser], denied]],
+    [
+      'permissions of leaseGrant',
+      [...enable, lostDisable, [grant, served(1, { lease: '1' }), { user: '' }], denied],
+    ],
+    ['NOSPACE of txn', [noSpace, lostDisarm, [nestedPut, served(2, written)], [put, full]]],
+    ['NOSPACE of txn', [noSpace, [nestedPut, lost], [get, read(2, pair('1', 2))]]],
+    ['permissions of put', [...enable, [put, lost, asUser], [get, read(2, pair('1', 2))]]],
+  ])('is suspected of it: served despite %s', (symptom, rows) => {
+    const { model, suspicion } = modelAfter(rows);
+    expect(failureOfMismatch(suspicion!.breach, model).symptom).toBe(`served despite ${symptom}`);
+  });
+
+  it('is cleared by a read of a state that the suspicion does not predict', () => {
+    const { suspicion } = modelAfter([...enable, lostDisable, [get, read(1), asUser], denied]);
+    const isRefuted = (reply: Reply): boolean =>
+      suspicion!.model.observe([{ request: login, reply, user: '', startMs: 90, endMs: 91 }]) !==
+      undefined;
+    expect(inspectionsOf(suspicion!.model.states[0]!)).toContainEqual(login);
+    expect([isRefuted(served(0)), isRefuted(rejected('not enabled'))]).toEqual([false, true]);
+  });
+
+  it('passes as long as the write explains every response', () => {
+    const rows: Row[] = [...enable, lostDisable, [compact, served(1), asUser]];
+    expect(modelAfter([...rows, [get, read(1), asUser]]).symptom).toBe('none');
+  });
+
+  it('is not suspected because of a rejection, which shows that its rule was in force', () => {
+    const lostEnable: Row = [access({ change: 'enable' }), lost];
+    const rows: Row[] = [...enable.slice(0, -1), lostEnable, denied, [compact, served(1), asUser]];
+    const { symptom, suspicion } = modelAfter(rows);
+    expect([symptom, suspicion]).toEqual(['served despite permissions of compact', undefined]);
+  });
 });

@@ -5,6 +5,10 @@
  *
  * Invariant: a mismatch is reported only if no state explains it. If the set grows too large, the
  * model gives up, and only the other checks remain.
+ *
+ * A store that ignores a rule can look like one in which a pending write has lifted that rule, and
+ * only a later, correct response contradicts this. So the model also follows the states in which a
+ * rule was ignored. They never excuse a response, but they may show which one to blame.
  */
 import { crc32 } from 'node:zlib';
 
@@ -21,12 +25,28 @@ import { isAnswer } from './sender';
 interface Candidate {
   readonly state: State;
   /** The writes without a response that have not taken effect yet. */
-  readonly pending: readonly Call[];
+  readonly pending: readonly Exchange[];
+  /** The first request that took effect although it had to be rejected in this state. */
+  readonly breach?: Mismatch;
+}
+
+/** Another explanation of a mismatch: its response is right, and an earlier request was wrong. */
+export interface Suspicion {
+  readonly breach: Mismatch;
+  /** Follows the states that the store must then be in. */
+  readonly model: Model;
+}
+
+/** A candidate in the middle of a group of exchanges, with those that are still to come. */
+interface Order {
+  readonly candidate: Candidate;
+  readonly left: readonly Exchange[];
 }
 
 const PADDED_LENGTH = 1_000;
 const PENDING_MAX = 4;
 const CANDIDATES_MAX = 300;
+const SUSPECTS_MAX = 50;
 /** Other clients cannot reach a revision this far ahead during a case. */
 const FAR_AHEAD = 1_000_000;
 
@@ -42,6 +62,8 @@ export class Model {
   /** How many responses were compared. */
   comparedCount = 0;
   private candidates: readonly Candidate[] = [{ state: emptyState(), pending: [] }];
+  /** The candidates that have a breach. */
+  private suspects: readonly Candidate[] = [];
   private newestRevision = 1;
   private expiryMs = Infinity;
 
@@ -73,39 +95,76 @@ export class Model {
   }
 
   /** Takes exchanges that overlap in time, and returns one that no order of them explains. */
-  observe(exchanges: readonly Exchange[]): Mismatch | undefined {
+  observe(exchanges: readonly Exchange[]): (Mismatch & { suspicion?: Suspicion }) | undefined {
     for (const exchange of exchanges) this.prepareFor(exchange, exchanges.length > 1);
     if (!this.isOn) return undefined;
     const answered = exchanges.filter(({ reply }) => isAnswer(reply));
-    let orders = this.candidates.map((candidate) => ({ candidate, left: answered }));
+    let orders: readonly Order[] = [...this.candidates, ...this.suspects].map((candidate) => {
+      return { candidate, left: answered };
+    });
+    let mismatch: Mismatch | undefined;
     for (let depth = 0; depth < answered.length; depth++) {
-      const next = orders.flatMap(({ candidate, left }) =>
-        firstAmong(left).flatMap((exchange) =>
-          this.after(candidate, exchange).map((after) => {
-            return { candidate: after, left: left.filter((other) => other !== exchange) };
-          }),
-        ),
-      );
-      if (next.length === 0) {
-        const { candidate, left } = orders[0]!;
-        const mismatches = firstAmong(left).map((exchange) => {
-          return { exchange, expected: this.outcomes(candidate.state, exchange)[0]! };
-        });
-        // A write that should have been rejected also makes the responses beside it look wrong.
-        return mismatches.find(({ expected }) => expected.rejection) ?? mismatches[0];
-      }
-      const keyOfOrder = ({ candidate, left }: (typeof next)[number]): string =>
-        keyOf(candidate) + String(left.map((one) => answered.indexOf(one)));
-      orders = distinct(next, keyOfOrder);
-      if (orders.length > CANDIDATES_MAX) return void (this.isOn = false);
+      const next = this.advanced(orders, answered);
+      const soundCount = next.filter(isSound).length;
+      if (soundCount > CANDIDATES_MAX) return void (this.isOn = false);
+      if (soundCount === 0) mismatch ??= this.mismatchIn(orders[0]!);
+      orders = next.slice(0, soundCount + SUSPECTS_MAX);
     }
-    this.candidates = orders.map(({ candidate }) => candidate);
+    const suspects = orders.filter((order) => !isSound(order)).map(({ candidate }) => candidate);
+    if (mismatch !== undefined) {
+      const suspicion = this.suspicionOf(mismatch, suspects, answered);
+      return { ...mismatch, ...(suspicion && { suspicion }) };
+    }
+    this.candidates = orders.filter(isSound).map(({ candidate }) => candidate);
+    this.suspects = suspects;
     this.comparedCount += answered.length;
     return undefined;
   }
 
+  /** Extends each order by one exchange. The orders without a breach come first. */
+  private advanced(orders: readonly Order[], all: readonly Exchange[]): readonly Order[] {
+    const next = orders.flatMap(({ candidate, left }) =>
+      firstAmong(left).flatMap((exchange) =>
+        this.after(candidate, exchange).map((after): Order => {
+          return { candidate: after, left: left.filter((other) => other !== exchange) };
+        }),
+      ),
+    );
+    return distinct(
+      [...next.filter(isSound), ...next.filter((order) => !isSound(order))],
+      ({ candidate, left }) => keyOf(candidate) + String(left.map((one) => all.indexOf(one))),
+    );
+  }
+
+  private mismatchIn({ candidate, left }: Order): Mismatch {
+    const mismatches = firstAmong(left).map((exchange) => {
+      return { exchange, expected: this.outcomes(candidate.state, exchange)[0]! };
+    });
+    // A write that should have been rejected also makes the responses beside it look wrong.
+    return mismatches.find(({ expected }) => expected.rejection) ?? mismatches[0]!;
+  }
+
+  /** Looks for an earlier breach of another rule, after which all responses were right. */
+  private suspicionOf(
+    mismatch: Mismatch,
+    suspects: readonly Candidate[],
+    latest: readonly Exchange[],
+  ): Suspicion | undefined {
+    const breach = suspects
+      .map((suspect) => suspect.breach!)
+      .find((one) => !latest.includes(one.exchange) && !isSameBreach(one, mismatch));
+    if (breach === undefined) return undefined;
+    const model = new Model({ ...this.options, hasGaps: this.hasGaps });
+    model.expiryMs = this.expiryMs;
+    // A write that could still take effect would also explain a store that refutes the suspicion.
+    model.candidates = suspects
+      .filter((suspect) => suspect.breach!.exchange === breach.exchange)
+      .map(({ state }) => ({ state, pending: [] }));
+    return { breach, model };
+  }
+
   private prepareFor(exchange: Exchange, isConcurrent: boolean): void {
-    const { request, user, reply, startMs } = exchange;
+    const { request, reply, startMs } = exchange;
     if (reply.type === 'served' && isEtcdRequest(request))
       this.newestRevision = Math.max(this.newestRevision, reply.revision);
     if (isOpaque(request)) this.isOn = false;
@@ -113,9 +172,11 @@ export class Model {
     if (request.f === 'leaseGrant' && request.value.lease === SHORT_LEASE)
       this.expiryMs = Math.min(this.expiryMs, startMs + SHORT_TTL_SECONDS * 1_000);
     if (reply.type === 'lost') {
-      this.candidates = this.candidates.map(({ state, pending }) => {
-        return { state, pending: [...pending, { request, user }] };
-      });
+      const withPending = (one: Candidate): Candidate => {
+        return { ...one, pending: [...one.pending, exchange] };
+      };
+      this.candidates = this.candidates.map(withPending);
+      this.suspects = this.suspects.map(withPending);
     }
     // With gaps, only its own response tells the revision of a write.
     const hasRevision =
@@ -133,6 +194,7 @@ export class Model {
   /** Skips this many revisions, and compacts all before the new one. */
   bump(count: number): void {
     this.newestRevision += count;
+    this.suspects = [];
     this.candidates = this.candidates.map(({ state, pending }) => {
       const kv = state.kv.copy(state.kv.revision + count);
       kv.compacted = kv.revision;
@@ -161,29 +223,35 @@ export class Model {
       return [from];
     }
     const reachable = [from];
-    for (const { state, pending } of reachable) {
-      const spontaneous = canExpire && hasShortLease(state) ? [expiry] : [];
-      for (const call of [...pending, ...spontaneous]) {
-        const { state: changed } = outcomesOf(state, call, this.options.limits)[0]!;
-        const left = pending.filter((other) => other !== call);
-        if (changed !== state) reachable.push({ state: changed, pending: left });
+    for (const candidate of reachable) {
+      const { state, pending } = candidate;
+      if (canExpire && hasShortLease(state)) {
+        const expired = outcomesOf(state, expiry, this.options.limits)[0]!.state;
+        if (expired !== state) reachable.push({ ...candidate, state: expired });
+      }
+      for (const write of pending) {
+        const expected = outcomesOf(state, write, this.options.limits)[0]!;
+        const rest = { ...candidate, pending: pending.filter((other) => other !== write) };
+        const changed = expected.rejection
+          ? withBreach(rest, { exchange: write, expected })
+          : { ...rest, state: expected.state };
+        if (changed !== undefined && changed.state !== state) reachable.push(changed);
       }
     }
-    return reachable.flatMap(({ state, pending }) =>
-      this.statesAfter(state, exchange).map((after) => ({ state: after, pending })),
-    );
+    return reachable.flatMap((candidate) => this.candidatesAfter(candidate, exchange));
   }
 
-  private statesAfter(state: State, exchange: Exchange): readonly State[] {
+  private candidatesAfter(candidate: Candidate, exchange: Exchange): readonly Candidate[] {
     const { request, reply } = exchange;
-    const outcomes = this.outcomes(state, exchange);
-    const { hasSmallQuota } = this.options.limits;
+    const outcomes = this.outcomes(candidate.state, exchange);
+    const expected = outcomes[0]!;
     // The write that exceeds the quota gets this error too, although it takes effect.
-    if (reply.type === 'full' && addsData(request) && hasSmallQuota)
-      return [state, outcomes[0]!.state];
-    return outcomes
-      .filter((outcome) => differenceOf(exchange, outcome, this) === undefined)
-      .map((outcome) => outcome.state);
+    if (reply.type === 'full' && addsData(request) && this.options.limits.hasSmallQuota)
+      return [candidate, { ...candidate, state: expected.state }];
+    const explains = (outcome: Outcome): boolean => !differenceOf(exchange, outcome, this);
+    if (reply.type === 'served' && expected.ifIgnored && explains(expected.ifIgnored))
+      return [withBreach(candidate, { exchange, expected }) ?? []].flat();
+    return outcomes.filter(explains).map(({ state }) => ({ ...candidate, state }));
   }
 
   private outcomes(state: State, exchange: Exchange): readonly Outcome[] {
@@ -194,6 +262,25 @@ export class Model {
     const skipped = Math.min(exchange.reply.revision - 1, FAR_AHEAD);
     return outcomesOf({ ...state, kv: state.kv.copy(skipped) }, exchange, limits);
   }
+}
+
+function isSound({ candidate }: Order): boolean {
+  return candidate.breach === undefined;
+}
+
+function isSameBreach(one: Mismatch, other: Mismatch): boolean {
+  return (
+    one.exchange.request.f === other.exchange.request.f &&
+    one.expected.rejection?.ground === other.expected.rejection?.ground
+  );
+}
+
+/** Lets a forbidden request take effect. A defect may show again, but a second one is unlikely. */
+function withBreach(candidate: Candidate, breach: Mismatch): Candidate | undefined {
+  const { ifIgnored } = breach.expected;
+  const first = candidate.breach ?? breach;
+  if (ifIgnored === undefined || !isSameBreach(first, breach)) return undefined;
+  return { ...candidate, state: ifIgnored.state, breach: first };
 }
 
 /** Returns the exchanges that began before any of the others had ended. */
@@ -215,9 +302,10 @@ function keyOf({ state: { kv, rules, passwords, alarms, ttls }, pending }: Candi
     if (!checksums.has(item)) checksums.set(item, crc32(JSON.stringify(item, abbreviated)));
     return checksums.get(item)!;
   };
+  const idOf = ({ request, user }: Call): string => `${user} ${checksumOf(request)}`;
   const keys = [kv.events.map(checksumOf), kv.compacted, [...kv.leases].sort()];
   const access = [rules.isEnabled, [...rules.rolesByUser], [...rules.grantsByRole], passwords];
-  return JSON.stringify([keys, access, alarms, ttls[SHORT_LEASE], pending.map(checksumOf)]);
+  return JSON.stringify([keys, access, alarms, ttls[SHORT_LEASE], pending.map(idOf)]);
 }
 
 function distinct<T>(items: readonly T[], keyOfItem: (item: T) => string): T[] {

@@ -8,10 +8,10 @@ import type { Addressed, Request, RequestStep } from '../plan/plan';
 import { preconditionsOf } from '../plan/preconditions';
 import { describePlanned } from '../plan/traits';
 import { Contention } from './contention';
-import { mayWrite } from './expected';
+import { inspectionsOf, mayWrite } from './expected';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Members } from './members';
-import type { Model } from './model';
+import type { Model, Suspicion } from './model';
 import { assertExpected, describeReply, failureOfMismatch, type Exchange } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import { isAnswer, type Reply } from './sender';
@@ -41,6 +41,8 @@ export class Requester {
   /** The users and leases that have been created for a step. */
   readonly created = new Set<string>();
   readonly contention: Contention;
+  /** The index of each request among the lines of the case. */
+  private readonly lineOf = new WeakMap<Exchange, number>();
   private doubtfulCount = 0;
   private hasUnsettledWrite = true;
 
@@ -50,6 +52,7 @@ export class Requester {
     private readonly members: Members,
     private readonly model: Model,
     private readonly watches: Watches,
+    private readonly allKeys: Request,
     private readonly isKnown: (failure: Failure) => boolean,
   ) {
     this.contention = new Contention(scene, model);
@@ -102,7 +105,8 @@ export class Requester {
     );
     const all = await Promise.all(sending);
     const revisionOf = ({ reply }: Sent): number => (reply.type === 'served' ? reply.revision : 0);
-    for (const sent of all.sort((a, b) => revisionOf(a) - revisionOf(b))) this.check([sent], true);
+    for (const sent of all.sort((a, b) => revisionOf(a) - revisionOf(b)))
+      await this.check([sent], true);
   }
 
   /** The model allows some requests to be served or rejected, but members must decide alike. */
@@ -149,7 +153,7 @@ export class Requester {
       const sent = await this.send(addressed, timeoutMs, true);
       const { actual } = sent;
       const hasResult = !isDue || isAnswer(actual) || 'isUnsupported' in actual;
-      this.check([sent], isQuiet && hasResult);
+      await this.check([sent], isQuiet && hasResult);
       if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
       if (hasResult) assertExpected(step, { ...sent, reply: actual });
       if (hasResult) return actual;
@@ -170,7 +174,7 @@ export class Requester {
     });
     const [work] = await Promise.allSettled([beside(), ...sending]);
     const exchanges = await Promise.all(sending);
-    this.check(exchanges, false);
+    await this.check(exchanges, false);
     for (const sent of exchanges) assertExpected(sent.step, { ...sent, reply: sent.actual });
     if (work.status === 'rejected') throw work.reason;
   }
@@ -250,19 +254,42 @@ export class Requester {
     return { ...addressed, request, user, reply, actual, startMs, endMs: performance.now() };
   }
 
-  private check(all: readonly Sent[], isQuiet: boolean): void {
-    const { scene, model } = this;
-    const mismatch = model.observe(all);
-    if (!isQuiet || mismatch !== undefined)
-      scene.lines.push(...all.map((sent) => this.describe(sent, all[0]!)));
-    if (mismatch === undefined) return;
-    const { step, request, startMs } = mismatch.exchange as Sent;
-    const line = scene.lines.length - all.length + all.indexOf(mismatch.exchange as Sent);
+  private async check(all: readonly Sent[], isQuiet: boolean): Promise<void> {
+    const { model } = this;
+    const latest = model.observe(all);
+    if (!isQuiet || latest !== undefined) for (const sent of all) this.print(sent, all[0]!);
+    if (latest === undefined) return;
+    const { suspicion } = latest;
+    const mismatch = suspicion && (await this.isConfirmed(suspicion)) ? suspicion.breach : latest;
+    const blamed = mismatch.exchange as Sent;
+    const { step, request, startMs } = blamed;
+    const line = this.lineOf.get(blamed) ?? this.print(blamed, blamed);
     const failure = { ...failureOfMismatch(mismatch, model), step, sent: request, line };
+    // The model has followed the wrong states since the breach, so they must not be compared again.
+    if (mismatch !== latest) model.isOn = false;
     if (!this.isKnown(failure)) throw new CaseFailure(failure, startMs);
     // After a wrong response to a read, the state is still known.
     if (all.length > 1 || mayWrite(request) || failure.dependsOnRequest !== true)
       model.isOn = false;
+  }
+
+  /** Reads the state of the store, since the responses so far fit both explanations. */
+  private async isConfirmed({ model }: Suspicion): Promise<boolean> {
+    const [member] = this.members.serving;
+    if (member === undefined) return false;
+    await this.settle();
+    for (const step of [this.allKeys, ...inspectionsOf(model.states[0]!)]) {
+      const sent = await this.send({ step, member }, this.scene.patienceMs, true);
+      if (!isAnswer(sent.reply) || model.observe([sent]) !== undefined) return false;
+    }
+    return true;
+  }
+
+  /** Adds a request to the lines of the case, and returns its index there. */
+  private print(sent: Sent, first: Sent): number {
+    const line = this.scene.lines.push(this.describe(sent, first)) - 1;
+    this.lineOf.set(sent, line);
+    return line;
   }
 
   private describe(sent: Sent, first: Sent): string {

@@ -123,8 +123,14 @@ export function nameOfRequest(request: Request): string {
 
 export function failureOfMismatch({ exchange, expected }: Mismatch, model: Settings): Failure {
   const { request, reply } = exchange;
-  const difference = differenceOf(exchange, expected, model) ?? 'order';
   const { rejection, value, state } = expected;
+  // A request without a response is blamed only if it took effect although it was forbidden.
+  const isLost = reply.type === 'lost';
+  const ignored = isLost || reply.type === 'served' ? rejection?.ground : undefined;
+  const difference = ignored
+    ? `served despite ${ignored}`
+    : (differenceOf(exchange, expected, model) ?? 'order');
+  const actual = `${describeReply(reply)}${isLost ? ', but it took effect' : ''}`;
   const isRevision = difference === 'revision' && reply.type === 'served';
   const response = value === undefined ? 'a response' : describeOutput(value, true);
   const kind = kindOf(difference, exchange, expected);
@@ -135,11 +141,11 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
     expected: isRevision
       ? `revision ${state.kv.revision}`
       : withoutPadding(rejection ? `rejected (${rejection.text})` : response),
-    actual: isRevision ? `revision ${reply.revision}` : describeReply(reply),
+    actual: isRevision ? `revision ${reply.revision}` : actual,
     // An election can cause a rejection, or a wrong answer from a member's own memory of leases.
     needsRepeat: reply.type !== 'served' || request.f.startsWith('lease'),
     dependsOnRequest: !isGeneral,
-    ...(rejection && reply.type === 'served' && { ignored: rejection.ground }),
+    ...(ignored && { ignored }),
   };
 }
 

@@ -113,7 +113,8 @@ class Case {
     this.model = new Model(options);
     this.members = new Members(scene);
     this.membership = new Membership(scene, this.members);
-    this.requester = new Requester(scene, this.members, this.model, watches, this.isKnown);
+    const { members, model, allKeys, isKnown } = this;
+    this.requester = new Requester(scene, members, model, watches, allKeys, isKnown);
     this.contents = new ContentsReader(scene, this.allKeys, isKubernetes);
     this.background = new Background(scene);
   }
