@@ -8,6 +8,7 @@
 import type { Finding } from '../models/check';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
+import { currentName } from './diagnosis/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
 import { whyUnmatchable } from './knownNames';
@@ -47,7 +48,7 @@ export function namesOf({
 }
 
 function ownNames({ signature, aliases = [] }: Finding): readonly string[] {
-  return [storedSignature(signature), ...aliases];
+  return [storedSignature(signature), ...aliases.map(currentName)];
 }
 
 export function isCurrent({ until }: KnownFailure, today: string): boolean {
@@ -74,7 +75,7 @@ export function entriesFor(
 function matchesCheck({ promise }: KnownFailure, property: MatchSubject['property']): boolean {
   if (promise === undefined) return false;
   const pattern = promise
-    .split('*')
+    .split(/\*+/)
     .map((part) => part.replaceAll(/[.+?^${}()|[\]\\]/g, '\\$&'))
     .join('.*');
   const expected = new RegExp(`^(?:.*[/:] ?)?${pattern}$`);

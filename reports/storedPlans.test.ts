@@ -54,3 +54,13 @@ it('a defect that a later night showed to be fixed is left out, unless it came b
   const runs = [runWith('a'), fixed, runWith('a')] as unknown as StoredRun[];
   expect(withoutFixed(runs).map(({ properties }) => properties.length)).toEqual([1, 1, 0]);
 });
+
+it.each(['etcd-io/etcd#22167', '#22167', 'https://github.com/etcd-io/etcd/pull/22167', '22134'])(
+  'the entry %s names the original issue, and keeps the plan stored for the backport',
+  (name) => {
+    const [entry] = parseKnownFailures(`- { finding: "${name}", reason: r, until: 2099-01-01 }`);
+    expect(entry!.finding).toBe('etcd-io/etcd#22134');
+    for (const number of [22134, 22167])
+      expect(isPlanOf(entry!, `etcd-io-etcd-${number}.0a1b2c3d.json`)).toBe(true);
+  },
+);

@@ -6,6 +6,7 @@ import type { StoredPlan } from './changes';
 import { slugOf } from './checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import type { DiagnosisInput } from './diagnosis/failures';
+import { issueWithId } from './diagnosis/upstream';
 import {
   certainNamesOf,
   entriesFor,
@@ -32,7 +33,8 @@ function prefixOf(name: string): string {
 
 /** Whether a file beside known.yaml belongs to this entry. One entry can have several plans. */
 export function isPlanOf({ finding }: KnownFailure, file: string): boolean {
-  return finding !== undefined && file.replace(/\.\w+\.json$/, '') === prefixOf(finding);
+  const names = [finding, issueWithId(finding)?.formerId].filter((name) => name !== undefined);
+  return names.map(prefixOf).includes(file.replace(/\.\w+\.json$/, ''));
 }
 
 /** Whether a plan may be committed. Until a crash is shrunk, a mere request may be its cause. */

@@ -40,7 +40,7 @@ function issueTable(issues: readonly UpstreamIssue[], releases: Releases): strin
     const { isSentByKubernetes: isSent } = issue;
     return [
       `[${id.replace(/^.*#/, '#')}](${url})`,
-      title,
+      issue.formerId ? `${title} (formerly ${issue.formerId.replace(/^.*#/, '#')})` : title,
       issue.fixedIn?.length ? versions : statusWithoutFix(issue),
       seenIn(releases, (sighting) => sighting.issue === id, issue.seenIn),
       issue.trigger,
@@ -75,8 +75,8 @@ function unreportedTable(store: Store, releases: Releases): string {
 }
 
 function robustnessTable(releases: Releases): string {
-  const rows = robustnessBugs.map(({ number, entry = number, title, command, measured }) => {
-    const id = `etcd-io/etcd#${entry}`;
+  const rows = robustnessBugs.map(({ number, title, command, measured }) => {
+    const id = `etcd-io/etcd#${number}`;
     const recorded = releases.flatMap(({ version: release, sightings }) =>
       sightings.flatMap(({ issue, seconds }) =>
         issue === id && seconds ? { release, seconds } : [],
@@ -84,9 +84,8 @@ function robustnessTable(releases: Releases): string {
     );
     const time = measured ?? recorded[0];
     const link = `[#${number}](https://github.com/etcd-io/etcd/issues/${number})`;
-    const remark = entry === number ? title : `Listed above and in reports as #${entry}`;
     return [
-      remark === undefined ? link : `${link}: ${remark}`,
+      title === undefined ? link : `${link}: ${title}`,
       command === undefined ? '' : code(command),
       ...(typeof time === 'object' ? [time.release, String(time.seconds)] : ['', time ?? '']),
     ];

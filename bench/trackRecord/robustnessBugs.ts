@@ -8,9 +8,7 @@
 export interface RobustnessBug {
   /** The number in etcd's list. */
   readonly number: number;
-  /** The number of its entry in `upstreamIssues`, if that differs. */
-  readonly entry?: number;
-  /** A title for a bug that has no entry, or shares it. */
+  /** A title for a bug that has no entry in `upstreamIssues`. */
   readonly title?: string;
   /** The arguments of the `crucible` command that finds it; undefined if it was never released. */
   readonly command?: string;
@@ -53,6 +51,6 @@ export const robustnessBugs: readonly RobustnessBug[] = [
     // On the releases that were tried, this situation ends at #15271 first.
     measured: 'not seen',
   },
-  { number: 20271, entry: 20653, command: situation('defragment-during-snapshot') },
+  { number: 20271, command: situation('defragment-during-snapshot') },
   { number: 20418, command: 'chaos messages', measured: { release: '3.4.23', seconds: 99 } },
 ];

@@ -59,6 +59,12 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
+    title: 'A member with automatic compaction can panic while it starts',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.6.0', '3.7.5'],
+  },
+  {
+    store: 'etcd',
     title: 'Generated cases fail in other ways, such as a panic during a graceful stop',
     checks: ['generated-cases'],
     alsoSeenIn: ['3.5.0', '3.7.5'],

@@ -70,7 +70,8 @@ export const accessIssues: readonly UpstreamIssue[] = [
     fixedIn: ['3.4.22', '3.5.6'],
   },
   {
-    id: 'etcd-io/etcd#13205',
+    id: 'etcd-io/etcd#13172',
+    formerId: 'etcd-io/etcd#13205',
     title: 'A member that learns of authentication from a snapshot never expires leases as leader',
     checks: [],
     trigger: 'fault',

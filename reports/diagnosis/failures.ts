@@ -6,6 +6,7 @@ import { checkIdOf } from '../checkNames';
 import type { NamedHistory, PropertyResult } from '../runReport';
 import {
   candidateIssues,
+  issueWithId,
   upstreamOf,
   type Candidate,
   type TestedStore,
@@ -41,7 +42,8 @@ export function failuresOf(run: DiagnosisInput): readonly CheckFailure[] {
     const { finding } = property;
     if (finding === undefined) return [];
     const upstream = upstreamFor(property, candidateIssues(checkIdOf(property), finding));
-    return [{ property, finding, upstream }];
+    const category = upstream?.condition ? undefined : issueWithId(upstream?.id)?.category;
+    return [{ property, finding: category ? { ...finding, category } : finding, upstream }];
   });
   const legacyResults = failedResults.filter(({ finding }) => finding === undefined);
   const upgraded = [...upgrade(legacyResults, run)].map(([property, { issues, ...rest }]) => {

@@ -19,6 +19,9 @@ const unchecked = (request: string, ...traits: readonly string[]): Symptom =>
 /** Only its panic identifies a crash. */
 const crash = ofKind([]);
 
+/** A transaction that deletes an open-ended range and puts a key in it. etcd fails to reject it. */
+export const overlapTraits = ['txn: delete to the end', 'txn: put'];
+
 const needNoKeys = [
   'compact',
   'leaseGrant',
@@ -44,20 +47,33 @@ export const generatedSymptoms: Readonly<Record<string, readonly Symptom[]>> = {
     ofKind(['diverged', 'counting'], 'defragment', 'kill'),
     having('changed keys', 'defragment', 'kill'),
   ],
-  'etcd-io/etcd#22376': [crash],
+  'etcd-io/etcd#22376': [
+    crash,
+    // A member that restarts before the key is read does not crash, but has lost the key.
+    ...['kill', 'stop', 'power'].flatMap((restart) =>
+      ['kvs of range', 'missing writes', 'diverged keys'].map((symptom) =>
+        having(symptom, ...overlapTraits, 'compact', restart),
+      ),
+    ),
+  ],
   'etcd-io/etcd#22445': [crash],
   'etcd-io/etcd#13554': [crash],
   'etcd-io/etcd#14110': [crash],
-  'etcd-io/etcd#13205': [having('no expiry', 'auth'), having('no valid token', '--snapshot-count')],
-  'etcd-io/etcd#14884': [having('rejected for lack of space of txn', 'quota')],
+  'etcd-io/etcd#13172': [having('no expiry', 'auth'), having('no valid token', '--snapshot-count')],
+  'etcd-io/etcd#13435': [having('rejected for lack of space of txn', 'quota')],
   'etcd-io/etcd#15220': [ofKind(['progress', 'regress'])],
   'etcd-io/etcd#15271': [ofKind(['duplicates'], 'snapshot')],
   'etcd-io/etcd#20221': [ofKind(['wrongStart'], 'snapshot')],
   'etcd-io/etcd#18089': [perhaps(ofKind(['missed', 'stalled'], 'compaction'))],
   'etcd-io/etcd#22209': ['range', 'txn'].map((f) => having(`lease of a keys-only range of ${f}`)),
-  'etcd-io/etcd#22167': [having('served despite NOSPACE of txn', 'nesting')],
+  'etcd-io/etcd#22134': [having('served despite NOSPACE of txn', 'nesting')],
   'etcd-io/etcd#21694': [having('member list', 'update')],
-  'etcd-io/etcd#21845': [having('response of roleGet', 'grantPermission')],
+  'etcd-io/etcd#21845': [
+    having('response of roleGet', 'grantPermission'),
+    ...['range', 'rangeStream', 'put', 'delete', 'txn', 'watch'].map((request) =>
+      perhaps(unchecked(request, 'as a user', 'replaced permission')),
+    ),
+  ],
   'etcd-io/etcd#22386': ['NOSPACE', 'quota'].map((cause) => ofKind(['unauthorized'], cause)),
   'etcd-io/etcd#14571': [ofKind(['unauthorized', 'wrongly-denied'], 'snapshot')],
   'GHSA-rfx7-8w68-q57q': [unchecked('txn', 'nesting')],

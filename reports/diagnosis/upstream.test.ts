@@ -94,3 +94,13 @@ describe('a finding of the crash sweep', () => {
     expect(upstreamFor('diverged', killed, 3, '3.6.17')).toBeUndefined();
   });
 });
+
+it('#22376 counts as lost data, although it is found as a wrong response or a crash', () => {
+  const traits = ['kvs of range', 'txn: delete to the end', 'txn: put', 'compact', 'kill'];
+  const kind = { kind: 'responses', failureTitle: 'It differed', category: 'api' } as const;
+  const finding = findingOf(kind, { observed: '', traits });
+  const properties = [failed({ id: 'generated-cases', title: '' }, {}, finding)];
+  expect(diagnose({ properties, target: { name: 'etcd', version: '3.7.5' } })).toMatchObject([
+    { signature: 'etcd-io/etcd#22376', harm: 'data' },
+  ]);
+});

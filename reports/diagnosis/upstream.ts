@@ -40,7 +40,16 @@ const emulatedVersions = ['3.4.0', '3.4.31'];
 const SHRUNK_STEPS_MAX = 4;
 
 export function issueWithId(id: string | undefined): UpstreamIssue | undefined {
-  return upstreamIssues.find((issue) => issue.id === id);
+  return upstreamIssues.find((issue) => id !== undefined && idsOf(issue).includes(id));
+}
+
+export function idsOf({ id, formerId }: UpstreamIssue): readonly string[] {
+  return formerId === undefined ? [id] : [id, formerId];
+}
+
+/** Replaces the former id of an issue with its current one, and keeps any other name. */
+export function currentName(name: string): string {
+  return issueWithId(name)?.id ?? name;
 }
 
 export function describeIssue(issue: UpstreamIssue): Upstream {
@@ -118,20 +127,24 @@ function hasPanic({ reason = '', function: functionName = '' }: Crash, panic: Pa
 function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): Candidate | false {
   const { id, panics = [], crashTriggers = [] } = issue;
   const symptoms = symptomsOf(issue, checkId);
-  const { crash } = finding;
+  const { crash, counts, traits: own = [] } = finding;
+  // A plan that the deadline left unshrunk may have the traits by chance.
+  const isUnshrunk = counts?.['replays'] === 0;
   if (crash === undefined) {
     const symptom = symptoms.find((entry) => hasSymptom(finding, entry));
-    // A plan that the deadline left unshrunk may have the traits by chance.
-    const isAmbiguous = symptom?.isAmbiguous === true || finding.counts?.['replays'] === 0;
+    const isAmbiguous = symptom?.isAmbiguous === true || isUnshrunk;
     return symptom !== undefined && { id, ...(isAmbiguous && { isAmbiguous }) };
   }
-  const isShrunk = (finding.counts?.['steps'] ?? Infinity) <= SHRUNK_STEPS_MAX;
+  const isShrunk = !isUnshrunk && (counts?.['steps'] ?? Infinity) <= SHRUNK_STEPS_MAX;
   if (isShrunk && crashTriggers.some((traits) => hasTraits(finding, traits))) return { id };
-  const panic = panics.find((entry) => hasPanic(crash, entry));
-  if (panic === undefined) return false;
-  if (!panic.isShared) return { id };
-  if (symptoms.length === 0) return { id, isAmbiguous: true };
-  return hasTraits(finding, panic.traits) && { id };
+  const matching = panics.filter((entry) => hasPanic(crash, entry));
+  if (matching.length === 0) return false;
+  if (!matching[0]!.isShared) return { id };
+  // If a finding has no trait but its symptom, nothing is known about the requests of its plan.
+  const hasUnknownCause = counts?.['reproduced'] === 0 && own.length <= 1;
+  if (symptoms.length === 0 || hasUnknownCause) return { id, isAmbiguous: true };
+  const hasCause = matching.some(({ traits }) => hasTraits(finding, traits));
+  return hasCause && { id, ...(isUnshrunk && { isAmbiguous: true }) };
 }
 
 export function candidateIssues(checkId: string, finding: Finding): readonly Candidate[] {
@@ -146,7 +159,7 @@ export function upstreamOf(
   const [first, ...others] = candidates.flatMap((candidate) => {
     const issue = issueWithId(candidate.id);
     const upstream = issue && matchForStore(issue, store);
-    return upstream === undefined ? [] : [{ ...upstream, ...candidate }];
+    return upstream === undefined ? [] : [{ ...candidate, ...upstream }];
   });
   if (first === undefined) return undefined;
   const alternatives = others.map(({ id }) => id);

@@ -1,5 +1,5 @@
 /** Defines an entry of the upstream issue table, and computes which releases an issue affects. */
-import type { Trigger } from '../../models/check';
+import type { Category, Trigger } from '../../models/check';
 
 /** The trait of a failure that a test met, but was not written for. It matches no symptom. */
 export const INCIDENTAL = 'incidental';
@@ -31,7 +31,11 @@ export interface Panic {
 export interface UpstreamIssue {
   /** `owner/repository#number`, or the id of a security advisory of etcd. */
   readonly id: string;
+  /** The id that earlier versions reported, which is that of a backport. It remains valid. */
+  readonly formerId?: string;
   readonly title: string;
+  /** Set if the defect is known to be more severe than the failures by which it is found. */
+  readonly category?: Category;
   /** The checks that detect the defect. A string is short for `{ check: id }`. */
   readonly checks: readonly (string | Symptom)[];
   readonly panics?: readonly Panic[];

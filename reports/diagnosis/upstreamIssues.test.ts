@@ -14,8 +14,9 @@ describe('the affected releases of an upstream issue', () => {
   it.each([
     [14685, ['3.5.0', '3.5.5'], ['3.4.23', '3.5.6', '3.6.0']],
     [20418, ['3.4.20', '3.5.0', '3.6.8'], ['3.4.19', '3.4.42', '3.6.9', '3.7.0']],
-    [22167, ['3.4.45', '3.5.32', '3.7.0'], ['3.5.33', '3.7.1', '3.8.0']],
+    [22134, ['3.4.45', '3.5.32', '3.7.0'], ['3.5.33', '3.7.1', '3.8.0']],
     [22376, ['3.4.34', '3.6.0', '3.7.6'], ['3.4.33', '3.5.15']],
+    [13435, ['3.4.19', '3.5.6'], ['3.4.20', '3.5.7', '3.6.0']],
     [18667, ['3.4.0', '3.6.18'], ['3.3.27', '3.7.0']],
     [15247, ['3.5.37', '3.6.0'], ['3.5.38', '3.8.0']],
   ])('issue #%d affects versions %j but not %j', (number, affected, others) => {
@@ -23,7 +24,7 @@ describe('the affected releases of an upstream issue', () => {
   });
 
   it('are described as fixed in some minor versions, fixed in none, or with an unknown fix', () => {
-    expect([22167, 14685, 22445, 15247].map((id) => describeVersions(issue(id)))).toEqual([
+    expect([22134, 14685, 22445, 15247].map((id) => describeVersions(issue(id)))).toEqual([
       'fixed in 3.5.33, 3.6.14, 3.7.1; not fixed in 3.4',
       'since 3.5.0; fixed in 3.5.6',
       'not fixed in any release up to 3.7.5',
@@ -69,7 +70,7 @@ describe('matching a finding to an upstream issue', () => {
 
   it.each([
     ['3.4.23', NIL_PANIC, 'etcdserver.(*applierV3backend).Range', '13554'],
-    ['3.5.5', NIL_PANIC, 'bbolt.(*Tx).Bucket', '18842'],
+    ['3.5.5', NIL_PANIC, 'bbolt.(*Tx).Bucket', '18810'],
     ['3.4.23', 'panic: unexpected error during txn: etcdserver: key not found', 'x', '22445'],
     ['3.7.4', 'panic: runtime error: index out of range [0] with length 0', 'txn.put', '22445'],
   ])('works by panic, for any check: etcd %s, %s in %s', (version, reason, place, id) => {
@@ -93,6 +94,12 @@ describe('matching a finding to an upstream issue', () => {
       crash('panic: unexpected error during txn', undefined, traits);
     expect(match('requests-alive', txnPanic(overlap), '3.5.0')).toBe('22445');
     expect(match('requests-alive', txnPanic(['txn', 'txn: put']), '3.5.0')).toBeUndefined();
+  });
+
+  it('suggests every issue with the panic if an older run stored no traits of its plan', () => {
+    const fields = crash('range failed to find revision pair', undefined, ['crash:mvcc']);
+    const counts = { steps: 15, replays: 0, reproduced: 0 };
+    expect(match('generated-cases', { ...fields, counts }, '3.7.4')).toBe('22376?');
   });
 
   it('matches a finding without a crash by its kind, tags, fault and cluster size', () => {

@@ -7,15 +7,13 @@
  * source code of the releases.
  */
 import { accessIssues } from './accessIssues';
-import { generatedSymptoms } from './generatedSymptoms';
+import { generatedSymptoms, overlapTraits } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
 import { leaseIssues } from './leaseIssues';
 import type { Symptom, UpstreamIssue } from './upstreamIssue';
 
 /** A crash during the random request test. Only its panic can identify the issue. */
 const requestCrash: Symptom = { check: 'requests-alive', kinds: [] };
-/** A transaction that deletes an open-ended range and puts a key in it. etcd fails to reject it. */
-const overlapTraits = ['txn: delete to the end', 'txn: put'];
 
 /** A member applied entries a second time after a crash during defragmentation. */
 const reappliedTraits = ['reapplied', 'defragmentation'];
@@ -83,7 +81,8 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: ['3.4.32', '3.5.14'],
   },
   {
-    id: 'etcd-io/etcd#20653',
+    id: 'etcd-io/etcd#20271',
+    formerId: 'etcd-io/etcd#20653',
     title: 'Defragmenting a member while it receives a snapshot corrupts its database',
     checks: [
       'defragment-during-snapshot',
@@ -108,7 +107,8 @@ const issues: readonly UpstreamIssue[] = [
   },
   {
     id: 'etcd-io/etcd#22376',
-    title: 'A read crashes a member if one transaction deleted and put a key before a compaction',
+    title: 'A compaction loses a key that one transaction deleted and put, and a read then crashes',
+    category: 'data',
     checks: [requestCrash],
     panics: [
       {
@@ -153,7 +153,8 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: ['3.6.0'],
   },
   {
-    id: 'etcd-io/etcd#18842',
+    id: 'etcd-io/etcd#18810',
+    formerId: 'etcd-io/etcd#18842',
     title: 'A member crashes after defragmentation fails on a full disk',
     checks: [{ check: 'defragment-on-a-full-disk', kinds: ['hang'] }],
     panics: [{ reason: /nil pointer/, function: /^bbolt\.\(\*Tx\)\.Bucket$/ }],
@@ -173,7 +174,8 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: ['3.5.20'],
   },
   {
-    id: 'etcd-io/etcd#21669',
+    id: 'etcd-io/etcd#21640',
+    formerId: 'etcd-io/etcd#21669',
     title: 'A five-member cluster rejects a new member while one member is down',
     checks: ['member-added-while-one-is-down'],
     trigger: 'administrator',
@@ -290,14 +292,16 @@ const issues: readonly UpstreamIssue[] = [
     fixedIn: ['3.4.25', '3.5.8'],
   },
   {
-    id: 'etcd-io/etcd#18784',
+    id: 'etcd-io/etcd#18704',
+    formerId: 'etcd-io/etcd#18784',
     title: 'Abandoned watch streams leak goroutines',
     checks: ['abandoned-watch-streams'],
     trigger: 'client',
     fixedIn: ['3.4.35', '3.5.17'],
   },
   {
-    id: 'etcd-io/etcd#22167',
+    id: 'etcd-io/etcd#22134',
+    formerId: 'etcd-io/etcd#22167',
     title: 'Nested transactions write while the NOSPACE alarm is raised',
     checks: [{ check: 'nested-writes-without-space', traits: ['nested'] }],
     trigger: 'client',
@@ -374,19 +378,23 @@ const issues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#14110',
     title: 'A member crashes if a client cancels a read-only transaction',
     checks: [requestCrash],
-    panics: [{ reason: /unexpected error during txn$/, isShared: true, traits: ['cancelled'] }],
+    // The deadline of a slow transaction cancels it too.
+    panics: [['cancelled'], ['scan', 'in a transaction']].map((traits) => {
+      return { reason: /unexpected error during txn$/, isShared: true, traits };
+    }),
     trigger: 'client',
     isSentByKubernetes: false,
     introducedIn: ['3.5.0'],
     fixedIn: ['3.5.5'],
   },
   {
-    id: 'etcd-io/etcd#14884',
+    id: 'etcd-io/etcd#13435',
+    formerId: 'etcd-io/etcd#14884',
     title: 'Transactions that only read or delete are rejected while the quota is exceeded',
     checks: [],
     trigger: 'client',
     isSentByKubernetes: true,
-    fixedIn: ['3.5.7'],
+    fixedIn: ['3.4.20', '3.5.7'],
   },
   {
     id: 'etcd-io/etcd#13119',

@@ -7,6 +7,7 @@
 import { firstResult, groupBy } from '../../src/basics/lists';
 import type { Replay } from '../changes';
 import { checkIdOf, splitCheckName } from '../checkNames';
+import { currentName } from '../diagnosis/upstream';
 import { certainNamesOf, defectNamesIn } from '../knownFailures';
 import type { PropertyResult } from '../runReport';
 import type { StoredRun } from './storedRuns';
@@ -83,7 +84,9 @@ export class DefectHistory {
     const decided = results.filter(({ property }) => ['ok', 'fail'].includes(property.verdict));
     // The replays of a report of several targets do not say which of them they ran on.
     const runs = new Set(results.flatMap(({ run, target }) => (run.label === target ? run : [])));
-    const replays = [...runs].flatMap((run) => run.replays ?? []);
+    const replays = [...runs]
+      .flatMap((run) => run.replays ?? [])
+      .map((replay) => ({ ...replay, names: replay.names.map(currentName) }));
     const remaining = replays.flatMap(({ outcome, names }) => (outcome === 'fixed' ? [] : names));
     const isGone = (name: string): boolean => !failures.has(name) && !remaining.includes(name);
     const fixed = replays.filter(

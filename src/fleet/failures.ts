@@ -7,6 +7,7 @@
  * failures join the oldest group of their check. Groups bisected to the same build are merged, as
  * one bug can show in unrelated plans. The order of the results does not matter.
  */
+import { currentName } from '../../reports/diagnosis/upstream';
 import type { FoundFailure, JobRecord } from './record';
 import { addTo, groupBy } from '../basics/lists';
 
@@ -57,7 +58,7 @@ export function groupFailures(records: readonly JobRecord[]): readonly FailureGr
     // Skip canary jobs: they run a deliberately planted bug, so their failures are expected.
     if (record.failures === undefined || record.kind === 'canary') continue;
     for (const [i, failure] of record.failures.entries()) {
-      const name = failure.signatures?.[0] ?? `check ${failure.promise}`;
+      const name = currentName(failure.signatures?.[0] ?? `check ${failure.promise}`);
       const key = `${nameOf(record.target)}\n${name}`;
       addTo(byCheck, key, { ...failure, record, number: i + 1 });
     }

@@ -4,13 +4,21 @@ import {
   describeRequest,
   describeSpan,
 } from '../../../../models/etcd/etcdDescribe';
+import { groupBy } from '../../../../src/basics/lists';
 import { leavesOf } from '../../../../src/history';
 import { describeStep as describeCall, type SequenceStep } from '../../requests/steps';
 import { traitsOfStep as traitsOfRequest } from '../../requests/traits';
 import type { FeatureName } from './features';
 import { nameOfFlag } from './flags';
 import { inspections, isEtcdRequest, isFault, isRequest, membershipChanges } from './plan';
-import { requestOf, SHORT_LEASE, type ClusterPlan, type Request, type Step } from './plan';
+import {
+  requestOf,
+  SHORT_LEASE,
+  type ClusterPlan,
+  type Request,
+  type Step,
+  type StepOf,
+} from './plan';
 
 const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   txn: 'transactions',
@@ -93,6 +101,41 @@ export function traitsOfStep(step: Step): readonly string[] {
     clients !== undefined && 'by other clients',
   ];
   return [...traitsOfRequest(request as SequenceStep), ...details.filter((one) => one !== false)];
+}
+
+type Change = StepOf<'access'>['value'];
+
+function changesIn(steps: readonly Step[], name: Change['change']): readonly Change[] {
+  return steps.flatMap((step) =>
+    step.f === 'access' && step.value.change === name ? step.value : [],
+  );
+}
+
+/** Returns the labels of all steps, and of what only several steps can do. */
+export function traitsOfSteps(steps: readonly Step[]): readonly string[] {
+  const byRange = groupBy(changesIn(steps, 'grantPermission'), ({ role, permission }) =>
+    JSON.stringify([role, permission?.key, permission?.rangeEnd]),
+  );
+  const isReplaced = [...byRange.values()].some(
+    (same) => new Set(same.map(({ permission }) => permission?.access)).size > 1,
+  );
+  return [...steps.flatMap(traitsOfStep), ...(isReplaced ? ['replaced permission'] : [])];
+}
+
+/** Returns the steps that can be the cause if the store served this one in spite of a rule. */
+export function causesOfServing(served: Step, steps: readonly Step[]): readonly Step[] {
+  const user = 'user' in served ? served.user : undefined;
+  // Each user starts with a role of the same name.
+  const roles = [
+    user,
+    ...changesIn(steps, 'grantRole').flatMap((one) => (one.user === user ? [one.role] : [])),
+  ];
+  const others = steps.flatMap((step): Step | [] => {
+    if (!isRequest(step)) return step;
+    if (step.f === 'access' && step.value.permission && !roles.includes(step.value.role)) return [];
+    return isEtcdRequest(step) || step.f === 'watch' ? [] : requestOf(step);
+  });
+  return [...others, served];
 }
 
 export function traitsOfCluster(cluster: ClusterPlan): readonly string[] {

@@ -22,7 +22,8 @@ import type { Scope } from '../plan/drawPlan';
 import { featureNames } from '../plan/features';
 import { isEtcdRequest, isFault, type Step } from '../plan/plan';
 import { planText } from '../plan/planFile';
-import { describePlanned, traitsOfCluster, traitsOfStep } from '../plan/traits';
+import { causesOfServing, describePlanned, featuresOfStep } from '../plan/traits';
+import { traitsOfCluster, traitsOfSteps } from '../plan/traits';
 import { nameOfRequest } from '../run/responses';
 import { needsOf, type Defect } from './defects';
 import type { Search } from './search';
@@ -67,14 +68,22 @@ function describeReplays({ replays: { runs, failures }, earlier }: Defect): stri
   return 'The run ended before this plan was fully shrunk and replayed.';
 }
 
+/** In an unshrunk plan, the options of other requests would suggest the wrong upstream issue. */
+function traitsOf({ plan, used, replays, failure: { step, ignored } }: Defect): readonly string[] {
+  const isNarrowed = replays.runs === 0 && ignored !== undefined && step !== undefined;
+  const steps = isNarrowed ? causesOfServing(step, plan.steps) : plan.steps;
+  const isNested = steps.flatMap(featuresOfStep).includes('nesting');
+  const features = [...used].filter((name) => name !== 'nesting' || isNested);
+  return [...features, ...traitsOfCluster(plan.cluster), ...traitsOfSteps(steps)];
+}
+
 export function detailsOf(defect: Defect): FindingDetails {
-  const { plan, failure, used, replays, planFile } = defect;
+  const { plan, failure, replays, planFile } = defect;
   const { symptom, sent, crash, actual, expected } = failure;
   const text = sent && describePlanned(sent);
   // A plan that could not be shrunk has traits that have nothing to do with its failure. If it only
   // lacked the time, they still suggest an upstream issue, which is then marked as uncertain.
-  const hasTraits = replays.failures > 0 || (replays.runs === 0 && crash === undefined);
-  const traits = [...used, ...traitsOfCluster(plan.cluster), ...plan.steps.flatMap(traitsOfStep)];
+  const hasTraits = replays.failures > 0 || replays.runs === 0;
   return {
     observed: crash
       ? actual
@@ -84,7 +93,7 @@ export function detailsOf(defect: Defect): FindingDetails {
     traits: [
       ...new Set([
         symptom,
-        ...(hasTraits ? traits : []),
+        ...(hasTraits ? traitsOf(defect) : []),
         ...(defect.distinction ? [INCIDENTAL] : []),
       ]),
     ],
