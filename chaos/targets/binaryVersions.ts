@@ -7,6 +7,7 @@ import { TargetError } from '../target';
 import { programEnvironment, type Environment } from './programEnvironment';
 
 const VERSION_LIMIT_MS = 20_000;
+const QUICK_LIMIT_MS = 3_000;
 const VERSION_PATTERN = /etcd Version:\s*v?(\d+)\.(\d+)\.(\S+)/;
 
 export interface VersionedBinary {
@@ -28,8 +29,20 @@ export function versionOf(command: string): string {
 }
 
 /** Runs a program that only prints something about itself. */
-export function query(command: string, argv: readonly string[], env?: Environment): ProgramResult {
-  return runProgramSync(command, argv, { limitMs: VERSION_LIMIT_MS, env: programEnvironment(env) });
+export function query(
+  command: string,
+  argv: readonly string[],
+  env?: Environment,
+  limitMs = VERSION_LIMIT_MS,
+): ProgramResult {
+  // A program that ignores SIGTERM would block this process forever.
+  const killSignal = 'SIGKILL';
+  return runProgramSync(command, argv, { limitMs, killSignal, env: programEnvironment(env) });
+}
+
+/** Whether a program identifies itself as etcd at once. One that does not may still act as etcd. */
+export function printsEtcdVersion(command: string): boolean {
+  return VERSION_PATTERN.test(query(command, ['--version'], {}, QUICK_LIMIT_MS).stdout);
 }
 
 function printedVersionOf(command: string): string {

@@ -21,6 +21,7 @@ import { finishRun, runFlags, planOf } from '../runOutput';
 import type { Shard } from '../../basics/shard';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
+import { checkBinary } from '../verify/binaryCheck';
 import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
 import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
 import { examples, nameList, runExitCodes } from '../help/layout';
@@ -121,6 +122,8 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
   const baseline = baselineFromOptions(options);
   const wanted = targetFromOptions(options, print);
   checkMemberCount(wanted, members);
+  await checkBinary('--target', wanted, task);
+  await checkBinary('--baseline', baseline?.target, task);
   const fixed = selected.filter(({ tests }) => !hasTag(tests[0]!, 'anySize'));
   if (members !== undefined && fixed.length > 0)
     print(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);

@@ -8,6 +8,7 @@ import { runWithReport } from '../runWithReport';
 import { positive, positiveInteger } from '../numbers';
 import { finishRun, runFlags, planOf } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
+import { checkBinary } from '../verify/binaryCheck';
 import { withMemberOptions, memberFlags } from '../verify/memberOptions';
 import { parseTarget } from '../verify/target';
 import { examples, nameList, paragraph, runExitCodes } from '../help/layout';
@@ -90,7 +91,9 @@ async function compare(
   const load = loads.find(({ name }) => name === options.load)!;
   using task = startTask();
   const { signal, progress } = task;
-  const [first, second] = withMemberOptions(stores, options, task.print).map(
+  const choices = withMemberOptions(stores, options, task.print);
+  for (const choice of choices) await checkBinary('compare', choice, task);
+  const [first, second] = choices.map(
     (choice) => (place: string, settings: object) => makeTarget(choice, place, settings, signal),
   );
   const [title, how] = [`compare ${load.name}`, `${before}, ${after}`];

@@ -10,6 +10,8 @@ import { openResults } from '../../fleet/worker/openResults';
 import { QueuedJobs } from '../../fleet/worker/queue';
 import { Worker } from '../../fleet/worker/worker';
 import { requireTrusted } from '../../fleet/worker/redisTls';
+import { checkBinary } from '../verify/binaryCheck';
+import { parseTarget } from '../verify/target';
 import { jobListOf, fleetFlags, workFlags } from '../workOptions';
 import { WorkerDirectory } from '../../fleet/worker/workplace';
 import { nameListParser } from '../usage/names';
@@ -60,6 +62,8 @@ async function work(flags: OptionsOf<typeof workerFlags>): Promise<void> {
   using workplace = WorkerDirectory.take(needsMachine(jobList?.works.map(abilityOf) ?? flags.can));
   using interrupt = onInterrupt(log);
   const { signal } = interrupt;
+  if (isLoop && flags.target?.startsWith('etcd:'))
+    await checkBinary('--target', parseTarget(flags.target, flags.runtime), { signal, print: log });
   using resultStore = openResults(flags.results, { signal, say: log });
   const { results, mirror } = resultStore;
   const isDecided = async (job: string): Promise<boolean> => {
