@@ -1,7 +1,8 @@
 /** Reads known.yaml. People edit it by hand, so every error names the line and the fix. */
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
-import type { Document, Scalar, YAMLError, YAMLMap } from 'yaml';
-import { KnownFailuresError, type KnownFailure } from './knownLines';
+import type { Alias, Document, Node, Scalar, YAMLError, YAMLMap } from 'yaml';
+import { sum } from '../src/basics/lists';
+import { KNOWN_BYTES_MAX, KnownFailuresError, type KnownFailure } from './knownLines';
 import { canonicalName } from './knownNames';
 
 /** A known.yaml entry with the YAML node that it was read from. */
@@ -25,6 +26,7 @@ export function readKnownFile(text: string): {
   readonly document: Document;
   readonly entries: readonly ParsedEntry[];
 } {
+  assertSize(text.length, 'the file has');
   const lineCounter = new LineCounter();
   // Parse strings only, so that dates do not become timestamps. A lone CR is a line break too.
   const source = text.replaceAll(/\r(?!\n)/g, '\n').replaceAll(BARE_NUMBER, `$1${NUMBER_SIGN}`);
@@ -33,14 +35,19 @@ export function readKnownFile(text: string): {
     const offset = (node as { range?: readonly number[] }).range?.[0] ?? 0;
     throw new KnownFailuresError(`line ${lineCounter.linePos(offset).line}: ${message}`);
   };
+  // The library would search the whole document for each alias.
+  const anchors = new Map<string, Node>();
+  const targets = new Map<Alias, Node>();
   visit(document, {
     Node: (_, node) => {
+      if (node.anchor !== undefined) anchors.set(node.anchor, node);
       node.commentBefore &&= node.commentBefore.replaceAll(NUMBER_SIGN, '#');
       node.comment &&= node.comment.replaceAll(NUMBER_SIGN, '#');
       if (isScalar(node)) node.value = String(node.value).replaceAll(NUMBER_SIGN, '#');
     },
     Alias: (_, alias) => {
-      if (alias.resolve(document) !== undefined) return;
+      const target = anchors.get(alias.source);
+      if (target !== undefined) return void targets.set(alias, target);
       const pattern = `*${alias.source}`;
       reject(alias, `YAML reads ${pattern} as an alias; put the pattern in quotes: "${pattern}"`);
     },
@@ -58,7 +65,9 @@ export function readKnownFile(text: string): {
   if (!isSeq(list)) {
     return reject(list, `the file must be a list, with "- " before each entry: ${EXAMPLE}`);
   }
-  const resolved = (node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
+  const copied = [...targets.values()].map(({ range }) => range![1] - range![0]);
+  assertSize(text.length + sum(copied), 'its aliases expand the file to at least');
+  const resolved = (node: unknown): unknown => (isAlias(node) ? targets.get(node) : node);
   const entries = list.items.map((item): ParsedEntry => {
     const node = resolved(item);
     if (isMap(node)) return { entry: entryOf(node, resolved, reject), node };
@@ -70,6 +79,11 @@ export function readKnownFile(text: string): {
     };
   });
   return { document, entries };
+}
+
+function assertSize(length: number, subject: string): void {
+  if (length <= KNOWN_BYTES_MAX) return;
+  throw new KnownFailuresError(`${subject} ${length} characters; the limit is ${KNOWN_BYTES_MAX}`);
 }
 
 /** Explains a YAML error. The parser's own messages do not mention invisible characters. */

@@ -22,6 +22,9 @@ export class KnownFailuresError extends Error {
   override readonly name = 'KnownFailuresError';
 }
 
+/** The limit of known.yaml, as it is written and with its aliases expanded. */
+export const KNOWN_BYTES_MAX = 262_144;
+
 const EXPIRY_DAYS = 90;
 const DAY_MS = 86_400_000;
 

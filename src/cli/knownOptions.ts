@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { parseKnownFailures, updateKnown, withKnown } from '../../reports';
 import type { KnownFailure, MarkableReport } from '../../reports';
 import { unmatchableNotes } from '../../reports/knownFailures';
+import { KNOWN_BYTES_MAX } from '../../reports/knownLines';
 import { acceptedPlans } from '../../reports/storedPlans';
 import { writeAtomically } from '../../reports/writeAtomically';
 import { counted } from '../basics/words';
@@ -56,7 +57,7 @@ export function openKnownFile(path: string, isUpdated: boolean): KnownFile {
 }
 
 function textOf(path: string): string {
-  return existsSync(path) ? readText(path) : '';
+  return existsSync(path) ? readText(path, KNOWN_BYTES_MAX) : '';
 }
 
 /** Resolves symlinks, because renaming a file onto a symlink would replace the link. */

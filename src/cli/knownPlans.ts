@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join, parse } from 'node:path';
 
 import type { EarlierDefects } from '../../chaos/stage/test';
+import { added, assertWithinLimits, planLimits } from '../../chaos/suite/explore/plan/limits';
+import type { Amounts } from '../../chaos/suite/explore/plan/limits';
 import { parsePlan } from '../../chaos/suite/explore/plan/planFile';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';
@@ -47,12 +49,19 @@ export function earlierDefects({ known, earlier }: Sources): EarlierDefects {
 }
 
 function checked(plan: StoredPlan): StoredPlan {
-  if (parsePlan(plan.text).shows !== undefined) return plan;
+  amountsOf(plan.text);
+  return plan;
+}
+
+function amountsOf(text: string): Amounts {
+  const { shows, amounts } = parsePlan(text);
+  if (shows !== undefined) return amounts;
   throw new Error('the plan lacks the field "shows", which --update-known writes');
 }
 
 function readPlans(folder: string, entries: readonly KnownFailure[]): readonly StoredPlan[] {
   const files = existsSync(folder) ? orUsageError(folder, () => readdirSync(folder)) : [];
+  let total: Amounts = {};
   return files
     .filter((file) => file.endsWith('.json') && !file.startsWith('.'))
     .sort()
@@ -62,7 +71,13 @@ function readPlans(folder: string, entries: readonly KnownFailure[]): readonly S
       if (own.length === 0)
         printWarning(`${path} is not replayed, since no known failure has its name`);
       return own.map(({ finding, target }) =>
-        orUsageError(path, () => checked({ names: [finding!], text: readText(path), target })),
+        orUsageError(path, () => {
+          const text = readText(path, planLimits.characters);
+          // A run replays all of these plans, so the limits of one plan hold for their sum.
+          total = added(total, amountsOf(text));
+          assertWithinLimits(total, 'with this one, the plans of the folder have');
+          return { names: [finding!], text, target };
+        }),
       );
     });
 }

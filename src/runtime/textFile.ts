@@ -6,7 +6,8 @@
  * two different undecodable values would become the same replacement character.
  */
 
-import { readFileSync } from 'node:fs';
+import { constants } from 'node:buffer';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 
@@ -57,10 +58,44 @@ export function invalidUtf8Error(bytes: Buffer, line: number): UndecodableText {
   return new UndecodableText(`line ${badLine} is not valid UTF-8: save the file as UTF-8`);
 }
 
+const CHUNK_BYTES = 65_536;
+
+function tooLarge(size: string, bytesMax: number): Error {
+  return new Error(`the file has ${size} bytes; the limit is ${bytesMax}`);
+}
+
+/** Reads in chunks, since a pipe or a device has no size, and may have no end. */
+function readBytes(path: string, bytesMax: number): Buffer {
+  const descriptor = openSync(path, 'r');
+  try {
+    const { size } = fstatSync(descriptor);
+    if (size > bytesMax) throw tooLarge(String(size), bytesMax);
+    const chunk = Buffer.alloc(CHUNK_BYTES);
+    const chunks: Buffer[] = [];
+    for (let total = 0; total <= bytesMax; total += chunks.at(-1)!.length) {
+      const length = readSync(descriptor, chunk);
+      if (length === 0) return Buffer.concat(chunks);
+      chunks.push(Buffer.from(chunk.subarray(0, length)));
+    }
+    throw tooLarge(`more than ${bytesMax}`, bytesMax);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function unzipped(bytes: Buffer, bytesMax: number): Buffer {
+  try {
+    return gunzipSync(bytes, { maxOutputLength: bytesMax });
+  } catch (error) {
+    const isTooLarge = (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE';
+    throw isTooLarge ? tooLarge(`more than ${bytesMax} unpacked`, bytesMax) : error;
+  }
+}
+
 /** Reads a small text file, without its BOM. Error messages do not include the file name. */
-export function readText(path: string): string {
-  const bytes = readFileSync(path);
-  const content = isGzip(bytes) ? gunzipSync(bytes) : bytes;
+export function readText(path: string, bytesMax = constants.MAX_STRING_LENGTH): string {
+  const bytes = readBytes(path, bytesMax);
+  const content = isGzip(bytes) ? unzipped(bytes, bytesMax) : bytes;
   rejectBinary(content);
   const encoding = encodingOf(content);
   try {

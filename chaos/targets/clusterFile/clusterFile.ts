@@ -28,6 +28,7 @@ import {
   type CommandText,
   type RunningDocument,
 } from './document';
+import { assertClusterFits, assertContentFits, clusterLimits } from './limits';
 import { clientUrlOf, programOf, validatePrograms, withFlags } from './programs';
 import { TemplateError } from './template';
 
@@ -66,12 +67,13 @@ export function clusterFileNamed(name: string): string {
 /** Reads and validates a cluster file. @throws ClusterFileError if it is invalid. */
 export function readClusterFile(file: string): ClusterDocument | RunningDocument {
   const content = contentOf(file);
+  assertContentFits(file, content);
   noteSecretsIn(content);
   try {
     const isRunning = typeof content === 'object' && content !== null && 'urls' in content;
-    if (isRunning) return runningDocument(file, content);
-    const document = clusterDocument(file, content);
-    validateTemplates(document);
+    const document = isRunning ? runningDocument(file, content) : clusterDocument(file, content);
+    assertClusterFits(file, document);
+    if (!('urls' in document)) validateTemplates(document);
     return document;
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
@@ -94,7 +96,7 @@ function contentOf(file: string): unknown {
       const exported = createRequire(__filename)(resolve(file)) as { readonly default?: unknown };
       return exported.default ?? exported;
     }
-    return parseAsTyped(readText(file));
+    return parseAsTyped(readText(file, clusterLimits.characters));
   } catch (error) {
     throw new ClusterFileError(`${file}: ${(error as Error).message.trimEnd()}`);
   }

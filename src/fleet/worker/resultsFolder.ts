@@ -19,6 +19,7 @@ import {
 import { join, resolve } from 'node:path';
 import { parseKnownFailures } from '../../../reports';
 import { makeDirectories } from '../../runtime/makeDirectories';
+import { KNOWN_BYTES_MAX } from '../../../reports/knownLines';
 import { readText } from '../../runtime/textFile';
 import { atomFeed } from '../feed';
 import { groupFailures, type FailureGroup } from '../failures';
@@ -114,7 +115,7 @@ export class ResultsFolder {
   private markKnown(groups: readonly FailureGroup[]): readonly FailureGroup[] {
     const file = join(this.root, 'known.yaml');
     if (!existsSync(file)) return groups;
-    const known = parseKnownFailures(readText(file));
+    const known = parseKnownFailures(readText(file, KNOWN_BYTES_MAX));
     return markKnownGroups(groups, known, this.now().toISOString());
   }
 

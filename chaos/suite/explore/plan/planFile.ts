@@ -8,8 +8,9 @@ import { dirname } from 'node:path';
 import { readText } from '../../../../src/runtime/textFile';
 import { capabilities } from '../../../target';
 import { rpcs } from '../../requests/calls/rpcs';
+import { amountsOfJson, assertWithinLimits, planLimits, workOf, type Amounts } from './limits';
 import { clusterShape, label, stepShape, type Plan, type Step } from './plan';
-import { expanded } from './repeats';
+import { expanded, expandedAmounts } from './repeats';
 import { anyObject, count, each, encode, few, flag, listOf, oneOf, record, text } from './shapes';
 
 const FORMAT = 'raft-crucible plan 1';
@@ -53,21 +54,33 @@ function decode(_: string, value: unknown): unknown {
   return typeof $int === 'string' ? BigInt($int) : value;
 }
 
-/** @throws Error that names the field which is wrong. */
-export function parsePlan(content: string): { plan: Plan; shows: Shown | undefined } {
+interface ParsedPlan {
+  readonly plan: Plan;
+  readonly shows: Shown | undefined;
+  readonly amounts: Amounts;
+}
+
+/** @throws Error that names the field which is wrong, or the limit which is exceeded. */
+export function parsePlan(content: string): ParsedPlan {
+  assertWithinLimits(amountsOfJson(JSON.parse(content)));
   const written = Object(JSON.parse(content, decode)) as Record<string, unknown>;
-  const { format, blocks } = written;
+  const { format } = written;
   if (format !== FORMAT) throw new Error(`not a plan: "format" must be "${FORMAT}"`);
-  const fields = { ...written, steps: expanded(written['steps'], Object(blocks) as never) };
+  const blocks = Object(written['blocks']) as Record<string, unknown>;
+  const size = expandedAmounts(written['steps'], blocks);
+  assertWithinLimits(size, 'the plan expands to');
+  const fields = { ...written, steps: expanded(written['steps'], blocks) };
   const { cluster, steps, shows } = planShape(fields, '');
+  const work = workOf({ cluster, steps });
+  assertWithinLimits(work);
   steps.forEach(assertEncodable);
-  return { plan: { cluster, steps }, shows };
+  return { plan: { cluster, steps }, shows, amounts: { ...size, ...work } };
 }
 
 /** @throws PlanFileError */
 export function readPlan(file: string): Plan {
   try {
-    return parsePlan(readText(file)).plan;
+    return parsePlan(readText(file, planLimits.characters)).plan;
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
     throw new PlanFileError(`${file}: ${isMissing ? 'no such file' : (error as Error).message}`);
