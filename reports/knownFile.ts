@@ -30,7 +30,9 @@ export function readKnownFile(text: string): {
   const lineCounter = new LineCounter();
   // Parse strings only, so that dates do not become timestamps. A lone CR is a line break too.
   const source = text.replaceAll(/\r(?!\n)/g, '\n').replaceAll(BARE_NUMBER, `$1${NUMBER_SIGN}`);
-  const document = parseDocument(source, { schema: 'failsafe', lineCounter, prettyErrors: false });
+  // The library's search for duplicate keys takes quadratic time, so `entryOf` looks for them.
+  const options = { schema: 'failsafe', lineCounter, prettyErrors: false, uniqueKeys: false };
+  const document = parseDocument(source, options);
   const reject: Reject = (node, message) => {
     const offset = (node as { range?: readonly number[] }).range?.[0] ?? 0;
     throw new KnownFailuresError(`line ${lineCounter.linePos(offset).line}: ${message}`);
@@ -101,6 +103,7 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
       const hint = rawValue === null ? '; put a value that has a comma in quotes' : '';
       reject(key, `"${name}" is not one of the fields ${fields.join(', ')}${hint}`);
     }
+    if (name in entry) reject(key, `keys must be unique, but the entry has "${name}" twice`);
     const value = resolved(rawValue);
     if (value !== null && !isScalar(value)) reject(key, `${name} must be a single value`);
     const text = isScalar(value) ? String(value.value).trim() : '';

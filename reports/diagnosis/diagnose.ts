@@ -120,7 +120,8 @@ function causeOf(
       : [],
   );
   return {
-    key: issue?.id ?? keyOf(mainFailure),
+    // Scripts compare the keys of runs, so a key stays when the id of its issue is corrected.
+    key: issueWithId(issue?.id)?.formerId ?? issue?.id ?? keyOf(mainFailure),
     signature,
     harm: finding.category,
     finding,

@@ -23,6 +23,7 @@ const long = 'x'.repeat(100_000);
 
 it.each<[string, string | Buffer]>([
   ['300000 bytes; the limit is 262144', large],
+  ['has "reason" twice', '- { reason: a, reason: b }'],
   ['more than 262144 unpacked bytes', gzipSync(large)],
   ['aliases expand the file to at least', `- &a ${long}\n${lines(3, () => '- *a')}`],
 ])('known.yaml is refused: %s', (message, content) => {
@@ -35,6 +36,7 @@ it('a file without an end is refused', () => {
 
 it.each([
   ['300000 bytes; the limit is 262144', large],
+  ['"command" occurs twice', 'command: a\ncommand: b'],
   ['levels of nesting', 'command: &a [*a]'],
   ['characters; the limit is 262144', `command: [&a ${long}, *a, *a]`],
   ['1001 placeholders', `command: a ${'{port}'.repeat(1_001)}`],

@@ -10,6 +10,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 
 import { parseDocument, Scalar, visit } from 'yaml';
 
+import { groupBy } from '../../../src/basics/lists';
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { noteCredentials, noteVariables } from '../../../src/runtime/secrets';
 import { readText } from '../../../src/runtime/textFile';
@@ -186,7 +187,8 @@ const PLACEHOLDER_AT_START = /(?:^\s*-|:|[[,])\s*\{[A-Za-z][\w.-]*\}/;
  * @throws Error if the text is not valid YAML.
  */
 function parseAsTyped(text: string): unknown {
-  const document = parseDocument(text);
+  // The library's search for duplicate keys takes quadratic time.
+  const document = parseDocument(text, { uniqueKeys: false });
   const [error] = document.errors;
   if (error !== undefined) {
     const line = text.split('\n')[(error.linePos?.[0].line ?? 0) - 1] ?? '';
@@ -203,6 +205,9 @@ function parseAsTyped(text: string): unknown {
       if (!isEmptyField) node.value = node.source ?? node.value;
     },
     Map(position, { flow, items, range }) {
+      const byKey = groupBy(items, ({ key }) => String(key));
+      const [twice] = [...byKey].find(([, pairs]) => pairs.length > 1) ?? [];
+      if (twice !== undefined) throw new Error(`keys must be unique, but "${twice}" occurs twice`);
       const isPlaceholder = flow === true && items.length === 1 && items[0]!.value === null;
       if (!isPlaceholder || typeof position !== 'number') return undefined;
       return new Scalar(text.slice(range![0], range![1]));

@@ -1,4 +1,4 @@
-/** Limits the whole of a cluster file, since aliases, placeholders and counts multiply its parts. */
+/** Limits the whole of a cluster file, since aliases, placeholders and counts multiply. */
 import { sum } from '../../../src/basics/lists';
 import { ClusterFileError, type ClusterDocument, type RunningDocument } from './document';
 

@@ -31,7 +31,7 @@ function crucible(words: string) {
 
 it.each([
   ['verify --target etcd:./quiet', '--target: ./quiet is not an etcd server'],
-  ['chaos kill --target etcd:./other', 'it printed "unknown flag --name"'],
+  ['chaos kill --target etcd:./other', '(exit code 1): unknown flag --name'],
   ['validate --target etcd:./text', '--target: there is no executable file ./text'],
   ['verify --target etcd:./', '--target: ./ is a directory'],
   ['verify --baseline etcd:./quiet', '--baseline: ./quiet is not an etcd server'],

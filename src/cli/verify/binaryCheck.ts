@@ -2,16 +2,13 @@
 import { existsSync, statSync } from 'node:fs';
 
 import { makeTarget, type TargetChoice } from '../../../chaos';
-import { TargetError, type LogTail } from '../../../chaos/target';
+import { TargetError } from '../../../chaos/target';
 import { printsEtcdVersion } from '../../../chaos/targets/binaryVersions';
 import { findBinary, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { withoutUsers } from '../../../chaos/targets/makeTarget';
-import { shortened } from '../../basics/words';
 import type { Task } from '../../runtime/command/interrupt';
 import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { scratchDirectory } from '../scratchDirectory';
-
-const QUOTE_LENGTH_MAX = 160;
 
 /**
  * A fork or a wrapper need not print etcd's version. It is accepted if it starts as one member.
@@ -37,18 +34,11 @@ export async function checkBinary(
     await (await cluster.start(signal))[Symbol.asyncDispose]();
   } catch (error) {
     if (signal.aborted || !(error instanceof TargetError)) throw error;
+    // The other lines name the member's log, which is removed with its directory.
+    const reason = error.message.split('\n', 1)[0];
     throw new UsageError(
       `${option}: ${binary} is not an etcd server that runs on this machine. It prints no etcd ` +
-        `version, and does not start with etcd's flags: ${describeStart(error)}`,
+        `version, and does not start with etcd's flags: ${reason}`,
     );
   }
-}
-
-/** The log is removed with its directory, so its last line is quoted instead of its path. */
-function describeStart({ message, logs }: TargetError & { logs?: readonly LogTail[] }): string {
-  const [log] = logs ?? [];
-  if (log === undefined) return message;
-  const lastLine = log.text.trim().split('\n').at(-1)!;
-  const quote = JSON.stringify(shortened(lastLine, QUOTE_LENGTH_MAX));
-  return `${message.split('\n', 1)[0]}${lastLine === '' ? '' : `; it printed ${quote}`}`;
 }

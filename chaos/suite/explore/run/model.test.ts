@@ -191,7 +191,7 @@ it('a write that an alarm forbids is blamed, and not the read beside it that sho
   expect(modelAfter([noSpace, together]).symptom).toBe('served despite NOSPACE of put');
 });
 
-describe('a store that ignores a rule, while a write without a response could have lifted it', () => {
+describe('a store that ignores a rule, which a write without a response may have lifted', () => {
   const asUser = { user: 'u' };
   const compact: Request = { f: 'compact', value: { revision: 1 } };
   const grant: Request = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 60 } };
