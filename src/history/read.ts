@@ -168,6 +168,7 @@ function completed(history: History, options: ReadOptions): History {
   const others = otherReadings?.map((other) => ({
     fields: other.fields,
     asRead: other.asRead,
+    advice: other.advice,
     get operations() {
       return operationsOf(other);
     },

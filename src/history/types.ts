@@ -116,6 +116,8 @@ export interface OtherReading {
   /** The value of `--fields` that selects this reading, and the one that rules it out. */
   readonly fields: string;
   readonly asRead: string;
+  /** `fields` for showing to users, with `FIELD` for each field that only the data suggests. */
+  readonly advice?: string | undefined;
   readonly operations: readonly Operation[];
 }
 

@@ -27,14 +27,14 @@ describe('a history with ambiguous field names', () => {
     ],
     [
       'the key',
-      'key=shelf',
+      'key=account',
       (read) =>
         sequential(
-          { op: 'write', shelf: 'a', value: 2 },
-          { op: 'write', shelf: 'b', value: 3 },
-          { op: 'read', shelf: 'a', result: 2 },
-          { op: 'read', shelf: 'b', result: 3 },
-          { op: 'read', shelf: 'a', result: read },
+          { op: 'write', account: 'a', value: 2 },
+          { op: 'write', account: 'b', value: 3 },
+          { op: 'read', account: 'a', result: 2 },
+          { op: 'read', account: 'b', result: 3 },
+          { op: 'read', account: 'a', result: read },
         ),
     ],
     [
@@ -59,13 +59,37 @@ describe('a history with ambiguous field names', () => {
   });
 });
 
-test('check gives no verdict if an ignored field might be the key', async () => {
-  const history = sequential(
-    ...['a', 'b'].map((shelf) => ({ op: 'write', value: shelf, shelf })),
-    ...['a', 'b'].map((shelf) => ({ op: 'read', value: shelf, shelf })),
-  );
-  expect(suggestedFields(await check(history))).toBe('key=shelf');
-  expect((await check(history, { fields: 'key=' })).verdict).toBe('fail');
+describe('a history that fails only if an ignored field is not its key', () => {
+  const history = (name: string): readonly HistoryLine[] =>
+    sequential(
+      ...['write', 'read'].flatMap((op) =>
+        ['a', 'b'].map((value) => ({ op, value, [name]: value })),
+      ),
+    );
+
+  it.each([
+    ['docName', 'key=docName'],
+    ['shelf', 'key=FIELD'],
+  ])('gets no verdict if the field is called %s, and the advice %s', async (name, advice) => {
+    expect(suggestedFields(await check(history(name)))).toBe(advice);
+    expect((await check(history(name), { fields: `key=${name}` })).verdict).toBe('ok');
+    expect((await check(history(name), { fields: 'key=' })).verdict).toBe('fail');
+  });
+
+  it('fails if the field names a replica', async () => {
+    expect((await check(history('replica'))).verdict).toBe('fail');
+  });
+});
+
+test('the order of the values of a cas is never taken from the data', async () => {
+  const advice = async (from: string, to: string): Promise<string | undefined> => {
+    const cas = { op: 'cas', [from]: 2, [to]: 1, result: true };
+    const read = { op: 'read', result: 1 };
+    const lines = sequential({ op: 'write', value: 1 }, read, cas, { ...read, result: 2 });
+    return suggestedFields(await check(lines));
+  };
+  expect(await advice('a', 'b')).toBe('from=FIELD,to=FIELD');
+  expect((await advice('guard', 'target')) ?? '').not.toContain('from=target');
 });
 
 test('--fields rejects a field that no record has, and lists the existing ones', async () => {

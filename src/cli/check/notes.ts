@@ -1,18 +1,11 @@
 /** The lines below a verdict that say how the history was read, and what was not checked. */
-import { plainDescription, ModelError } from '../../../models';
+import { plainDescription } from '../../../models';
 import type { Judgement, ModelResult, RegisteredModel } from '../../../models';
 import { timeScaleOf } from '../../../reports/clock';
 import { shortened } from '../../basics/words';
-import {
-  inferInitialState,
-  formatValue,
-  valueText,
-  NO_EFFECT,
-  withInitial,
-  HistoryError,
-} from '../../history';
+import { formatValue, hiddenStructureIn, inferInitialState } from '../../history';
+import { NO_EFFECT, valueText } from '../../history';
 import type { History, Operation } from '../../history';
-import { shellWord } from '../../basics/shell';
 
 interface NoteOptions {
   /** The model that the user chose, if any; it can point out likely mistakes. */
@@ -38,14 +31,16 @@ export function notesOn(
   if (modelResult?.verdict.verdict !== 'fail') return notes;
   const { tooStrict } = modelResult.model;
   const mistakeHint = initial === undefined ? hintOn(history, modelResult, now) : undefined;
-  const hints = [mistakeHint, secondRunHint(history), tooStrict];
+  const structure = history.guessedFields && hiddenStructureIn(history.operations);
+  const structureHint = structure ? `${structure}; check the "read as" line` : undefined;
+  const hints = [structureHint, mistakeHint, secondRunHint(history), tooStrict];
   return [...notes, ...hints.filter((hint) => hint !== undefined)];
 }
 
-/** Returns a hint that would explain the whole failure as a recording or setup mistake. */
+/** Names the anomaly if it may be a mistake in the recording or the setup. */
 function hintOn(history: History, result: ModelResult, now: () => number): string | undefined {
   const { model, verdict, counterexamples } = result;
-  const hint = initialHint(history, model, now);
+  const hint = initialHint(history, model);
   // Skip the hint about failed writes that took effect if the counterexample already shows one.
   const namesFailedWrite = counterexamples[0]?.context.some(({ outcome }) => outcome === 'fail');
   if (hint !== undefined || namesFailedWrite) return hint;
@@ -114,32 +109,19 @@ function timesOf(operations: readonly Operation[]): (operation: Operation) => st
 
 /** Time budget for checking the history again to test a hint. */
 const HINT_BUDGET_MS = 2000;
-/** The longest initial state to suggest; a longer one is slow and does not fit a command line. */
-const HINT_CHARACTERS_MAX = 100_000;
 /** Larger histories are not checked again for a hint. */
 const HINT_OPERATIONS_MAX = 20_000;
 
-/** Suggests `--initial` if the history passes when values read but never written are preloaded. */
-export function initialHint(
-  history: History,
-  model: RegisteredModel,
-  now: () => number,
-): string | undefined {
+/** Points out values that were read before any write. It offers no option that accepts them. */
+function initialHint(history: History, model: RegisteredModel): string | undefined {
   // Only built-in models are known to support an initial value, and `etcd` infers its own.
   if (model.module !== undefined || model.name === 'etcd') return undefined;
-  const initial = inferInitialState(history);
-  if (initial === undefined) return undefined;
-  const valueString = formatValue(initial);
-  if (valueString.length > HINT_CHARACTERS_MAX) return undefined;
-  try {
-    if (!passes(withInitial(history, initial), model, now)) return undefined;
-  } catch (error) {
-    // The inferred value is not a valid initial state for this model, e.g. a counter's sum.
-    if (error instanceof HistoryError || error instanceof ModelError) return undefined;
-    throw error;
-  }
-  const argument = shellWord(valueString);
-  return `the history passes if the store started with this data: --initial ${argument}`;
+  const unwritten = inferInitialState(history);
+  if (unwritten === undefined) return undefined;
+  return (
+    `${shortened(formatValue(unwritten), CHARACTERS_MAX)} was read before anything wrote it; ` +
+    'if the test loaded data first, give that data with --initial'
+  );
 }
 
 /** How many failed writes `failedHint` tries, starting with those whose value was read. */
@@ -177,7 +159,7 @@ export function failedHint(
   const name = `${model.describeOperation(culprit)} by process ${culprit.process}${line}`;
   const { error = NO_EFFECT } = culprit;
   const errorText = error === NO_EFFECT || name.includes(error) ? '' : `, rejected with "${error}"`;
-  return `the history passes if a write recorded as failed took effect: ${name}${errorText}`;
+  return `a write recorded as failed seems to have taken effect: ${name}${errorText}`;
 }
 
 /** Detects operation ids that restart, as when a second run is appended to the file. */

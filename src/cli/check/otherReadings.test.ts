@@ -15,7 +15,10 @@ describe('a history that fails only as it was read', () => {
 
   it.each([0, -1, 'ENOENT'])('gets no verdict if %j may mean "not found"', async (word) => {
     const { verdict, out } = await check(reads(word, 2));
-    expect([verdict, /--missing=(\S+)\n/.exec(out)?.[1]]).toEqual(['error', `${word}`]);
+    expect([verdict, /--missing=(\S+)\n/.exec(out)?.[1]]).toEqual([
+      'error',
+      typeof word === 'string' ? word : undefined,
+    ]);
     expect((await check(reads(word, 2), { missing: `${word}` })).verdict).toBe('ok');
     expect((await check(reads(word, 2), { missing: 'null' })).verdict).toBe('fail');
     expect((await check(reads(word, 1))).verdict).toBe('fail');
@@ -23,7 +26,7 @@ describe('a history that fails only as it was read', () => {
 
   it('gets no verdict if a zero that is also written may be the initial value', async () => {
     const lines = sequential({ op: 'read', result: 0 }, { op: 'write', value: 0 });
-    expect((await check(lines)).out).toMatch(/add --initial null .* add --initial 0\n/);
+    expect((await check(lines)).out).toMatch(/Add --initial null .* with --initial\n/);
     expect((await check(lines, { initial: '0' })).verdict).toBe('ok');
     expect((await check(lines, { initial: 'null' })).verdict).toBe('fail');
   });
@@ -34,14 +37,14 @@ describe('a history that fails only as it was read', () => {
       { op: 'write', value: 2, gaveUp: true },
       { op: 'read', result: 1 },
     );
-    expect((await check(lines)).out).toMatch(/add --fields error= .* add --fields error=gaveUp\n/);
+    expect((await check(lines)).out).toMatch(/Add --fields error= .* add --fields error=gaveUp\n/);
     expect((await check(lines, { fields: 'error=gaveUp' })).verdict).toBe('ok');
     expect((await check(lines, { fields: 'error=' })).verdict).toBe('fail');
   });
 
   it('gets no verdict if writes may return versions instead of old values', async () => {
     const lines = sequential(...[0, 1, 2].map((n) => ({ op: 'write', value: n + 1, result: n })));
-    expect((await check(lines)).out).toMatch(/add --model map .* add --model register\n/);
+    expect((await check(lines)).out).toMatch(/Add --model map .* register with --model\n/);
     expect((await check(lines, { model: 'map' })).verdict).toBe('fail');
   });
 });
@@ -143,13 +146,14 @@ test('field names and errors cannot forge a line or emit escape codes', async ()
 });
 
 test.each([
-  ['nothing wrote 2 of the 2 values', 'a1', 'YTE=1', 'YTE=1'],
+  ['was read before anything wrote it', 'a1', 'YTE=1', 'YTE=1'],
   ['may wrap a value or a null', { x: 1, y: 1 }, { x: 1, y: 1 }, { x: null, y: null }],
-])('a failure needs confirmation if: %s', async (doubt, value, ...results) => {
+])('a failure that may be a misreading has the note: %s', async (doubt, value, ...results) => {
   const reads = results.map((result) => ({ op: 'read', result }));
   const lines = sequential({ op: 'write', value }, ...reads);
-  expect((await check(lines)).out).toMatch(new RegExp(`${doubt}.* --fields answer=result `));
-  expect((await check(lines, { fields: 'answer=result' })).verdict).toBe('fail');
+  const { verdict, out } = await check(lines);
+  expect(verdict).toBe('fail');
+  expect(out).toContain(doubt);
 });
 
 test('a torn read of a stored document fails, although each of its members passes', async () => {
@@ -159,6 +163,20 @@ test('a torn read of a stored document fails, although each of its members passe
     { op: 'write', value: { x: 2, y: 2 } },
     { op: 'read', result: { x: 2, y: 1 } },
   );
+  expect((await check(lines)).verdict).toBe('fail');
+});
+
+test('a stored document is not compared by one member, even if no read is right', async () => {
+  const write = { op: 'write', value: { body: 1, sum: 1 } };
+  const lines = sequential(write, { op: 'read', result: { body: 1, sum: null } });
+  expect((await check(lines)).verdict).toBe('fail');
+});
+
+test('a lost write fails if the response of a Porcupine put equals that of the get', async () => {
+  const lines = ['v0', ''].map((Value, at) => {
+    const Input = { Op: 1 - at, Key: 'k', Value };
+    return { ClientId: at, Input, Call: 2 * at, Output: { Value: '' }, Return: 2 * at + 1 };
+  });
   expect((await check(lines)).verdict).toBe('fail');
 });
 
@@ -195,8 +213,8 @@ test.each<[string, Layout, Layout]>([
   ['takes a bare key', (key, v) => ({ input: { key, v } }), (input, result) => ({ input, result })],
   [
     'has its own key field',
-    (target, value) => ({ target, value }),
-    (source, result) => ({ source, result }),
+    (toPath, value) => ({ toPath, value }),
+    (fromPath, result) => ({ fromPath, result }),
   ],
 ])('the advice makes a correct history pass if a read %s', async (_, put, get) => {
   const steps = ['get a', 'put a x', 'put b y', 'get a x', 'get b y'].map((text) => {

@@ -1,11 +1,17 @@
-/** Withholds a verdict that depends on a guess about what the file means. */
+/**
+ * Withholds a verdict that depends on a question that the file's names leave open.
+ *
+ * Invariant: a reading is considered because of its names and spellings, never because it passes.
+ * An option that would pass is printed in full only if a name or a word suggests it.
+ */
 
 import { modelNamed, type Judgement } from '../../../models';
 import { mapAliasesForModel } from '../../../models/judge/aliases';
 import { shellWord } from '../../basics/shell';
+import { listed } from '../../basics/words';
 import { inferInitialState, missingTextOf, neverWrittenIn, valueSeenBy } from '../../history';
 import { formatValue, HistoryError, withInitial, withMissingValues } from '../../history';
-import { canonicalName, hiddenStructureIn, type History } from '../../history';
+import { type History } from '../../history';
 import {
   checkHistoryFile,
   withKnownNames,
@@ -15,10 +21,11 @@ import {
 import { UsageError } from '../../runtime/command/usageError';
 import type { CheckFlags } from './resolveOptions';
 
-/** Another way to read a history, with the options that select it and that rule it out. */
+/** Another way to read a history, with the option that rules it out. */
 interface Reading {
   readonly history: History;
-  readonly option: string;
+  /** How to select this reading, as a clause. */
+  readonly remedy: string;
   readonly asRead: string;
   /** What this reading assumes, as a clause. */
   readonly meaning: string;
@@ -31,12 +38,10 @@ type Judge = (history: History, model?: CheckRequest['model']) => Promise<Judgem
 
 /** The values with which languages without null fill an empty variable. */
 const ZERO_TEXT = /^(?:|0|-1|false|\{\}|\[\])$/;
-const WORD_LENGTH_MAX = 60;
+/** Spellings of "not found" that are too unusual to be read as that without asking. */
+const MISSING_TEXT =
+  /^\W*$|^n\/?a$|no.?(?:ent|such|key|val|data)|not.?(?:found|set|exist)|absent|empty|unset/i;
 const WORDS_MAX = 3;
-/** The models whose reads return what was written, unlike the sums of a counter. */
-const STORE_MODEL = /^(?:(?:cas-|etcd-)?register|kv|map|queue)$/;
-/** One wrong value is an ordinary failure, even if it is the only value that was read. */
-const UNWRITTEN_MIN = 2;
 
 /** Throws UsageError if another plausible reading of the file changes the verdict. */
 export async function requireOneReading(
@@ -51,7 +56,7 @@ export async function requireOneReading(
     const other = { ...request, history: withKnownNames(history, model), model, needsModel: false };
     return checkHistoryFile({ ...other, explains: false }, io);
   };
-  await requireKey(request.file, original, judgement.verdict, judge);
+  if (judgement.verdict !== 'fail') await requireKey(request.file, original, judge);
   if (judgement.verdict !== 'fail' || original.meta['judge'] !== undefined) return;
   const doubts: readonly Doubt[] = [
     fieldReadings,
@@ -62,41 +67,13 @@ export async function requireOneReading(
         : [],
   ];
   const readings = await findPassing(original, judgement, doubts, judge);
-  if (readings === undefined) return requireExplained(request.file, original, judgement);
-  const all = (part: 'meaning' | 'option' | 'asRead', separator: string): string =>
+  if (readings === undefined) return;
+  const all = (part: 'meaning' | 'remedy' | 'asRead', separator: string): string =>
     readings.map((reading) => reading[part]).join(separator);
   throw new UsageError(
-    `${request.file}: no verdict: the history fails as it was read, but passes if ` +
-      `${all('meaning', ', and ')}. If that is wrong, add ${all('asRead', ' ')} to the command; ` +
-      `if it is right, add ${all('option', ' ')}`,
-  );
-}
-
-/** Throws UsageError if a failure may only show that the results were not understood. */
-function requireExplained(file: string, original: History, { decisive, history }: Judgement): void {
-  const { guessedFields } = original;
-  const { name = '', guarantee, module } = decisive?.model ?? {};
-  const returnsWrites = guarantee !== undefined || STORE_MODEL.test(name);
-  if (guessedFields === undefined || module !== undefined || !returnsWrites) return;
-  const doubt = hiddenStructureIn(history.operations) ?? unwrittenResultsIn(history);
-  if (doubt === undefined) return;
-  throw new UsageError(
-    `${file}: no verdict: ${doubt}. Name the fields with --fields; see ` +
-      'docs/reference/formats.md. If the store really returned this, add ' +
-      `--fields ${shellWord(guessedFields)} to see the failure`,
-  );
-}
-
-function unwrittenResultsIn({ operations }: History): string | undefined {
-  const results = operations
-    .filter(({ f }) => /^(?:get|read|dequeue)$/.test(canonicalName(f)))
-    .map((read) => valueSeenBy(read) ?? null)
-    .filter((result) => result !== null);
-  const unwritten = results.filter(neverWrittenIn(operations));
-  if (unwritten.length < UNWRITTEN_MIN || unwritten.length * 2 <= results.length) return undefined;
-  return (
-    `nothing wrote ${unwritten.length} of the ${results.length} values that were read, such as ` +
-    `${formatValue(unwritten[0])} (use --initial if the store did not start empty)`
+    `${request.file}: no verdict: the history fails, unless ${all('meaning', ', and ')}. ` +
+      `Add ${all('asRead', ' ')} to see the failure. Only if your recorder means that, ` +
+      all('remedy', ', and '),
   );
 }
 
@@ -125,31 +102,26 @@ async function findPassing(
   return undefined;
 }
 
-async function requireKey(
-  file: string,
-  original: History,
-  verdict: string,
-  judge: Judge,
-): Promise<void> {
+/** Throws UsageError if a history that has not failed may only lack its key. */
+async function requireKey(file: string, original: History, judge: Judge): Promise<void> {
   if (original.otherKeys === undefined) return;
   const { field, operations, told = '' } = original.otherKeys;
-  const { verdict: other } = await judge({ ...original, operations });
-  if (other === verdict) return;
+  if ((await judge({ ...original, operations })).verdict !== 'fail') return;
   throw new UsageError(
-    `${file}: the verdict is ${verdict} with no key field, but ${other} with ` +
-      `"${field}" as the key. If "${field}" is not the key, use --fields ${told}key= ; ` +
-      'otherwise add this to the command, or as the first line of the file: ' +
+    `${file}: no verdict: the history fails if "${field}" is the key. If it has no keys, leave ` +
+      'the name empty; otherwise add this to the command, or as the first line of the file: ' +
       `--fields ${told}key=${field}`,
   );
 }
 
 /** Yields one reading at a time, because each holds a copy of all operations. */
 function* fieldReadings(history: History): Iterable<Reading> {
-  for (const { fields, asRead, operations } of history.otherReadings ?? []) {
+  const ignored = history.unread ? ` (ignored fields: ${listed(history.unread)})` : '';
+  for (const { fields, advice = fields, asRead, operations } of history.otherReadings ?? []) {
     yield {
       history: { ...history, operations },
-      meaning: 'its fields have other roles',
-      option: `--fields ${shellWord(fields)}`,
+      meaning: `a field has another role${ignored}`,
+      remedy: `add --fields ${shellWord(advice)}`,
       asRead: `--fields ${shellWord(asRead)}`,
     };
   }
@@ -165,13 +137,16 @@ function valueReadings(history: History, { missing, initial }: CheckFlags): read
     if (value === null || words.size >= WORDS_MAX || !/^(?:get|read|dequeue)/i.test(operation.f))
       continue;
     const text = missingTextOf(value);
-    const isWord = text.length <= WORD_LENGTH_MAX && !/\d/.test(text) && !Array.isArray(value);
+    const isWord = MISSING_TEXT.test(text) && !/\d/.test(text);
     if ((isWord || ZERO_TEXT.test(text)) && isNeverWritten(value)) words.set(text, value);
   }
   const readings = [...words].map(([text, value]) => ({
     history: withMissingValues(history, text),
     meaning: `the result ${formatValue(value)} means "not found"`,
-    option: `--missing=${shellWord(text)}`,
+    // A zero may as well be a value that the store made up.
+    remedy: ZERO_TEXT.test(text)
+      ? 'name that result with --missing'
+      : `add --missing=${shellWord(text)}`,
     asRead: '--missing null',
   }));
   return [...readings, ...zeroReadings(history)];
@@ -184,8 +159,8 @@ function zeroReadings(history: History): readonly Reading[] {
   const zero = isRegister ? inferInitialState(history) : undefined;
   if (zero !== 0 && zero !== '0' && zero !== '') return [];
   const meaning = `every key started with the value ${formatValue(zero)}`;
-  const option = `--initial ${shellWord(formatValue(zero))}`;
-  return [{ history: withInitial(history, zero), meaning, option, asRead: '--initial null' }];
+  const remedy = 'give that value with --initial';
+  return [{ history: withInitial(history, zero), meaning, remedy, asRead: '--initial null' }];
 }
 
 /** Writes that never return null may return a count or a version instead of the old value. */
@@ -203,6 +178,6 @@ function modelReadings(
   if (decisive?.model.name !== 'map' || checked.meta.model !== undefined) return [];
   const model = modelNamed('register')!;
   const meaning = 'writes return a count or a version, not the previous value';
-  const options = { option: '--model register', asRead: '--model map' };
+  const options = { remedy: 'name the model register with --model', asRead: '--model map' };
   return [{ history: mapAliasesForModel(model, history), model, meaning, ...options }];
 }

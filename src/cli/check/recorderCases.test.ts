@@ -27,7 +27,7 @@ function optionsIn(expected: string): CheckCommandOptions {
 
 /** Per file: text that the output must contain, and optionally text that it must not contain. */
 const expectedTexts: Readonly<Record<string, readonly [has: string, lacks?: string]>> = {
-  'explained-by-later-failure.jsonl': ['--initial 7', 'recorded as failed'],
+  'explained-by-later-failure.jsonl': ['7 was read before anything wrote it', 'recorded as failed'],
   'key-with-line-end-fail.jsonl': ['get(x\\n\\u001b[32mok)', '\u001b'],
   'release-refused-names-its-cause.edn': ['requested lease not found'],
   'writes-numbers-reads-texts-ok.jsonl': ['was read as 1'],

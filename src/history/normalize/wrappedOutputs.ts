@@ -31,7 +31,7 @@ function unwrapResult(output: unknown): UnwrappedResult | undefined {
   if (hasFlag && flagSaysMissing(flag, output[flag])) return { value: null, hasFlag };
   const members = Object.keys(output).filter((name) => name !== flag && name !== 'error');
   if (members.length === 0) return { value: null, hasFlag };
-  const member = valueProperty(members);
+  const member = valueProperty(members) ?? members.find((name) => hasCommonName(name, 'output'));
   // A status without a value is left as it is, for `withMissingValues` to interpret.
   if (member === undefined || isStatus(member)) {
     return members.some(isStatus) ? { value: output, hasFlag } : undefined;

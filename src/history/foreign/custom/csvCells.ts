@@ -61,7 +61,9 @@ export class CellReader {
     const entries = this.names.flatMap((name, at) => {
       const cell = cells[at] ?? { text: '', isQuoted: false };
       const value = this.descriptive[at] ? descriptionOf(cell) : this.dataOf(cell, name, isRead);
-      return value === undefined ? [] : [[name, value] as const];
+      // A column of results keeps its role even if every read has found nothing.
+      const isResult = isRead && hasCommonName(name, 'output');
+      return value === undefined && !isResult ? [] : [[name, value ?? null] as const];
     });
     return Object.fromEntries(entries);
   }

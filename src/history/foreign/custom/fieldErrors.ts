@@ -9,7 +9,7 @@ import { damagedLine, HistoryError, type FilePosition } from '../../errors';
 import { formatValue, type Fields } from '../../values';
 import { timesFor, isWeakTimeName, type FieldPlan } from './fieldPlan';
 import { pathsIn } from './flattenRecords';
-import { formatSpecifiedFields, type SpecifiedFields } from './specifiedFields';
+import { formatSpecifiedFields, PLACEHOLDER, type SpecifiedFields } from './specifiedFields';
 
 export const UNRECOGNIZED_RECORD =
   'not an event, fault, watch, watcher or meta line; see docs/reference/formats.md';
@@ -24,8 +24,10 @@ export class UnclearFields extends HistoryError {
     readonly advice?: SpecifiedFields,
   ) {
     const option = advice && `--fields ${shellWord(formatSpecifiedFields(advice))}`;
+    const isOpen = Object.values(advice ?? {}).includes(PLACEHOLDER);
+    const step = isOpen ? `put in the name for each ${PLACEHOLDER}, and ` : '';
     const remedy = option
-      ? `add this to the command, or as the first line of the file: ${option}`
+      ? `${step}add this to the command, or as the first line of the file: ${option}`
       : 'name the fields with --fields; see docs/reference/formats.md';
     super('unreadFields', `${problem}: ${remedy}`);
   }

@@ -6,6 +6,9 @@ import type { FieldRole } from '../../normalize/fieldNames';
 /** Which field holds the key, input, output, etc.; null if the records have no such field. */
 export type SpecifiedFields = Readonly<Partial<Record<FieldRole, string | null>>>;
 
+/** Stands in advice for a field that only the user can name. */
+export const PLACEHOLDER = 'FIELD';
+
 /** The words that `--fields` accepts for each kind of field. Messages show the first. */
 const roleNames: Readonly<Record<FieldRole, readonly string[]>> = {
   input: ['value', 'input', 'argument', 'arg'],

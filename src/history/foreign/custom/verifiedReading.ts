@@ -2,8 +2,9 @@
  * Tests the reading that field names suggest against other assignments of roles to fields.
  *
  * Invariant: another assignment never gives a verdict. It is offered as a value for `--fields`, and
- * only after the file has been read with it. If the suggested reading is clearly wrong, the offer
- * is an error. Otherwise it goes into `otherReadings`, for a checker to try after a failure.
+ * only after the file has been read with it. If the suggested reading explains nothing, the offer
+ * is an error. Otherwise it goes into `otherReadings`, for a checker to try after a failure. An
+ * offer never names a field that was chosen only because it fits the data.
  */
 
 import { groupBy } from '../../../basics/lists';
@@ -15,14 +16,15 @@ import type { History } from '../../types';
 import type { Fields } from '../../values';
 import { Assignments } from './assignments';
 import { UnclearFields } from './fieldErrors';
-import { fitOf, gapIn, hiddenStructureIn, type Fit } from './fit';
+import { fitOf, gapIn, type Fit } from './fit';
+import { withoutGuesses } from './guesses';
 import { formatSpecifiedFields, type SpecifiedFields } from './specifiedFields';
 
 /** Each reading costs another pass over the file and another check, if the history fails. */
 const READINGS_MAX = 6;
 const EXTENDED_MAX = 3;
 const searchedRoles = ['input', 'key', 'found', 'from', 'swapped', 'error', 'outcome'] as const;
-/** A reading is rejected if it has this many times the wrong results of another. */
+/** A file that is too large for other readings may have this many times their wrong results. */
 const WRONG_RATIO_MAX = 4;
 
 const NO_RESULT = 'no read has a result';
@@ -43,7 +45,6 @@ export interface RecordSource {
 interface Trial extends Fit {
   readonly fields: SpecifiedFields;
   readonly gap: string | undefined;
-  readonly hidesStructure?: boolean;
 }
 
 const size = ({ fields }: Trial): number => Object.keys(fields).length;
@@ -65,8 +66,7 @@ function trialOf(history: History | HistoryError, fields: SpecifiedFields): Tria
   if (history instanceof HistoryError) return { ...fitOf([]), fields, gap: history.message };
   const { operations } = withMissingValues({ ...history, otherReadings: [] }, undefined);
   const [fit, gap] = [fitOf(operations), gapIn(history)];
-  const hidesStructure = (gap ?? hiddenStructureIn(operations)) !== undefined;
-  return { ...fit, fields, gap, hidesStructure, score: fit.score - (gap === undefined ? 0 : 1) };
+  return { ...fit, fields, gap, score: fit.score - (gap === undefined ? 0 : 1) };
 }
 
 /** Whether a step keeps the results that writes explain, instead of discarding awkward ones. */
@@ -98,8 +98,7 @@ function search(
     if (role === 'from') return (gap ?? fields.from) ? assignments.comparisons(fields) : [];
     return role === 'input' ? values : assignments.flags(role, fields);
   };
-  const isInputRight = base.written >= Math.max(1, base.unwritten) && !base.isCircular;
-  const values = assignments.values(isInputRight, base.hidesStructure);
+  const values = assignments.values();
   const hasKey = assignments.fieldOf('key') !== undefined;
   const [trials, tried] = [[base], new Set([''])];
   // Later rounds correct choices that were made while other roles were still wrong.
@@ -124,24 +123,28 @@ function search(
 }
 
 /** Says why a reading is clearly worse than the best one; undefined if it is not. */
-function flawOf(base: Trial, best: Trial): string | undefined {
+function flawOf(base: Trial, best: Trial, isWhole: boolean): string | undefined {
   if (base.written === 0 && best.written > 0)
     return base.unwritten > 0 ? 'no read returns a value that was written' : NO_RESULT;
-  if (base.hidesStructure && !best.hidesStructure && best.wrong < base.wrong)
-    return 'its values seem to wrap a key or a null';
   const isFarBetter =
-    base.wrong >= WRONG_RATIO_MAX * (best.wrong + 1) && best.written >= base.written;
-  return isFarBetter ? 'other fields explain the results far better' : undefined;
+    !isWhole && base.wrong >= WRONG_RATIO_MAX * (best.wrong + 1) && best.written >= base.written;
+  return isFarBetter ? 'the results may depend on a field that was ignored' : undefined;
 }
 
 /** Reads the file with each proposal, and returns the error with the first one that works. */
-function withAdvice(error: UnclearFields, source: RecordSource, specified: SpecifiedFields): Error {
+function withAdvice(
+  error: UnclearFields,
+  source: RecordSource,
+  specified: SpecifiedFields,
+  shown = (proposal: SpecifiedFields): SpecifiedFields => proposal,
+): Error {
   for (const proposal of error.proposals) {
     if (!isOpen(proposal, specified)) continue;
     const fields = { ...specified, ...proposal };
     const result = attempt(() => verifiedReading(source, fields));
     const advice = result instanceof Error ? (result as Partial<UnclearFields>).advice : fields;
-    if (advice !== undefined) return new UnclearFields(error.problem, [], advice);
+    if (advice !== undefined)
+      return new UnclearFields(error.problem, [], { ...advice, ...shown(proposal) });
   }
   return error;
 }
@@ -163,7 +166,9 @@ export function verifiedReading(
     return { ...history, otherReadings: [] };
   const reread = (fields: SpecifiedFields, count?: number): History | HistoryError =>
     attempt(() => source.read({ ...specified, ...fields }, count));
-  const assignments = new Assignments(records, specified);
+  const operations = history instanceof Error ? [] : history.operations;
+  const keyed = operations.filter(({ key }) => key !== undefined).length;
+  const assignments = new Assignments(records, specified, keyed > 0 && keyed === operations.length);
   const { sampleSize } = assignments;
   const base = trialOf(records.length <= sampleSize ? history : reread({}, sampleSize), {});
   const trials = search(base, assignments, (fields) => {
@@ -172,13 +177,16 @@ export function verifiedReading(
   const [best = base] = trials;
   const lack = assignments.lacksResults ? NO_RESULT : undefined;
   const gap = history instanceof Error ? 'reads do not match writes' : (gapIn(history) ?? lack);
-  const flaw = gap ?? flawOf(base, best);
+  const flaw = gap ?? flawOf(base, best, isWhole);
   // The more roles an assignment changes, the more easily it fits by chance.
   const explainsMost = best !== base && best.written >= Math.max(1, (best.wrong - 1) * size(best));
-  if (flaw !== undefined && explainsMost && !source.isNative)
-    throw withAdvice(new UnclearFields(`${file}: ${flaw}`, [best.fields]), source, specified);
+  const unread = history instanceof Error ? undefined : history.unread;
+  const ignored = unread ? ` (ignored fields: ${listed(unread)})` : '';
+  if (flaw !== undefined && explainsMost && !source.isNative) {
+    const error = new UnclearFields(`${file}: ${flaw}${ignored}`, [best.fields]);
+    throw withAdvice(error, source, specified, (fields) => withoutGuesses(fields, assignments));
+  }
   if (history instanceof Error) throw history;
-  const ignored = history.unread ? ` (ignored fields: ${listed(history.unread)})` : '';
   if (gap !== undefined && !source.isNative) throw new UnclearFields(`${file}: ${gap}${ignored}`);
   const asRead = (roles: readonly string[]): string => {
     const current = roles.map((role) => [role, assignments.fieldOf(role as FieldRole)] as const);
@@ -187,6 +195,7 @@ export function verifiedReading(
   const others = trials.filter((trial) => isWhole && trial !== base && trial.wrong <= base.wrong);
   const otherReadings = others.slice(0, READINGS_MAX).map(({ fields }) => ({
     fields: formatSpecifiedFields({ ...specified, ...fields }),
+    advice: formatSpecifiedFields({ ...specified, ...withoutGuesses(fields, assignments) }),
     asRead: asRead(Object.keys(fields)),
     // Most histories pass as they were read, so the file is read again only on demand.
     get operations() {
@@ -196,13 +205,12 @@ export function verifiedReading(
   }));
   const [other = base] = others;
   const field = size(other) === 1 && other.written > 0 && other.fields.key;
-  const hasKeys = history.operations.some(({ key }) => key !== undefined);
   const told = formatSpecifiedFields(specified).replace(/.$/, '$&,');
   return {
     ...history,
     otherReadings,
     ...(specified.output === undefined && { guessedFields: asRead(['output']) }),
     ...(field &&
-      !hasKeys && { otherKeys: { field, told, operations: otherReadings[0]!.operations } }),
+      keyed === 0 && { otherKeys: { field, told, operations: otherReadings[0]!.operations } }),
   };
 }

@@ -7,6 +7,7 @@ import { NO_EFFECT, ProcessPairing } from './processes';
 import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
 import { UnclearFields } from '../custom/fieldErrors';
 import { fitOf } from '../custom/fit';
+import { PLACEHOLDER } from '../custom/specifiedFields';
 import type { History, Outcome, TornLine } from '../../types';
 
 /** The fields of a Jepsen event. Any others are ignored, and the history lists them. */
@@ -73,8 +74,9 @@ export class EdnEvents {
       for (const map of this.sample) records.add(withSymbolsAsStrings(map), 0);
       records.finish({}, []);
     } catch (error) {
-      // The events are valid for Jepsen, so only advice that works is worth reporting.
-      if (error instanceof UnclearFields && error.advice !== undefined) throw error;
+      // The events are valid for Jepsen, so only complete advice is worth reporting.
+      const advice = error instanceof UnclearFields ? error.advice : undefined;
+      if (advice !== undefined && !Object.values(advice).includes(PLACEHOLDER)) throw error;
     }
   }
 
