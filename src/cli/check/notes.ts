@@ -32,8 +32,7 @@ export function notesOn(
   const { tooStrict } = modelResult.model;
   const mistakeHint = initial === undefined ? hintOn(history, modelResult, now) : undefined;
   const structure = history.guessedFields && hiddenStructureIn(history.operations);
-  const structureHint = structure ? `${structure}; check the "read as" line` : undefined;
-  const hints = [structureHint, mistakeHint, secondRunHint(history), tooStrict];
+  const hints = [structure, mistakeHint, secondRunHint(history), tooStrict];
   return [...notes, ...hints.filter((hint) => hint !== undefined)];
 }
 
@@ -118,10 +117,8 @@ function initialHint(history: History, model: RegisteredModel): string | undefin
   if (model.module !== undefined || model.name === 'etcd') return undefined;
   const unwritten = inferInitialState(history);
   if (unwritten === undefined) return undefined;
-  return (
-    `${shortened(formatValue(unwritten), CHARACTERS_MAX)} was read before anything wrote it; ` +
-    'if the test loaded data first, give that data with --initial'
-  );
+  const shown = shortened(formatValue(unwritten), CHARACTERS_MAX);
+  return `${shown} was read before anything wrote it; if it was preloaded, use --initial`;
 }
 
 /** How many failed writes `failedHint` tries, starting with those whose value was read. */
@@ -149,10 +146,11 @@ export function failedHint(
   // Try the most recent write first, as the most likely cause.
   writes.reverse();
   const tried = [...writes.filter(wasRead), ...writes.filter((operation) => !wasRead(operation))];
+  const limits = { now, budgetMs: HINT_BUDGET_MS };
   const culprit = tried.slice(0, FAILED_WRITES_MAX).find((operation) => {
     const unknown = { ...operation, outcome: 'info', output: undefined, return: Infinity } as const;
     const operations = history.operations.map((other) => (other === operation ? unknown : other));
-    return passes({ ...history, operations }, model, now);
+    return model.check({ ...history, operations }, limits).verdict === 'ok';
   });
   if (culprit === undefined) return undefined;
   const line = culprit.line === undefined ? '' : ` (line ${culprit.line})`;
@@ -171,8 +169,4 @@ export function secondRunHint({ operations }: History): string | undefined {
   const location = first!.line === undefined ? '' : ` in line ${first!.line}`;
   const advice = 'if this is a second run on an emptied store, put it in a separate file';
   return `the ids restart${location}: ${advice}`;
-}
-
-function passes(history: History, model: RegisteredModel, now: () => number): boolean {
-  return model.check(history, { now, budgetMs: HINT_BUDGET_MS }).verdict === 'ok';
 }
