@@ -5,7 +5,7 @@
  * it has not finished, which also covers a killed run. A failed start or a full disk yields a
  * report with the reason, using reserved disk space. The store's version is recorded early.
  */
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
@@ -41,6 +41,8 @@ export interface ReportedRunPlan {
   /** The time in which the run must end, with the scripts of its findings. Default none. */
   readonly deadlineSeconds?: number | undefined;
   readonly progress?: { update(text: string): void };
+  /** Throws if a store is unusable. It is called before the run's directory exists. */
+  readonly checkTargets?: () => Promise<void>;
   /** Replaces `writeReports` in tests. */
   readonly write?: typeof writeReports;
 }
@@ -98,6 +100,12 @@ function writeFinal(report: RunReport, directory: string, write: typeof writeRep
   }
 }
 
+/** Whether a refused run must be reported too, or the last result would seem to be current. */
+function isAwaited({ runsDirectory, announcements = {} }: ReportedRunPlan): boolean {
+  const { webhook, metricsFile, onFinish } = announcements;
+  return Boolean(webhook ?? metricsFile ?? onFinish) || existsSync(join(runsDirectory, 'latest'));
+}
+
 /** Adds what became of the stored plans to the report of a run. */
 async function withReplays(
   { plans, crashes }: EarlierDefects = { plans: [], crashes: [] },
@@ -143,6 +151,8 @@ export async function runWithReport(
     ...(shard && { shard }),
     ...(plan.signal?.aborted === true && { isInterrupted: true }),
   });
+  const refusal = await plan.checkTargets?.().catch((error: Error) => error);
+  if (refusal && !isAwaited(plan)) throw refusal;
   const directory = createRunDirectory(plan.runsDirectory, startedAt);
   const pending = incompleteReport(plan, command, 'the run is still in progress, or was killed');
   write(withRunInfo(pending), directory, { amongRuns: true });
@@ -162,6 +172,7 @@ export async function runWithReport(
   let report: RunReport;
   let failure: Error | undefined;
   try {
+    if (refusal) throw refusal;
     const context = { title: plan.title, command, onTarget };
     const result = await withReplays(plan.earlier, (earlier) =>
       run(directory, { ...context, earlier }),

@@ -21,7 +21,7 @@ import { finishRun, runFlags, planOf } from '../runOutput';
 import type { Shard } from '../../basics/shard';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
-import { checkBinary } from '../verify/binaryCheck';
+import { checkBinaries } from '../verify/binaryCheck';
 import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
 import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
 import { examples, nameList, runExitCodes } from '../help/layout';
@@ -122,15 +122,19 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
   const baseline = baselineFromOptions(options);
   const wanted = targetFromOptions(options, print);
   checkMemberCount(wanted, members);
-  await checkBinary('--target', wanted, task);
-  await checkBinary('--baseline', baseline?.target, task);
   const fixed = selected.filter(({ tests }) => !hasTag(tests[0]!, 'anySize'));
   if (members !== undefined && fixed.length > 0)
     print(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);
   if (options.disk && !names.includes('crashes') && !names.includes('power'))
     print('--disk applies only to crashes and power.');
   const title = names.length === 1 ? `chaos ${names[0]}` : 'chaos';
-  const plan = { ...planOf(options, invocationOf(command, names), task), title, shard };
+  const checkTargets = (): Promise<void> => checkBinaries(wanted, baseline?.target, task);
+  const plan = {
+    ...planOf(options, invocationOf(command, names), task),
+    title,
+    shard,
+    checkTargets,
+  };
   const run = await runWithReport({ ...plan, target: wanted.kind }, async (directory, context) => {
     const { choice, caveat, notes } = await resolveTarget(wanted, options, directory, signal);
     notes.forEach(print);

@@ -7,7 +7,7 @@ import { apiPage, apiText, type ApiTable } from '../../../reports';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
-import { checkBinary } from '../verify/binaryCheck';
+import { checkBinaries } from '../verify/binaryCheck';
 import { settleTarget, targetFromOptions, targetFlags } from '../verify/targetOptions';
 import { columnsOf } from '../../basics/wrap';
 import { examples, paragraph } from '../help/layout';
@@ -52,8 +52,7 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
   const { signal, progress } = task;
   const baseline = baselineFromOptions(options);
   const target = targetFromOptions(options, task.print);
-  await checkBinary('--target', target, task);
-  await checkBinary('--baseline', baseline?.target, task);
+  await checkBinaries(target, baseline?.target, task);
   const onProgress = (text: string): void => progress.update(text);
   const table: ApiTable & Partial<ComparedTable> = baseline
     ? await validateWithBaseline({

@@ -20,7 +20,7 @@ import { listTests, listFlag } from '../listTests';
 import { positiveInteger } from '../numbers';
 import { finishRun, runFlags, rowsFlags, planOf } from '../runOutput';
 import { nameListParser } from '../usage/names';
-import { checkBinary } from '../verify/binaryCheck';
+import { checkBinaries } from '../verify/binaryCheck';
 import { checkApiServerOption } from '../verify/apiServerOption';
 import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
 import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
@@ -190,11 +190,10 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
   const baseline = baselineFromOptions(options);
   const target = targetFromOptions(options, task.print);
   checkMemberCount(target, members);
-  await checkBinary('--target', target, task);
-  await checkBinary('--baseline', baseline?.target, task);
   const usual = [...profiles[profile].workloads, ...(apiserver ? [API_SERVER_TEST_NAME] : [])];
   const run = await runVerify({
     ...planOf(options, invocationOf(command, []), task),
+    checkTargets: () => checkBinaries(target, baseline?.target, task),
     target,
     baseline,
     isQuick: options.quick === true,

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -50,6 +50,15 @@ it.each([
   },
   120_000,
 );
+
+it('a refusal is reported to a job that awaits a result', () => {
+  const words = 'verify --target etcd:./missing --out nights';
+  expect(crucible(`${words} --metrics-file run.prom`).status).toBe(64);
+  expect(readFileSync(join(DIRECTORY, 'run.prom'), 'utf8')).toMatch(/^crucible_run_ok\{.*\} 0$/m);
+  expect(crucible(words.replace('missing', 'quiet')).status).toBe(64);
+  const summary = readFileSync(join(DIRECTORY, 'nights/latest/summary.md'), 'utf8');
+  expect(summary).toContain('is not an etcd server');
+});
 
 it("a store that takes etcd's flags is tested, although it prints no etcd version", () => {
   expect(crucible('chaos explore --plan plan.json --target etcd:./fork --out runs').status).toBe(0);

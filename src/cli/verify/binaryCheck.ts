@@ -10,6 +10,15 @@ import type { Task } from '../../runtime/command/interrupt';
 import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { scratchDirectory } from '../scratchDirectory';
 
+export async function checkBinaries(
+  target: TargetChoice,
+  baseline: TargetChoice | undefined,
+  task: Task,
+): Promise<void> {
+  await checkBinary('--target', target, task);
+  await checkBinary('--baseline', baseline, task);
+}
+
 /**
  * A fork or a wrapper need not print etcd's version. It is accepted if it starts as one member.
  * @throws UsageError that begins with `option`.
