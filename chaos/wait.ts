@@ -108,3 +108,11 @@ export async function withTimeout<T>(limitMs: number, label: string, work: Promi
     clearTimeout(timer);
   }
 }
+
+/** Returns the result of the work, or nothing if the work fails after the signal has aborted. */
+export function unlessAborted<T>(
+  work: Promise<T>,
+  signal: AbortSignal | undefined,
+): Promise<T | undefined> {
+  return work.catch((error: Error) => (signal?.aborted ? undefined : Promise.reject(error)));
+}

@@ -10,6 +10,6 @@ export type { WriteOptions } from './writer';
 export { clusterOptionsOf, isInProfile, notRunResult, runTest } from './runTest';
 export { stoppedResult, stopReasonOf } from './runTest';
 export type { TestRun, RunTestOptions } from './runTest';
-export { violation, hasTag, pass, suspiciousVerdict, noVerdict } from './test';
+export { violation, hasTag, pass, suspiciousVerdict, unconfirmedVerdict, noVerdict } from './test';
 export type { MakeCluster, ProvenFinding } from './test';
 export type { FailVerdict, ClusterTest, TestVerdict, RunSettings, TestContext } from './test';

@@ -119,7 +119,12 @@ export interface FailVerdict extends FailDetails {
 export type TestVerdict =
   | { readonly verdict: 'ok'; readonly counts: Readonly<Record<string, number>> }
   | FailVerdict
-  | { readonly verdict: 'unknown'; readonly reason: string; readonly isSuspicious?: true }
+  | {
+      readonly verdict: 'unknown';
+      readonly reason: string;
+      readonly isSuspicious?: true;
+      readonly isUnconfirmed?: true;
+    }
   | { readonly verdict: 'skipped'; readonly reason: string };
 
 /** Returns a pass with `counts` as its evidence, or inconclusive if any count is 0. */
@@ -145,4 +150,9 @@ export function noVerdict(reason: string): TestVerdict {
 /** Returns an inconclusive verdict for suspicious behaviour. Passing reruns do not override it. */
 export function suspiciousVerdict(reason: string): TestVerdict {
   return { verdict: 'unknown', reason, isSuspicious: true };
+}
+
+/** Returns the verdict for a failure that was observed, but whose retries did not finish. */
+export function unconfirmedVerdict(reason: string): TestVerdict {
+  return { verdict: 'unknown', reason, isSuspicious: true, isUnconfirmed: true };
 }

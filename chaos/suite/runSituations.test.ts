@@ -1,14 +1,16 @@
 /** Tests how `runSituations` runs short tests and reports their outcomes, on stub clusters. */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { findingKinds } from '../../models';
+import { findingKinds, findingOf } from '../../models';
 import { diagnose, type PropertyResult } from '../../reports';
 import {
   violation,
   pass,
   suspiciousVerdict,
+  unconfirmedVerdict,
   noVerdict,
   Unsupported,
   type TestVerdict,
@@ -90,9 +92,25 @@ function optionsOf(
   };
 }
 
+const staleFinding = findingOf(findingKinds.stale, { observed: 'a' });
+
 const failing = situation((stage) => {
   stage.note('get "a"');
   return Promise.resolve(violation('nothing', '"1"'));
+});
+
+it.each([
+  ['fail', { ...violation('a', 'b'), findings: [{ finding: staleFinding, lines: [] }] }],
+  ['unknown', unconfirmedVerdict('a')],
+])('a failure that a plan showed before the deadline gives %s', async (verdict, judgement) => {
+  const { results } = await runToDeadline((reach) => [
+    situation(async ({ options: { signal } }) => {
+      reach();
+      await once(signal!, 'abort');
+      return judgement;
+    }),
+  ]);
+  expect(results).toMatchObject([{ id: 'situations/one', verdict }]);
 });
 
 describe('a scripted test', () => {

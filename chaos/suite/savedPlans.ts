@@ -11,10 +11,11 @@ import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { shortened } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
 import { profiles } from '../profile';
-import { hasTag, noVerdict, pass, Unsupported, violation } from '../stage';
+import { hasTag, noVerdict, pass, unconfirmedVerdict, Unsupported, violation } from '../stage';
 import type { ProvenFinding, Stage, TestContext, TestVerdict } from '../stage';
 import type { Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
+import { unlessAborted } from '../wait';
 import { limitsOf, offeredFlags, respelled } from './explore/plan/flags';
 import { isFault, type Label, type Plan, type SectionStep } from './explore/plan/plan';
 import { readPlan } from './explore/plan/planFile';
@@ -116,20 +117,30 @@ async function runSections(
   );
   let steps = all.filter((step) => !isKubernetes || !sectionOf.get(step)?.needsFullApi);
   let [stage, runCount] = [first, 0];
-  const run = async (): Promise<CaseResult> => {
-    if (runCount++ > 0)
-      stage = await stage.close().then(() => context.startCluster(`run-${runCount}`));
+  const { signal } = first.options;
+  /** Returns nothing if the run is stopped first, so that the failures so far are kept. */
+  const run = async (): Promise<CaseResult | undefined> => {
+    if (runCount++ > 0) {
+      const starting = stage.close().then(() => context.startCluster(`run-${runCount}`));
+      const next = await unlessAborted(starting, signal);
+      if (next === undefined) return undefined;
+      stage = next;
+    }
     return runOn(stage, saved, { cluster, steps });
   };
   const findings: ProvenFinding[] = [];
   let verdict: TestVerdict | undefined;
   while (verdict === undefined) {
     const result = await run();
+    if (result === undefined) break;
     const { failure, stepCount } = result;
     verdict = verdictWithoutFinding(saved, result);
     if (verdict !== undefined || failure === undefined) break;
-    if (!isCertain(saved, failure, stage) && (await run()).failure?.symptom !== failure.symptom) {
-      verdict = noVerdict(`${failure.actual}, but not in a second run`);
+    const second = isCertain(saved, failure, stage) ? result : await run();
+    if (second?.failure?.symptom !== failure.symptom) {
+      const isFinished = second !== undefined && second.doubt === undefined;
+      const ending = isFinished ? 'but not in a second run' : 'and a second run did not finish';
+      verdict = (signal?.aborted ? unconfirmedVerdict : noVerdict)(`${failure.actual}, ${ending}`);
       break;
     }
     const failed = sectionOf.get(steps[stepCount - 1]!);

@@ -110,6 +110,9 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
       const judgement = await situation.run(stage, context);
       // A search has checked each of its attempts by itself, and knows how many it has made.
       if (hasTag(situation, 'search')) return judgement;
+      // The runner of plans stops at an abort, so whatever it has found came before that.
+      const isFromPlan = 'findings' in judgement || 'isUnconfirmed' in judgement;
+      if (isFromPlan && stage.options.signal?.aborted) return judgement;
       // An abort ends waits early, so a verdict that comes after it proves nothing.
       stage.options.signal?.throwIfAborted();
       if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;

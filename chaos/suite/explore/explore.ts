@@ -13,6 +13,7 @@ import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
 import { stopReasonOf, type Stage, type TestContext } from '../../stage';
+import { unlessAborted } from '../../wait';
 import { scenarioOf, type LongTest, type Scenario } from '../scenario';
 import { plans } from './plan/drawPlan';
 import { fitted } from './plan/fit';
@@ -92,9 +93,7 @@ async function explore(
   });
   if (planFile !== undefined) {
     const plan = fitted(readPlan(planFile), scope);
-    await search
-      .replay(plan, planFile)
-      .catch((error: unknown) => stop.aborted || Promise.reject(error as Error));
+    await unlessAborted(search.replay(plan, planFile), stop);
   } else {
     await search.run();
     onReplays?.(memory.replays);

@@ -2,11 +2,13 @@
 import type fc from 'fast-check';
 import { findingOf, type Finding } from '../../../models';
 import { AuthService } from '../../../src/api';
-import { noVerdict, pass, type Stage, type TestContext, type TestVerdict } from '../../stage';
+import { noVerdict, pass, unconfirmedVerdict } from '../../stage';
+import type { Stage, TestContext, TestVerdict } from '../../stage';
 import { checkOf, type Situation } from '../situation';
 import type { Plan } from '../explore/plan/plan';
 import { isAboutPermissions, kinds } from '../explore/run/failure';
 import { Ground } from '../explore/run/ground';
+import { describeUnconfirmed } from '../explore/search/defects';
 import { detailsOf, findingOfDefect, storyOf, withPlan } from '../explore/search/results';
 import { Search } from '../explore/search/search';
 
@@ -72,6 +74,8 @@ async function searchOn(
   const { doubts, totals } = search;
   const [defect] = search.defects;
   if (defect === undefined) {
+    const [unconfirmed] = search.unconfirmed;
+    if (unconfirmed) return unconfirmedVerdict(describeUnconfirmed(unconfirmed));
     if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
     if (totals.compared < totals.answered / 2)
       return noVerdict(

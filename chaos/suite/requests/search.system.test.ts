@@ -176,3 +176,15 @@ it.each(['call', 'range'] as const)(
     ]);
   },
 );
+
+it('RequestSearch keeps a failure if the run is stopped while the store is replaced', async () => {
+  const stop = new AbortController();
+  await using store = await soloStore({ losesDataOnRestart: true }, signal);
+  jest.spyOn(store, 'renew').mockImplementation(() => {
+    stop.abort();
+    return Promise.reject(new Error('stopped'));
+  });
+  const search = searchOf(store, { signal: stop.signal });
+  await search.find(sequences, work, basicSequences);
+  expect(search.discoveries).toMatchObject([{ isUnrepeated: false }]);
+});

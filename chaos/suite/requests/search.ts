@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import type { Random } from '../../random';
+import { unlessAborted } from '../../wait';
 import type { SequenceFailure } from './difference';
 import { minimize, reproduce, type ShrinkOptions } from './reproduce';
 import type { Sequence } from './steps';
@@ -90,7 +91,7 @@ export class RequestSearch {
         // Report any other crash that shrinking ran into, instead of searching for it again.
         for (const [wrong, other] of trials.crashes) {
           const isNew = !this.discoveries.some((discovery) => discovery.wrong === wrong);
-          if (!isNew || known.hasCrash(other) || signal.aborted) continue;
+          if (!isNew || known.hasCrash(other)) continue;
           if (this.discoveries.length < findingsMax) await this.report(other);
         }
       } else if (fixedSteps !== undefined) {
@@ -116,13 +117,16 @@ export class RequestSearch {
   private async report(found: FailingSequence): Promise<readonly Sequence[]> {
     const { trials, options } = this;
     const { store, signal, known } = options;
-    const shrunk = await minimize(trials, found, options);
+    // The failure must be reported even if the run is stopped meanwhile.
+    const shrunk = (await unlessAborted(minimize(trials, found, options), signal)) ?? found;
     if (known.hasCrash(found)) {
       this.repeats += 1;
       known.learn(shrunk);
       return [];
     }
-    const again = store.isOwn ? await reproduce(trials, found, shrunk, options) : shrunk;
+    const again = store.isOwn
+      ? await unlessAborted(reproduce(trials, found, shrunk, options), signal)
+      : shrunk;
     const failure = again ?? shrunk;
     const seconds = (performance.now() - options.startedMs) / 1_000;
     this.discoveries.push({ ...failure, seconds, isUnrepeated: !again && !signal.aborted });

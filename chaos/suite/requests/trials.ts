@@ -5,6 +5,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { crashSignature, describeCrash } from '../../checks/crash';
+import { unlessAborted } from '../../wait';
 import { crashIn } from '../explore/run/failure';
 import type { SequenceFailure } from './difference';
 import type { KnownFailures } from './known';
@@ -127,7 +128,7 @@ export class Trials {
       const outage = store.isOwn && !signal.aborted && (await outageOf(store, error));
       if (!outage) return this.countUnanswered(error, trace.lines);
       // Replace the broken cluster, except when reproducing: then its member is restarted later.
-      if (rerun.prefix === undefined) await store.renew();
+      if (rerun.prefix === undefined) await unlessAborted(store.renew(), signal);
       return { ...outage, ...trace };
     }
   }

@@ -129,7 +129,8 @@ export class Ground {
       const scene = new Scene(cluster, new Sender(client, prefix, leaseOffset), signal, patienceMs);
       const store = { limits, isLive, isKubernetes, hasGaps: isLive || isKubernetes };
       const result = await runner(plan, scene, { ...options, ...store });
-      signal.throwIfAborted();
+      // A case ends with its failure before it notices a stop, so that failure is real.
+      if (result.failure === undefined) signal.throwIfAborted();
       return result;
     } finally {
       client.close();

@@ -40,6 +40,16 @@ export interface Defect extends Counterexample {
   readonly distinction?: string;
 }
 
+/** A failure that counts only if it recurs, and whose retries did not finish. */
+export type Unconfirmed = Pick<Defect, 'failure' | 'planFile'>;
+
+export function describeUnconfirmed({ failure, planFile }: Unconfirmed): string {
+  return (
+    'a failure could not be confirmed, because its retries did not finish: ' +
+    `${failure.actual}; expected: ${failure.expected}. Run it again with --plan ${planFile}`
+  );
+}
+
 /** The content of a plan file, and the defect that it shows. */
 export interface Stored {
   readonly text: string;

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 
 import type { Replay, StoredPlan } from '../../../../reports/changes';
 import { groupBy } from '../../../../src/basics/lists';
+import { unlessAborted } from '../../../wait';
 import type { Scope } from '../plan/drawPlan';
 import { fittedOrReason } from '../plan/fit';
 import type { Plan } from '../plan/plan';
@@ -123,9 +124,7 @@ export class Memory {
 
   /** A failure must be recorded even if the run is stopped while it is compared. */
   private unlessStopped<T>(work: Promise<T>): Promise<T | undefined> {
-    return work.catch((error: Error) =>
-      this.options.signal.aborted ? undefined : Promise.reject(error),
-    );
+    return unlessAborted(work, this.options.signal);
   }
 
   private async decide(entry: Entry): Promise<void> {

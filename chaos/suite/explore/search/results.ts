@@ -25,7 +25,7 @@ import { planText } from '../plan/planFile';
 import { causesOfServing, describePlanned, featuresOfStep } from '../plan/traits';
 import { traitsOfCluster, traitsOfSteps } from '../plan/traits';
 import { nameOfRequest } from '../run/responses';
-import { needsOf, type Defect } from './defects';
+import { describeUnconfirmed, needsOf, type Defect } from './defects';
 import type { Search } from './search';
 
 export const casesCheck = defineCheck({
@@ -65,7 +65,7 @@ function describeReplays({ replays: { runs, failures }, earlier }: Defect): stri
   if (earlier?.stored !== undefined) return 'This defect is known from a stored plan.';
   if (runs > 0) return `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
   if (earlier !== undefined) return 'This crash is accepted, so its plan was not shrunk.';
-  return 'The run ended before this plan was fully shrunk and replayed.';
+  return 'No replay of this plan finished, and it may not be fully shrunk.';
 }
 
 /** In an unshrunk plan, the options of other requests would suggest the wrong upstream issue. */
@@ -178,7 +178,7 @@ function evidenceOf(search: Search, scope: Scope): Evidence {
   return { operations: totals.answered, counts };
 }
 
-/** Passes if enough cases had a verdict. */
+/** Passes if enough cases had a verdict, and no failure is left unconfirmed. */
 export function workResult(
   check: Check,
   search: Search,
@@ -188,6 +188,8 @@ export function workResult(
 ): CheckResult {
   const { totals, doubts } = search;
   const evidence = evidenceOf(search, scope);
+  const [unconfirmed] = search.unconfirmed;
+  if (unconfirmed) return inconclusive(check, evidence, describeUnconfirmed(unconfirmed));
   if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
   const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
   const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);

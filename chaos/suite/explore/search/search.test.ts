@@ -11,6 +11,7 @@ import { offeredFlags } from '../plan/flags';
 import type { Plan, Step } from '../plan/plan';
 import { readPlan } from '../plan/planFile';
 import type { Failure } from '../run/failure';
+import type { Ground } from '../run/ground';
 import { explains } from './defects';
 import { resultsOf } from './results';
 import { Search } from './search';
@@ -158,4 +159,53 @@ it('attempts that start early change nothing in the shrunk plan', async () => {
       shrinkPlan(plan, attempt, { sizes: [1, 3] }, () => lookahead);
     expect(await shrunk(2)).toEqual(await shrunk(0));
   }
+});
+
+describe('a failure whose retries do not finish', () => {
+  const plan: Plan = { cluster: { members: 1 }, steps: [op.put('a', '1')] };
+
+  /** Only the first run of the store reaches a verdict, which is a failure. */
+  function failingOnce(needsRepeat: boolean, ending: 'stop' | 'doubt'): Search {
+    const stop = new AbortController();
+    const failing = stubGround(() => 'once', { needsRepeat });
+    const doubtful = stubGround(() => undefined, {}, 'no start');
+    let runCount = 0;
+    const run: Ground['run'] = (...given) => {
+      if (++runCount === 1) return failing.run(...given);
+      if (ending === 'doubt') return doubtful.run(...given);
+      stop.abort();
+      return Promise.reject(new Error('stopped'));
+    };
+    return new Search({
+      ground: { run } as Ground,
+      plans: fc.constant(plan),
+      sizes: [1],
+      random: new Random('1'),
+      cases: 1,
+      directory,
+      signal: stop.signal,
+    });
+  }
+
+  it.each(['stop', 'doubt'] as const)('prevents a pass after a %s, with its plan', async (end) => {
+    const search = failingOnce(true, end);
+    await search.run();
+    const [result] = resultsOf(search, scope, 0);
+    expect(result).toMatchObject({ verdict: 'unknown' });
+    expect(result!.reason).toMatch(/^a failure could not be confirmed.*: x; expected: y/);
+    expect(readPlan(search.unconfirmed[0]!.planFile)).toEqual(plan);
+    expect(search.doubts.map(({ reason }) => reason).join()).not.toContain('did not recur');
+  });
+
+  it('does not count runs without a verdict as replays', async () => {
+    const search = failingOnce(false, 'doubt');
+    await search.run();
+    expect(search.defects).toMatchObject([{ replays: { runs: 0, failures: 0 } }]);
+  });
+
+  it("is reported if it comes from the user's plan", async () => {
+    const search = failingOnce(false, 'stop');
+    await expect(search.replay(plan, 'plan.json')).rejects.toThrow('stopped');
+    expect(resultsOf(search, scope, 1)).toMatchObject([{ verdict: 'fail' }]);
+  });
 });

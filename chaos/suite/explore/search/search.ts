@@ -18,8 +18,10 @@ import { featuresOfStep } from '../plan/traits';
 import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 import type { CaseResult } from '../run/runCase';
-import { avoiding, explains, type Counterexample, type Defect, type Sighting } from './defects';
+import { avoiding, describeUnconfirmed, explains } from './defects';
+import type { Counterexample, Defect, Sighting, Unconfirmed } from './defects';
 import type { Entry, Memory } from './memory';
+import type { Replayed } from './replay';
 import { shrinkPlan, type ShrinkLimits } from './shrink';
 
 export interface SearchOptions extends ShrinkLimits {
@@ -56,6 +58,7 @@ const SHRINK_PATIENCE_MS = 6_000;
 const FIRST_TRIES = 5;
 /** A shrunk plan is replayed this often, and more often if it does not always fail. */
 const replayCounts = { usual: 3, race: 10, expensive: 2 };
+const noReplays = { runs: 0, failures: 0 };
 /** One case in this many keeps the steps of known defects, which may hide other ones. */
 const UNFILTERED_EVERY = 8;
 /** The search gives up once this many cases, and half of all, have had no verdict. */
@@ -81,6 +84,7 @@ export class Search {
   readonly coverage: ReadonlySet<FeatureName>[] = [];
   /** How many cases showed each defect. */
   readonly sightings = new Map<Defect, number>();
+  private readonly unsettled: Unconfirmed[] = [];
   private readonly startMs = performance.now();
   /** The failures that are being shrunk. */
   private readonly suspects = new Set<Counterexample>();
@@ -92,6 +96,12 @@ export class Search {
   /** The new defects, and then the stored ones that this build still has. */
   get allDefects(): readonly Defect[] {
     return [...this.defects, ...(this.options.memory?.defects ?? [])];
+  }
+
+  /** The failures that were neither confirmed nor ruled out. They prevent a pass. */
+  get unconfirmed(): readonly Unconfirmed[] {
+    const symptoms = this.allDefects.map(({ failure }) => failure.symptom);
+    return this.unsettled.filter(({ failure }) => !symptoms.includes(failure.symptom));
   }
 
   /** Searches until the work is done. After an abort, the results so far remain. */
@@ -118,7 +128,8 @@ export class Search {
 
   /** Runs one plan as often as a shrunk one is replayed, and records its failure. */
   async replay(plan: Plan, planFile: string): Promise<void> {
-    const { ground, memory } = this.options;
+    const { ground, memory, signal } = this.options;
+    const source = { caseNumber: 1, planFile };
     const run = () => ground.run(plan, { isKnown: () => false });
     for (let count = 0; count < replayCounts.race && this.allDefects.length === 0; count++) {
       const result = await run();
@@ -128,7 +139,11 @@ export class Search {
       const found = { ...result, failure, plan };
       // Only a shrunk plan can be compared with a stored defect that has the same symptom.
       if (memory?.resembles(failure)) await this.examine(found, 1);
-      else await this.confirm(found, { caseNumber: 1, planFile });
+      else
+        await this.confirm(found, source).catch(async (error: unknown) => {
+          if (signal.aborted) await this.record(found, noReplays, source);
+          throw error;
+        });
     }
   }
 
@@ -181,7 +196,7 @@ export class Search {
     const { memory } = this.options;
     if (await memory?.explains(found)) return;
     if (!memory?.isAcceptedCrash(found.failure)) return this.investigate(found, caseNumber);
-    await this.record(found, { runs: 0, failures: 0 }, { caseNumber, earlier: { names: [] } });
+    await this.record(found, noReplays, { caseNumber, earlier: { names: [] } });
   }
 
   private count({ doubt, counts, used, lines }: CaseResult): void {
@@ -217,7 +232,7 @@ export class Search {
     plan: Plan,
     symptom: string,
     options: Omit<RunOptions, 'isKnown'>,
-  ): Promise<Counterexample | undefined> {
+  ): Promise<Replayed> {
     const isKnown: RunOptions['isKnown'] = (failure) =>
       failure.symptom !== symptom &&
       (this.options.isSought?.(failure) === false ||
@@ -226,9 +241,10 @@ export class Search {
     this.totals.attempts += 1;
     this.options.onProgress?.();
     const result = await this.options.ground.run(plan, { ...options, isKnown });
-    const { failure, stepCount } = result;
-    if (failure?.symptom !== symptom) return undefined;
-    return { ...result, failure, plan: { ...plan, steps: plan.steps.slice(0, stepCount) } };
+    const { failure, stepCount, doubt = failure?.kind.failureTitle } = result;
+    if (failure?.symptom !== symptom) return doubt === undefined ? {} : { doubt };
+    const ran = { ...plan, steps: plan.steps.slice(0, stepCount) };
+    return { found: { ...result, failure, plan: ran } };
   }
 
   /** Shrinks and replays a failure. If the run is stopped meanwhile, it is recorded as it is. */
@@ -237,15 +253,18 @@ export class Search {
     const { symptom, isTimeout } = first.failure;
     const lastPhase = first.phase;
     const recurred: Counterexample[] = [];
+    let passCount = 0;
     let budget = this.options.shrinkMembersMax ?? SHRINK_MEMBERS_MAX;
     /** Returns the plan up to its failure, and the number of the run that had it. */
     const failingRun = async (plan: Plan, tries: number, patience = {}) => {
       for (let run = 1; run <= tries && budget > 0; run++) {
         budget -= plan.cluster.members;
-        const again = await this.recurrence(plan, symptom, { lastPhase, ...patience });
-        if (again === undefined) continue;
-        recurred.push(again);
-        return { plan: again.plan, run };
+        const { found, doubt } = await this.recurrence(plan, symptom, { lastPhase, ...patience });
+        if (found !== undefined) {
+          recurred.push(found);
+          return { plan: found.plan, run };
+        }
+        if (doubt === undefined) passCount += 1;
       }
       return undefined;
     };
@@ -254,7 +273,7 @@ export class Search {
     try {
       const again = await failingRun(first.plan, FIRST_TRIES);
       if (again === undefined)
-        return await this.record(first, { runs: FIRST_TRIES, failures: 0 }, { caseNumber });
+        return await this.record(first, { runs: passCount, failures: 0 }, { caseNumber });
       const attempt = async (plan: Plan): Promise<Plan | undefined> => {
         const isRacy = plan.steps.flatMap(featuresOfStep).some((one) => racyFeatures.includes(one));
         const tries = again.run > 1 ? 3 : isRacy && plan.steps.length <= 4 ? 2 : 1;
@@ -273,7 +292,7 @@ export class Search {
         .sort((a, b) => a.plan.steps.length - b.plan.steps.length);
       const needsRepeat = best.failure.needsRepeat === true && recurred.length < REPEATS_MIN;
       const found = { ...best, failure: { ...best.failure, needsRepeat } };
-      if (signal.aborted) await this.record(found, { runs: 0, failures: 0 }, { caseNumber });
+      if (signal.aborted) await this.record(found, noReplays, { caseNumber });
       throw error;
     } finally {
       this.suspects.delete(first);
@@ -289,11 +308,12 @@ export class Search {
     const replays = { runs: 0, failures: 0 };
     const usual = failure.isTimeout ? replayCounts.expensive : replayCounts.usual;
     let latest = found;
-    while (replays.runs < (replays.failures === replays.runs ? usual : replayCounts.race)) {
+    for (let tries = 0; tries < replayCounts.race; tries++) {
       const again = await this.recurrence(plan, failure.symptom, { logDirectory });
-      replays.runs += 1;
-      replays.failures += Number(again !== undefined);
-      latest = again ?? latest;
+      replays.runs += Number(again.doubt === undefined);
+      replays.failures += Number(again.found !== undefined);
+      latest = again.found ?? latest;
+      if (replays.runs === usual && replays.failures === usual) break;
     }
     await this.record({ ...latest, plan }, replays, source, number);
   }
@@ -320,15 +340,23 @@ export class Search {
   ): Promise<void> {
     const { directory, memory } = this.options;
     const { failure } = found;
+    const planFile = savedFile ?? join(directory, `plan-${number}.json`);
     if (failure.needsRepeat && replays.failures < REPEATS_MIN) {
-      this.totals.cases -= 1;
+      // Only a retry that ran to its end without the failure is evidence against it.
+      const hasPassed = replays.runs > replays.failures;
       const reason = `a failure did not recur: ${failure.actual}; expected: ${failure.expected}`;
-      return void this.doubts.push({ reason, lines: found.lines });
+      this.totals.cases -= 1;
+      this.doubts.push({
+        reason: hasPassed ? reason : describeUnconfirmed({ failure, planFile }),
+        lines: found.lines,
+      });
+      if (hasPassed) return;
+      this.unsettled.push({ failure, planFile });
+      return savedFile === undefined ? writePlan(planFile, found.plan) : undefined;
     }
     if (this.isRecorded(found, replays)) return;
-    const planFile = savedFile ?? join(directory, `plan-${number}.json`);
     const seconds = (performance.now() - this.startMs) / 1_000;
-    const isMinimal = isShrunk && replays.failures === replays.runs;
+    const isMinimal = isShrunk && replays.runs > 0 && replays.failures === replays.runs;
     const shrunk = { ...found, ...source, replays, isMinimal, seconds, planFile };
     if (savedFile === undefined) await writePlan(planFile, found.plan);
     const defect = memory ? await memory.withoutVariant(shrunk) : shrunk;
