@@ -4,26 +4,26 @@
  * Reports rank, group and match findings by their structured fields. Sentences are for display
  * only; no code parses them.
  */
+import type { Controls } from './controls';
 
-/** The impact of each category of defect on users of a store, most severe first. */
-export const categories = {
-  data: 'Clients cannot rely on data that the store has acknowledged.',
-  outage: 'Clients get no responses, or the cluster tolerates one failure fewer.',
-  reads: 'Clients act on a state that the store does not have.',
-  access: 'Users can do more than their roles permit.',
-  locks: 'Locks, elections and registrations that depend on leases are not safe.',
-  events: 'Caches that follow a watch can differ from the store.',
-  resources: 'Members need more memory or time than their workload justifies.',
-  // User-defined checks have only a title, so their impact is unknown.
-  other: undefined,
-  api: 'Clients that rely on this detail of the etcd API get unexpected responses.',
-} as const;
+/** The categories of defect, most severe first. A user-defined check has the category `other`. */
+export const categories = [
+  'data',
+  'outage',
+  'reads',
+  'access',
+  'locks',
+  'events',
+  'resources',
+  'other',
+  'api',
+] as const;
 
-export type Category = keyof typeof categories;
+export type Category = (typeof categories)[number];
 
 /** Returns the severity rank of a category; the most severe has rank 0. */
 export function rankOf(category: Category): number {
-  return Object.keys(categories).indexOf(category);
+  return categories.indexOf(category);
 }
 
 /** A kind of defect. Kinds that several checks can report are in `findingKinds.ts`. */
@@ -33,7 +33,7 @@ export interface FindingKind {
   /** Headline of the finding in reports. It must be true of every failure of this kind. */
   readonly failureTitle: string;
   readonly category: Category;
-  /** What the defect means for clients. Default: the category's text in `categories`. */
+  /** What defects of this kind mean for clients in general. Reports label it so. */
   readonly effect?: string;
 }
 
@@ -121,7 +121,9 @@ export interface FindingDetails {
   readonly crash?: Crash;
   /** Stable tags, such as request options, that tell apart defects found by the same check. */
   readonly traits?: readonly string[];
+  /** What `controls` showed or, without them, what the steps of the test suggest. */
   readonly trigger?: Trigger;
+  readonly controls?: Controls;
   /** Set by a scenario of many short attempts: the one that showed the defect. */
   readonly attempt?: Attempt;
   /** Set by `explore`: the path of the shrunk plan, which `--plan` runs again. */
@@ -130,7 +132,7 @@ export interface FindingDetails {
   readonly plan?: string;
   /** The names of the stored plan that this failure repeats, whatever its own signature is. */
   readonly aliases?: readonly string[];
-  /** Whether Kubernetes sends requests like those of the counterexample. Default: unknown. */
+  /** True if the counterexample has only requests that Kubernetes sends. Otherwise unknown. */
   readonly isSentByKubernetes?: boolean | undefined;
 }
 

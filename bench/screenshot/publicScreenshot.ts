@@ -44,7 +44,9 @@ function withoutVulnerabilityTitles(report: RunReport): RunReport {
     if (!hidden.has(result)) return result;
     if (result.finding === undefined) throw new Error('the run was stored by an older version');
     const crash = { ...result.finding.crash!, reason: '' };
-    return { ...result, finding: { ...result.finding, title, signature: 'crash', crash } };
+    // The results of the controls would title the crash by its request.
+    const finding = { ...result.finding, title, signature: 'crash', crash, controls: {} };
+    return { ...result, finding };
   });
   return { ...report, properties };
 }

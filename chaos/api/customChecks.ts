@@ -55,9 +55,7 @@ export function checkAgainstModel<State>(
   ];
   return results.map((result) => {
     if (result.verdict !== 'fail') return result;
-    // Names such as `get` and `put` do not make these requests those of Kubernetes.
-    const finding = { ...result.finding, isSentByKubernetes: undefined };
     const counterexample = result.counterexample && { ...result.counterexample, replay };
-    return { ...result, finding, ...(counterexample && { counterexample }) };
+    return { ...result, ...(counterexample && { counterexample }) };
   });
 }

@@ -95,7 +95,8 @@ export async function runWithBaseline(options: BaselineOptions): Promise<RunRepo
     const builds = { target, baseline: await openBaseline(targets.baseline, place('baseline')) };
     progress.line('Testing the baseline.');
     const startedAt = new Date().toISOString();
-    const old = await wholeRun('baseline', { plans: earlier.plans, crashes: earlier.crashes });
+    const { plans, crashes, accepted } = earlier;
+    const old = await wholeRun('baseline', { plans, crashes, accepted });
     writeReports({ ...old, startedAt, seed }, join(directory, 'baseline'));
     progress.line('Testing the target.');
     const report = await wholeRun('target', withPlansOf(old, earlier));
@@ -111,13 +112,13 @@ export async function runWithBaseline(options: BaselineOptions): Promise<RunRepo
 /** Adds the baseline's plans to the stored ones. Their trials, not their replays, are reported. */
 function withPlansOf(
   baseline: RunReport,
-  { plans, crashes, onReplays }: EarlierDefects,
+  { plans, onReplays, ...rest }: EarlierDefects,
 ): EarlierDefects {
   const storedNames = plans.flatMap(({ names }) => names);
   const isStored = ({ names }: Replay): boolean => storedNames.includes(names[0]!);
   return {
     plans: [...plans, ...plansOfRun(baseline)],
-    crashes,
+    ...rest,
     onReplays: (all) => onReplays?.(all.filter(isStored)),
   };
 }

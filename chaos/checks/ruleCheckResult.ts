@@ -1,5 +1,5 @@
 /** Turns the result of a rule, or any violation in a history, into a check result. */
-import { findingOf, isSentByKubernetes } from '../../models';
+import { findingOf } from '../../models';
 import type { Check, Finding, OffendingStep, RuleResult, Violation } from '../../models';
 import type { History, Operation } from '../../src/history';
 import {
@@ -75,9 +75,6 @@ export function findingForViolation(
   const fault = time === undefined ? undefined : faultBefore(faults, time);
   const isWithoutFault = fault === undefined && (time !== undefined || faults.length === 0);
   const trigger = isWithoutFault ? 'client' : fault && kind.kind === 'lost' ? 'fault' : undefined;
-  const isFromKubernetes =
-    meta['workload'] === 'kubernetes' ||
-    (isOperation ? isSentByKubernetes(culprit.f, culprit.input) : culprit !== undefined);
   return findingOf(kind, {
     observed: message,
     ...(culprit && { step: stepOf(culprit) }),
@@ -86,7 +83,7 @@ export function findingForViolation(
     ...(expected !== undefined && { expected }),
     ...(actual !== undefined && { actual }),
     ...(trigger && { trigger }),
-    ...(isFromKubernetes && { isSentByKubernetes: true }),
+    ...(meta['workload'] === 'kubernetes' && { isSentByKubernetes: true }),
   });
 }
 

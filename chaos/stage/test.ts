@@ -49,6 +49,8 @@ export interface EarlierDefects {
   readonly plans: readonly StoredPlan[];
   /** The signatures of accepted crashes, whose plans are not stored. */
   readonly crashes: readonly string[];
+  /** All names in known.yaml. A finding with one of them gets no control runs. Default none. */
+  readonly accepted?: readonly string[] | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;
 }
 

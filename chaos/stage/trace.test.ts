@@ -62,7 +62,7 @@ it('a trace shows the response time of a request that completed after later step
   script.fault('resume m1');
   complete();
   script.puts(1, 1);
-  expect(script.lines[0]).toBe('0.001 s  delete "a" -> ok (at 0.003 s)');
+  expect(script.lines[0]).toBe('0.001 s  delete "a" -> ok (overlaps the steps until 0.003 s)');
 });
 
 it('a long trace keeps its faults, and the writes that its offending step depends on', () => {

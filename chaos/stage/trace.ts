@@ -131,21 +131,21 @@ function foldSimilarSteps(steps: readonly TraceStep[]): readonly TraceStep[] {
     const innerIndexes = group.slice(1, -1);
     if (innerIndexes.length === 0) break;
     for (const i of innerIndexes) lines[i] = undefined;
-    const { time, text } = steps[group[0]!]!;
+    const first = steps[group[0]!]!;
     const hiddenCount = counted(innerIndexes.length, 'similar step');
-    lines[group[0]!] = { time, text: `${text} (${hiddenCount} not shown)` };
+    lines[group[0]!] = { ...first, text: `${first.text} (${hiddenCount} not shown)` };
     count -= innerIndexes.length;
   }
   return lines.filter((line) => line !== undefined);
 }
 
-/** Formats a step at its start time; a request that overlaps other steps also shows its end. */
+/** Formats a step at its start time. A request that overlaps later steps says so, with its end. */
 function lineOf(step: TraceStep, i: number, steps: readonly TraceStep[]): TraceLine {
   const { time, text, end = 0, isMarked } = step;
-  const overlapping = steps.slice(i + 1, i + LINES_MAX).filter((other) => other.time < end);
-  const overlapsOthers = overlapping.some((other) => maskNumbers(other.text) !== maskNumbers(text));
+  const isOverlapping = (steps[i + 1]?.time ?? Infinity) < end;
   const seconds = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`;
-  const line = `${seconds(time)}  ${text}${overlapsOthers ? ` (at ${seconds(end)})` : ''}`;
+  const overlap = isOverlapping ? ` (overlaps the steps until ${seconds(end)})` : '';
+  const line = `${seconds(time)}  ${text}${overlap}`;
   return isMarked ? { text: line, role: 'offending' } : line;
 }
 

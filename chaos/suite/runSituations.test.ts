@@ -56,7 +56,7 @@ function stubTarget({ exits = [], startError, onDispose }: StubOptions): Cluster
 function situation(script: Situation['run'], overrides: Partial<Situation> = {}): Situation {
   const base = { name: 'one', promise: 'It holds', needs: [], seconds: 1 } as const;
   const meaning = { failureTitle: 'It failed', category: 'events', trigger: 'client' } as const;
-  return { ...base, ...meaning, isSentByKubernetes: true, run: script, ...overrides };
+  return { ...base, ...meaning, run: script, ...overrides };
 }
 
 async function runAll(
@@ -197,7 +197,6 @@ describe('the finding for a failed test', () => {
       title: 'It failed',
       category: 'events',
       trigger: 'client',
-      isSentByKubernetes: true,
       observed: 'nothing; expected: "1"',
       actual: 'nothing',
       expected: '"1"',

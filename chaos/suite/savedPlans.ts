@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 import { findingKinds, findingOf, type Finding } from '../../models';
+import type { Outage } from '../../models/controls';
 import { comparisonLines, offendingAt, packageDirectory } from '../../reports';
 import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { shortened } from '../../src/basics/words';
@@ -26,6 +27,8 @@ import { toolFor } from './explore/run/restoreTool';
 import { runCase, type CaseResult } from './explore/run/runCase';
 import { Scene } from './explore/run/scene';
 import { Sender } from './explore/run/sender';
+import { withControls } from './explore/search/controls';
+import { observeOutage } from './explore/search/outage';
 import { withAftermathChecks } from './resources/aftermath';
 import { checkOf, signatureOf, type Situation } from './situation';
 
@@ -40,11 +43,12 @@ interface Header extends Omit<Situation, 'name' | 'run'> {
 
 type Saved = Header & Situation & { readonly isProxied: boolean };
 
+type SavedRun = CaseResult & { readonly outage: Outage | undefined };
+
 export const PLANS_FOLDER = join(packageDirectory(), 'chaos', 'suite', 'plans');
 const PROXY_SUFFIX = ', through the gRPC proxy';
 /** The extra time to start the proxy, and to wait in vain for events that it withholds. */
 const PROXY_SECONDS = 6;
-const LINES_MAX = 40;
 const LINE_LENGTH_MAX = 300;
 /** The flags that become cluster options, so that every kind of target gets them in its way. */
 const PORTABLE_FLAG = /^--(?:snapshot-count|quota-backend-bytes)=/;
@@ -73,7 +77,6 @@ function throughProxy(header: Header): Header {
     ...header,
     promise: promise + PROXY_SUFFIX,
     failureTitle: failureTitle + PROXY_SUFFIX,
-    isSentByKubernetes: false,
     needs: [...needs, 'grpcProxy'],
     seconds: seconds + PROXY_SECONDS,
     tags: tags.filter((tag) => tag !== 'kubernetes'),
@@ -119,7 +122,7 @@ async function runSections(
   let [stage, runCount] = [first, 0];
   const { signal } = first.options;
   /** Returns nothing if the run is stopped first, so that the failures so far are kept. */
-  const run = async (): Promise<CaseResult | undefined> => {
+  const run = async (): Promise<SavedRun | undefined> => {
     if (runCount++ > 0) {
       const starting = stage.close().then(() => context.startCluster(`run-${runCount}`));
       const next = await unlessAborted(starting, signal);
@@ -133,7 +136,7 @@ async function runSections(
   while (verdict === undefined) {
     const result = await run();
     if (result === undefined) break;
-    const { failure, stepCount } = result;
+    const { failure, stepCount, outage } = result;
     verdict = verdictWithoutFinding(saved, result);
     if (verdict !== undefined || failure === undefined) break;
     const second = isCertain(saved, failure, stage) ? result : await run();
@@ -144,7 +147,7 @@ async function runSections(
       break;
     }
     const failed = sectionOf.get(steps[stepCount - 1]!);
-    const finding = findingOfFailure(saved, failure, failed, stage);
+    const finding = withControls(findingOfFailure(saved, failure, failed, stage), { outage });
     findings.push({ finding, lines: traceOf(result), script: result.script });
     const next = steps.findIndex(({ f }, i) => f === 'section' && i >= stepCount);
     if (failed?.kind === undefined || next < 0) break;
@@ -154,7 +157,7 @@ async function runSections(
   return findings.length > 0 ? { ...violation(actual, expected), findings } : verdict!;
 }
 
-async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<CaseResult> {
+async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<SavedRun> {
   const { cluster, target, signal } = stage;
   // In any profile, such a plan must work on a store that serves only the requests of Kubernetes.
   const isKubernetes = hasTag(saved, 'kubernetes');
@@ -163,22 +166,21 @@ async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<CaseResult
   for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);
   const limits = limitsOf([...(target.flagChoices?.().fixed ?? []), ...(plan.cluster.flags ?? [])]);
   let ignored: Failure | undefined;
-  const result = await runCase(
-    plan,
-    new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan)),
-    {
-      limits: { ...limits, ...(saved.mayCompact && { compactsItself: true }) },
-      isKubernetes,
-      hasGaps: isKubernetes,
-      isLive: false,
-      needsEveryStep: true,
-      // The proxy is in front of the first member.
-      keepsOrder: saved.isProxied,
-      isKnown: (failure) => isForOtherTests(saved, failure) && Boolean((ignored = failure)),
-      ...(saved.symptoms && { lastPhase: 'checks', ignoresVersions: true }),
-    },
-  );
-  return { ...(result.shortfall && ignored && { failure: ignored }), ...result };
+  const scene = new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan));
+  const result = await runCase(plan, scene, {
+    limits: { ...limits, ...(saved.mayCompact && { compactsItself: true }) },
+    isKubernetes,
+    hasGaps: isKubernetes,
+    isLive: false,
+    needsEveryStep: true,
+    // The proxy is in front of the first member.
+    keepsOrder: saved.isProxied,
+    isKnown: (failure) => isForOtherTests(saved, failure) && Boolean((ignored = failure)),
+    ...(saved.symptoms && { lastPhase: 'checks', ignoresVersions: true }),
+  });
+  const outage =
+    result.failure?.crash && (await unlessAborted(observeOutage(scene, signal), signal));
+  return { ...(result.shortfall && ignored && { failure: ignored }), ...result, outage };
 }
 
 /** Returns the label of a failure that the plan is about. A hang is one only if it is listed. */
@@ -226,17 +228,17 @@ function brief(text: string): string {
 function findingOfFailure(
   saved: Saved,
   failure: Failure,
-  section: Label | undefined,
+  section: SectionStep | undefined,
   stage: Stage,
 ): Finding {
-  const { name, trigger, isSentByKubernetes, isProxied } = saved;
+  const { name, trigger, isProxied } = saved;
   const { actual, expected, sent, crash } = failure;
   const step = sent && { step: { text: brief(describePlanned(sent)) } };
   const context = {
     actual,
     expected,
     trigger,
-    isSentByKubernetes,
+    ...(hasTag(saved, 'kubernetes') && !section?.needsFullApi && { isSentByKubernetes: true }),
     ...stage.describeOffence(),
     ...step,
   };
@@ -264,9 +266,8 @@ function findingOfFailure(
 }
 
 function traceOf({ lines, failure }: CaseResult): ProvenFinding['lines'] {
-  const shown = offendingAt(lines.map(brief), failure!.line ?? -1);
-  const surplus = shown.length - LINES_MAX;
-  const steps = surplus > 1 ? shown.toSpliced(1, surplus, `(${surplus} other steps)`) : shown;
+  // Any step may have built the state that the failure needs, so none is left out.
+  const steps = offendingAt(lines.map(brief), failure!.line ?? -1);
   return [...steps, ...comparisonLines(failure!.actual, failure!.expected)];
 }
 

@@ -9,9 +9,8 @@ export interface FailureMeaning extends Pick<
   CheckDefinition,
   'failureTitle' | 'category' | 'kind' | 'effect'
 > {
+  /** What the test does to provoke the failure. */
   readonly trigger: Trigger;
-  /** Whether Kubernetes sends the requests that lead to the failure. */
-  readonly isSentByKubernetes: boolean;
 }
 
 export interface Situation extends ClusterTest, FailureMeaning {
@@ -24,7 +23,6 @@ export interface Situation extends ClusterTest, FailureMeaning {
 /** What the situations share in which ordinary clients overload or misuse a single member. */
 export const oneMemberAndClients = {
   trigger: 'client',
-  isSentByKubernetes: true,
   needs: ['ownStore'],
   clusterOptions: { memberCount: 1 },
 } as const satisfies Partial<Situation>;

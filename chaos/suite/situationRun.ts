@@ -144,7 +144,7 @@ function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedE
 }
 
 function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): ProvenFinding {
-  const { trigger, isSentByKubernetes } = situation;
+  const { trigger } = situation;
   const { actual, expected, kind = checkOf(situation), title, traits, step: mark } = failure;
   const { step, fault } = stage.describeOffence(mark);
   const member = step?.member !== undefined && stage.names.length > 1 ? `${step.member}: ` : '';
@@ -155,7 +155,6 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Pr
     actual,
     expected,
     trigger,
-    isSentByKubernetes,
     ...(title !== undefined && { title }),
     ...(step && { step }),
     ...(fault && { fault }),
@@ -170,7 +169,7 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Pr
 }
 
 function crashIn(
-  { name, trigger, isSentByKubernetes }: Situation,
+  { name, trigger }: Situation,
   stage: Stage,
   exit: UnexpectedExit,
   log = exit.logTail,
@@ -178,7 +177,6 @@ function crashIn(
   const crash = crashOf(exit, log);
   const finding = crashFinding(crash, name, {
     trigger,
-    isSentByKubernetes,
     ...stage.describeOffence(),
   });
   const lines = [...stage.trace(), `the log of ${exit.member}:`, ...crashExcerpt(log)];

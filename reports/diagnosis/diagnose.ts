@@ -5,13 +5,14 @@
  * Invariants: each failed check belongs to exactly one root cause, and a new failure is never
  * grouped under a known failure. So a run fails exactly when it has a root cause that is not known.
  */
-import { categories, type Finding } from '../../models/check';
+import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
 import { groupBy } from '../../src/basics/lists';
 import { reasonFor, expiryDateFrom, knownLine, storedSignature } from '../knownLines';
 import { placeOf, checkIdOf, targetNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
 import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
+import { describeCrashed, describeEffect, describeTrigger } from './measuredText';
 import { hasTargets } from './overview';
 import { reproduceCommand } from './reproduceCommand';
 import { withOneRestartLoss } from './restartLoss';
@@ -56,6 +57,7 @@ function rootsOf(failures: readonly CheckFailure[]): ReadonlyMap<CheckFailure, C
 }
 
 const FATAL_MESSAGE_MAX = 80;
+const REQUEST_LENGTH_MAX = 100;
 const sharedKinds = Object.keys(findingKinds);
 
 /** Sorts known and intended failures last, the others by severity, losses and lasting crashes. */
@@ -86,6 +88,16 @@ function headlineOf({ title, crash }: CheckFailure['finding']): string {
   return isUnlocated && reason ? `${title}: ${shortened(reason, FATAL_MESSAGE_MAX)}` : title;
 }
 
+/** Titles a crash by its request. Its location tells apart two crashes with similar requests. */
+function crashTitleOf({ controls, crash }: Finding): string | undefined {
+  if (controls?.crashRequest === undefined) return undefined;
+  const { crashRequest, outage } = controls;
+  const victims = outage === undefined ? 'a member' : describeCrashed(outage);
+  const location = crash?.function ?? crash?.line;
+  const title = `${shortened(crashRequest, REQUEST_LENGTH_MAX)} crashed ${victims}`;
+  return location === undefined ? title : `${title}, in ${location}`;
+}
+
 function causeOf(
   roots: readonly CheckFailure[],
   effects: readonly CheckFailure[],
@@ -100,8 +112,8 @@ function causeOf(
   // Look for a vulnerability only among the failures that no upstream issue explains.
   const unexplainedFailures = [...(issue === undefined ? roots : []), ...effects];
   const vulnerability = vulnerabilityOf(unexplainedFailures, witness.origin?.target ?? run.target);
-  const tableEntry =
-    upstream?.isAmbiguous || upstream?.alternatives ? undefined : issueWithId(upstream?.id);
+  // Of several tests that show one defect, only some may have had control runs.
+  const measured = roots.map((one) => one.finding).find(({ controls }) => controls) ?? finding;
   const title = vulnerability ? publicTitle(witness) : finding.title;
   const signature = issue?.id ?? finding.signature;
   // In known.yaml, one entry covers a failure and its symptoms, but each crash needs its own.
@@ -128,10 +140,12 @@ function causeOf(
     title: issue?.title ?? headlineOf(finding),
     seen: finding.observed,
     when: describeTiming(finding),
-    effect: finding.effect ?? categories[finding.category],
+    effect: describeEffect(measured),
     upstream,
-    trigger: tableEntry?.trigger ?? finding.trigger ?? 'unknown',
-    isSentByKubernetes: tableEntry?.isSentByKubernetes ?? finding.isSentByKubernetes,
+    trigger: measured.trigger ?? 'unknown',
+    triggerText: describeTrigger(measured),
+    crashTitle: issue === undefined ? crashTitleOf(measured) : undefined,
+    isSentByKubernetes: measured.isSentByKubernetes === true || undefined,
     vulnerability,
     again: reproduceCommand(witness, witness.origin ?? run),
     knownYaml: witness.known === undefined ? [...new Set(lines)] : [],

@@ -14,25 +14,13 @@ import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
 import { describeVulnerability, publicTitle } from './vulnerability';
 
 /** Returns the one-line headline of a finding. */
-export function causeTitle({ title, target, upstream, vulnerability }: RootCause): string {
+export function causeTitle(cause: RootCause): string {
+  const { crashTitle: title = cause.title, target, upstream, vulnerability } = cause;
   const issue =
     upstream === undefined || upstream.condition !== undefined ? '' : ` (${upstream.id})`;
   const intent = issue !== '' && upstream?.isIntended ? ' (documented or intended)' : '';
   const note = vulnerability === undefined ? intent : ' (possible vulnerability)';
   return `${target === undefined ? '' : `${target}: `}${title}${issue}${note}`;
-}
-
-const triggerLabels = {
-  client: 'any client',
-  administrator: 'an administrator',
-  fault: 'a fault',
-} as const;
-
-/** Says who can cause the defect, and whether Kubernetes does; empty if neither is known. */
-export function triggerOf({ trigger, isSentByKubernetes }: RootCause): string {
-  const verb = isSentByKubernetes ? 'sends' : 'does not send';
-  const kubernetes = isSentByKubernetes !== undefined && `Kubernetes ${verb} such requests`;
-  return [trigger !== 'unknown' && triggerLabels[trigger], kubernetes].filter(Boolean).join('; ');
 }
 
 /** Returns a sentence for each target on which an upgrade fixes some of the findings. */
@@ -103,7 +91,7 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
     observed: seen,
     effect,
     where: describeOccurrence(cause),
-    trigger: triggerOf(cause),
+    trigger: cause.triggerText,
     upstream: upstream && `${upstream.id}, ${upstreamDetails(upstream)}`,
     security: vulnerability && describeVulnerability(vulnerability),
     known,
@@ -140,9 +128,11 @@ export function reportTitle(report: Summarized, causes: readonly RootCause[]): s
 }
 
 /** Converts a finding for result.json, replacing its check results with their ids. */
-export function causeRecord({ witness, properties, symptoms, ...rest }: RootCause): object {
+export function causeRecord(cause: RootCause): object {
+  const { witness, properties, symptoms, crashTitle = cause.title, ...rest } = cause;
   return {
     ...rest,
+    title: crashTitle,
     witness: witness.id,
     properties: properties.map(({ id }) => id),
     symptoms: symptoms.map(({ id }) => id),
@@ -158,8 +148,8 @@ function redactResult({ counterexample: _, ...rest }: PropertyResult): PropertyR
   return { ...rest, reason: REDACTION_NOTICE };
 }
 
-/** Returns the finding without the details of a possible vulnerability. */
-export function redactCause(cause: RootCause): RootCause {
+/** Returns the finding without a request in its title, or the details of a vulnerability. */
+export function redactCause({ crashTitle: _, ...cause }: RootCause): RootCause {
   if (cause.vulnerability === undefined) return cause;
   const { witness } = cause;
   return {

@@ -95,7 +95,7 @@ describe('the advice to upgrade', () => {
   });
 });
 
-it('a finding says who can trigger it, if its upstream issue or its check knows', () => {
+it('a finding without control runs claims no trigger, whatever its upstream issue says', () => {
   const results = [
     failure('watch-from-compaction', { trigger: 'fault' }),
     failure('one', { trigger: 'administrator', isSentByKubernetes: false }),
@@ -103,9 +103,9 @@ it('a finding says who can trigger it, if its upstream issue or its check knows'
   ];
   const causes = diagnose(runOn('etcd', '3.4.23', ...results));
   expect(causes.map((cause) => Object.fromEntries(findingDetails(cause))['trigger'])).toEqual([
-    'any client; Kubernetes sends such requests',
-    'an administrator; Kubernetes does not send such requests',
-    undefined,
+    'unknown (seen after a fault); Kubernetes: unknown',
+    'unknown (seen with administrative requests); Kubernetes: unknown',
+    'unknown; Kubernetes: unknown',
   ]);
 });
 
@@ -182,7 +182,7 @@ describe('a crash without an upstream issue', () => {
     const result = crashed();
     const finding = { ...result.finding!, trigger: 'administrator' } as const;
     const screen = screenOf(runOn('etcd', '3.4.23', ...others, { ...result, finding }));
-    expect(screen).toMatch(/^4 .*\n +trigger: an administrator$/m);
+    expect(screen).toMatch(/^4 .*\n +trigger: unknown \(seen with administrative requests\)/m);
   });
 
   it('is printed in the terminal with the request that caused it', () => {

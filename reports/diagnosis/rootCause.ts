@@ -13,16 +13,19 @@ export interface RootCause {
   /** The finding of the failed check that shows the defect best (`witness`). */
   readonly finding: Finding;
   readonly title: string;
+  /** The title of a crash with its request, for the outputs that may show that request. */
+  readonly crashTitle?: string | undefined;
   /** The observation that proves the defect. */
   readonly seen: string;
   /** When the defect was observed, and after which fault. */
   readonly when: string | undefined;
-  /** The impact on clients. */
-  readonly effect: string | undefined;
+  /** The impact, as far as it was measured. */
+  readonly effect: string;
   readonly upstream: Upstream | undefined;
-  /** Who or what can trigger the defect. */
   readonly trigger: Trigger | 'unknown';
-  /** Whether Kubernetes sends the triggering requests; undefined if unknown. */
+  /** Who or what can trigger the defect, as far as that was measured. */
+  readonly triggerText: string;
+  /** True if Kubernetes sends the triggering requests; undefined if unknown. */
   readonly isSentByKubernetes: boolean | undefined;
   /** Set for a crash that no upstream issue explains. */
   readonly vulnerability: PossibleVulnerability | undefined;

@@ -13,14 +13,7 @@ import { closingLines, colourize, noteLines, printable, printableLines } from '.
 import type { TerminalOptions } from '../terminal';
 import { changeLines } from '../writers/changeLists';
 import { diagnose, type RootCause } from './diagnose';
-import {
-  causeTitle,
-  findingDetails,
-  triggerOf,
-  upgradeLines,
-  verdictSummary,
-  scripted,
-} from './findingText';
+import { causeTitle, findingDetails, upgradeLines, verdictSummary, scripted } from './findingText';
 import { operationsOf, reasonsOf } from './overview';
 
 export interface ScreenOptions extends TerminalOptions {
@@ -122,8 +115,8 @@ function findingSections(causes: readonly RootCause[], screen: Screen): (readonl
   const detailed = isFull || causes.length <= DETAILED_FINDINGS_MAX ? causes : causes.slice(0, 1);
   const list = listed.flatMap((cause, i) => {
     // The trigger decides whether a finding matters to the user, so it is never left out.
-    const trigger = i < detailed.length ? '' : triggerOf(cause);
-    const triggerLines = trigger === '' ? [] : labelled('', `trigger: ${trigger}`, screen.columns);
+    const trigger = `trigger: ${cause.triggerText}`;
+    const triggerLines = i < detailed.length ? [] : labelled('', trigger, screen.columns);
     return [...headlineLines(cause, i, screen), ...triggerLines];
   });
   if (listed.length < causes.length) list.push(`   and ${causes.length - listed.length} more`);

@@ -155,7 +155,12 @@ describe('causes', () => {
 
   it('keep the words of a property that they do not know, and claim no effect', () => {
     expect(diagnose({ properties: [legacyFailure('mine', 'it is 3')] })).toMatchObject([
-      { harm: 'other', title: 'Check failed: "mine holds"', seen: 'it is 3', effect: undefined },
+      {
+        harm: 'other',
+        title: 'Check failed: "mine holds"',
+        seen: 'it is 3',
+        effect: 'Unknown (not measured).',
+      },
     ]);
   });
 

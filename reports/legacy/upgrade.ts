@@ -2,7 +2,7 @@
  * FROZEN. Gives the failures of runs that older versions stored the fields that the diagnosis
  * reads: a finding, the failure that explains it, and the upstream issues that it looks like.
  */
-import { categories, rankOf, type Finding } from '../../models/check';
+import { rankOf, type Finding } from '../../models/check';
 import { faultBefore } from '../faultWindows';
 import { placeOf, checkIdOf } from '../checkNames';
 import type { NamedHistory, PropertyResult } from '../runReport';
@@ -71,7 +71,7 @@ function bySeverity(a: Failure, b: Failure): number {
 
 function findingOf(failure: Failure): Finding {
   const { key, title, harm, seen, lostChanges, property, moment } = failure;
-  const { effect = categories[harm] } = failure;
+  const { effect } = failure;
   const kind = key.replace(/^property /, '');
   const isCrash = checkIdOf(property) === 'alive' || crashed.test(seen);
   return {

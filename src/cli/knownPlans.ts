@@ -45,6 +45,7 @@ export function earlierDefects({ known, earlier }: Sources): EarlierDefects {
   return {
     plans: [...accepted, ...seen],
     crashes: names.filter((name) => name.startsWith('crash:')),
+    accepted: names,
   };
 }
 

@@ -108,11 +108,11 @@ function isAwaited({ runsDirectory, announcements = {} }: ReportedRunPlan): bool
 
 /** Adds what became of the stored plans to the report of a run. */
 async function withReplays(
-  { plans, crashes }: EarlierDefects = { plans: [], crashes: [] },
+  earlier: EarlierDefects = { plans: [], crashes: [] },
   run: (earlier: EarlierDefects) => Promise<RunReport>,
 ): Promise<RunReport> {
   const replays: Replay[] = [];
-  const report = await run({ plans, crashes, onReplays: (all) => replays.push(...all) });
+  const report = await run({ ...earlier, onReplays: (all) => replays.push(...all) });
   // Another test may show a defect whose plan passes.
   const seen = report.properties.map(({ finding }) => finding?.signature);
   const checked = replays.map(({ reason, ...replay }): Replay =>

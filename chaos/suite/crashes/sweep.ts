@@ -261,7 +261,6 @@ export const shortCrashSweep: Situation = {
   name: survivesCrashes.id,
   promise: survivesCrashes.title,
   trigger: 'fault',
-  isSentByKubernetes: true,
   needs: ['kill', 'ownStore'],
   skipReason: searchSkipReason,
   clusterOptions: (settings) => clustersOf(shortScope, settings)[0]!,

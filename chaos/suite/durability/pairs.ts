@@ -162,7 +162,6 @@ function situationOf(operation: OperationName, disruption: DisruptionName): Situ
     ...findingKinds.diverged,
     failureTitle: `Replicas diverge when ${second.description} while ${first.description}`,
     trigger: isFault ? 'fault' : isMaintenance ? 'administrator' : 'client',
-    isSentByKubernetes: !isMaintenance,
     needs: [...new Set([...first.needs, ...second.needs, 'stop', 'ownStore'] as const)],
     clusterOptions: {
       ...(first.clusterOptions ?? second.clusterOptions),

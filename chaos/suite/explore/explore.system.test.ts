@@ -8,23 +8,39 @@ import { storedBy, versionsWith } from '../../../properties/stored/testing/versi
 import type { MakeCluster } from '../../stage';
 import { makeTarget } from '../../targets/makeTarget';
 import { clusterWithDefect, type PlantedDefect } from '../testing/plants';
+import { featureNames } from './plan/features';
+import { offeredFlags } from './plan/flags';
 import type { Plan } from './plan/plan';
 import { readPlan } from './plan/planFile';
 import { access } from './plan/requests';
 import { Ground } from './run/ground';
+import { runControls } from './search/controls';
 
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-explore-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 
-function run(plan: Plan, makeCluster: MakeCluster, patienceMs = 20_000) {
+const { signal } = new AbortController();
+
+function groundOf(makeCluster: MakeCluster): Ground {
   const directory = mkdtempSync(join(SCRATCH, 'run-'));
-  const { signal } = new AbortController();
   const store = { live: undefined, hasOwnKeys: false, fixedFlags: [], isKubernetes: false };
-  return new Ground({ ...store, makeCluster, directory, signal }).run(plan, {
-    isKnown: () => false,
-    patienceMs,
-  });
+  return new Ground({ ...store, makeCluster, directory, signal });
 }
+
+function run(plan: Plan, makeCluster: MakeCluster, patienceMs = 20_000) {
+  return groundOf(makeCluster).run(plan, { isKnown: () => false, patienceMs });
+}
+
+const plantedWith =
+  (defect: PlantedDefect): MakeCluster =>
+  (directory, { electionMs = 1_000, memberCount = 3 }) =>
+    Promise.resolve(
+      clusterWithDefect(defect, directory, memberCount, {
+        directory: join(directory, 'cluster'),
+        electionMs,
+        heartbeatMs: electionMs / 10,
+      }),
+    );
 
 const reference: MakeCluster = (directory, options) =>
   makeTarget({ kind: 'reference', runtime: 'process' }, directory, options);
@@ -176,14 +192,33 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     ),
   ],
 ])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {
-  const planted: MakeCluster = (directory, { electionMs = 1_000 }) =>
-    Promise.resolve(
-      clusterWithDefect(defect, directory, members, {
-        directory: join(directory, 'cluster'),
-        electionMs,
-        heartbeatMs: electionMs / 10,
-      }),
-    );
-  const { failure, doubt } = await run({ cluster: { members }, steps }, planted, 8_000);
+  const { failure, doubt } = await run({ cluster: { members }, steps }, plantedWith(defect), 8_000);
   expect(failure?.symptom ?? doubt).toMatch(symptom);
+});
+
+it('control runs show what a crash does to three members, and who can cause it', async () => {
+  const crashing =
+    "if (given[0].key === 'fatal') { console.error('panic: fatal key'); process.exit(2); }";
+  const ground = groundOf(plantedWith({ ...applying(crashing), method: 'startRange' }));
+  const scope = {
+    features: new Map([1, 3].map((size) => [size, featureNames])),
+    flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }),
+    isKubernetes: false,
+    isLive: false,
+  };
+  const plan = { cluster: { members: 1 }, steps: [op.range('fatal')] };
+  const crash = { reason: 'panic: fatal key' };
+  const shows = { signature: '', title: '', runs: 3, failures: 3, isMinimal: true, crash };
+  expect(await runControls({ plan, shows }, { ground, scope, signal })).toEqual({
+    onThreeMembers: true,
+    outage: { members: 3, crashed: 1, othersServe: true, afterRestart: 'serves' },
+    crashRequest: 'get "fatal"',
+    allRequests: { writer: true, reader: true, user: false },
+  });
+});
+
+it('a counterexample marks only the steps that were concurrent', async () => {
+  const steps = [{ ...put, afterMs: 0 }, put, { ...op.range('b'), afterMs: 0 }];
+  const { lines } = await run({ cluster: { members: 1 }, steps }, reference);
+  expect(lines.slice(1).map((line) => line.includes('concurrently'))).toEqual([false, true, true]);
 });

@@ -8,6 +8,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { Controls } from '../../../models/controls';
 import { groupDigits, type CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
@@ -19,9 +20,11 @@ import { plans } from './plan/drawPlan';
 import { fitted } from './plan/fit';
 import { readPlan } from './plan/planFile';
 import { Ground } from './run/ground';
+import { isAccepted, runControls, type ControlOptions } from './search/controls';
+import type { Defect } from './search/defects';
 import { Memory } from './search/memory';
 import { coverageTable, doubtsText, findingOfDefect, notesOf, resultsOf } from './search/results';
-import { workCheck, workResult } from './search/results';
+import { casesCheck, shownBy, withPlan, workCheck, workResult } from './search/results';
 import { Search } from './search/search';
 import { survey } from './survey';
 
@@ -69,7 +72,7 @@ async function explore(
   const { makeCluster, planFile } = context;
   const admission = new Admission(thisMachine());
   const ground = new Ground({ ...store, ...scope, makeCluster, live, directory, signal: stop });
-  const { plans: stored = [], crashes = [], onReplays } = context.earlier ?? {};
+  const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
   const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal: stop });
@@ -86,6 +89,7 @@ async function explore(
     directory,
     signal: stop,
     onProgress: () => stage.progress(describeProgress(search)),
+    measure: (defect) => controlsOf(defect, { ground, scope, signal: stop }, accepted),
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');
       onNotice?.(`case ${defect.caseNumber}, shrunk to ${size}: ${findingOfDefect(defect).title}`);
@@ -115,6 +119,20 @@ async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
+}
+
+async function controlsOf(
+  defect: Defect,
+  options: ControlOptions,
+  accepted: readonly string[] | undefined,
+): Promise<Controls> {
+  const finding = withPlan(findingOfDefect(defect), defect);
+  if (isAccepted(finding, casesCheck.id, accepted)) return {};
+  const { plan, failure } = defect;
+  return runControls(
+    { plan, shows: shownBy(defect, finding), isTimeout: failure.isTimeout },
+    options,
+  );
 }
 
 function describeProgress({ totals, defects }: Search): string {

@@ -31,7 +31,6 @@ const pausedLeader: Situation = {
   failureTitle: 'A lease that was renewed in time expired after the leader was paused',
   category: 'locks',
   trigger: 'fault',
-  isSentByKubernetes: false,
   needs: ['pause', 'leader', 'ownStore'],
   seconds: 17,
   run: async (stage) => {
@@ -77,7 +76,6 @@ const remainingTtlTest: Situation = {
   failureTitle: 'A lease reported an impossible remaining TTL during a leader change',
   category: 'api',
   trigger: 'administrator',
-  isSentByKubernetes: false,
   needs: ['moveLeader', 'leader', 'ownStore'],
   seconds: 8,
   run: async (stage) => {

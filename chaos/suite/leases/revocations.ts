@@ -31,7 +31,6 @@ export const revokedWhileRenewed: Situation = {
   failureTitle: 'A lease or its key still existed after its revocation was acknowledged',
   category: 'locks',
   trigger: 'client',
-  isSentByKubernetes: false,
   needs: ['ownStore'],
   seconds: 6,
   runs: 2,

@@ -64,7 +64,6 @@ export const startUpSituation: Situation = {
   category: 'resources',
   effect: 'A member that has run for a long time is unavailable for much longer when it restarts.',
   trigger: 'fault',
-  isSentByKubernetes: true,
   needs: ['kill', 'ownStore'],
   clusterOptions: { memberCount: 1 },
   seconds: 6,

@@ -161,7 +161,6 @@ export const locksUnderKills: Situation = {
   failureTitle: 'A lock or an election was not safe while members were killed',
   category: 'locks',
   trigger: 'fault',
-  isSentByKubernetes: false,
   needs: ['kill', 'ownStore'],
   seconds: 15,
   run: async (stage) => {

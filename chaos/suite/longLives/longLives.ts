@@ -44,7 +44,6 @@ const monthsOfOperation: Situation = {
     'A renewed lease or its key was gone after many leader changes, compactions and kills',
   category: 'locks',
   trigger: 'fault',
-  isSentByKubernetes: false,
   needs: ['moveLeader', 'compaction', 'defragment', 'kill', 'leader', 'ownStore'],
   clusterOptions: { ...shortLog, partitions: false },
   seconds: 40,

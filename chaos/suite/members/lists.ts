@@ -96,7 +96,6 @@ export const listsUnderFaults: Situation = {
   failureTitle: 'A linearizable member list contradicted the acknowledged membership',
   category: 'reads',
   trigger: 'fault',
-  isSentByKubernetes: false,
   needs: ['kill', 'pause', 'partition', 'leader', 'ownStore'],
   seconds: 25,
   run: async (stage) => {

@@ -26,7 +26,6 @@ const storedPeerUrls: Situation = {
   failureTitle: 'A member update stored peer URLs that are rejected for a new member',
   category: 'api',
   trigger: 'administrator',
-  isSentByKubernetes: false,
   needs: ['ownStore', 'stop'],
   clusterOptions: { memberCount: 1 },
   seconds: 2,
@@ -63,7 +62,6 @@ const joinWhileOneIsDown: Situation = {
   failureTitle: 'No member could be added while one of five members was down',
   category: 'outage',
   trigger: 'administrator',
-  isSentByKubernetes: false,
   needs: ['kill', 'leader', 'ownStore'],
   // Use a long election timeout, or five members elect no leader on a busy machine.
   clusterOptions: { memberCount: 5, electionMs: 5_000, partitions: false },

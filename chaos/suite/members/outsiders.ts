@@ -121,7 +121,6 @@ const partitionedReads: Situation = {
   failureTitle: 'A partitioned member served a stale linearizable read',
   category: 'reads',
   trigger: 'fault',
-  isSentByKubernetes: true,
   needs: ['partition', 'pause', 'ownStore'],
   seconds: 12,
   run: async (stage) => {
@@ -152,7 +151,6 @@ const partitionedRenewals: Situation = {
   failureTitle: 'A partitioned leader renewed a lease that had been revoked',
   category: 'locks',
   trigger: 'fault',
-  isSentByKubernetes: false,
   needs: ['partition', 'pause', 'leader', 'ownStore'],
   seconds: 5,
   run: async (stage) => {
@@ -212,7 +210,6 @@ const removedMemberReturns: Situation = {
   failureTitle: 'A removed member served a stale linearizable read',
   category: 'reads',
   trigger: 'administrator',
-  isSentByKubernetes: true,
   needs: ['partition', 'kill', 'leader', 'ownStore'],
   seconds: 25,
   run: async (stage) => {

@@ -12,7 +12,6 @@ export const removedLeaderReads: Situation = {
   failureTitle: 'A removed leader served a stale linearizable read',
   category: 'reads',
   trigger: 'administrator',
-  isSentByKubernetes: true,
   needs: ['leader', 'pause', 'ownStore'],
   clusterOptions: { memberCount: 2, electionMs: 200 },
   seconds: 7,

@@ -25,11 +25,10 @@ export function generated({
   plans,
   cases,
   ...rest
-}: Omit<Situation, 'run' | 'category' | 'isSentByKubernetes'> & Focus): Situation {
+}: Omit<Situation, 'run' | 'category'> & Focus): Situation {
   const situation: Situation = {
     ...rest,
     category: 'access',
-    isSentByKubernetes: false,
     tags: ['permissions'],
     replaysFailures: true,
     run: (stage, context) => searchOn(situation, { plans, cases }, stage, context),
@@ -93,7 +92,7 @@ async function searchOn(
     expected,
     findings: [{ finding: stored(finding), lines: storyOf(defect), script: defect.script }],
   });
-  const { name, trigger, isSentByKubernetes } = situation;
+  const { name, trigger } = situation;
   if (crash !== undefined) return failure(findingOfDefect(defect));
   const details = detailsOf(defect);
   const isOwnKind = kind === kinds.unauthorized;
@@ -105,7 +104,6 @@ async function searchOn(
     traits: [],
     signature: isOwnKind ? name : `${name}:${kind.kind}`,
     trigger,
-    isSentByKubernetes,
   });
   return failure(finding);
 }

@@ -57,23 +57,16 @@ export function triggerOf(steps: Sequence): Trigger {
   return (['fault', 'administrator'] as const).find((trigger) => triggers.has(trigger)) ?? 'client';
 }
 
-const KUBERNETES_RPCS = /^(?:range|rangeStream|txn|watch|compact|leaseGrant|status)$/;
-const MALFORMED = / (?:outside its enum|absent|empty|huge|below 0)$/;
-
-/** Whether Kubernetes could send these steps; undefined if raw gRPC calls make that unclear. */
-export function areSentByKubernetes(steps: Sequence): boolean | undefined {
-  const perStep = traitsOf(steps).map((traits, i) => {
+/** Whether Kubernetes could send all of these steps. */
+export function areSentByKubernetes(steps: Sequence): boolean {
+  const isSent = (traits: Traits, i: number): boolean => {
     const step = steps[i]!;
-    if (step.f === 'call') {
-      const isWellFormed = ![...traits].some((trait) => MALFORMED.test(trait));
-      return KUBERNETES_RPCS.test(step.rpc) && isWellFormed ? undefined : false;
-    }
+    if (step.f === 'call') return false;
     // Accept plain writes before the last step: Kubernetes' transactions have the same effect.
     const isSetup = i < steps.length - 1 && isUsual(traits);
     if (isSetup || step.f === 'restart') return true;
     if ([...traits].some((trait) => trait.endsWith('an odd key'))) return false;
     return isSentByKubernetes(step.f, 'value' in step ? step.value : undefined);
-  });
-  if (perStep.includes(false)) return false;
-  return perStep.length === 0 || perStep.includes(undefined) ? undefined : true;
+  };
+  return steps.length > 0 && traitsOf(steps).every(isSent);
 }

@@ -67,7 +67,7 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
   const last = sent.at(-1);
   const traits = new Set(traitsOf(sent).flatMap((set) => [...set]));
   if (isRecurring(wrong)) traits.add(wrong);
-  const isSentByKubernetes = isOpenRangeFailure(failure) ? undefined : areSentByKubernetes(sent);
+  const isSentByKubernetes = !isOpenRangeFailure(failure) && areSentByKubernetes(sent);
   return {
     actual,
     expected,
@@ -78,7 +78,7 @@ function detailsOf(failure: SequenceFailure): Omit<FindingDetails, 'observed'> {
     counts: { steps: sent.length },
     ...(last && { step: { text: describeStep(last), ...(member !== undefined && { member }) } }),
     ...(hasRestart(sent) && { fault: { name: 'a restart of all members', isActive: false } }),
-    ...(isSentByKubernetes !== undefined && { isSentByKubernetes }),
+    ...(isSentByKubernetes && { isSentByKubernetes }),
   };
 }
 

@@ -12,17 +12,19 @@ import { groupDigits, type CheckResult, type TargetReport } from '../../../repor
 import { sum } from '../../../src/basics/lists';
 import { Random } from '../../random';
 import { hasResponse, runTest, stopReasonOf, type Stage } from '../../stage';
-import type { TestContext } from '../../stage';
+import type { EarlierDefects, TestContext } from '../../stage/test';
 import { describeHang, findHangs, type Probe } from '../../stage/hangs';
 import { makeTarget, type TargetOptions, type TargetChoice } from '../../targets/makeTarget';
 import type { Amount } from '../../verify/amounts';
+import { isAccepted } from '../explore/search/controls';
 import { runAgreement } from './agreement';
 import { edgeCaseCalls } from './calls/edgeCases';
 import { runCalls } from './calls/runCalls';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
+import { measure } from './controls';
 import { KnownFailures } from './known';
 import { savedSequences, writePlans } from './plans';
-import { searchResults, type CheckSearch } from './results';
+import { distinctDefects, searchResults, type CheckSearch } from './results';
 import { RequestSearch, type SearchOptions } from './search';
 import { runSequence } from './sequence';
 import { anySequences, sequences } from './steps';
@@ -36,6 +38,7 @@ export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'sh
   /** Whether to leave out the searches other than that comparison. Default false. */
   readonly comparesOnly?: boolean;
   readonly seed: string;
+  readonly earlier?: EarlierDefects | undefined;
   /** Directory for the cluster's data. */
   readonly directory: string;
   readonly progress: {
@@ -82,6 +85,11 @@ export async function checkRequests(options: RequestsOptions): Promise<readonly 
   await run.onCluster(comparesOnly ? randomPlans.slice(0, 1) : randomPlans, { partitions: false });
   const discoveries = run.searched.flatMap(({ search }) => search?.discoveries ?? []);
   await writePlans(discoveries, join(directory, 'requests'));
+  const unaccepted = distinctDefects(run.searched)
+    .filter(({ finding, check }) => !isAccepted(finding, check.id, options.earlier?.accepted))
+    .map(({ discovery }) => discovery);
+  const scratch = join(directory, 'requests', 'controls');
+  if (run.isOwn) await measure(unaccepted, { ...options, directory: scratch });
   const results = searchResults(run.searched, run.isOwn);
   progress.line(`${run.describe()}, compared`);
   options.onResults?.(results);

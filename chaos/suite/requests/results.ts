@@ -13,6 +13,7 @@ import {
   offendingAt,
   withSteps,
 } from '../../../reports';
+import { withControls } from '../explore/search/controls';
 import { agreementCheck, noCrashCheck, numbered, responsesCheck, durabilityCheck } from './checks';
 import { sequenceFinding, furtherEvidence } from './findings';
 import type { Discovery, RequestSearch } from './search';
@@ -86,13 +87,13 @@ function isProven({ isUnrepeated, crash }: Discovery): boolean {
   return !isUnrepeated || crash !== undefined;
 }
 
-function distinctDefects(searches: readonly CheckSearch[]): readonly ReportedDefect[] {
+export function distinctDefects(searches: readonly CheckSearch[]): readonly ReportedDefect[] {
   const defects = searches
     .flatMap(({ check, search }) =>
       (search?.discoveries ?? []).map((discovery) => ({
         check: checkFor(discovery, check),
         discovery,
-        finding: sequenceFinding(discovery),
+        finding: withControls(sequenceFinding(discovery), discovery.controls),
       })),
     )
     .sort((a, b) => Number(isProven(b.discovery)) - Number(isProven(a.discovery)));

@@ -62,7 +62,6 @@ it('RequestSearch reports a store that loses all data at a restart as one findin
   expect(results[0]!.finding).toMatchObject({
     signature: 'lost',
     trigger: 'fault',
-    isSentByKubernetes: true,
     step: { text: 'get everything', member: 'm1' },
   });
   expect(results[1]!.symptomOf).toBe('requests-lasting');

@@ -3,6 +3,7 @@
  * avoid the defects already found (`known.ts`), and a crashed store is replaced.
  */
 import fc from 'fast-check';
+import type { Controls } from '../../../models/controls';
 import type { Random } from '../../random';
 import { unlessAborted } from '../../wait';
 import type { SequenceFailure } from './difference';
@@ -25,6 +26,8 @@ export interface Discovery extends SequenceFailure {
   readonly seconds: number;
   /** Whether the failure did not reproduce in an empty store, so may have another cause. */
   readonly isUnrepeated: boolean;
+  /** Set once the control runs of its plan are over. */
+  controls?: Controls | undefined;
 }
 
 /** Number of random sequences that are drawn from one seed. */

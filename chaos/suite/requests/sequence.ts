@@ -77,7 +77,7 @@ class ModelRunner {
       return { step, member, outcome: await trial.send(step, member) };
     });
     for (const { step, member, outcome } of await Promise.all(exchanges)) {
-      trial.record(step, member);
+      trial.record(step, member, step !== steps[0]);
       await trial.assertAlive();
       const difference = await this.check(step, member, outcome);
       if (difference === undefined) continue;

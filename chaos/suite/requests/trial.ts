@@ -58,8 +58,9 @@ export class Trial {
     return outcome;
   }
 
-  record(step: SequenceStep, member?: number): void {
-    const where = member === undefined ? 'all members' : this.store.members[member]!;
+  record(step: SequenceStep, member?: number, isConcurrent = false): void {
+    const name = member === undefined ? 'all members' : this.store.members[member]!;
+    const where = isConcurrent ? `${name}, concurrently` : name;
     this.sent.push(step);
     this.lines.push(`${where}: ${describeStep(this.sandbox.withSentRevisions(step))}`);
   }

@@ -10,7 +10,6 @@ export const fullDiskDefrag: Situation = {
   failureTitle: 'A read missed an acknowledged write after a defragmentation on a full disk',
   category: 'data',
   trigger: 'fault',
-  isSentByKubernetes: false,
   needs: ['disk', 'defragment', 'ownStore'],
   clusterOptions: { memberCount: 1, disks: 'own' },
   seconds: 8,

@@ -74,7 +74,6 @@ const reusedIds: Situation = {
   failureTitle: 'A watch received an event of an earlier watch with the same id',
   category: 'events',
   ...oneMemberAndClients,
-  isSentByKubernetes: false,
   seconds: 12,
   run: async (stage) => {
     const writer = stage.connect();

@@ -6,7 +6,7 @@
  *
  * A negative revision in a request counts back from the newest one, which is -1.
  */
-import { categories, type Category } from '../../../../models/check';
+import { categories } from '../../../../models/check';
 import { ruleChanges } from '../../../../models/etcd/accessRules';
 import type { EtcdRequest } from '../../../../src/history';
 import { rpcs } from '../../requests/calls/rpcs';
@@ -180,7 +180,7 @@ const delivery = {
 const putDelivery = { ...delivery, atOnce: few };
 export const deliveryFields = Object.keys(putDelivery);
 
-const category = oneOf(...(Object.keys(categories) as Category[]));
+const category = oneOf(...categories);
 /** How a situation reports a failure. The defaults are the situation's own. */
 export const label = { kind: text, title: text, category, traits: listOf(text) };
 const victim = memberOr('leader', 'recovered', 'all');

@@ -104,12 +104,13 @@ const situation = record(
     ...each(['promise', 'failureTitle'], text),
     category: label.category,
     trigger: oneOf('client', 'administrator', 'fault'),
-    isSentByKubernetes: flag,
     needs: listOf(oneOf(...Object.keys(capabilities))),
     seconds: few,
   },
   {
     effect: text,
+    /** Unused. The plans of earlier releases have it. */
+    isSentByKubernetes: flag,
     tags: listOf(oneOf('kubernetes', 'permissions')),
     runs: few,
     symptoms,

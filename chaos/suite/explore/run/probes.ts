@@ -10,6 +10,7 @@ import { createRequest } from '../plan/requests';
 import { describePlanned } from '../plan/traits';
 import { kinds } from './failure';
 import type { Members } from './members';
+import { describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import { disarm } from './sender';
 import type { Watches } from './watches';
@@ -26,6 +27,8 @@ class StillFull extends Error {}
 
 export class Probes {
   private keyCount = 0;
+  /** The requests of the probes. They join the trace only as the evidence of a failure. */
+  private readonly lines = new Set<string>();
 
   constructor(
     private readonly scene: Scene,
@@ -48,7 +51,9 @@ export class Probes {
         await this.probeAll();
       }
     } catch (error) {
-      if (!(error instanceof StillFull)) throw error;
+      if (error instanceof StillFull) return;
+      scene.lines.push(...this.lines);
+      throw error;
     }
   }
 
@@ -145,6 +150,9 @@ export class Probes {
     const failure = { kind: kinds.broken, symptom: `no ${request.f}`, expected: 'a response' };
     await scene.expect(failure, async () => {
       const reply = await scene.sendPlanned(member, request);
+      this.lines.add(
+        `${scene.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
+      );
       if (reply.type === 'served') return void (output = reply.value as OutputOf<F>);
       if (reply.type === 'full' && this.hasSmallQuota) throw new StillFull();
       if ('isUnsupported' in reply || mayFail?.test(reply.error)) return undefined;

@@ -90,7 +90,8 @@ export class Requester {
     }
     const reply = await this.sendAlone(addressed);
     if (!members.serving.includes(member)) return;
-    if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}`);
+    const together = atOnce === 1 ? '' : `, ${atOnce} concurrently`;
+    if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}${together}`);
     for (let count = 1; count < times; count += atOnce) {
       if (atOnce === 1) await this.sendAlone(addressed, true);
       else await this.sendCopies(addressed, Math.min(atOnce, times - count));
@@ -168,13 +169,22 @@ export class Requester {
 
   /** Sends requests that overlap each other, or `beside`, which is any other work. */
   async sendTogether(all: readonly Addressed[], beside: () => Promise<void>): Promise<void> {
+    const { lines } = this.scene;
+    const [startMs, firstLine] = [performance.now(), lines.length];
     const sending = all.map(async (addressed) => {
       if (addressed.step.afterMs) await this.scene.sleep(addressed.step.afterMs);
       return this.send(addressed, REQUEST_MS / 2, false);
     });
     const [work] = await Promise.allSettled([beside(), ...sending]);
-    const exchanges = await Promise.all(sending);
-    await this.check(exchanges, false);
+    for (let i = firstLine; i < lines.length; i++) lines[i] += ', concurrently with the next steps';
+    // A crash keeps the later requests from being sent, but the earlier ones are its evidence.
+    const settled = await Promise.allSettled(sending);
+    const exchanges = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    if (exchanges.length < all.length) {
+      for (const sent of exchanges) this.print(sent, startMs);
+      await Promise.all(sending);
+    }
+    await this.check(exchanges, false, startMs);
     for (const sent of exchanges) assertExpected(sent.step, { ...sent, reply: sent.actual });
     if (work.status === 'rejected') throw work.reason;
   }
@@ -254,16 +264,20 @@ export class Requester {
     return { ...addressed, request, user, reply, actual, startMs, endMs: performance.now() };
   }
 
-  private async check(all: readonly Sent[], isQuiet: boolean): Promise<void> {
+  private async check(
+    all: readonly Sent[],
+    isQuiet: boolean,
+    groupStartMs?: number,
+  ): Promise<void> {
     const { model } = this;
     const latest = model.observe(all);
-    if (!isQuiet || latest !== undefined) for (const sent of all) this.print(sent, all[0]!);
+    if (!isQuiet || latest !== undefined) for (const sent of all) this.print(sent, groupStartMs);
     if (latest === undefined) return;
     const { suspicion } = latest;
     const mismatch = suspicion && (await this.isConfirmed(suspicion)) ? suspicion.breach : latest;
     const blamed = mismatch.exchange as Sent;
     const { step, request, startMs } = blamed;
-    const line = this.lineOf.get(blamed) ?? this.print(blamed, blamed);
+    const line = this.lineOf.get(blamed) ?? this.print(blamed);
     const failure = { ...failureOfMismatch(mismatch, model), step, sent: request, line };
     // The model has followed the wrong states since the breach, so they must not be compared again.
     if (mismatch !== latest) model.isOn = false;
@@ -286,22 +300,24 @@ export class Requester {
   }
 
   /** Adds a request to the lines of the case, and returns its index there. */
-  private print(sent: Sent, first: Sent): number {
-    const line = this.scene.lines.push(this.describe(sent, first)) - 1;
+  private print(sent: Sent, groupStartMs?: number): number {
+    const line = this.scene.lines.push(this.describe(sent, groupStartMs)) - 1;
     this.lineOf.set(sent, line);
     return line;
   }
 
-  private describe(sent: Sent, first: Sent): string {
-    const { step, request, actual, startMs } = sent;
-    const isLater = step.afterMs !== undefined || startMs !== first.startMs;
-    return `${this.where(sent, isLater)}: ${describePlanned(request)} -> ${describeReply(actual)}`;
+  /** A request of a concurrent group gets its times in that group, which show what overlapped. */
+  private describe(sent: Sent, groupStartMs?: number): string {
+    const { request, actual, startMs, endMs } = sent;
+    const [from, to] = [startMs, endMs].map((ms) => (ms - (groupStartMs ?? 0)).toFixed(1));
+    const timing = groupStartMs === undefined ? '' : `, concurrently, ${from} to ${to} ms`;
+    return `${this.where(sent)}${timing}: ${describePlanned(request)} -> ${describeReply(actual)}`;
   }
 
-  private where({ step: { user, cancelMs }, member }: Addressed, isLater = false): string {
+  private where({ step: { user, cancelMs }, member }: Addressed): string {
     const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
     const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
-    return `${this.scene.names[member]}${sender}${isLater ? ', meanwhile' : ''}${end}`;
+    return `${this.scene.names[member]}${sender}${end}`;
   }
 }
 

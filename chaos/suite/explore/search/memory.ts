@@ -136,7 +136,8 @@ export class Memory {
     const needed = passesNeeded(shows);
     const place = join(directory, `stored-${this.entries.indexOf(entry) + 1}`);
     for (let doubts = 0; tally.runs < (needed ?? passCounts.few);) {
-      const { found, doubt } = await replayOnce(ground, entry.plan, shows, `${place}-logs`);
+      const logDirectory = `${place}-logs`;
+      const { found, doubt } = await replayOnce(ground, entry.plan, shows, { logDirectory });
       if (doubt === undefined) tally.runs += 1;
       else if (++doubts === DOUBTS_MAX) return void (entry.doubt = doubt);
       if (found === undefined) continue;

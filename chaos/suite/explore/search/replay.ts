@@ -3,7 +3,7 @@ import { isSameCrash } from '../../../checks/crash';
 import type { Plan } from '../plan/plan';
 import type { Shown } from '../plan/planFile';
 import type { Failure } from '../run/failure';
-import type { Ground } from '../run/ground';
+import type { Ground, RunOptions } from '../run/ground';
 import type { Counterexample } from './defects';
 
 /** A run without `found` and without `doubt` got as far as the defect, and did not have it. */
@@ -16,7 +16,7 @@ export async function replayOnce(
   ground: Ground,
   plan: Plan,
   shows: Shown,
-  logDirectory?: string,
+  options: Pick<RunOptions, 'logDirectory' | 'runner'> = {},
 ): Promise<Replayed> {
   const isShown = ({ crash, symptom, step }: Failure): boolean => {
     if (crash !== undefined || shows.crash !== undefined)
@@ -27,7 +27,7 @@ export async function replayOnce(
   const result = await ground.run(plan, {
     isKnown: (failure) => !isShown(failure),
     lastPhase: shows.phase ?? 'checks',
-    ...(logDirectory !== undefined && { logDirectory }),
+    ...options,
   });
   const { failure, unsupported, shortfall } = result;
   if (failure !== undefined && isShown(failure)) return { found: { ...result, failure, plan } };

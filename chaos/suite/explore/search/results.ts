@@ -21,10 +21,11 @@ import { triggerOfStep } from '../../requests/features';
 import type { Scope } from '../plan/drawPlan';
 import { featureNames } from '../plan/features';
 import { isEtcdRequest, isFault, type Step } from '../plan/plan';
-import { planText } from '../plan/planFile';
+import { planText, type Shown } from '../plan/planFile';
 import { causesOfServing, describePlanned, featuresOfStep } from '../plan/traits';
 import { traitsOfCluster, traitsOfSteps } from '../plan/traits';
 import { nameOfRequest } from '../run/responses';
+import { withControls } from './controls';
 import { describeUnconfirmed, needsOf, type Defect } from './defects';
 import type { Search } from './search';
 
@@ -109,20 +110,25 @@ export function detailsOf(defect: Defect): FindingDetails {
   };
 }
 
+/** Returns what a run of the defect's plan looks for. */
+export function shownBy(defect: Defect, { signature, title }: Finding): Shown {
+  const { failure, replays, phase, isMinimal } = defect;
+  const { symptom, crash } = failure;
+  const shows = { signature, title, ...replays, symptom, needs: needsOf(defect), phase, isMinimal };
+  return { ...shows, ...(crash && { crash: panicFields(crash) }) };
+}
+
 /** Adds the plan from which a later run replays the defect, and the names that it had before. */
 export function withPlan(finding: Finding, defect: Defect): Finding {
-  const { plan, failure, replays, phase, isMinimal, earlier } = defect;
-  const { signature, title } = finding;
+  const { plan, failure, replays, earlier } = defect;
   if (earlier?.stored !== undefined) {
     const { text, shows } = earlier.stored;
     // The signature of a crash has its line, which must stay true.
-    const name = failure.crash === undefined ? shows.signature : signature;
+    const name = failure.crash === undefined ? shows.signature : finding.signature;
     return { ...finding, signature: name, plan: text, aliases: earlier.names };
   }
   if (earlier !== undefined && replays.runs === 0) return finding;
-  const { symptom, crash } = failure;
-  const shows = { signature, title, ...replays, symptom, needs: needsOf(defect), phase, isMinimal };
-  const text = planText(plan, { ...shows, ...(crash && { crash: panicFields(crash) }) });
+  const text = planText(plan, shownBy(defect, finding));
   return { ...finding, plan: text, ...(earlier && { aliases: earlier.names }) };
 }
 
@@ -208,7 +214,11 @@ export function resultsOf(
   const evidence = evidenceOf(search, scope);
   return allDefects.map((defect, i) => {
     const { seconds, caseNumber } = defect;
-    const finding = withPlan(findingOfDefect(defect), defect);
+    const planned = withPlan(findingOfDefect(defect), defect);
+    const finding = {
+      ...withControls(planned, search.controls.get(defect)),
+      ...(scope.isKubernetes && { isSentByKubernetes: true }),
+    };
     const failedCases = sightings.get(defect);
     const counts = {
       ...evidence.counts,

@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 
 import fc from 'fast-check';
+import type { Controls } from '../../../../models/controls';
 import { sum } from '../../../../src/basics/lists';
 import type { Random } from '../../../random';
 import { SAMPLE_MS } from '../../../schedule/admission';
@@ -45,6 +46,8 @@ export interface SearchOptions extends ShrinkLimits {
   readonly signal: AbortSignal;
   readonly onProgress?: () => void;
   readonly onDefect?: (defect: Defect) => void;
+  /** Makes the control runs of a defect, once it is recorded. Default: there are none. */
+  readonly measure?: (defect: Defect) => Promise<Controls>;
 }
 
 const SHRINK_MEMBERS_MAX = 300;
@@ -85,6 +88,7 @@ export class Search {
   /** How many cases showed each defect. */
   readonly sightings = new Map<Defect, number>();
   private readonly unsettled: Unconfirmed[] = [];
+  readonly controls = new Map<Defect, Controls>();
   private readonly startMs = performance.now();
   /** The failures that are being shrunk. */
   private readonly suspects = new Set<Counterexample>();
@@ -117,6 +121,7 @@ export class Search {
         const work: Promise<unknown> = (
           entry ? this.runStored(entry) : this.runCase(++this.startedCount)
         )
+          .then(() => this.measureNew())
           .catch((cause: Error) => (error ??= cause))
           .finally(() => running.delete(work));
         running.add(work);
@@ -144,6 +149,17 @@ export class Search {
           if (signal.aborted) await this.record(found, noReplays, source);
           throw error;
         });
+    }
+    await this.measureNew();
+  }
+
+  private async measureNew(): Promise<void> {
+    const { measure } = this.options;
+    for (const defect of this.allDefects) {
+      if (measure === undefined || this.controls.has(defect)) continue;
+      // Another case may end meanwhile, and must not measure the same defect.
+      this.controls.set(defect, {});
+      this.controls.set(defect, await measure(defect));
     }
   }
 
