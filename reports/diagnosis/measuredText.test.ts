@@ -39,6 +39,10 @@ it.each<[Controls, string]>([
   [{ withoutFaults: false }, 'a fault: it did not occur without the faults of its plan'],
   [{ allRequests: { writer: false, root: false } }, 'unknown'],
   [
+    { allRequests: { anonymous: true } },
+    'any client: it needs no login, even if authentication is on',
+  ],
+  [
     { allRequests: { writer: true } },
     'any client if authentication is off, and otherwise a user with write permission',
   ],

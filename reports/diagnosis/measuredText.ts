@@ -73,7 +73,9 @@ function describeCause({ controls = {}, trigger }: Finding): readonly string[] {
   const [all, last] = [allRequests, lastRequest].map(describeSenders);
   const isLastWeaker = weakestSender(lastRequest) !== weakestSender(allRequests);
   const parts = [
-    all && `any client if authentication is off, and otherwise ${all}`,
+    allRequests?.anonymous
+      ? 'any client: it needs no login, even if authentication is on'
+      : all && `any client if authentication is off, and otherwise ${all}`,
     isLastWeaker && last && `the last request can come from ${last}`,
     withoutFaults && 'it needs no fault',
   ].filter((part) => typeof part === 'string');
