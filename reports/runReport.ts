@@ -84,6 +84,8 @@ export interface Script {
   /** A bash script. Its variable `PORTS` takes `portCount` free ports. */
   readonly text?: string;
   readonly portCount?: number;
+  /** The names of the variables that the script needs in its environment. */
+  readonly variables?: readonly string[];
   readonly whyNone?: string;
   /** What happened when the run executed the script. Missing if it did not. */
   readonly run?: ScriptRun;

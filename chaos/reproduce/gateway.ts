@@ -20,6 +20,21 @@ const regularPaths: readonly (readonly [RegExp, string])[] = [
   [/^(Alarm|Status|Defragment|Hash|HashKV|Snapshot|Downgrade)$/, 'maintenance/$1'],
 ];
 
+const PROBE_LIMIT_MS = 5_000;
+
+/** Asks whether a store has the gateway. Without it, a script can send only what etcdctl can. */
+export async function servesGateway(clientUrl: string): Promise<boolean> {
+  try {
+    const signal = AbortSignal.timeout(PROBE_LIMIT_MS);
+    const [headers, body] = [{ connection: 'close' }, '{"key":"eA=="}'];
+    const request = { method: 'POST', headers, body, redirect: 'error', signal } as const;
+    const response = await fetch(new URL('/v3/kv/range', clientUrl), request);
+    return 'header' in ((await response.json()) as object);
+  } catch {
+    return false;
+  }
+}
+
 export function gatewayPath(rpc: string): string | undefined {
   const rule = regularPaths.find(([pattern]) => pattern.test(rpc));
   return irregularPaths[rpc] ?? (rule && rpc.replace(...rule).toLowerCase());

@@ -3,15 +3,28 @@
 conclude() { echo; echo "$2"; exit "$1"; }
 give_up() { check_crash; conclude 2 "INCONCLUSIVE: $1"; }
 repeat() { yes "$1" 2>/dev/null | head -n "$2" | tr -d '\n'; }
-field() { grep -oE "\"$1\": ?\"[^\"]*" <<<"$response" | head -n 1 | cut -d '"' -f 4; }
-is_served() { [[ $response && ! $response =~ ^(\{\"(error|code)\"|Error|no\ response|Not\ F|404) ]]; }
+field() { grep -oE "\"$1\": ?\"?[^\",}]*" <<<"$response" | head -n 1 | sed -E 's/.*: ?"?//'; }
+doubt() { doubts=${doubts:-$1}; }
 show() { printf '%.300s\n' "$1" | tr -d '\000-\011\013-\037'; }
+
+# run DIRECTORY COMMAND...: the command may begin with variables.
+run() { (mkdir -p "$1" && cd "$1" && exec env "${@:2}") >>"$DIR/.setup" 2>&1; }
+configure() { mkdir -p "${1%/*}" && printf %s "$2" >"$1"; }
+is_listening() { (: <"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+retry() {
+  local end=$((SECONDS + 30))
+  until "$@"; do
+    check_crash
+    [ $SECONDS -lt $end ] || { tail -n 5 "$DIR/.setup"; give_up 'the cluster is not ready'; }
+    sleep 0.2
+  done
+}
 
 # start MEMBER [DIRECTORY COMMAND...]: without a command, the member runs its last one again.
 start() {
+  (umask 077 && touch "$DIR/$1.sh" "$DIR/$1.log" && mkdir -p "$DIR/$1")
   [ $# -gt 1 ] && printf 'cd %q && exec env %s' "$2" "$(printf '%q ' "${@:3}")" >"$DIR/$1.sh"
   echo "start $1"
-  mkdir -p -m 700 "$DIR/$1"
   in_group "$1.member" bash "$DIR/$1.sh" >>"$DIR/$1.log" 2>&1
 }
 in_group() { set -m; "${@:2}" </dev/null & set +m; echo $! >"$DIR/$1"; disown; }
@@ -39,8 +52,11 @@ request() {
     return
   fi
   local run=(etcdctl "--endpoints=127.0.0.1:${!port}" "--command-timeout=${limit}s" -w json)
+  # etcdctl prints nothing for a watch without events.
+  [ "$2" = watch ] && echo '{}'
   if [ "$2" = txn ]; then printf '%s\n' "${@:3}" | "${run[@]}" txn; else "${run[@]}" "${@:2}"; fi \
-    2>"$DIR/error" || sed -n 's/^Error: context deadline.*/no response/p; /^Error/p' "$DIR/error"
+    2>"$DIR/error" && return
+  grep ^Error "$DIR/error" | grep -v 'context deadline' || echo 'no response'
 }
 send() { show "$*"; response=$(request "$@"); show "  -> $response"; }
 
@@ -67,7 +83,7 @@ begin() { show "${*:2} &"; in_group "$1.job" request "${@:2}" >"$DIR/$1.out"; sl
 finish() {
   while is_running "$DIR/$1.job"; do sleep 0.05; done
   rm "$DIR/$1.job"
-  response=$(<"$DIR/$1.out")
+  response=$(tr -d '\r' <"$DIR/$1.out" | sed '/^HTTP/,/^$/d')
   show "  -> ${response:=no response}"
 }
 cancel() {
@@ -77,30 +93,64 @@ cancel() {
   finish "$1"
 }
 
-ready() {
-  local end=$((SECONDS + 30)) read=(kv/range '{"key":"eA=="}')
-  [ "$CLIENT" = curl ] || read=(get x)
-  until response=$(seconds=2 request "$1" "${read[@]}")
-    is_served || [[ $response =~ user\ name|learner|corrupt ]]; do
-    check_crash
-    [ $SECONDS -lt $end ] || give_up "$1 serves no reads"
-    sleep 0.2
-  done
-  was_ready=yes
+# open NUMBER MEMBER PATH: opens a stream, until `cancel`. curl cannot add requests to one later.
+open() { mkfifo "$DIR/$1.in"; in_group "$1.job" connect "$@" >"$DIR/$1.out"; }
+connect() {
+  local port=$2_client
+  exec 3<>"/dev/tcp/127.0.0.1/${!port}"
+  # With HTTP/1.0 and a body that never ends, the gateway responds while it still reads.
+  printf '%s\r\n' "POST /v3/$3 HTTP/1.0" 'Host: 127.0.0.1' ${token:+"Authorization: $token"} \
+    'Content-Length: 1000000000' '' >&3
+  { cat >&3; cat >/dev/null; } 0<>"$DIR/$1.in" &
+  cat <&3
+  echo 'the stream has ended'
 }
+# write NUMBER REQUEST...: sends requests on a stream, and waits a while for a response.
+write() {
+  local seen=$(<"$DIR/$1.out")
+  show "stream $*"
+  printf %s "${@:2}" >"$DIR/$1.in"
+  for _ in {1..20}; do sleep 0.1; [ "$seen" = "$(<"$DIR/$1.out")" ] || return; done
+}
+# pick_response N: keeps the Nth response of a stream that answers a request, or else its error.
+pick_response() {
+  local answer=$(grep -E '"(created|ID)":' <<<"$response" | sed -n "$1p")
+  [ "$answer" ] || answer=$(grep -v '^{"result"' <<<"$response")
+  response=${answer:-no response}
+  show "  response $1: $response"
+}
+# pick_watch N: keeps what a stream delivered to the Nth watch that was created on it.
+pick_watch() {
+  response=$(awk -v n="$1" '
+    { id = match($0, /"watch_id": ?"[^"]*/) ? substr($0, RSTART, RLENGTH) : "" }
+    /"created":/ && ++count == n { own = id }
+    count >= n && (id == own || !/^."result"/ || id ~ /-1/ && !/"created":/)' <<<"$response")
+  while read -r; do show "  watch $1: $REPLY"; done <<<"$response"
+}
+
+serves_reads() {
+  local read=(kv/range '{"key":"eA=="}')
+  [ "$CLIENT" = curl ] || read=(get x)
+  response=$(seconds=2 request "$1" "${read[@]}")
+  is_served || [[ $response =~ user\ name|learner|corrupt ]]
+}
+ready() { retry serves_reads "$1"; was_ready=yes; }
 identify() {
+  local status=(maintenance/status {})
+  [ "$CLIENT" = curl ] || status=(endpoint status)
   ready "$1"
-  response=$(request "$1" maintenance/status {})
+  response=$(request "$1" "${status[@]}")
   printf -v "$1_id" %s "$(field member_id)"
 }
+# lead MEMBER OTHER...
 lead() {
-  local id=$1_id file
+  local id=$1_id other move
   identify "$1"
-  for file in "$DIR"/*.member; do
-    ready "$(basename "$file" .member)"
-    request "$(basename "$file" .member)" maintenance/transfer-leadership "{\"targetID\":\"${!id}\"}"
-  done >/dev/null
-  echo "$1 leads"
+  move=(maintenance/transfer-leadership "{\"targetID\":\"${!id}\"}")
+  [ "$CLIENT" = curl ] || move=(move-leader "$(printf %x "${!id}")")
+  for other in "${@:2}"; do ready "$other"; request "$other" "${move[@]}"; done >/dev/null
+  identify "$1"
+  [ "$(field leader)" = "${!id}" ] && echo "$1 leads" || doubt "$1 did not become the leader"
 }
 
 # essence FIELDS: prints these fields of the responses on its input, whichever client wrote them.
@@ -112,33 +162,87 @@ essence() {
     awk '!/^head:/ || $0 != last { print } { last = $0 }'
 }
 
-# defect_if RESPONSE...: the defect needs the last response to equal this, except in ids and terms.
-defect_if() {
-  local order=cat fields='key|value|lease|(create|mod|compact)_revision|version|count|more|deleted'
-  fields+='|succeeded|type|canceled|TTL|keys|users|roles|permType|range_end|enabled|alarm|hash'
-  case $1 in
-    *'"members"'*) fields='isLearner|peerURLs' order=sort ;;
+# The conditions on the last response.
+
+is_served() {
+  local first=${response%%$'\n'*}
+  [[ $first =~ ^(\{|compacted) && $response != *'no response' ]] &&
+    [[ ! $first =~ ^\{\"(error|code)\"|\"created\":\ ?true.*\"canceled\" ]]
+}
+has_error() { [[ ${response//\\\"/\"} = *"$1"* ]]; }
+is_store_error() { ! is_served && [[ $response =~ (etcdserver|auth|mvcc|grpc):\  ]]; }
+# is_rejected TEXT...: the store has decided against the request, with one of these errors.
+is_rejected() {
+  local text undecided='timed out|leader|token|is old|capable|stopped|many requests|supported'
+  is_store_error && [[ ! $response =~ $undecided ]] || return
+  for text; do has_error "$text" && return; done
+}
+is_answer() { is_served || is_rejected ''; }
+is_understood() { is_served || is_store_error || has_error 'no response'; }
+
+CONTENTS='key|value|lease|(create|mod|compact)_revision|version|count|more|deleted|succeeded|type'
+CONTENTS+='|canceled|TTL|keys|users|roles|permType|range_end|enabled|alarm|hash'
+# matches RESPONSE...: the response equals these, except in ids and terms.
+matches() {
+  local order=cat fields=$CONTENTS
+  case $1$response in
+    *'"members"'*) fields='isLearner|peerURLs' order=sort_members ;;
     *'"leases"'*) fields=ID order=sort ;;
   esac
   [[ $* = *'"header"'* ]] && fields+='|head'
-  [ "$COMPARE" = outcomes ] && fields=canceled
   is_served && [ "$(essence "$fields" <<<"$response" | $order)" = \
-    "$(printf '%s\n' "$@" | essence "$fields" | $order)" ] || differs "$*"
+    "$(printf '%s\n' "$@" | essence "$fields" | $order)" ]
 }
-defect_if_error() { [[ ${response//\\\"/\"} = *"$1"* ]] || differs "$1"; }
-differs() {
-  show "With the defect: $1"
-  check_crash
-  [ "$response" = 'no response' ] && give_up 'the decisive request got no response'
-  conclude 0 'NOT REPRODUCED: the last response differs from the one with the defect'
+sort_members() { awk '{ printf "%s%s", /^peer/ ? "\n" : " ", $0 }' | sort; }
+# has_events START EVENTS: a watch is open, has these events, and was told no wrong progress.
+has_events() {
+  ! grep -qvE '^\{("result"|"Header"|\})' <<<"$response" && matches "$2" &&
+    sed -E 's/"prev_kv": ?\{[^}]*\}//g' <<<"$response" | essence 'mod_revision|head' |
+    awk -F : -v last=$(($1 - 1)) '
+      /^head/ { if ($2 < last) exit 1; progress = $2; next }
+      { if ($2 <= progress) exit 1; last = $2 }'
 }
 
+# The verdict needs every `defect_if` to hold, or every `correct_if` and every `expect`.
+defect_if() { "$@" && is_defect=${is_defect-yes} || is_defect=''; }
+correct_if() { "$@" && is_correct=${is_correct-yes} || is_correct=''; }
+expect() { "$@" || doubt 'a request that prepares the defect got an unexpected response'; }
+
+# compare MEMBERS ARGUMENT...: sends one read to several members, and gives them time to agree.
+compare() {
+  local member first differs attempt
+  for attempt in 1 2 3; do
+    first='' differs=''
+    for member in $1; do
+      send "$member" "${@:2}"
+      is_served || { correct_if false; return; }
+      [[ $2 = kv/* || $2 = get ]] || response=${response/\"header\"/}
+      matches "${first:=$response}" || differs=yes
+    done
+    [ "$differs" ] || { correct_if true; return; }
+    doubt 'the members differed for a while'
+    sleep "$attempt"
+  done
+  conclude 1 'REPRODUCED: the members give different responses'
+}
+
+# survive MEMBER...: a crash is absent only if these members still serve.
+survive() {
+  local member
+  for _ in {1..15}; do sleep 0.2; check_crash; done
+  for member; do ready "$member"; done
+  correct_if true
+}
+
+# A member may also have crashed while it was stopped, or before it was started again.
 check_crash() {
-  local file log
-  for file in "$DIR"/*.member; do
-    is_running "$file" && continue
-    log=${file%.member}.log
-    grep -aE -m 1 -A 14 '^panic|^fatal|"fatal"| C \| ' "$log" || tail -n 5 "$log"
+  local log pid
+  for log in "$DIR"/*.log; do
+    pid=${log%.log}.member
+    if ! grep -aE -m 1 -A 14 '^panic|^fatal|"fatal"| C \| ' "$log"; then
+      [ ! -e "$pid" ] || is_running "$pid" && continue
+      tail -n 5 "$log"
+    fi
     [ "${CRASH+set}" ] && [ "$CRASH$was_ready" ] && grep -qaF -- "$CRASH" "$log" &&
       conclude 1 'REPRODUCED: a member crashed'
     conclude 2 'INCONCLUSIVE: a member exited for another reason'
@@ -152,7 +256,11 @@ clean_up() {
 }
 
 shopt -s nullglob
-BINARY=${1:-$BINARY} token='' seconds='' response='' was_ready=''
+BINARY=${1:-$BINARY} token='' seconds='' response='' was_ready='' doubts='' missing=''
+unset is_defect is_correct
+[[ $BINARY = [^/]*/* ]] && BINARY=$PWD/$BINARY
+for name in $NEEDS; do [ "${!name+set}" ] || missing+=" $name"; done
+[ "$missing" ] && conclude 2 "INCONCLUSIVE: set these variables as in the test:$missing"
 # These variables could point a member or a client at a real cluster and its data.
 export -n token $(compgen -e | grep -E "$STORE_VARIABLES")
 [ "$ETCD_UNSUPPORTED_ARCH" ] && export ETCD_UNSUPPORTED_ARCH
@@ -160,14 +268,20 @@ for program in "$BINARY" "$CLIENT"; do
   command -v "$program" >/dev/null || conclude 2 "INCONCLUSIVE: $program was not found"
 done
 for port in $PORTS; do
-  (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null &&
+  is_listening "$port" &&
     conclude 2 "INCONCLUSIVE: port $port is in use; list other ports in the variable PORTS"
 done
 DIR=$(mktemp -d) || exit 2
+# A database may switch to a user of its own, who must reach its directory.
+chmod 711 "$DIR"
+(umask 077 && touch "$DIR/.setup")
 trap clean_up EXIT
 trap 'exit 2' INT TERM HUP
 
 steps
-[ "${CRASH+set}" ] || conclude 1 'REPRODUCED: the responses are those with the defect'
-for _ in {1..15}; do sleep 0.2; check_crash; done
-conclude 0 'NOT REPRODUCED: no member crashed'
+[[ $is_defect && ! $is_correct ]] && conclude 1 'REPRODUCED: the responses show the defect'
+check_crash
+[ "$doubts" ] && give_up "$doubts"
+[[ $is_correct && ! $is_defect ]] && conclude 0 'NOT REPRODUCED: the store behaved correctly'
+[ "${is_correct+set}" ] || give_up 'the responses differ, but the correct ones are not known'
+give_up 'the responses show neither the defect alone nor the correct behaviour alone'

@@ -37,5 +37,8 @@ it.each([
   const empty = emptyReport({ title: '', command: '' }, 'etcd', '');
   const { properties } = await withScriptRuns({ ...empty, properties: early.attach(results) }, {});
   expect([earlyCount, readFileSync(log).length]).toEqual(runCounts);
-  expect(properties[0]!.counterexample!.script!.run!.outcome).toBe(outcome);
+  const { run, text } = properties[0]!.counterexample!.script!;
+  expect(run!.outcome).toBe(outcome);
+  // A script that passes on the faulty store is withdrawn.
+  expect(text !== undefined).toBe(outcome === 'reproduced');
 });

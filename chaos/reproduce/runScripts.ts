@@ -1,5 +1,5 @@
 /** Runs the script of each finding, so that its bug report can say whether the script works. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -10,6 +10,7 @@ import { PortReservation } from '../targets/freePorts';
 import { fileTail, MemberProcess } from '../targets/memberProcess';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { pause } from '../wait';
+import { scriptInputs } from './variables';
 
 const LIMIT_MS = 120_000;
 const USUAL_SECONDS = 3;
@@ -20,7 +21,7 @@ const outcomes = ['not reproduced', 'reproduced'] as const;
 
 /** Runs a script on free ports. Returns nothing if the signal stops it. */
 export async function runScript(
-  { text = '', portCount = 0 }: Script,
+  { text = '', portCount = 0, variables = [] }: Script,
   signal?: AbortSignal,
 ): Promise<ScriptRun | undefined> {
   using ports = new PortReservation();
@@ -29,7 +30,11 @@ export async function runScript(
   const [file, logFile] = [join(directory, 'reproduce.sh'), join(directory, 'output')];
   try {
     writeFileSync(file, text);
-    const environment = { PORTS: (await ports.take(portCount)).join(' '), TMPDIR: directory };
+    // A companion may run as another user, who must reach its directory.
+    chmodSync(directory, 0o711);
+    const inputs = [...scriptInputs].filter(([name]) => variables.includes(name));
+    const PORTS = (await ports.take(portCount)).join(' ');
+    const environment = { ...Object.fromEntries(inputs), PORTS, TMPDIR: directory };
     const program = { command: 'bash', argv: [file], environment };
     const shell = new MemberProcess({ ...program, name: 'script', marker: directory, logFile });
     await shell.start();
@@ -48,9 +53,13 @@ export async function runScript(
   }
 }
 
+/** A script that passes on the faulty store would pass on any, so it is withdrawn. */
 function withRun<T extends PropertyResult>(result: T, run: ScriptRun): T {
   const { counterexample } = result;
-  const script = { ...counterexample!.script, run };
+  const written = counterexample!.script!;
+  const whyNone = 'repeating its requests did not show the defect, which may depend on timing';
+  const withdrawn = { ...(written.setup && { setup: written.setup }), whyNone };
+  const script = { ...(run.outcome === 'not reproduced' ? withdrawn : written), run };
   return { ...result, counterexample: { ...counterexample, script } };
 }
 

@@ -1,15 +1,16 @@
-/** A script exits with 1 where the recorded responses recur, and with 0 where they do not. */
+/** A script exits with 1 where the defect recurs, and with 0 only where the store is correct. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import type { Script } from '../../reports/runReport';
 import { AuthService } from '../../src/api';
 import { op } from '../../src/history';
 import { Stage } from '../stage';
 import { Listener } from '../suite/watches/listener';
-import { makeTarget } from '../targets/makeTarget';
-import { withNamedVariables } from '../targets/programEnvironment';
+import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { correctEvents, correctOutput } from './correct';
 import { etcdctlWords, NotExpressible } from './etcdctl';
 import { runScript } from './runScripts';
 import { scriptOf } from './script';
@@ -20,10 +21,16 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const CANARY = join(directory, 'canary');
 const HOSTILE = `'"$(touch ${CANARY})\`touch ${CANARY}\`; \\`;
 
-async function open(kind: 'etcd' | 'reference') {
-  const options = { memberCount: 1, cheapHashes: true };
-  const target = await makeTarget({ kind, runtime: 'process' }, directory, options);
+async function open(store: 'etcd' | 'reference' | TargetChoice, memberCount = 1) {
+  const choice = typeof store === 'string' ? ({ kind: store, runtime: 'process' } as const) : store;
+  const target = await makeTarget(choice, directory, { memberCount, cheapHashes: true });
   return Stage.open(target, { name: 'script', seed: '' });
+}
+
+/** Runs a script, in which a changed step stands for a store that behaves differently. */
+async function outcomeOf(script: Script, step: RegExp | string = '', replacement = '') {
+  const run = await runScript({ ...script, text: script.text!.replace(step, replacement) });
+  return run?.outcome;
 }
 
 const hasTools = ['etcd', 'etcdctl', 'curl'].every((name) => !spawnSync(name, ['--help']).error);
@@ -55,8 +62,29 @@ for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
       output: expect.any(String) as string,
     });
     const text = script.text!.replace(/^ *must m1 (?:del|kv\/deleterange) .*$/m, '');
-    expect((await runScript({ ...script, text }))?.outcome).toBe('not reproduced');
+    // Other responses prove nothing, since the correct ones are not known.
+    expect((await runScript({ ...script, text }))?.outcome).toBe('inconclusive');
     expect(existsSync(CANARY)).toBe(false);
+  });
+
+  it(`reports a defect of ${kind} as absent only after the correct response`, async () => {
+    await using stage = await open(kind);
+    const { client, cluster } = stage;
+    const { value } = await stage.done(
+      client.send({ f: 'leaseGrant', value: { ttlSeconds: 600 } }),
+    );
+    await stage.done(client.put({ key: 'a', value: '1', lease: value.lease }));
+    await stage.done(client.put({ key: 'a', value: 'wrong' }));
+    const sinceMs = performance.now();
+    await stage.done(client.range({ key: 'a' }));
+    const kv = { key: 'a', value: '1', create: 2, mod: 2, version: 1, lease: value.lease };
+    const correct = correctOutput({ kvs: [kv], count: 1, more: false }, {}, 2);
+    const script = scriptOf(cluster.transcript, { sinceMs, correct });
+    const wrongPut = /^ *must .*(?:wrong|d3Jvbmc=).*$/m;
+    expect(await outcomeOf(script)).toBe('reproduced');
+    expect(await outcomeOf(script, wrongPut)).toBe('not reproduced');
+    expect(await outcomeOf(script, wrongPut, '$&\n$&')).toBe('inconclusive');
+    expect(await outcomeOf(script, /send m1 (?:kv\/range|get)/, '$&s')).toBe('inconclusive');
   });
 
   it(`reports no crash of a healthy ${kind}, and stays away from a port in use`, async () => {
@@ -64,13 +92,93 @@ for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
     await stage.done(stage.client.put({ key: 'a', value: '1' }));
     const script = scriptOf(stage.cluster.transcript, { logText: '' });
     expect((await runScript(script))?.outcome).toBe('not reproduced');
-    const text = script.text!.replace(/^}$/m, 'kill -9 "$(<"$DIR/m1.member")"\n}');
+    const text = script.text!.replace('survive m1', 'kill -9 "$(<"$DIR/m1.member")"; $&');
     expect((await runScript({ ...script, text }))?.outcome).toBe('reproduced');
     const env = { ...process.env, PORTS: new URL(stage.cluster.members()[0]!.clientUrl).port };
     expect(spawnSync('bash', ['-c', script.text!], { env }).status).toBe(2);
     expect((await stage.done(stage.client.range({ key: 'a' }))).revision).toBe(2);
   });
 }
+
+describe('a script for etcd', () => {
+  if (!hasTools) return void it.todo('skipped: needs etcd and curl');
+
+  it('keeps watches on one stream, whatever happens between their creations', async () => {
+    await using stage = await open('etcd');
+    using listener = new Listener(stage);
+    listener.stream.create({ key: 'a' });
+    await stage.done(stage.client.put({ key: 'b', value: '1' }));
+    const sinceMs = performance.now();
+    listener.stream.create({ key: 'b', revision: 2 });
+    await stage.done(stage.client.put({ key: 'b', value: 'wrong' }));
+    await listener.untilOrIdle(() => listener.messages.filter(({ key }) => key).length === 2);
+    const kv = { key: 'b', value: '1', create: 2, mod: 2, version: 1 };
+    const correct = correctEvents([{ type: 'put', kv }], 2, {});
+    const script = scriptOf(stage.cluster.transcript, { sinceMs, correct });
+    expect(script.text!.match(/^ *open \d/gm)).toHaveLength(1);
+    expect(await outcomeOf(script)).toBe('reproduced');
+    expect(await outcomeOf(script, /^ *must .*d3Jvbmc=.*$/m)).toBe('not reproduced');
+    expect(await outcomeOf(script, 'm1 watch', 'm1 unknown')).toBe('inconclusive');
+  });
+
+  it('does not take a request that the store lacks for one that it survives', async () => {
+    await using stage = await open('etcd');
+    await stage.client.range({ key: 'a', revision: 9 });
+    await stage.client.send({ f: 'compact', value: { revision: 9 } });
+    const script = scriptOf(stage.cluster.transcript, { logText: '' });
+    expect(await outcomeOf(script)).toBe('not reproduced');
+    expect(await outcomeOf(script, 'kv/compaction', 'kv/unknown')).toBe('inconclusive');
+  });
+
+  const MEMBER = `etcd --name {name} --data-dir {data}/etcd --initial-cluster {cluster}
+    --listen-client-urls http://{host}:{port} --advertise-client-urls http://{host}:{port}
+    --listen-peer-urls http://{host}:{peerPort}
+    --initial-advertise-peer-urls http://127.0.0.1:{advertisedPeerPort}`.replaceAll('\n', '');
+  const cluster = '{name}=http://127.0.0.1:{peerPort}';
+
+  async function scriptFor(document: object): Promise<Script> {
+    const file = join(directory, 'cluster.yaml');
+    writeFileSync(file, JSON.stringify({ name: 'own', members: 2, cluster, ...document }));
+    await using stage = await open({ kind: 'cluster', file }, 2);
+    await stage.done(stage.client.call(AuthService.roleAdd, { name: 'etcdctl cannot' }));
+    const sinceMs = performance.now();
+    await stage.done(stage.client.range({ key: 'a' }));
+    return scriptOf(stage.cluster.transcript, { sinceMs });
+  }
+
+  it('needs no proxies between members', async () => {
+    const samePorts = process.platform === 'linux';
+    expect(await outcomeOf(await scriptFor({ command: MEMBER, samePorts }))).toBe('reproduced');
+  });
+
+  it('sets up what a cluster file describes, and reads its secrets from variables', async () => {
+    const environment = jest.replaceProperty(process, 'env', {
+      ...process.env,
+      KINE_X: 'Zq7-four',
+    });
+    const checks = [
+      '[ -s {config}/store.conf ]',
+      'echo "$WORD $SHORT" | grep -q "^Zq7.*one on$"',
+      '[ "$KINE_X" ] && ! env | grep -q ^KINE_X',
+      ': --password Zq7-two postgres://kine:Zq7-three@db',
+    ];
+    const script = await scriptFor({
+      command: `${checks.join(' && ')} && exec ${MEMBER}`,
+      environment: { WORD: "Zq7 'one", SHORT: 'on' },
+      files: { 'store.conf': 'password = Zq7-five' },
+      init: 'true',
+      companions: {
+        db: { prepare: 'touch prepared', command: 'sleep 600', ready: '[ -e prepared ]' },
+      },
+    });
+    environment.restore();
+    expect(JSON.stringify(script)).not.toMatch(/Zq7-|Zq7 |SHORT=on/);
+    expect(script.variables).toEqual(expect.arrayContaining(['WORD', 'SHORT', 'KINE_X']));
+    expect(await outcomeOf(script)).toBe('reproduced');
+    const { status, stdout } = spawnSync('bash', ['-c', script.text!], { encoding: 'utf8' });
+    expect([status, stdout]).toEqual([2, expect.stringContaining(script.variables!.join(' '))]);
+  });
+});
 
 it('writes no script without evidence, or after a fault that a script cannot inject', async () => {
   await using stage = await open('reference');
@@ -101,13 +209,44 @@ describe('a script with other steps', () => {
     expect(run(steps).stdout).toContain('INCONCLUSIVE: a member exited');
   });
 
-  it('tells one cancellation from two', () => {
-    const once = '{"canceled":true}';
-    const statuses = [once, `${once}\n${once}`].map(
-      (response) =>
-        run(`unset CRASH; response='${response}'; defect_if '${once}' '${once}'`).status,
-    );
-    expect(statuses).toEqual([0, 1]);
+  const CANCELED = '{"canceled":true}';
+  const DENIAL = "defect_if is_served; correct_if is_rejected 'permission denied'";
+  const event = (revision: number): string =>
+    `{"result":{"events":[{"kv":{"mod_revision":"${revision}"}}]}}`;
+  const progress = (revision: number): string => `{"result":{"header":{"revision":"${revision}"}}}`;
+  const EVENTS = `defect_if false; correct_if has_events 2 '${event(3)}'`;
+
+  it.each([
+    [2, CANCELED, `defect_if matches '${CANCELED}' '${CANCELED}'`],
+    [1, `${CANCELED}\n${CANCELED}`, `defect_if matches '${CANCELED}' '${CANCELED}'`],
+    [1, '{"header":{}}', DENIAL],
+    [0, '{"code":7,"message":"etcdserver: permission denied"}', DENIAL],
+    [2, '{"code":14,"message":"etcdserver: request timed out"}', DENIAL],
+    [2, '{"code":5,"message":"Not Found"}', DENIAL],
+    [2, 'no response', DENIAL],
+    [2, '<html>Bad Gateway</html>', "defect_if has_error denied; correct_if matches '{}'"],
+    [2, '{}', "expect has_error compacted; defect_if false; correct_if matches '{}'"],
+    [0, [progress(2), event(3), progress(3)].join('\n'), EVENTS],
+    [2, [progress(3), event(3)].join('\n'), EVENTS],
+    [2, [event(3), progress(2)].join('\n'), EVENTS],
+    [2, `${event(3)}\nthe stream has ended`, EVENTS],
+  ])('exits with %i after the response %j', (status, response, checks) => {
+    expect(run(`unset CRASH; response='${response}'; ${checks}`).status).toBe(status);
+  });
+
+  it.each([
+    [0, '{"count":"1"}'],
+    [1, '{"count":"2"}'],
+    [2, 'Not Found'],
+  ])('exits with %i if one of two members responds with %s', (status, second) => {
+    const request = `request() { [ $1 = m1 ] && echo '{"count":"1"}' || echo '${second}'; }`;
+    const steps = `unset CRASH; sleep() { :; }; ${request}; compare 'm1 m2' kv/range {}`;
+    expect(run(steps).status).toBe(status);
+  });
+
+  it('notices a crash of a member that was being stopped', () => {
+    const steps = `CRASH=oops; echo 'panic: oops' >"$DIR/m1.log"; survive`;
+    expect(run(steps).status).toBe(1);
   });
 
   it('passes on no variable that names a real store', () => {
@@ -126,18 +265,4 @@ it('does not send a watch from a key to the end as a watch of a prefix', () => {
   };
   expect(wordsFrom('\0')).toEqual(['watch', '', '--prefix']);
   expect(() => wordsFrom('a')).toThrow(NotExpressible);
-});
-
-it('keeps the value of an inherited variable out of the report', async () => {
-  await using stage = await open('reference');
-  const { transcript } = stage.cluster;
-  const environment = jest.replaceProperty(process, 'env', { KINE_PASSWORD: "it's hidden" });
-  const { program } = transcript!.actions.find((action) => action.type === 'start')!;
-  Object.assign(program, { command: 'sh', argv: [withNamedVariables('kine $KINE_PASSWORD')] });
-  const script = scriptOf(transcript, { logText: '' });
-  environment.restore();
-  expect(script).toEqual({
-    setup: { memberCount: 1, commandLine: "sh 'kine $KINE_PASSWORD'" },
-    whyNone: "the store's command uses a variable whose value may be a secret",
-  });
 });

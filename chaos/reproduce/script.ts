@@ -1,33 +1,37 @@
 /**
  * Writes a bash script that repeats a transcript with the store's binary, and curl or etcdctl.
  *
- * Invariant: text from users and stores appears only in single quotes, or in a comment of one line.
+ * Invariants:
+ * - Text from users and stores appears only in single quotes, or in a comment of one line.
+ * - A script exits with 0 only if it observed the correct behaviour.
+ * - A script holds no secret.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Crash } from '../../models';
-import { describeFields } from '../../models/etcd/etcdDescribe';
 import type { Script } from '../../reports/runReport';
-import type { MemberAddResponse, StatusResponse, WatchResponse } from '../../src/api';
-import { escapeTerminal } from '../../src/basics/escapes';
+import type { MemberAddResponse, StatusResponse } from '../../src/api';
 import { shellWord } from '../../src/basics/shell';
-import { shortened } from '../../src/basics/words';
-import { plainMessage } from '../../src/client';
 import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { withoutSecrets } from '../../src/runtime/secrets';
 import { storeVariables, withoutNamedVariables } from '../targets/programEnvironment';
-import { etcdctlWords, NotExpressible } from './etcdctl';
+import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
 import { gatewayPath, gatewayValue } from './gateway';
-import { isServed, isUnanswered, stepsOf } from './steps';
-import type { Exchange, Offence, ScriptStep } from './steps';
+import { binaryOf, companionLines, programWords } from './programs';
+import { isRead, isServed, isUnanswered, stepsOf } from './steps';
+import type { Exchange, Offence, ScriptStep, StreamWrite } from './steps';
 import type { Message, Program, Transcript } from './transcript';
-import { Variables } from './variables';
+import { identifier, Variables } from './variables';
+import { comment, expectationOf, verdictLines } from './verdict';
 
 const STEPS_MAX = 200;
 const CHARACTERS_MAX = 200_000;
 /** Starting curl takes about this long, so a shorter pause needs no `sleep`. */
 const PAUSE_MS_MIN = 50;
 const FIRST_PORT = 22_379;
+const HOST = '127.0.0.1';
+const OVERLAP = "doubt 'requests that overlapped in the test were sent one after another'";
 /** These calls wait for later ones, or run long enough for a fault to hit them. */
 const BLOCKING = /^(?:Lock|Campaign|Observe|Defragment|Compact|Snapshot)$/;
 /** The patterns of bash have no `(?:`. */
@@ -45,7 +49,8 @@ export function scriptOf(transcript: Transcript | undefined, offence: Offence): 
   const words = [command, ...argv].map((word) =>
     withoutNamedVariables(word).replaceAll(members[0]!.dataDirectory, 'DIR'),
   );
-  const setup = { memberCount: members.length, commandLine: words.map(shellWord).join(' ') };
+  const commandLine = withoutSecrets(words.map(shellWord).join(' '));
+  const setup = { memberCount: members.filter(({ isHelper }) => !isHelper).length, commandLine };
   return { setup, ...textOf(transcript, offence) };
 }
 
@@ -56,11 +61,9 @@ function textOf(transcript: Transcript, offence: Offence): Script {
   const steps = stepsOf(transcript, offence);
   if (steps.length === 0) return { whyNone: 'no single response shows the defect' };
   if (steps.length > STEPS_MAX) return { whyNone: `it would have ${steps.length} steps` };
-  const words = steps.flatMap((step) => (step.type === 'start' ? step.program.argv : []));
-  if (words.some((word) => withoutNamedVariables(word) !== word))
-    return { whyNone: "the store's command uses a variable whose value may be a secret" };
   try {
     const script = new Writer(transcript, offence, steps).script();
+    if (withoutSecrets(script.text) !== script.text) return { whyNone: 'it would show a secret' };
     return script.text.length > CHARACTERS_MAX ? { whyNone: 'its data is too large' } : script;
   } catch (error) {
     if (!(error instanceof NotExpressible)) throw error;
@@ -72,20 +75,6 @@ function clientOf({ hasGateway }: Transcript): string {
   return hasGateway ? 'curl' : 'etcdctl';
 }
 
-function comment(label: string, messages: readonly Message[]): string {
-  const texts = messages.map((one) => describeFields(plainMessage(one, ['header']), false));
-  return `# ${escapeTerminal(shortened(`${label} ${texts.join(', ')}`, 300))}`;
-}
-
-/** Returns a response as JSON. Only for keys and progress is its revision the same everywhere. */
-function responseJson(isAboutKeys: boolean | undefined, message: Message): string {
-  const { header, events, created, canceled } = message as Partial<WatchResponse>;
-  const isProgress = events?.length === 0 && !created && !canceled;
-  const hasRevision = isProgress || isAboutKeys;
-  const revision = hasRevision && { header: gatewayValue({ revision: header?.revision }) };
-  return JSON.stringify({ ...revision, ...(gatewayValue(message) as object) });
-}
-
 class Writer {
   private readonly lines: string[] = [];
   private readonly variables = new Variables();
@@ -93,6 +82,12 @@ class Writer {
   /** The exchanges that run in the background, with their numbers. */
   private readonly pending = new Map<Exchange, number>();
   private readonly ports: string[] = [];
+  /** The members that run and are not paused. */
+  private readonly awake = new Set<string>();
+  /** The members whose configuration files exist. */
+  private readonly configured = new Set<string>();
+  /** When the requests so far ended, as far as the script sends them one after another. */
+  private readonly busyMs = { reads: 0, writes: 0 };
   /** When the last step ended. It is infinite while members start, as `ready` waits for those. */
   private clockMs = Infinity;
 
@@ -101,55 +96,77 @@ class Writer {
     private readonly offence: Offence,
     private readonly steps: readonly ScriptStep[],
   ) {
-    for (const { name, dataDirectory, ports } of transcript.members) {
-      this.variables.define(dataDirectory, `$DIR/${name}`);
+    const { variables } = this;
+    for (const { name, dataDirectory, ports } of [
+      ...transcript.members,
+      ...transcript.companions,
+    ]) {
+      variables.define(dataDirectory, `$DIR/${name}`);
       for (const [use, numbers] of Object.entries(ports)) {
-        this.ports.push(`${name}_${use}`);
-        for (const port of numbers) this.variables.definePort(port, `$${name}_${use}`);
+        const variable = identifier(`${name}_${use}`);
+        this.ports.push(variable);
+        for (const port of numbers) variables.definePort(port, `$${variable}`);
       }
+    }
+    for (const { name, configDirectory, host } of transcript.members) {
+      variables.define(configDirectory, `$DIR/${name}.config`);
+      if (host !== HOST) variables.define(host, HOST);
     }
   }
 
-  script(): Required<Pick<Script, 'text' | 'portCount'>> {
-    const { steps, ports, transcript } = this;
-    const { logText, isAboutAccess } = this.offence;
-    for (const [i, step] of steps.entries()) {
-      if (i === transcript.members.length) this.meetMembers();
-      this.advanceTo(step.atMs);
-      this.write(step, i);
-    }
-    for (const exchange of this.pending.keys()) this.finish(exchange);
-    const { command } = steps.find((step) => step.type === 'start')!.program;
+  script(): Required<Pick<Script, 'text' | 'portCount' | 'variables'>> {
+    const { steps, ports, transcript, variables } = this;
+    const { logText } = this.offence;
+    this.writeSteps();
+    const binary = variables.word(binaryOf(steps.find((step) => step.type === 'start')!.program));
     const helpers = readFileSync(join(packageDirectory(), 'chaos/reproduce/helpers.sh'), 'utf8');
+    const names = [...variables.inputs.keys()];
     const text = [
       '#!/usr/bin/env bash',
       '# Starts a cluster on 127.0.0.1 in a temporary directory, and tries to show one defect.',
-      '# Usage: bash reproduce.sh [BINARY]',
-      '# Exit code: 1 if the defect occurs, 0 if it does not, 2 if the steps cannot be run.',
-      `BINARY=${shellWord(command)}`,
+      `# Usage: ${names.map((name) => `${name}=... `).join('')}bash reproduce.sh [BINARY]`,
+      '# Exit code: 1 if the defect occurs, 0 if the correct behaviour is observed, otherwise 2.',
+      `NEEDS='${names.join(' ')}'`,
+      `BINARY=${binary}`,
       `CLIENT=${clientOf(transcript)}`,
       `PORTS=\${PORTS:-${ports.map((_, i) => FIRST_PORT + i).join(' ')}}`,
       `read -r ${ports.join(' ')} _ <<<"$PORTS"`,
       logText === undefined ? 'unset CRASH' : `CRASH=${shellWord(logText)}`,
-      `COMPARE=${isAboutAccess ? 'outcomes' : 'contents'}`,
       `STORE_VARIABLES=${shellWord(STORE_VARIABLES)}`,
       '\nsteps() {',
       ...this.lines.map((line) => `  ${line}`),
       '}\n',
       helpers,
     ].join('\n');
-    return { text, portCount: ports.length };
+    return { text, portCount: ports.length, variables: names };
+  }
+
+  private writeSteps(): void {
+    const { steps, lines, variables } = this;
+    const { members, companions, startup } = this.transcript;
+    lines.push(...companions.flatMap((companion) => companionLines(companion, variables)));
+    for (const [i, step] of steps.entries()) {
+      this.advanceTo(step.atMs);
+      this.write(step, i);
+      if (startup.isOneByOne && members[i]?.isHelper === false)
+        lines.push(`retry is_listening "$${step.member}_client"`);
+      if (i !== members.length - 1) continue;
+      if (startup.init) lines.push(`retry run ${programWords(startup.init, variables)}`);
+      this.meetMembers();
+    }
+    for (const exchange of this.pending.keys()) this.finish(exchange);
+    if (this.offence.logText !== undefined) lines.push(`survive ${[...this.awake].join(' ')}`);
   }
 
   /** Gives the members the roles that they had, since a test picks its targets by role. */
   private meetMembers(): void {
-    const { calls, members, hasGateway } = this.transcript;
+    const { calls, members } = this.transcript;
     const firstMs = this.steps.slice(members.length).find(({ type }) => type !== 'ready')?.atMs;
     const sent = JSON.stringify(
       gatewayValue(this.steps.flatMap((step) => ('requests' in step ? step.requests : []))),
     );
     let leader: string | undefined;
-    for (const { rpc, member, responses, endMs } of hasGateway ? calls : []) {
+    for (const { rpc, member, responses, endMs } of calls) {
       const status = responses[0]?.message as StatusResponse | undefined;
       if (rpc !== 'Status' || status === undefined || endMs > firstMs!) continue;
       const id = String(status.header?.memberId);
@@ -157,7 +174,9 @@ class Writer {
       if (sent.includes(id) && this.variables.define(id, `$${member}_id`))
         this.lines.push(`identify ${member}`);
     }
-    if (leader !== undefined && members.length > 1) this.lines.push(`lead ${leader}`);
+    const others = [...this.awake].filter((name) => name !== leader);
+    if (leader !== undefined && others.length > 0)
+      this.lines.push(`lead ${leader} ${others.join(' ')}`);
   }
 
   private advanceTo(atMs: number): void {
@@ -170,49 +189,89 @@ class Writer {
   private write(step: ScriptStep, index: number): void {
     const { type, member } = step;
     if (type === 'exchange') this.send(step, index);
+    else if (type === 'write') this.writeToStream(step, this.steps[index - 1]!);
     else if (type === 'start') this.start(member, step.program);
-    else if (type === 'signal') this.lines.push(`signal ${member} ${step.signal.slice(3)}`);
-    else this.lines.push(`${type} ${member}`);
+    else if (type === 'signal') {
+      this.lines.push(`signal ${member} ${step.signal.slice(3)}`);
+      if (step.signal === 'SIGCONT') this.awake.add(member);
+      else this.awake.delete(member);
+    } else {
+      this.lines.push(`${type} ${member}`);
+      if (type === 'wipe') this.configured.delete(member);
+    }
   }
 
-  private start(member: string, { argv, environment, workingDirectory }: Program): void {
-    const word = (text: string): string => this.variables.word(text);
-    // An inherited value may be a secret, so the script inherits it too.
-    const settings = Object.entries(environment).map(([name, value]) =>
-      process.env[name] === value && /^\w+$/.test(name)
-        ? `${name}="$${name}"`
-        : word(`${name}=${value}`),
+  private start(member: string, program: Program): void {
+    const { variables, lines } = this;
+    const { files, isHelper } = this.transcript.members.find(({ name }) => name === member)!;
+    for (const file of this.configured.has(member) ? [] : files)
+      lines.push(`configure ${variables.words(file).join(' ')}`);
+    this.configured.add(member);
+    const words = programWords(program, variables, !isHelper);
+    lines.push(
+      this.programs.get(member) === words ? `start ${member}` : `start ${member} ${words}`,
     );
-    const flags = argv.map((one) => `${one.startsWith('--') ? '\\\n    ' : ''}${word(one)}`);
-    const directory = workingDirectory === undefined ? '.' : word(workingDirectory);
-    const program = [directory, ...settings, '"$BINARY"', ...flags].join(' ');
-    const isSame = this.programs.get(member) === program;
-    this.lines.push(isSame ? `start ${member}` : `start ${member} ${program}`);
-    this.programs.set(member, program);
+    this.programs.set(member, words);
+    if (!isHelper) this.awake.add(member);
     this.clockMs = Infinity;
   }
 
+  /** The script waits for a response after a write, unless the next request follows at once. */
+  private writeToStream({ stream, request, atMs }: StreamWrite, previous: ScriptStep): void {
+    const { lines } = this;
+    const number = this.pending.get(stream);
+    if (number === undefined || !this.transcript.hasGateway) return;
+    const isAdjacent =
+      previous.type === 'write' &&
+      previous.stream === stream &&
+      atMs - previous.atMs < PAUSE_MS_MIN;
+    const start = isAdjacent ? lines.pop() : `write ${number}`;
+    const json = this.variables.word(JSON.stringify(gatewayValue(request)), 'request');
+    lines.push(comment(stream.rpc, [request]), `${start} ${json}`);
+  }
+
   private send(step: Exchange, index: number): void {
-    const { member, rpc, token, atMs, endMs, responses } = step;
+    const { member, rpc, token, atMs, endMs, responses, isStream, compared } = step;
     // The script asks for the lease id that the store chose, so that later steps can name it.
     const isChosen = rpc === 'LeaseGrant' && isServed(step) && !step.requests[0]!['ID'];
     const lease = isChosen && { ID: responses[0]!['ID'] };
     const requests = step.requests.map((request) => ({ ...request, ...lease }));
-    const during = this.steps.slice(index + 1).filter((next) => next.atMs < endMs);
     const isBackground =
-      rpc === 'Watch' ||
-      during.some(({ type }) => type === 'signal' || (type === 'exchange' && BLOCKING.test(rpc)));
-    const hasGivenUp = rpc !== 'Watch' && isUnanswered(step) && (step.error || step.isEvidence);
+      isStream ||
+      this.stepsDuring(step).some(
+        ({ type }) => type === 'signal' || (type === 'exchange' && BLOCKING.test(rpc)),
+      );
+    const hasGivenUp = !isStream && isUnanswered(step) && (step.error || step.isEvidence);
+    const isOpened = isStream && this.transcript.hasGateway;
+    const verb = isBackground ? `${isOpened ? 'open' : 'begin'} ${index}` : this.verbOf(step);
     const words = [
       token !== undefined && `token=${this.variables.word(token)}`,
       hasGivenUp && `seconds=${Math.max(0.001, (endMs - atMs) / 1_000).toFixed(3)}`,
-      isBackground ? `begin ${index}` : this.verbOf(step),
-      member,
-      ...this.wordsOf(rpc, requests).map((text) => this.variables.word(text, 'request')),
+      compared ? `compare '${compared.join(' ')}'` : `${verb} ${member}`,
+      ...this.variables.words(
+        this.wordsOf(rpc, requests).slice(0, isOpened ? 1 : Infinity),
+        'request',
+      ),
     ];
-    this.lines.push(comment(rpc, requests), words.filter(Boolean).join(' '));
+    if (!isBackground) this.noteOverlap(step);
+    if (!isOpened) this.lines.push(comment(rpc, requests));
+    this.lines.push(words.filter(Boolean).join(' '));
+    if (compared) return;
     if (isBackground) this.pending.set(step, index);
     else this.finish(step);
+  }
+
+  private stepsDuring({ atMs, endMs }: Exchange): readonly ScriptStep[] {
+    return this.steps.filter((other) => other.atMs > atMs && other.atMs < endMs);
+  }
+
+  /** A defect may need its requests to overlap, so its absence is not shown by a sequence. */
+  private noteOverlap(step: Exchange): void {
+    const { busyMs, lines } = this;
+    const kind = isRead(step) || step.rpc === 'Authenticate' ? 'reads' : 'writes';
+    const isOverlapping = step.atMs < Math.max(busyMs.writes, kind === 'reads' ? 0 : busyMs.reads);
+    if (isOverlapping && !lines.includes(OVERLAP)) lines.push(OVERLAP);
+    busyMs[kind] = Math.max(busyMs[kind], step.endMs);
   }
 
   /** How many writes fit into a quota depends on timing, so the script writes until it is full. */
@@ -236,26 +295,33 @@ class Writer {
   /** Waits for a response, compares it if it is evidence, and keeps what later steps need of it. */
   private finish(step: Exchange): void {
     const { lines, variables } = this;
-    const { rpc, responses, error, isEvidence } = step;
+    const { rpc, responses, error, isEvidence, isStream } = step;
+    const { hasGateway } = this.transcript;
     const number = this.pending.get(step);
-    const hasEnded = isEvidence === true || error !== undefined || isServed(step);
-    if (this.pending.delete(step) && hasEnded)
-      lines.push(`${rpc === 'Watch' ? 'cancel' : 'finish'} ${number}`);
+    const isCrash = this.offence.logText !== undefined;
+    const hasEnded = isEvidence === true || error !== undefined || isServed(step) || isCrash;
+    if (this.pending.delete(step)) {
+      if (!hasEnded) return;
+      lines.push(`${isStream ? 'cancel' : 'finish'} ${number}`);
+    }
     this.clockMs = Math.max(this.clockMs, step.endMs);
-    if (isEvidence && isServed(step)) {
-      const texts = responses.map((one) =>
-        variables.word(
-          responseJson(!this.isFilled && gatewayPath(rpc)?.startsWith('kv/'), one),
-          'request',
-        ),
-      );
-      lines.push(comment('With the defect:', responses), `defect_if ${texts.join(' ')}`);
-    } else if (isEvidence)
-      lines.push(`defect_if_error ${shellWord(isUnanswered(step) ? 'no response' : error!.error)}`);
+    if (isEvidence) {
+      const hasRevision = !this.isFilled && gatewayPath(rpc)?.startsWith('kv/') === true;
+      lines.push(...verdictLines(step, { variables, hasGateway, hasRevision }));
+    } else if (number !== undefined || this.verbOf(step) === 'send') {
+      const isSignalled = this.stepsDuring(step).some(({ type }) => type === 'signal');
+      lines.push(expectationOf(step, isCrash && !isSignalled));
+    }
     const { token, member } = (responses[0] ?? {}) as Partial<MemberAddResponse & { token: '' }>;
     const [field, value] = token === undefined ? ['ID', member?.ID] : ['token', token];
     const name = `${field}${this.steps.indexOf(step)}`;
     if (value !== undefined && variables.define(String(value), `$${name}`))
       lines.push(`${name}=$(field ${field})`);
+    if (hasGateway || rpc !== 'LeaseGrant' || !isServed(step)) return;
+    // etcdctl lets the store choose the id of a lease, and takes ids in hexadecimal.
+    const id = String(responses[0]!['ID']);
+    lines.push(`lease${identifier(id)}=$(field ID)`);
+    variables.define(leaseWord(id), `$(printf %x "$lease${identifier(id)}")`);
+    variables.define(`"lease":"${id}"`, `lease:$lease${identifier(id)}`);
   }
 }

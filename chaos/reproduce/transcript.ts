@@ -40,12 +40,27 @@ export type Action =
 
 export type RecordedAction = Action & { readonly member: string; readonly atMs: number };
 
-export interface RecordedMember {
+interface RecordedProcess {
   readonly name: string;
-  readonly clientUrl: string;
   readonly dataDirectory: string;
-  /** Each port by its use, followed by the port of its proxy. */
+  /** Each port by its use, followed by the ports of its proxies. */
   readonly ports: Readonly<Record<string, readonly number[]>>;
+}
+
+export interface RecordedMember extends RecordedProcess {
+  readonly clientUrl: string;
+  /** The address that it listens on. A script has no proxies, so it always uses 127.0.0.1. */
+  readonly host: string;
+  readonly configDirectory: string;
+  /** The text of each configuration file, by its path. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly isHelper: boolean;
+}
+
+export interface RecordedCompanion extends RecordedProcess {
+  readonly program: Program;
+  readonly prepare: Program | undefined;
+  readonly ready: Program | undefined;
 }
 
 const MESSAGES_MAX = 4_000;
@@ -58,6 +73,9 @@ function sizeOf(value: unknown): number {
 
 export class Transcript {
   readonly members: RecordedMember[] = [];
+  readonly companions: RecordedCompanion[] = [];
+  /** Whether each member starts after the one before listens, and what then sets up the store. */
+  startup: { readonly isOneByOne?: boolean; readonly init?: Program | undefined } = {};
   readonly calls = new Set<RecordedCall>();
   readonly actions: RecordedAction[] = [];
   /** When the record ended, and what the test used then. Times are those of `performance`. */
@@ -66,7 +84,7 @@ export class Transcript {
   private readonly size = { messages: 0, bytes: 0 };
 
   /** `hasGateway` says whether the store is known to serve etcd's API as JSON over HTTP. */
-  constructor(readonly hasGateway: boolean) {}
+  constructor(public hasGateway: boolean) {}
 
   /** Ends the record, because the test uses something like `a network fault`. */
   endAt(cause: string): void {

@@ -1,10 +1,32 @@
-/** Quotes text for a script, with variables for the ports, ids and paths that differ next time. */
+/**
+ * Quotes text for a script, with variables for the ports, ids and paths that differ next time, and
+ * for the secrets that the script must read from its environment.
+ */
 import { shellWord } from '../../src/basics/shell';
+import { withoutSecrets } from '../../src/runtime/secrets';
 
 /** Filler in a long value. Base64 turns a repeated byte into a repeated group of four. */
 const FILLER = String.raw`(?<group>[\w+/.]{4})\k<group>{30,20000}`;
+/** No command and no JSON contains these. They enclose an expression, and separate words. */
+const [EXPRESSION, SEPARATOR] = ['\u0000', '\u0001'];
+/** The script and its own programs use these variables, and many that are not in upper case. */
+const OWN_NAME = /^(?:BINARY|CLIENT|CONTENTS|CRASH|DIR|NEEDS|PORTS|PATH|TMPDIR|SECONDS)$/;
+const UNSAFE_NAME = /^(?:LD_|BASH|\d)|[^A-Z\d_]/;
+
+/** The values of the variables that scripts need. They stay out of the results, which are saved. */
+export const scriptInputs = new Map<string, string>();
+
+export function isReserved(name: string): boolean {
+  return OWN_NAME.test(name) || UNSAFE_NAME.test(name);
+}
+
+export function identifier(name: string): string {
+  return name.replaceAll(/\W/g, '_');
+}
 
 export class Variables {
+  /** What the script reads from its environment. */
+  readonly inputs = new Map<string, string>();
   private readonly texts = new Map<string, string>();
   private readonly ports = new Map<string, string>();
 
@@ -19,21 +41,47 @@ export class Variables {
     if (!this.ports.has(String(port))) this.ports.set(String(port), expression);
   }
 
+  /** Returns the expression for a value that the script reads from its environment. */
+  input(wanted: string, value: string): string {
+    const first = isReserved(wanted) ? `STORE_${identifier(wanted).toUpperCase()}` : wanted;
+    let name = first;
+    for (let i = 2; (this.inputs.get(name) ?? value) !== value; i++) name = `${first}_${i}`;
+    this.inputs.set(name, value);
+    scriptInputs.set(name, value);
+    return `$${name}`;
+  }
+
   /** Returns one shell word. In a request, a number is a port only if it follows a host. */
   word(text: string, place?: 'request'): string {
-    const before = place === 'request' ? String.raw`(?<=\w:)` : String.raw`(?<![\w/-])`;
+    return this.words([text], place)[0]!;
+  }
+
+  /** Takes a whole command, because a short password is recognized only by the word before it. */
+  words(texts: readonly string[], place?: 'request'): readonly string[] {
+    const before = place === 'request' ? String.raw`(?<=\w:)` : String.raw`(?<!\d)`;
     const patterns = [
       ...[...this.texts.keys()].map((one) => one.replaceAll(/\W/g, '\\$&')),
-      ...[...this.ports.keys()].map((port) => `${before}${port}\\b`),
+      ...[...this.ports.keys()].map((port) => `${before}${port}(?!\\d)`),
       FILLER,
     ];
-    let [word, end] = ['', 0];
-    for (const { 0: found, index, groups } of text.matchAll(new RegExp(patterns.join('|'), 'g'))) {
-      const repetition = `$(repeat ${groups!['group']} ${found.length / 4})`;
-      if (index > end) word += shellWord(text.slice(end, index));
-      word += `"${this.texts.get(found) ?? this.ports.get(found) ?? repetition}"`;
-      end = index + found.length;
-    }
-    return end > 0 && end === text.length ? word : word + shellWord(text.slice(end));
+    const marked = texts
+      .join(SEPARATOR)
+      .replaceAll(new RegExp(patterns.join('|'), 'g'), (found, group: string) => {
+        const repetition = `$(repeat ${group} ${found.length / 4})`;
+        return (
+          EXPRESSION + (this.texts.get(found) ?? this.ports.get(found) ?? repetition) + EXPRESSION
+        );
+      });
+    const masked = withoutSecrets(marked, (spelling, { name }) => {
+      const own = `SECRET_${identifier(name.replace(/^-+/, '')).toUpperCase()}`;
+      const wanted = this.inputs.get(name) === spelling ? name : own;
+      return EXPRESSION + this.input(wanted, spelling) + EXPRESSION;
+    });
+    return masked.split(SEPARATOR).map(quoted);
   }
+}
+
+function quoted(marked: string): string {
+  const parts = marked.split(EXPRESSION);
+  return parts.map((part, i) => (i % 2 ? `"${part}"` : part && shellWord(part))).join('') || "''";
 }

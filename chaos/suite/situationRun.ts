@@ -5,6 +5,7 @@ import { findingKinds, findingOf } from '../../models';
 import { comparisonLines } from '../../reports';
 import { crashFinding, crashOf } from '../checks/crash';
 import { Random } from '../random';
+import { denial } from '../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../reproduce/script';
 import {
   hasTag,
@@ -163,7 +164,7 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Pr
   const script = scriptOf(stage.cluster.transcript, {
     // A script compares responses, and not how much time or memory they took.
     sinceMs: kind.category === 'resources' ? undefined : stage.sendTimeOf(mark),
-    isAboutAccess: kind.category === 'access',
+    correct: kind.category === 'access' ? denial : undefined,
   });
   return { finding, lines: [...stage.trace(mark), ...comparisonLines(actual, expected)], script };
 }

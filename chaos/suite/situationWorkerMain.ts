@@ -1,6 +1,7 @@
 /** The entry point of a process that runs situations for `situationWorkers.ts`. */
 import { situations } from '.';
 import { inlineLess } from '../../src/runtime/inlining';
+import { scriptInputs } from '../reproduce/variables';
 import { OutOfTime } from '../stage';
 import { makeTarget } from '../targets/makeTarget';
 import { runSituation } from './situationRun';
@@ -27,7 +28,7 @@ async function start({ name, attempt, target, settings }: StartMessage): Promise
     onTarget: (report) => send({ type: 'target', name, target: report }),
   });
   controllers.delete(name);
-  send({ type: 'end', name, run });
+  send({ type: 'end', name, run, scriptInputs });
 }
 
 inlineLess();

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 
 import type { TargetReport } from '../../reports';
 import { usableCores } from '../machine';
+import { scriptInputs } from '../reproduce/variables';
 import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
 import type { TargetChoice } from '../targets/makeTarget';
 import { nodeArgs } from '../targets/reaper';
@@ -31,7 +32,11 @@ export type ToWorker =
 export type FromWorker = { readonly name: string } & (
   | { readonly type: 'notice' | 'progress'; readonly text: string }
   | { readonly type: 'target'; readonly target: TargetReport }
-  | { readonly type: 'end'; readonly run: SituationRun }
+  | {
+      readonly type: 'end';
+      readonly run: SituationRun;
+      readonly scriptInputs?: typeof scriptInputs;
+    }
 );
 
 interface Worker {
@@ -67,6 +72,8 @@ export class SituationWorkers implements AsyncDisposable {
         else {
           receivers.delete(name);
           signal?.removeEventListener('abort', abort);
+          // This process runs the scripts of the findings.
+          for (const input of message.scriptInputs ?? []) scriptInputs.set(...input);
           resolve(message.run);
         }
       });

@@ -1,4 +1,5 @@
 /** The options of the clusters that a run starts. */
+import type { Program } from '../reproduce/transcript';
 import type { Capability, StoreAccess } from '../target';
 import type { VersionPair } from './binaryVersions';
 import type { CompanionOptions, RunningCompanions } from './clusterFile/companions';
@@ -103,6 +104,8 @@ export interface MemberProgram extends Pick<PlacedMember, 'ready' | 'init'> {
   readonly stopSignal?: NodeJS.Signals;
   readonly workingDirectory?: string;
   readonly files?: MemberFiles | undefined;
+  /** The command that `init` runs, for a script. */
+  readonly initProgram?: Program | undefined;
 }
 
 /** Why a capability is missing; undefined if it is not. A plain string holds on every machine. */

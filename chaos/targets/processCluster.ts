@@ -10,6 +10,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { unsupportedPlatformReason } from '../../src/basics/platforms';
+import { servesGateway } from '../reproduce/gateway';
 import { Transcript } from '../reproduce/transcript';
 import { MachineLimit, type FlagChoices, type RunningCluster } from '../target';
 import { processAbilities } from './abilities';
@@ -48,6 +49,7 @@ interface ProcessLayout extends ClusterLayout {
 
 export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
   private readonly isCustom = (this.options.memberCommand ?? this.options.programOf) !== undefined;
+  private hasGateway: Promise<boolean> | undefined;
 
   constructor(options: ProcessClusterOptions) {
     const how = [commandsOf(options).join(', '), ...(options.argvPrefix ?? [])].join(' ');
@@ -95,6 +97,10 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
     const { oneByOne, leaderHint, upgraded = this.description.memberCount / 2 } = this.options;
     await running.startAll(wait, oneByOne);
     await untilReady(running, wait, leaderHint);
+    if (this.options.programOf !== undefined && this.options.api === undefined) {
+      this.hasGateway ??= servesGateway(running.members()[0]!.clientUrl);
+      running.transcript!.hasGateway = await this.hasGateway;
+    }
     if (running.versions === undefined) return;
     // Some members are upgraded at once, so that tests start on a mixed cluster.
     for (const { name } of running.members().slice(0, Math.floor(upgraded))) {
@@ -146,7 +152,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
         forgetDirectory(path);
       }
     };
-    describeIn(layout, placed, options);
+    describeIn(layout, options);
     const access = { ...options.access, tap: transcript.tap, ...(tls && { tls: tls.client }) };
     const versions = options.versions && versionsOfUnits(units(), options.versions);
     const parts = { description, capabilities, placed, companions, api: options.api, access };
@@ -182,11 +188,20 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       const gate = gateFor(dataDirectory, this.capabilities, lies);
       if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
       const contents = buildMemberFiles(files, setup);
-      if (contents.size > 0) layout.transcript.endAt('configuration files');
+      const clientUrl = options.clientUrlOf?.(own) ?? setup.clientUrl;
+      const { transcript } = layout;
+      const place = { ...paths, name, clientUrl, host: own.host, ports: portsOf(own) };
+      transcript.members.push({ ...place, files: contents, isHelper: own.helper !== undefined });
+      if (own.index === 0 && own.helper === undefined)
+        transcript.startup = { isOneByOne: options.oneByOne === true, init: fromFile?.initProgram };
+      const texts = [...(fromFile?.argv ?? argv), ...contents.values()];
+      const socksPort = new RegExp(`\\b${own.socksPort}\\b`);
+      if (own.socksPort !== undefined && texts.some((text) => socksPort.test(text)))
+        transcript.endAt('a SOCKS proxy');
       unit = new MemberProcess({
         ...(fromFile ?? { command, argv }),
         files: contents,
-        onAction: (action) => layout.transcript.act(name, action),
+        onAction: (action) => transcript.act(name, action),
         gate,
         name,
         marker: dataDirectory,
@@ -195,7 +210,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       });
       return {
         name,
-        clientUrl: options.clientUrlOf?.(own) ?? setup.clientUrl,
+        clientUrl,
         // A test uses the proxies too, so that only a bypass connects to the ports behind them.
         ports: own.advertised.ports,
         unit,
@@ -216,24 +231,31 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
   }
 }
 
-/** Tells the transcript where the members are, and what a script could not set up for them. */
+/** Returns each port of a member by its use, followed by the port of its proxy. */
+function portsOf({ clientPort, peerPort, ports, advertised }: MemberLocation) {
+  const named = Object.entries(ports).map(([use, port]): [string, readonly number[]] => {
+    return [`port_${use}`, [port, advertised.ports[use]!]];
+  });
+  // A member with a single port for clients and peers has its proxy in front of that one.
+  const own =
+    peerPort === clientPort
+      ? { client: [clientPort, advertised.port] }
+      : { client: [clientPort], peer: [peerPort, advertised.port] };
+  return { ...own, ...Object.fromEntries(named) };
+}
+
+/** Tells the transcript about the companions, and what a script could not set up. */
 function describeIn(
-  { transcript, locations, tls, companions }: ProcessLayout,
-  placed: readonly PlacedProcess[],
-  { versions, fillData, api }: ProcessClusterOptions,
+  { transcript, tls, companions }: ProcessLayout,
+  { versions, fillData, api, init }: ProcessClusterOptions,
 ): void {
-  for (const [i, { clientPort, peerPort, ports: named, advertised }] of locations.entries()) {
-    const ports = { client: [clientPort], peer: [peerPort, advertised.port] };
-    for (const [use, port] of Object.entries(named))
-      Object.assign(ports, { [`port_${use}`]: [port, advertised.ports[use]] });
-    transcript.members.push({ ...placed[i]!, ports });
+  if (companions !== undefined) {
+    transcript.companions.push(...companions.recorded());
+    companions.onFault = () => transcript.endAt('a fault of a companion');
   }
   const obstacles = {
     TLS: tls,
-    'other programs beside the store':
-      companions?.units.length ||
-      placed[0]!.init ||
-      locations.some(({ helper }) => helper !== undefined),
+    'a function that sets up the store': init,
     'two versions': versions,
     'existing data': fillData,
     "another API than etcd's": api,

@@ -53,7 +53,7 @@ export async function runAgreement(
       expected: 'the same data on every member',
       actual: texts.join('; '),
       wrong: 'agreement',
-      offence: { sinceMs },
+      offence: { sinceMs, correct: hasConverged ? undefined : { type: 'agreement' } },
       shows: hasConverged ? 'stale' : 'diverged',
       member: store.members[member],
       isRejected: outcome.type === 'fail',

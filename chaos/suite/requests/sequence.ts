@@ -11,7 +11,8 @@ import {
   type OracleResponse,
 } from '../../../models/oracle/naiveModel';
 import { type Failure, type RequestOutcome, isUnsupported } from '../../../src/client';
-import { op, type OutputOf } from '../../../src/history';
+import { op, type EtcdOutput, type OutputOf } from '../../../src/history';
+import { correctOutput, type Correct } from '../../reproduce/correct';
 import { describeResponse, mismatchIn } from './comparison';
 import { comparisonNameOf, type ResponseDiff } from './difference';
 import { classifyMissed, ignoresCompaction, outdatedKeys } from './probes';
@@ -33,6 +34,8 @@ const userErrorCodes = ['permissionDenied', 'unauthenticated', 'resourceExhauste
 class ModelRunner {
   private readonly model = new NaiveModel();
   private readonly grantedLeases = new Set<string>();
+  /** The model's response to the last step. */
+  private wanted: OracleResponse = {};
 
   constructor(private readonly trial: Trial) {}
 
@@ -71,24 +74,38 @@ class ModelRunner {
   /** Sends one write or several concurrent reads. */
   private async runBatch(steps: readonly ModelStep[]): Promise<Difference> {
     const { trial } = this;
-    const sinceMs = performance.now();
     const exchanges = steps.map(async (step) => {
-      const member = trial.nextMember();
-      return { step, member, outcome: await trial.send(step, member) };
+      const [member, sinceMs] = [trial.nextMember(), performance.now()];
+      return { step, member, sinceMs, outcome: await trial.send(step, member) };
     });
-    for (const { step, member, outcome } of await Promise.all(exchanges)) {
+    for (const { step, member, sinceMs, outcome } of await Promise.all(exchanges)) {
       trial.record(step, member, step !== steps[0]);
       await trial.assertAlive();
       const difference = await this.check(step, member, outcome);
       if (difference === undefined) continue;
-      const place = this.placeOf(member, sinceMs);
+      const place = this.placeOf(member, sinceMs, this.correctOf(step, member));
       return { ...place, ...(await this.classified(difference, step, member, outcome)) };
     }
     return undefined;
   }
 
-  private placeOf(member: number, sinceMs: number): Pick<ResponseDiff, 'member' | 'offence'> {
-    const offence = { sinceMs, untilMs: performance.now() };
+  /** Returns what a script must observe in place of the wrong response to this step. */
+  private correctOf({ f }: ModelStep, member: number): Correct {
+    const { wanted } = this;
+    if (wanted instanceof OracleRejection) return { type: 'rejection', texts: [wanted.message] };
+    if (f === 'compact' || f.startsWith('lease')) return { type: 'served' };
+    const { toStore } = this.trial.sandbox.optionsFor(member).namespace;
+    // The sandbox has adopted the store's revisions, which may be the wrong ones.
+    const revision = (at: number): number => at - 1 + toStore.revision!(1);
+    return correctOutput(wanted as EtcdOutput, { ...toStore, revision }, this.model.revision);
+  }
+
+  private placeOf(
+    member: number,
+    sinceMs: number,
+    correct?: Correct,
+  ): Pick<ResponseDiff, 'member' | 'offence'> {
+    const offence = { sinceMs, untilMs: performance.now(), correct };
     return { member: this.trial.store.members[member], offence };
   }
 
@@ -102,7 +119,7 @@ class ModelRunner {
     const isUnset = !store.isOwn && outcome.revision <= 0 && step.f.startsWith('lease');
     const revision = isUnset ? await this.readRevision(member) : outcome.revision;
     const before = this.model.revision;
-    const wanted = this.model.apply(step);
+    const wanted = (this.wanted = this.model.apply(step));
     if (step.f === 'leaseGrant') this.grantedLeases.add(step.value.lease!);
     const wrongData = () =>
       this.compare(step, wanted, sandbox.unmapRevisions(outcome.value, member));
@@ -159,7 +176,7 @@ class ModelRunner {
     const isCompacted = failure.reason === 'compacted';
     if (this.isLeftOut('refused') || (isCompacted && !trial.store.isOwn)) return trial.dropLast();
     const received = new OracleRejection(failure.code, failure.error);
-    const wanted = this.model.apply(step);
+    const wanted = (this.wanted = this.model.apply(step));
     // The previous request sequence may have compacted the revision at which this one starts.
     const isRight = isCompacted && step.f === 'compact' && step.value.revision === 1;
     return this.compare(step, isRight ? received : wanted, received);

@@ -11,6 +11,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runProgram } from '../../../src/runtime/runProgram';
+import type { Program, RecordedCompanion } from '../../reproduce/transcript';
 import { isTargetError, TargetError, type Companions, type CompanionView } from '../../target';
 import { waitUntil, type WaitOptions } from '../../wait';
 import { freePorts } from '../freePorts';
@@ -64,6 +65,9 @@ function memberLabel(member: string): string {
 }
 
 export class RunningCompanions extends UnitGroup implements Companions {
+  /** Called before each fault. */
+  onFault: (() => void) | undefined;
+
   private constructor(
     private readonly entries: readonly Companion[],
     private readonly routes: readonly (LinkRoute & { readonly from: string })[],
@@ -121,6 +125,26 @@ export class RunningCompanions extends UnitGroup implements Companions {
     return Object.fromEntries(routes.map(({ to, proxyPort }) => [`${to}.port`, proxyPort]));
   }
 
+  /** Describes the companions for a script, which starts them without proxies. */
+  recorded(): readonly RecordedCompanion[] {
+    return this.entries.map(({ document, port, variables }) => {
+      const { name, environment, command, prepare, ready } = document;
+      const workingDirectory = String(variables['data']);
+      const programOf = (text: CommandText): Program => {
+        return { ...expandCommand(text, variables), environment, workingDirectory };
+      };
+      const proxies = this.routes.filter(({ to }) => to === name).map(({ proxyPort }) => proxyPort);
+      return {
+        name,
+        dataDirectory: workingDirectory,
+        ports: { client: [port, ...proxies] },
+        program: programOf(command),
+        prepare: prepare === undefined ? undefined : programOf(prepare),
+        ready: ready === undefined ? undefined : programOf(ready),
+      };
+    });
+  }
+
   get units(): readonly MemberProcess[] {
     return this.entries.map(({ unit }) => unit);
   }
@@ -130,6 +154,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
   }
 
   cut(name: string): void {
+    this.onFault?.();
     for (const { from, to } of this.routes) {
       if (to !== name) continue;
       this.links.cut(from, to);
@@ -138,6 +163,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
   }
 
   breakConnections(name: string): void {
+    this.onFault?.();
     this.links.breakConnections(name);
   }
 
@@ -156,6 +182,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
   protected async act(name: string, action: UnitAction): Promise<void> {
     const entry = this.entries.find(({ unit }) => unit.name === name);
     if (!entry) throw new TargetError('noSuchMember', `there is no companion called ${name}`);
+    this.onFault?.();
     await (action === 'start' ? this.startAndWait(entry) : entry.unit[action]());
   }
 

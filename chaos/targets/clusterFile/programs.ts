@@ -65,11 +65,12 @@ export function programOf(
   const variables = variablesOf(document, here, place);
   const helper = own.helper === undefined ? undefined : document.helpers[own.helper];
   const { command, stopSignal, files } = helper ?? document;
+  const { environment } = document;
   const workingDirectory = String(variables['data']);
   const runnerOf = (text: CommandText | undefined) => {
     if (text === undefined) return undefined;
     const { command: program, argv } = expandCommand(text, variables);
-    const env = programEnvironment(document.environment);
+    const env = programEnvironment(environment);
     const options = { cwd: workingDirectory, env, limitMs: document.readySeconds * 1_000 };
     return () => programOutput(program, argv, { ...options, killSignal: 'SIGKILL' });
   };
@@ -83,6 +84,10 @@ export function programOf(
     files: () => Object.fromEntries(contents),
     ready: runnerOf(helper?.ready),
     init: runnerOf(document.init),
+    initProgram:
+      document.init === undefined
+        ? undefined
+        : { ...expandCommand(document.init, variables), environment, workingDirectory },
   };
 }
 

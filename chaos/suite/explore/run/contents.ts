@@ -79,7 +79,9 @@ export class ContentsReader {
     const expected = `the same ${part} on every member`;
     const kind = part === 'hash' ? kinds.hashes : findingKinds.diverged;
     const failure = { kind, symptom: `diverged ${subject}`, expected };
-    throw new CaseFailure({ ...failure, actual: previous }, scene.lastPollMs);
+    throw new CaseFailure({ ...failure, actual: previous }, scene.lastPollMs, {
+      type: 'agreement',
+    });
   }
 
   /** Ends the case if a member's lasting state is not what it was before a restart. */
@@ -94,7 +96,7 @@ export class ContentsReader {
       expected: `${part} as before: ${before.parts[part]}`,
       actual: `${this.scene.names[member]} has ${after.parts[part]}`,
     };
-    throw new CaseFailure(failure, sinceMs);
+    throw new CaseFailure(failure, sinceMs, { type: 'unchanged' });
   }
 
   /** Returns the state of a member; undefined if one of the requests got no response. */

@@ -1,6 +1,7 @@
 /** What can go wrong in a case. */
 import { findingKinds, type Crash, type FindingKind } from '../../../../models';
 import { crashOf, crashSignature, describeCrash } from '../../../checks/crash';
+import type { Correct } from '../../../reproduce/correct';
 import type { RunningCluster, UnexpectedExit } from '../../../target';
 import { panicOf, REASON_BYTES } from '../../../targets/exitReason';
 import { fileTail } from '../../../targets/memberProcess';
@@ -126,6 +127,7 @@ export class CaseFailure extends Error {
   constructor(
     readonly failure: Failure,
     readonly sinceMs?: number,
+    readonly correct?: Correct,
   ) {
     super(failure.actual);
   }

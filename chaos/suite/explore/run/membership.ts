@@ -131,8 +131,13 @@ export class Membership {
       }
       return undefined;
     };
+    const entries = members.withRole('voter', 'learner').map((one) => {
+      const peerURLs = [scene.cluster.peerUrl(scene.names[one]!)];
+      return { peerURLs, isLearner: members.roles[one] === 'learner' };
+    });
+    const correct = { type: 'response', message: { members: entries } } as const;
     // A member only has to apply one entry for this.
-    await scene.expect(failure, problemOf, scene.patienceMs / 4);
+    await scene.expect(failure, problemOf, scene.patienceMs / 4, correct);
   }
 
   /** Returns the members that can be asked to change this one, the step's choice first. */

@@ -12,7 +12,8 @@ import { inspectionsOf, mayWrite } from './expected';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
-import { assertExpected, describeReply, failureOfMismatch, type Exchange } from './responses';
+import { assertExpected, correctOf, describeReply, failureOfMismatch } from './responses';
+import type { Exchange } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
 import { isAnswer, type Reply } from './sender';
 import type { Watches } from './watches';
@@ -147,12 +148,14 @@ export class Requester {
     // The attempts to watch on a named stream queue up behind each other, and need no disk.
     const isQueued = step.f === 'watch' && step.value.stream !== undefined;
     const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
+    let sinceMs: number | undefined;
     for (const [attempt, timeoutMs] of attemptsMs.entries()) {
       const isLocal = isAnsweredLocally(step);
       if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
         await this.settle();
       const sent = await this.send(addressed, timeoutMs, true);
       const { actual } = sent;
+      sinceMs ??= sent.startMs;
       const hasResult = !isDue || isAnswer(actual) || 'isUnsupported' in actual;
       await this.check([sent], isQuiet && hasResult);
       if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
@@ -164,7 +167,9 @@ export class Requester {
     const failure = { kind: kinds.broken, symptom: `no ${step.f}`, expected: 'a response' };
     const cause = { step, sent: this.model.requestFor(step), dependsOnRequest: true };
     const actual = `${attemptsMs.length} attempts in a row got no result`;
-    throw new CaseFailure({ ...failure, ...cause, actual, needsRepeat: true });
+    throw new CaseFailure({ ...failure, ...cause, actual, needsRepeat: true }, sinceMs, {
+      type: 'served',
+    });
   }
 
   /** Sends requests that overlap each other, or `beside`, which is any other work. */
@@ -225,7 +230,11 @@ export class Requester {
       return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
     };
     const failure = { kind: kinds.lingering, symptom: 'lingering key', expected: 'no such key' };
-    if (isGone) return scene.expect(failure, problemOf, scene.patienceMs / 4);
+    if (isGone)
+      return scene.expect(failure, problemOf, scene.patienceMs / 4, {
+        type: 'response',
+        message: {},
+      });
     await scene.waitFor(problemOf);
   }
 
@@ -281,7 +290,10 @@ export class Requester {
     const failure = { ...failureOfMismatch(mismatch, model), step, sent: request, line };
     // The model has followed the wrong states since the breach, so they must not be compared again.
     if (mismatch !== latest) model.isOn = false;
-    if (!this.isKnown(failure)) throw new CaseFailure(failure, startMs);
+    // The lack of a response is no evidence that a script could compare.
+    const sinceMs = blamed.reply.type === 'lost' ? undefined : startMs;
+    const correct = correctOf(mismatch, model, this.scene.sender.namespace);
+    if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs, correct);
     // After a wrong response to a read, the state is still known.
     if (all.length > 1 || mayWrite(request) || failure.dependsOnRequest !== true)
       model.isOn = false;

@@ -2,7 +2,9 @@
 import { findingKinds, type FindingKind } from '../../../../models';
 import { describeOutput } from '../../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../../models/oracle/canonicalJson';
+import type { Namespace } from '../../../../src/client';
 import { kvsOf, type EtcdKeyValue, type EtcdOutput } from '../../../../src/history';
+import { correctOutput, denial, type Correct } from '../../../reproduce/correct';
 import { Undecided } from '../../../stage';
 import { responsesCheck } from '../../requests/checks';
 import { ALL_VERSIONS, mismatchIn } from '../../requests/comparison';
@@ -10,7 +12,7 @@ import { wronglyAccepted, wronglyRejected } from '../../requests/findings';
 import type { Limits } from '../plan/flags';
 import { alarmNames, type Request, type RequestStep } from '../plan/plan';
 import { withoutPadding } from '../plan/traits';
-import type { Call, Outcome } from './expected';
+import type { Call, Ground, Outcome } from './expected';
 import { CaseFailure, kinds, type Failure } from './failure';
 import type { Reply } from './sender';
 
@@ -41,6 +43,14 @@ interface Settings {
 }
 
 const keyRequests: readonly Request['f'][] = ['range', 'rangeStream', 'put', 'delete', 'txn'];
+
+/** How etcd words a rejection on each ground. For an invalid request, the model has its words. */
+const errorTexts: Readonly<Partial<Record<Ground, readonly string[]>>> = {
+  permissions: denial.texts,
+  limits: ['too large', 'larger than max', 'too many operations'],
+  NOSPACE: ['space exceeded'],
+  CORRUPT: ['corrupt'],
+};
 
 /** Returns a short name of the difference, or undefined if the outcome explains the reply. */
 export function differenceOf(
@@ -149,6 +159,18 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
   };
 }
 
+/** Returns what a script must observe in place of a mismatch. */
+export function correctOf(
+  { exchange, expected: { rejection, value, state } }: Mismatch,
+  { hasGaps }: Settings,
+  { toStore }: Namespace,
+): Correct {
+  if (rejection !== undefined)
+    return { type: 'rejection', texts: errorTexts[rejection.ground] ?? [rejection.text] };
+  if (value === undefined || !keyRequests.includes(exchange.request.f)) return { type: 'served' };
+  return correctOutput(value, toStore, hasGaps ? undefined : state.kv.revision);
+}
+
 /** Ends the case unless a request had the outcome that its step expects. */
 export function assertExpected(step: RequestStep, { request, reply, startMs }: Exchange): void {
   const { expect: expected = 'either' } = step;
@@ -160,5 +182,7 @@ export function assertExpected(step: RequestStep, { request, reply, startMs }: E
   const isDenial = reply.type === 'rejected' && reply.isDenial;
   const kind = outcome === 'served' ? wronglyAccepted : isDenial ? kinds.denied : wronglyRejected;
   const failure = { kind, symptom: `${outcome} ${step.f}`, actual, expected, sent: request };
-  throw new CaseFailure({ ...failure, needsRepeat: outcome === 'rejected' }, startMs);
+  const correct: Correct =
+    outcome === 'served' ? { type: 'rejection', texts: [''] } : { type: 'served' };
+  throw new CaseFailure({ ...failure, needsRepeat: outcome === 'rejected' }, startMs, correct);
 }

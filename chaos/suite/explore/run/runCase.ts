@@ -4,6 +4,7 @@
  * that every feature still works.
  */
 import { findingKinds, judgeRules } from '../../../../models';
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { canonicalJson } from '../../../../models/oracle/canonicalJson';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import type { Script } from '../../../../reports/runReport';
@@ -11,6 +12,7 @@ import { isInternalError } from '../../../../src/basics/internalError';
 import { sum } from '../../../../src/basics/lists';
 import { HistoryRecorder, op, type RangeOutput, type RequestOf } from '../../../../src/history';
 import { counterexampleOf } from '../../../checks/ruleCheckResult';
+import { correctOutput } from '../../../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../../../reproduce/script';
 import { scriptRules } from '../../../stage/recordings';
 import { RequestLog } from '../../../stage/requestLog';
@@ -24,6 +26,7 @@ import { objectList } from '../plan/requests';
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../plan/traits';
 import { Background } from './background';
 import { ContentsReader } from './contents';
+import { outcomesOf } from './expected';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { finalReads } from './finalReads';
 import { Members } from './members';
@@ -331,11 +334,11 @@ class Case {
     return error instanceof CaseFailure ? this.failedBy(error) : { doubt: error.message };
   }
 
-  private failedBy({ failure, sinceMs, untilMs }: CaseFailure): Ending {
+  private failedBy({ failure, sinceMs, untilMs, correct }: CaseFailure): Ending {
     const { transcript } = this.scene.cluster;
     const offence = failure.crash
       ? offenceOfCrash(failure.crash)
-      : { sinceMs, logText: failure.logText, isAboutAccess: failure.ignored !== undefined };
+      : { sinceMs, logText: failure.logText, correct };
     return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
   }
 
@@ -355,13 +358,19 @@ class Case {
       return hasNoNewerWrite && actual !== textOf(kv.current) && states.includes(actual);
     });
     if (!isBehind) return;
+    const [{ limits }, { toStore }] = [model.options, scene.sender.namespace];
     const failure = {
       kind: findingKinds.missing,
       symptom: 'missing writes',
       expected: `the keys at revision ${model.states[0]!.kv.revision}`,
       actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
     };
-    throw new CaseFailure(failure, sinceMs);
+    const { value } = outcomesOf(
+      model.states[0]!,
+      { request: allKeys, user: ROOT_ROLE },
+      limits,
+    )[0]!;
+    throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore));
   }
 }
 

@@ -4,6 +4,7 @@ import type { ResponseHeader } from '../../../../src/api';
 import type { Method } from '../../../../src/client';
 import type { EtcdRequest } from '../../../../src/history';
 import { PATIENCE, ResponsiveTime, touchDisk } from '../../../machine';
+import type { Correct } from '../../../reproduce/correct';
 import { Undecided } from '../../../stage';
 import type { RunningCluster } from '../../../target';
 import { hasLostPort } from '../../../targets/exitReason';
@@ -101,6 +102,7 @@ export class Scene {
     failure: Pick<Failure, 'kind' | 'symptom' | 'expected'>,
     problemOf: Poll,
     limitMs = this.patienceMs,
+    correct?: Correct,
   ): Promise<void> {
     const problem = await this.problemAfterWait(problemOf, limitMs);
     if (problem === undefined) return;
@@ -108,6 +110,7 @@ export class Scene {
     throw new CaseFailure(
       { ...failure, actual, needsRepeat: true, isTimeout: true },
       this.lastPollMs,
+      correct,
     );
   }
 

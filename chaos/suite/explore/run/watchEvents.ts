@@ -5,6 +5,7 @@ import type { NaiveModel, OracleEvent } from '../../../../models/oracle/naiveMod
 import { counted } from '../../../../src/basics/words';
 import { covers } from '../../../../src/history';
 import { reasonIn } from '../../../../src/client';
+import { correctEvents, type Correct } from '../../../reproduce/correct';
 import { Undecided } from '../../../stage';
 import { SETTLE_MS } from '../../watches/watchAudit';
 import { describePlanned, withoutPadding } from '../plan/traits';
@@ -38,8 +39,9 @@ export async function checkWatches(
     );
     const failure = failureOf();
     const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
-    if (failure !== undefined && !isKnown(failure))
-      throw new CaseFailure({ ...failure, actual }, watch.sentMs);
+    if (failure === undefined || isKnown(failure)) continue;
+    const comparison = new Comparison(model.states[0]!.kv, watch, model);
+    throw new CaseFailure({ ...failure, actual }, watch.sentMs, comparison.correct(scene));
   }
 }
 
@@ -109,6 +111,17 @@ class Comparison {
 
   failure(): Failure | undefined {
     return this.wrongEvent() ?? this.wrongPrevious() ?? this.wrongProgress() ?? this.earlyEnd();
+  }
+
+  /** Returns what a script must observe, unless the client has ended the watch. */
+  correct({ sender }: Scene): Correct | undefined {
+    const { request, start, isUnwatched } = this.watch;
+    if (isUnwatched) return undefined;
+    const events = this.due.map(({ type, kv }) => {
+      const before = this.kv.states[kv.mod - 1]?.find(({ key }) => key === kv.key);
+      return { type, kv, prevKv: request.value.prevKv ? before : undefined };
+    });
+    return correctEvents(events, start, sender.namespace.toStore);
   }
 
   private wrongEvent(): Failure | undefined {

@@ -51,7 +51,7 @@ async function changeByRestart(trial: Trial): Promise<ResponseDiff | undefined> 
   await trial.assertAlive();
   const sinceMs = performance.now();
   const after = await unleasedKeys(trial);
-  const offence = { sinceMs, untilMs: performance.now() };
+  const offence = { sinceMs, untilMs: performance.now(), correct: { type: 'unchanged' } } as const;
   const [expected, actual] = [describeKeys(before), describeKeys(after)];
   if (actual === expected) return void (trial.seen['keys after restarts'] = before.length);
   trial.record(rangeOfAllKeys, 0);

@@ -1,0 +1,54 @@
+/** Writes the commands of members and companions for a script, without the user's values. */
+import { withoutSecrets } from '../../src/runtime/secrets';
+import { isStoreVariable, withoutNamedVariables } from '../targets/programEnvironment';
+import type { Program, RecordedCompanion } from './transcript';
+import { identifier, isReserved, type Variables } from './variables';
+
+const BINARY = '"$BINARY"';
+/** The program with which a shell command begins. */
+const FIRST_WORD =
+  /(?<=^\s*(?:exec )?)(?!(?:exec|cd|set|export|if|for|while|case) )[\w./-]{2,}(?= )/;
+
+/** Returns the store's binary, which the user of a script may replace. */
+export function binaryOf({ command, argv }: Program): string {
+  return (argv[0] === '-c' && FIRST_WORD.exec(withoutNamedVariables(argv[1]!))?.[0]) || command;
+}
+
+/** Returns the directory, the variables and the command, which the script's helpers take. */
+export function programWords(program: Program, variables: Variables, isStore = false): string {
+  const { command, argv, environment, workingDirectory = '.' } = program;
+  const settings = Object.entries(environment).map(([name, value]) => {
+    const setting = `${name}=${value}`;
+    if (withoutSecrets(setting) === setting) return variables.word(setting);
+    return `${variables.word(`${name}=`)}"${variables.input(name, value)}"`;
+  });
+  const texts = argv.map(withoutNamedVariables);
+  const isShell = argv[0] === '-c';
+  const isInShell = isStore && binaryOf(program) !== command;
+  if (isInShell) texts[1] = texts[1]!.replace(FIRST_WORD, '"$0"');
+  for (const [, name = ''] of isShell ? texts[1]!.matchAll(/\$\{?(\w+)/g) : []) {
+    const value = process.env[name];
+    if (value === undefined || name in environment || isReserved(name)) continue;
+    const input = variables.input(name, value);
+    if (!isStoreVariable(name)) continue;
+    // The shell must expand this variable, but the store must not inherit it.
+    settings.push(`GIVEN_${name}="${input}"`);
+    texts[1] = `${name}=$GIVEN_${name}; ${texts[1]}`;
+  }
+  const [first, ...rest] = variables.words([command, ...texts]);
+  const flags = rest.map((word) => (/^'?--/.test(word) ? `\\\n    ${word}` : word));
+  const words = isInShell ? [first, ...flags, BINARY] : [isStore ? BINARY : first, ...flags];
+  return [variables.word(workingDirectory), ...settings, ...words].join(' ');
+}
+
+export function companionLines(companion: RecordedCompanion, variables: Variables): string[] {
+  const { name, program, prepare, ready } = companion;
+  const word = variables.word(name);
+  return [
+    ...(prepare ? [`run ${programWords(prepare, variables)} || give_up 'prepare has failed'`] : []),
+    `start ${word} ${programWords(program, variables)}`,
+    ready
+      ? `retry run ${programWords(ready, variables)}`
+      : `retry is_listening "$${identifier(name)}_client"`,
+  ];
+}
