@@ -67,7 +67,8 @@ async function outputsOf(words: readonly string[], inherited: Record<string, str
     env: programEnvironment(inherited),
   });
   const [stdout, stderr] = [text(child.stdout), text(child.stderr)];
-  const [status] = await once(child, 'exit');
+  await once(child, 'exit');
+  const status = child.exitCode;
   server.close();
   for (const entry of readdirSync(out, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);

@@ -36,6 +36,14 @@ export function generated({
   return situation;
 }
 
+function verdictWithoutDefect({ doubts, totals, unconfirmed }: Search, cases: number): TestVerdict {
+  if (unconfirmed[0]) return unconfirmedVerdict(describeUnconfirmed(unconfirmed[0]));
+  if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
+  if (totals.compared < totals.answered / 2)
+    return noVerdict('the store differs from the model in other ways, so few requests were judged');
+  return pass({ requests: totals.compared, denied: totals.denied });
+}
+
 async function searchOn(
   situation: Situation,
   { plans, cases }: Focus,
@@ -70,18 +78,8 @@ async function searchOn(
     ...(names.length > 1 && { shrinkMembersMax: SHRINK_MEMBERS_WITH_FAULTS }),
   });
   await search.run();
-  const { doubts, totals } = search;
   const [defect] = search.defects;
-  if (defect === undefined) {
-    const [unconfirmed] = search.unconfirmed;
-    if (unconfirmed) return unconfirmedVerdict(describeUnconfirmed(unconfirmed));
-    if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
-    if (totals.compared < totals.answered / 2)
-      return noVerdict(
-        'the store differs from the model in other ways, so few requests were judged',
-      );
-    return pass({ requests: totals.compared, denied: totals.denied });
-  }
+  if (defect === undefined) return verdictWithoutDefect(search, cases);
   const { kind, crash, actual, expected } = defect.failure;
   // With several members, a plan depends on the situation's options and cannot be replayed alone.
   const stored = (finding: Finding): Finding =>
