@@ -12,6 +12,7 @@ import { etcdProcess } from '../targets/etcdProcess';
 import { commandLine } from '../targets/processTable';
 import { referenceProcess } from '../targets/referenceProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
+import { waitUntil } from '../wait';
 import { registerWorkload, txnWorkload } from '../workloads';
 import { runChaos } from './underFaults';
 
@@ -88,18 +89,27 @@ describeWithEtcd('a chaos run on etcd', () => {
     const pids: number[] = [];
     const abort = new AbortController();
     const cluster = etcdProcess({ ...quickTimings, directory: join(directory, 'cluster') });
+    const pause = faults.pause('all');
+    const seen = { operations: 0, isPaused: false };
+    // A pass needs enough operations, and none gets a response after the pause.
+    const inject: typeof pause.inject = async (...args) => {
+      await waitUntil('100 operations', 120_000, () => seen.operations >= 100);
+      await pause.inject(...args);
+      seen.isPaused = true;
+    };
     const result = await runChaos({
       target: trackPids(cluster, pids),
       workload: txnWorkload(),
-      faults: [faults.pause('all')],
+      faults: [{ ...pause, inject }],
       seconds: 600,
       seed: 'test',
       directory,
       quietMs: 500,
       holdMs: 600_000,
       signal: abort.signal,
-      onProgress: ({ fault }) => {
-        if (fault !== undefined) abort.abort();
+      onProgress: ({ operations }) => {
+        seen.operations = operations;
+        if (seen.isPaused) abort.abort();
       },
     });
     expect(result.notes.join()).toMatch(/was stopped early/);

@@ -19,10 +19,10 @@ const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-secrets-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
 
 /** Each secret begins and ends with a marker, so that a leak of either end is noticed. */
-const LEAK = /.{0,80}(?:Zq7|Xk9).{0,80}/;
+const LEAK = /.{0,80}(?:Zq7Wv3|Xk9Jm5).{0,80}/;
 function secretsOf(characters: string) {
   const unit = fc.constantFrom(...Array.from(characters));
-  const secret = fc.string({ unit, minLength: 3, maxLength: 8 }).map((one) => `Zq7${one}Xk9`);
+  const secret = fc.string({ unit, minLength: 3, maxLength: 8 }).map((one) => `Zq7Wv3${one}Xk9Jm5`);
   return fc.array(secret, { minLength: 8, maxLength: 8 });
 }
 const cases = fc.record({ any: secretsOf(`aB1 '"\\&<>%@:/=;*#é`), words: secretsOf('aB1-_.~!*') });
@@ -38,8 +38,8 @@ write(
 case "$1" in --version | --help | -h) exec etcd "$@" ;; esac
 printf '%s\\n' "$@"
 for word; do shift; case "$word" in --x-*) ;; *) set -- "$@" "$word" ;; esac; done
-env | grep Zq7
-node -p 'JSON.stringify(Object.values(process.env).filter((value) => value.includes("Zq7")))'
+env | grep Zq7Wv3
+node -p 'JSON.stringify(Object.values(process.env).filter((value) => value.includes("Zq7Wv3")))'
 [ -z "$FAILS" ] || { printf 'panic: cannot log in with %s\\n' "$PLAIN"; exit 2; }
 exec etcd "$@" --max-txn-ops=1
 `,
@@ -55,11 +55,11 @@ async function outputsOf(words: readonly string[], inherited: Record<string, str
     void text(request).then((body) => response.end(void (outputs['webhook'] = body)));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const webhook = `http://127.0.0.1:${(server.address() as AddressInfo).port}/Zq7hookXk9`;
+  const webhook = `http://127.0.0.1:${(server.address() as AddressInfo).port}/Zq7Wv3hookXk9Jm5`;
   const notifications = [
     ['--webhook', webhook],
     ['--metrics-file', join(out, 'run.prom')],
-    ['--on-finish', `env | grep ^CRUCIBLE_ >${out}/finish.txt # Zq7finishXk9`],
+    ['--on-finish', `env | grep ^CRUCIBLE_ >${out}/finish.txt # Zq7Wv3finishXk9Jm5`],
   ].flat();
   const command = [MAIN, 'chaos', 'explore', '--plan', 'plan.json', '--out', join(out, 'runs')];
   const child = spawn(process.execPath, [...command, ...notifications, ...words], {
@@ -81,7 +81,7 @@ async function outputsOf(words: readonly string[], inherited: Record<string, str
 function expectNoLeak(outputs: Record<string, string>, masked: readonly string[]): void {
   const entries = Object.entries(outputs);
   const leaks = entries.flatMap(([name, content]) => {
-    return /Zq7|Xk9/.test(content) ? `${name}: ${LEAK.exec(content)![0]}` : [];
+    return /Zq7Wv3|Xk9Jm5/.test(content) ? `${name}: ${LEAK.exec(content)![0]}` : [];
   });
   expect(leaks).toEqual([]);
   const isMasked = (end: string) =>
@@ -145,12 +145,12 @@ describeWithEtcd('no output of a run holds a secret', () => {
   );
 
   it.each([
-    ['command: db\nenvironment:\n  A: Zq7: Xk9\n', []],
-    ['command: [db, { password: Zq7-Xk9 }]\n', []],
-    ['command: db\nenvironment: { A: [Zq7-Xk9] }\n', []],
-    ['command: db\n', ['--env', '1A=Zq7-Xk9']],
-    ['command: db\n', ['--evn', 'A=Zq7-Xk9']],
-    ['command: db\n', ['--etcd-flags', '--discovery-password=Zq7-Xk9']],
+    ['command: db\nenvironment:\n  A: Zq7Wv3: Xk9Jm5\n', []],
+    ['command: [db, { password: Zq7Wv3-Xk9Jm5 }]\n', []],
+    ['command: db\nenvironment: { A: [Zq7Wv3-Xk9Jm5] }\n', []],
+    ['command: db\n', ['--env', '1A=Zq7Wv3-Xk9Jm5']],
+    ['command: db\n', ['--evn', 'A=Zq7Wv3-Xk9Jm5']],
+    ['command: db\n', ['--etcd-flags', '--discovery-password=Zq7Wv3-Xk9Jm5']],
   ])('in the usage error for %j with %j', async (content, options) => {
     write('bad.yaml', content);
     const { status, outputs } = await outputsOf(['--target', 'cluster:bad.yaml', ...options], {});

@@ -160,7 +160,7 @@ describe('message faults', () => {
 
   it('find nothing in the reference store with the same plan', async () => {
     const [result] = await referenceResults(messages, point);
-    expect(result).toMatchObject({ verdict: 'ok' });
+    expect([result!.verdict, result!.reason]).toEqual(['ok', undefined]);
   });
 });
 
