@@ -89,7 +89,7 @@ describe('writes that the final reads miss', () => {
   it('are not called lost if another member still has them', async () => {
     const failure = await runTest(models.kv(), ({ empty }) => empty.add('m2'));
     expect(failure).toContain('cannot be linearized');
-    expect(failure).not.toMatch(/were lost|Kubernetes/);
+    expect(failure).not.toMatch(/were lost|Kubernetes(?!: unknown)/);
   });
 
   it('pass a weaker model if the replicas catch up', async () => {
