@@ -178,10 +178,12 @@ export function describeDisk(name: string, makeDisk: () => DiskUnderTest): void 
 
       test('a sync in progress completes even if the file is closed', async () => {
         const file = disk.create(path);
-        const sync = new Promise((resolve) => file.sync(resolve));
+        const results: unknown[] = [];
+        const sync = new Promise((resolve) => file.sync((error) => resolve(results.push(error))));
         file.close();
         fixture.settle?.();
-        await expect(sync).resolves.toBeUndefined();
+        await sync;
+        expect(results).toStrictEqual([undefined]);
       });
 
       test('synchronous file and directory syncs succeed', () => {
