@@ -112,7 +112,7 @@ function causeOf(
   // Look for a vulnerability only among the failures that no upstream issue explains.
   const unexplainedFailures = [...(issue === undefined ? roots : []), ...effects];
   const vulnerability = vulnerabilityOf(unexplainedFailures, witness.origin?.target ?? run.target);
-  // Of several tests that show one defect, only some may have had control runs.
+  // Several tests may show one defect, and not all of them have control runs.
   const measured = roots.map((one) => one.finding).find(({ controls }) => controls) ?? finding;
   const title = vulnerability ? publicTitle(witness) : finding.title;
   const signature = issue?.id ?? finding.signature;
