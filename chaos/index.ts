@@ -1,8 +1,8 @@
 /** Chaos testing of real stores: targets, faults, workloads and the runs that combine them. */
 
-export { runChaos, runUnderFaults } from './suite/underFaults';
-export { apiServerVersion } from './suite/apiserver/apiServers';
-export { apiServerTest, API_SERVER_TEST_NAME } from './suite/apiserver/apiServerTest';
+export { runChaos, runUnderFaults } from './runners/underFaults';
+export { apiServerVersion } from './apiserver/apiServers';
+export { apiServerTest, API_SERVER_TEST_NAME } from './apiserver/apiServerTest';
 export type { ChaosResult } from './options';
 export { describeEnvironment, reportOf, emptyReport } from './report';
 export { faults } from './faults/faults';
@@ -23,14 +23,14 @@ export { upgradePath } from './rehearsal/plan';
 export type { RehearsalPlan } from './rehearsal/plan';
 export type { RehearsalStep } from './rehearsal/upgradeMembers';
 export type { RehearsalWarning } from './rehearsal/warnings';
-export { compareStores } from './suite/comparison/compare';
-export { loads } from './suite/comparison/loads';
-export { PAIRS_MIN } from './suite/comparison/ratio';
+export { compareStores } from './compare/compare';
+export { loads } from './compare/loads';
+export { PAIRS_MIN } from './compare/ratio';
 export type { Scenario } from './suite';
 export { runScenarioList, scenarios, situations } from './suite';
-export { EXPLORE } from './suite/explore/explore';
-export { PlanFileError, readPlan } from './suite/explore/plan/planFile';
-export { needsMinutes } from './suite/situation';
+export { EXPLORE } from './searches/explore/explore';
+export { PlanFileError, readPlan } from './plans/format/planFile';
+export { needsMinutes } from './runners/situation';
 export { announcer } from './schedule/announcer';
 export { verify } from './verify/verify';
 export type { VerifyOptions } from './verify/options';
@@ -44,5 +44,5 @@ export { COMMON_PREFIX } from './targets/storeInUse/footprint';
 export { ReadOnlyGate } from './targets/storeInUse/readOnlyGate';
 export { TargetError } from './target';
 
-export { validate } from './suite/validation/validate';
+export { validate } from './validate/validate';
 export { Random } from './random';

@@ -88,7 +88,7 @@ describe('the packed tarball', () => {
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
     expect(files).toContain('chaos/targets/fileCalls/gate.pl');
     expect(files).toContain('chaos/reproduce/helpers.sh');
-    expect(files).toContain('chaos/suite/plans/watch-from-compaction.json');
+    expect(files).toContain('chaos/plans/saved/watch-from-compaction.json');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json']));
     for (const name of ['testcontainers', '@grpc/grpc-js', 'lmdb']) {

@@ -14,7 +14,7 @@ import { isInternalError } from '../../src/basics/internalError';
 import { UsageError } from '../../src/runtime/command/usageError';
 import { OutOfTime } from '../stage/errors';
 import type { EarlierDefects } from '../stage/test';
-import { readPlan } from '../suite/explore/plan/planFile';
+import { readPlan } from '../plans/format/planFile';
 import type { TargetChoice } from '../targets/makeTarget';
 import { openBuild, type Build, type BuildOptions, type Pair, type Side } from './build';
 import { compareResponses } from './responses';

@@ -7,9 +7,9 @@ import { thisMachine } from '../machine';
 import type { ProfileName } from '../profile';
 import { Admission, SAMPLE_MS } from '../schedule/admission';
 import { runTest, type MakeCluster } from '../stage';
-import type { Scope } from '../suite/explore/plan/drawPlan';
-import { Ground } from '../suite/explore/run/ground';
-import { survey } from '../suite/explore/survey';
+import type { Scope } from '../plans/draw/drawPlan';
+import { Ground } from '../plans/run/ground';
+import { survey } from '../plans/draw/survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
 import { pause, settleAll } from '../wait';
 

@@ -11,17 +11,17 @@ import { isInternalError } from '../../src/basics/internalError';
 import { plainMessage, type Failure } from '../../src/client';
 import type { WireTap } from '../../src/client/wireTap';
 import { mapFields, op } from '../../src/history';
-import { isEtcdRequest, isOpaque, isRequest, requestOf } from '../suite/explore/plan/plan';
-import type { Plan, RequestStep, Step } from '../suite/explore/plan/plan';
-import { preconditionsOf } from '../suite/explore/plan/preconditions';
-import { describeCluster, describePlanned } from '../suite/explore/plan/traits';
-import { Background } from '../suite/explore/run/background';
-import { mayWrite } from '../suite/explore/run/expected';
-import { CaseFailure } from '../suite/explore/run/failure';
-import type { Ground } from '../suite/explore/run/ground';
-import { Members } from '../suite/explore/run/members';
-import type { Scene } from '../suite/explore/run/scene';
-import { Watches } from '../suite/explore/run/watches';
+import { isEtcdRequest, isOpaque, isRequest, requestOf } from '../plans/format/plan';
+import type { Plan, RequestStep, Step } from '../plans/format/plan';
+import { preconditionsOf } from '../plans/format/preconditions';
+import { describeCluster, describePlanned } from '../plans/format/traits';
+import { Background } from '../plans/run/background';
+import { mayWrite } from '../plans/run/expected';
+import { CaseFailure } from '../plans/run/failure';
+import type { Ground } from '../plans/run/ground';
+import { Members } from '../plans/run/members';
+import type { Scene } from '../plans/run/scene';
+import { Watches } from '../plans/run/watches';
 
 export type Message = Readonly<Record<string, unknown>>;
 

@@ -3,18 +3,12 @@ import fc from 'fast-check';
 import { rangeOfAllKeys } from '../../models/oracle/requests';
 import { MIB } from '../../src/basics/sizes';
 import { Random } from '../random';
-import { plansOf } from '../suite/explore/plan/drawPlan';
-import type { FeatureName } from '../suite/explore/plan/features';
-import {
-  implicitLeases,
-  isRequest,
-  SHORT_LEASE,
-  type Plan,
-  type Step,
-} from '../suite/explore/plan/plan';
-import { objectList } from '../suite/explore/plan/requests';
-import { featuresOfStep, leasesIn } from '../suite/explore/plan/traits';
-import { blockingRpcs } from '../suite/requests/calls/rpcs';
+import { plansOf } from '../plans/draw/drawPlan';
+import type { FeatureName } from '../plans/draw/features';
+import { implicitLeases, isRequest, SHORT_LEASE, type Plan, type Step } from '../plans/format/plan';
+import { objectList } from '../plans/draw/requests';
+import { featuresOfStep, leasesIn } from '../plans/format/traits';
+import { blockingRpcs } from '../plans/calls/rpcs';
 import type { Build, Pair } from './build';
 
 export const planCounts = { usual: 40, short: 10 };

@@ -2,7 +2,7 @@
 import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed, overallVerdict, passed, type PropertyResult } from '../../reports';
 import { op } from '../../src/history';
-import { planText } from '../suite/explore/plan/planFile';
+import { planText } from '../plans/format/planFile';
 import type { Build, Side } from './build';
 import { comparedResult, withTrials } from './results';
 import { tryFindings } from './trials';

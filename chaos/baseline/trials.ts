@@ -8,9 +8,9 @@ import type { Tally, Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { groupBy } from '../../src/basics/lists';
 import { hasSameReason } from '../checks/crash';
-import { fittedOrReason } from '../suite/explore/plan/fit';
-import { parsePlan } from '../suite/explore/plan/planFile';
-import { replayOnce, type Replayed } from '../suite/explore/search/replay';
+import { fittedOrReason } from '../plans/format/fit';
+import { parsePlan } from '../plans/format/planFile';
+import { replayOnce, type Replayed } from '../plans/search/replay';
 import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
 import { chanceLimits, decide, noRuns, withRun } from './decision';
 

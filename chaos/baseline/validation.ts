@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ApiTable, ApiTableRow } from '../../reports';
 import type { Trial } from '../../reports/changes';
 import type { BaselineComparison } from '../../reports/runReport';
-import { validate } from '../suite/validation/validate';
+import { validate } from '../validate/validate';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { openBaseline } from './baseline';
 import { openBuild, otherSide, type Pair, type Side } from './build';

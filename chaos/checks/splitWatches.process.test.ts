@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { diagnose } from '../../reports';
 import { op } from '../../src/history';
-import { runChaos } from '../suite/underFaults';
+import { runChaos } from '../runners/underFaults';
 import { endpoints } from '../targets/endpoints';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
 import { watchDefects } from '../testing/faultyStores/watchDefects';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { PropertyResult } from '../../reports';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
-import { runChaos } from '../suite/underFaults';
+import { runChaos } from '../runners/underFaults';
 import type { Cluster, RunningCluster } from '../target';
 import { endpoints } from '../targets/endpoints';
 import { referenceProcess } from '../targets/referenceProcess';

@@ -18,7 +18,7 @@ jest.mock('../machine', () => ({
   ...jest.requireActual<object>('../machine'),
   touchDisk: () => Promise.resolve(),
 }));
-jest.mock('./explore/run/restoreTool');
+jest.mock('../plans/run/restoreTool');
 
 const HOUR_MS = 3_600_000;
 const STEP_MS = 500;

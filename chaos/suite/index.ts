@@ -1,9 +1,9 @@
 /** All cluster tests: short ones (situations) for `verify`, long ones (scenarios) for `chaos`. */
-import { crashes, shortCrashSweep } from './crashes/sweep';
-import { corruption } from './durability/corruption';
+import { crashes, shortCrashSweep } from '../searches/crashes/sweep';
+import { corruption } from '../searches/corruption/corruption';
 import { allFaultsScenario, faultScenarios } from './durability/faultRuns';
 import { pairSituations } from './durability/pairs';
-import { exploreScenario } from './explore/explore';
+import { exploreScenario } from '../searches/explore/explore';
 import { listWithoutDatabase, watchAfterRaces } from './kubernetes';
 import { leaseExpirySituations } from './leases/expiry';
 import { leases } from './leases/manyLeases';
@@ -17,17 +17,17 @@ import { listsUnderFaults } from './members/lists';
 import { membershipSituations } from './members/membership';
 import { outsiderSituations } from './members/outsiders';
 import { removedLeaderReads } from './members/removedLeaders';
-import { messages } from './messages/messages';
-import { permissionSituations } from './permissions/permissions';
+import { messages } from '../searches/messages/messages';
+import { permissionSituations } from '../searches/permissions/permissions';
 import { withAftermathChecks } from './resources/aftermath';
 import { costSituations } from './resources/costs';
 import { easegress } from './resources/easegress';
 import { memoryLeakSituation } from './resources/heldMemory';
 import { leftoverSituations } from './resources/leftovers';
 import { memoryScenario } from './resources/memory';
-import { savedSituations } from './savedPlans';
-import type { Scenario } from './scenario';
-import type { Situation } from './situation';
+import { savedSituations } from '../runners/savedPlans';
+import type { Scenario } from '../runners/scenario';
+import type { Situation } from '../runners/situation';
 import { snapshot } from './snapshots/interrupted';
 import { lag } from './snapshots/lag';
 import { fullDiskDefrag } from './space/fullDisks';
@@ -37,9 +37,9 @@ import { eventsBesideReads } from './watches/sharedConnections';
 import { watchers } from './watches/slowWatchers';
 import { watchStartSituations } from './watches/starts';
 
-export { runSituations } from './runSituations';
-export { runScenarioList } from './runScenarios';
-export type { Scenario } from './scenario';
+export { runSituations } from '../runners/runSituations';
+export { runScenarioList } from '../runners/runScenarios';
+export type { Scenario } from '../runners/scenario';
 
 export const situations: readonly Situation[] = [
   shortCrashSweep,

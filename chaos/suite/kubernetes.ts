@@ -5,7 +5,7 @@ import { op, type TxnOutput } from '../../src/history';
 import { violation, pass, inParallel, noVerdict, watchMark } from '../stage';
 import { nthKey } from './filling';
 import { withinResponsiveTime } from './responsiveWait';
-import type { Situation } from './situation';
+import type { Situation } from '../runners/situation';
 import { Listener } from './watches/listener';
 
 const PREFIX = '/registry/pods/';

@@ -11,7 +11,7 @@ import type { MakeCluster } from '../stage';
 import { behindGrpcProxy } from '../targets/grpcProxy';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { situations } from '.';
-import { runSituation } from './situationRun';
+import { runSituation } from '../runners/situationRun';
 import { plantedDefects, type Plant } from './testing/plantedDefects';
 import { nodeArgvFor } from './testing/plants';
 import { releasedBugs, type ReleasedBug } from './testing/releasedBugs';

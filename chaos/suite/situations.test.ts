@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { situations } from '.';
-import { readPlan } from './explore/plan/planFile';
-import { PLANS_FOLDER } from './savedPlans';
+import { readPlan } from '../plans/format/planFile';
+import { PLANS_FOLDER } from '../runners/savedPlans';
 import { ownTests, plantedDefects } from './testing/plantedDefects';
 import { releasedBugs } from './testing/releasedBugs';
 

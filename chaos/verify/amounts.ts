@@ -1,5 +1,5 @@
 /** The work of each part of `verify`. It is the same on every machine, and for every store. */
-import { CASES_DEFAULT } from '../suite/explore/explore';
+import { CASES_DEFAULT } from '../searches/explore/explore';
 
 /** A part does a number of things or, if the user asks for that, works for a time. */
 export type Amount = { readonly count: number } | { readonly seconds: number };

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { skipped, type CheckResult } from '../../reports';
 import type { Scheduler, Job, Slot } from '../schedule/scheduler';
 import { runTest, stoppedResult } from '../stage';
-import { EXPLORE, exploreTest } from '../suite/explore/explore';
-import { casesCheck } from '../suite/explore/search/results';
+import { EXPLORE, exploreTest } from '../searches/explore/explore';
+import { casesCheck } from '../plans/search/results';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import type { PartOptions } from './options';
 

@@ -1,6 +1,6 @@
 /** The plans of `explore` find no defect in the simulated reference store, and repeat exactly. */
 import fc from 'fast-check';
-import { plansOf } from '../../chaos/suite/explore/plan/drawPlan';
+import { plansOf } from '../../chaos/plans/draw/drawPlan';
 import { addMarks, noMarks, simulate } from '../../src/simulator';
 import { propertyRuns } from '../setup/propertyRuns';
 import { simulationOf, simulatorScope } from './explorePlans';

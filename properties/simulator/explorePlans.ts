@@ -3,12 +3,12 @@
  * step gets a moment in virtual time, and the simulator's own oracle and invariants judge the run.
  * Steps that need the gRPC server, such as raw calls and alarms, are left out.
  */
-import type { Scope } from '../../chaos/suite/explore/plan/drawPlan';
-import { featureNames, features } from '../../chaos/suite/explore/plan/features';
-import { offeredFlags } from '../../chaos/suite/explore/plan/flags';
-import { isFault, isRequest, requestOf } from '../../chaos/suite/explore/plan/plan';
-import type { ClusterStep, MemberChoice, Plan, Request } from '../../chaos/suite/explore/plan/plan';
-import { preconditionsOf } from '../../chaos/suite/explore/plan/preconditions';
+import type { Scope } from '../../chaos/plans/draw/drawPlan';
+import { featureNames, features } from '../../chaos/plans/draw/features';
+import { offeredFlags } from '../../chaos/plans/format/flags';
+import { isFault, isRequest, requestOf } from '../../chaos/plans/format/plan';
+import type { ClusterStep, MemberChoice, Plan, Request } from '../../chaos/plans/format/plan';
+import { preconditionsOf } from '../../chaos/plans/format/preconditions';
 import { isReadOnly, mapFields } from '../../src/history';
 import { noPermission } from '../../src/reference/kv/access/accessState';
 import { calmOptions, type FaultTarget, type SimFault, type SimPlan } from '../../src/simulator';

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 
 import { crashSignature } from '../../chaos/checks/crash';
 import { situations } from '../../chaos/suite';
-import { kinds } from '../../chaos/suite/explore/run/failure';
-import type { Defect } from '../../chaos/suite/explore/search/defects';
-import { findingOfDefect } from '../../chaos/suite/explore/search/results';
+import { kinds } from '../../chaos/plans/run/failure';
+import type { Defect } from '../../chaos/plans/search/defects';
+import { findingOfDefect } from '../../chaos/plans/search/results';
 import { parseKnownFailures } from '../../reports';
 import { issueWithId } from '../../reports/diagnosis/upstream';
 import { affects } from '../../reports/diagnosis/upstreamIssue';

@@ -1,4 +1,4 @@
-import { readPlan } from '../../chaos/suite/explore/plan/planFile';
+import { readPlan } from '../../chaos/plans/format/planFile';
 import { storedBy } from './testing/versions';
 
 it('the saved situation of bbba896a opens as a plan, with its blocks expanded', () => {

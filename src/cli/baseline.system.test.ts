@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { validateWithBaseline } from '../../chaos/baseline/validation';
-import type { Step } from '../../chaos/suite/explore/plan/plan';
-import { planText } from '../../chaos/suite/explore/plan/planFile';
+import type { Step } from '../../chaos/plans/format/plan';
+import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
 import type { RunReport } from '../../reports';

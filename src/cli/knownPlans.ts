@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join, parse } from 'node:path';
 
 import type { EarlierDefects } from '../../chaos/stage/test';
-import { added, assertWithinLimits, planLimits } from '../../chaos/suite/explore/plan/limits';
-import type { Amounts } from '../../chaos/suite/explore/plan/limits';
-import { parsePlan } from '../../chaos/suite/explore/plan/planFile';
+import { added, assertWithinLimits, planLimits } from '../../chaos/plans/format/limits';
+import type { Amounts } from '../../chaos/plans/format/limits';
+import { parsePlan } from '../../chaos/plans/format/planFile';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';
 import { storedRuns } from '../../reports/nights/storedRuns';

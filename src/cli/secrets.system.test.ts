@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import fc from 'fast-check';
-import { planText } from '../../chaos/suite/explore/plan/planFile';
+import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
 import { shellWord } from '../basics/shell';

@@ -10,9 +10,9 @@ import { unsupportedReason } from '../../target';
 import { loopDiskSkipReason } from '../../targets/loopDisk';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { kubernetesWorkload, registerWorkload, txnWorkload, type Workload } from '../../workloads';
-import { shrunkPowerFailures } from '../crashes/sweep';
-import { scenarioOf, type LongTest, type Scenario } from '../scenario';
-import { underFaults } from '../underFaults';
+import { shrunkPowerFailures } from '../../searches/crashes/sweep';
+import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
+import { underFaults } from '../../runners/underFaults';
 
 interface FaultRun extends Pick<LongTest, 'name' | 'promise' | 'clusterOptions'> {
   readonly faults: (random: Random, settings: RunSettings) => readonly Fault[];

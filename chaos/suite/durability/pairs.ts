@@ -8,7 +8,7 @@ import type { RequestOutcome } from '../../../src/client';
 import { noVerdict, type TestVerdict, type Stage } from '../../stage';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { fillKeys } from '../filling';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { leaveBehind, nonLeaders, shortLog, untilServes } from '../snapshots/leftBehind';
 import { checkReplicasAgree } from './replicasAgree';
 

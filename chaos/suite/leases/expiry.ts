@@ -4,7 +4,7 @@ import { violation, pass, suspiciousVerdict, noVerdict, type StepMark } from '..
 import { create } from '../kubernetes';
 import { listedLease } from '../resources/aftermath';
 import { withinResponsiveTime } from '../responsiveWait';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { untilServes } from '../snapshots/leftBehind';
 import { grant, valueAt } from './leasedKeys';
 

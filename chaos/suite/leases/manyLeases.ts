@@ -10,8 +10,8 @@ import type { RequestOptions } from '../../../src/client';
 import { faults } from '../../faults/faults';
 import { inParallel, type Stage } from '../../stage';
 import { scriptRules } from '../../stage/recordings';
-import { Background } from '../background';
-import { scenarioOf, decided, type Scenario } from '../scenario';
+import { Background } from '../../stage/background';
+import { scenarioOf, decided, type Scenario } from '../../runners/scenario';
 import { renew, grant, countAlive, noteGone, type LeasedKey } from './leasedKeys';
 
 const LEASE_COUNT = 300;

@@ -1,8 +1,8 @@
 /** Scripted lease tests: paused leaders and leader changes. */
 import { violation, pass, suspiciousVerdict, noVerdict } from '../../stage';
 import type { FailVerdict, TestVerdict, Stage } from '../../stage';
-import { Background } from '../background';
-import type { Situation } from '../situation';
+import { Background } from '../../stage/background';
+import type { Situation } from '../../runners/situation';
 import { cutOff } from '../snapshots/leftBehind';
 import { grant, valueAt, renew, countAlive, type LeasedKey } from './leasedKeys';
 

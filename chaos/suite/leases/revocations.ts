@@ -13,7 +13,7 @@ import {
 import type { FailVerdict, Stage, TestVerdict, StepMark } from '../../stage';
 import { fillKeys } from '../filling';
 import { listedLease } from '../resources/aftermath';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { valueAt, grant } from './leasedKeys';
 
 const LEASE_COUNT = 60;

@@ -3,7 +3,7 @@ import { findingKinds } from '../../../models';
 import type { RequestOutcome } from '../../../src/client';
 import { pass, Undecided, violation, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { WORK_LIMIT_MS, stalls, STALL_SECONDS } from '../responsiveWait';
-import { needsThreeMembers, type Situation } from '../situation';
+import { needsThreeMembers, type Situation } from '../../runners/situation';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
 import { Listener } from '../watches/listener';
 

@@ -5,7 +5,7 @@ import type { Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { nthKey } from '../filling';
 import { WORK_LIMIT_MS } from '../responsiveWait';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 
 const SHORT_ROUNDS = 25;
 const GROWTH = 8;

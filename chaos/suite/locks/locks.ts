@@ -10,8 +10,8 @@ import { op, type Operation } from '../../../src/history';
 import type { Random } from '../../random';
 import { violation, pass, noVerdict, type TestVerdict } from '../../stage';
 import { pause } from '../../wait';
-import { Background } from '../background';
-import type { Situation } from '../situation';
+import { Background } from '../../stage/background';
+import type { Situation } from '../../runners/situation';
 
 const LOCK_NAME = 'l';
 const ELECTION_NAME = 'e';

@@ -3,7 +3,7 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { nthKey } from '../filling';
 import { grant, readValue } from '../leases/leasedKeys';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { shortLog } from '../snapshots/leftBehind';
 import { Listener } from '../watches/listener';
 import { WatchCounter } from '../watches/watchCounter';

@@ -4,7 +4,7 @@ import type { Member } from '../../../src/api';
 import type { Ok, RequestOutcome } from '../../../src/client';
 import type { HistoryRecorder, MemberListOutput } from '../../../src/history';
 import { violation, pass, Unsupported, type Stage } from '../../stage';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
 
 /** Time to wait so that a request reaches a member that cannot respond yet. */

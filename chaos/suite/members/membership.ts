@@ -10,7 +10,7 @@ import {
   type Stage,
 } from '../../stage';
 import { waitFor } from '../../wait';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 
 export async function listMembers(stage: Stage, endpoint: number): Promise<readonly Member[]> {
   const send = () => stage.client.memberList({}, { endpoint });

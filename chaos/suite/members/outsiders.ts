@@ -6,7 +6,7 @@ import { op } from '../../../src/history';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { TargetError } from '../../target';
 import { grant, valueAt } from '../leases/leasedKeys';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { cutOff, nonLeaders, untilServes } from '../snapshots/leftBehind';
 import { lastList, listMembers } from './membership';
 

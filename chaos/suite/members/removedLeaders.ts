@@ -1,6 +1,6 @@
 /** Scripted tests in which a leader removes itself from the cluster. */
 import { violation, pass, noVerdict } from '../../stage';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { cutOff } from '../snapshots/leftBehind';
 
 const READ_COUNT = 5;

@@ -3,7 +3,7 @@ import { pass, runTest, type Stage, type TestVerdict } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { pause } from '../../wait';
 import { withinResponsiveTime } from '../responsiveWait';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { listedLease, withAftermathChecks } from './aftermath';
 import { gaugesOf } from './gauges';
 

@@ -4,7 +4,7 @@ import { firstResult } from '../../../src/basics/lists';
 import { ResponsiveTime } from '../../machine';
 import { violation, Undecided, unlessUnsupported, type FailVerdict, type Stage } from '../../stage';
 import { withinResponsiveTime } from '../responsiveWait';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 import { auditsByStage } from '../watches/listener';
 import { gaugesOf, type Gauges } from './gauges';
 

@@ -15,7 +15,7 @@ import {
 import type { TestVerdict, Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { fillKeys, nthKey } from '../filling';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { WatchCounter } from '../watches/watchCounter';
 import { allKeys, rangeCalls, smallCalls, type Calls, type CallInputs } from './costlyCalls';
 

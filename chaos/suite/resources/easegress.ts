@@ -14,7 +14,7 @@ import { op } from '../../../src/history';
 import { checkGrowth, type MemoryGrowth } from '../../checks/memory';
 import { inParallel, type Stage } from '../../stage';
 import { memoryAmounts, memoryBytesMax, inMemoryLogOf } from '../../stage/memory';
-import { decided, type LongTest, type Scenario } from '../scenario';
+import { decided, type LongTest, type Scenario } from '../../runners/scenario';
 
 const PIPELINES = 1_000;
 const STATUS_BYTES = 1_536;

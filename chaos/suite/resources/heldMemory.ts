@@ -7,7 +7,7 @@ import { MIB } from '../../../src/basics/sizes';
 import { violation, pass, inParallel, Unsupported, type Stage } from '../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { Listener } from '../watches/listener';
 import { gaugesOf } from './gauges';
 

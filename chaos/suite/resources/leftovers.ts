@@ -1,7 +1,7 @@
 /** Tests that a member's gauges return to their previous values after clients have left. */
 import { violation, pass, inParallel, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { ignoredCompaction } from '../ignoredCompaction';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { Listener, wholeKeyspace } from '../watches/listener';
 import { unrecoveredGauges } from './aftermath';
 import { gaugesOf, type Gauges } from './gauges';

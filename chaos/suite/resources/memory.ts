@@ -8,7 +8,7 @@ import { failed, inconclusive, passed, skipped } from '../../../reports';
 import { describeLogWindow, MEMORY_UNMEASURABLE_REASON } from '../../checks/memory';
 import type { Stage } from '../../stage';
 import { inMemoryLogOf } from '../../stage/memory';
-import { scenarioOf, type LongTest, type Scenario } from '../scenario';
+import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { MIB } from '../../../src/basics/sizes';
 
 const SNAPSHOT_COUNT = 100;

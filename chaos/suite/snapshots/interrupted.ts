@@ -17,7 +17,7 @@ import type { Stage } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../target';
-import { scenarioOf, decided } from '../scenario';
+import { scenarioOf, decided } from '../../runners/scenario';
 
 const VALUE_BYTES = 64 * 1024;
 /** Number of keys; enough that a snapshot takes a while to send. */

@@ -15,8 +15,8 @@ import { memoryBytesMax } from '../../stage/memory';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../target';
 import { waitFor } from '../../wait';
-import { scenarioOf, decided } from '../scenario';
-import { needsThreeMembers } from '../situation';
+import { scenarioOf, decided } from '../../runners/scenario';
+import { needsThreeMembers } from '../../runners/situation';
 import { untilSeen, openReader, type EventReader } from '../watches/eventReader';
 import {
   checkAsPredicted,

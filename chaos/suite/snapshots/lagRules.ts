@@ -8,7 +8,7 @@
  */
 import { defineCheck, findingKinds } from '../../../models';
 import { inconclusive, passed, skipped, type CheckResult } from '../../../reports';
-import { decided } from '../scenario';
+import { decided } from '../../runners/scenario';
 
 export type LagFault = 'kill' | 'partition' | 'pause';
 export type CatchUpMethod = 'log' | 'snapshot';

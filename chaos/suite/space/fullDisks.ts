@@ -1,7 +1,7 @@
 /** Test cases in which a member's disk is full during maintenance. */
 import { violation, pass, noVerdict } from '../../stage';
 import { fillKeys } from '../filling';
-import type { Situation } from '../situation';
+import type { Situation } from '../../runners/situation';
 
 /** Tests that a defragmentation without space for its copy fails without harming the member. */
 export const fullDiskDefrag: Situation = {

@@ -9,7 +9,7 @@ import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../.
 import { MIB } from '../../../src/basics/sizes';
 import type { RunSettings, Stage } from '../../stage';
 import { SteadyWriter } from '../../workloads/clients/steadyWriter';
-import { scenarioOf, decided } from '../scenario';
+import { scenarioOf, decided } from '../../runners/scenario';
 
 const VALUE_BYTES = 100_000;
 /** Half of the quota is for live data, and the other half for old revisions. */

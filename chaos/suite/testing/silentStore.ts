@@ -2,7 +2,7 @@
 import type { EtcdClient } from '../../../src/client';
 import { stubStatus } from '../../stage/testing';
 import { capabilities, type Cluster, type RunningCluster } from '../../target';
-import { emptyResponse } from '../validation/testing';
+import { emptyResponse } from '../../validate/testing';
 
 export type ResponseMode = 'served, and says nothing' | 'refused' | 'not answered';
 

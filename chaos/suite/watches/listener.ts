@@ -5,7 +5,7 @@ import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/client'
 import { hasResponse, violation, Undecided, Unsupported, watchMark } from '../../stage';
 import type { FailVerdict, Stage } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
-import { SETTLE_MS, WatchAudit } from './watchAudit';
+import { SETTLE_MS, WatchAudit } from '../../plans/run/watchAudit';
 
 /** One event, notification or state change of a watch stream. */
 export interface WatchMessage {

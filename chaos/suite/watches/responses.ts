@@ -2,7 +2,7 @@
 import { findingKinds } from '../../../models';
 import { violation, pass, inParallel, noVerdict, Unsupported, watchMark } from '../../stage';
 import type { StepMark } from '../../stage';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { Listener, wholeKeyspace } from './listener';
 
 /** Notifications that may still be outdated after a write, because they were already queued. */

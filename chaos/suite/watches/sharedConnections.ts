@@ -1,8 +1,8 @@
 /** Scripted tests in which reads and a watch share one connection. */
 import { violation, pass, noVerdict, watchMark, Unsupported } from '../../stage';
 import type { TestVerdict, Stage } from '../../stage';
-import { Background } from '../background';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { Background } from '../../stage/background';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 
 const VALUE_BYTES = 100_000;
 const KEYS_COUNT = 10;

@@ -7,8 +7,8 @@ import { formatMib } from '../../../models/memory';
 import { skipped, type CheckResult } from '../../../reports';
 import { MIB } from '../../../src/basics/sizes';
 import type { Stage } from '../../stage';
-import { Background } from '../background';
-import { scenarioOf, decided, type LongTest, type Scenario } from '../scenario';
+import { Background } from '../../stage/background';
+import { scenarioOf, decided, type LongTest, type Scenario } from '../../runners/scenario';
 import { untilSeen, openReader, type EventReader } from './eventReader';
 
 const STREAM_COUNT = 10;

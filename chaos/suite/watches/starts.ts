@@ -2,7 +2,7 @@
 import { violation, pass, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
-import { oneMemberAndClients, type Situation } from '../situation';
+import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { Listener, wholeKeyspace } from './listener';
 
 async function putSome(stage: Stage, count: number, value = '1'): Promise<number> {

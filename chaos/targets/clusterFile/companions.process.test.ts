@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { faults } from '../../faults/faults';
 import { Stage } from '../../stage';
-import { SearchedStore } from '../../suite/requests/store';
+import { SearchedStore } from '../../searches/requests/store';
 import type { RunningCluster } from '../../target';
 import { describeWithEtcd } from '../../testing';
 import { waitFor } from '../../wait';

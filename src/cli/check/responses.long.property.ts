@@ -10,7 +10,7 @@ import {
   type RunObservations,
 } from '../../../chaos/checks/checkChaosRun';
 import { stubCluster } from '../../../chaos/stage/testing';
-import { withoutOverlaps, transactions } from '../../../chaos/suite/requests/transactions';
+import { withoutOverlaps, transactions } from '../../../chaos/plans/draw/transactions';
 import { workloads, type Workload } from '../../../chaos/workloads';
 import { checkLinearizable, etcd, judge, ModelError, registeredModels } from '../../../models';
 import { judgeRules, type Judgement } from '../../../models';

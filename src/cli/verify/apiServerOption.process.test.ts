@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { apiServerTest, runUnderFaults } from '../../../chaos';
-import { startShapeStore } from '../../../chaos/suite/apiserver/testing/shapeStore';
+import { startShapeStore } from '../../../chaos/apiserver/testing/shapeStore';
 import { ROOTED_KEY } from '../../../chaos/targets/storeInUse/footprint';
 import { EtcdClient, FROM_KEY } from '../../client';
 import { checkApiServerOption, type ApiServerFlags } from './apiServerOption';

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { planText } from '../../../chaos/suite/explore/plan/planFile';
+import { planText } from '../../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 const MAIN = join(__dirname, '../../../dist/src/cli/main.js');

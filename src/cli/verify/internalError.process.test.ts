@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nothing, runScenarioList, workloads } from '../../../chaos';
-import { underFaults } from '../../../chaos/suite/underFaults';
+import { underFaults } from '../../../chaos/runners/underFaults';
 import { endpoints } from '../../../chaos/targets/endpoints';
 import { catalogue } from '../../../models/rules/catalogue';
 import { overallVerdict } from '../../../reports';

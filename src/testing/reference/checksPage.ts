@@ -6,7 +6,7 @@ import ts from 'typescript';
 
 import { apiServerTest, faults, hasTag, profiles, scenarios, situations } from '../../../chaos';
 import { workloads, type Scenario } from '../../../chaos';
-import { exemptions } from '../../../chaos/suite/requests/exemptions';
+import { exemptions } from '../../../chaos/plans/run/exemptions';
 import { catalogue } from '../../../models/rules/catalogue';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
@@ -59,15 +59,15 @@ function memberChecks(): readonly TitledCheck[] {
 }
 
 function requestChecks(): readonly TitledCheck[] {
-  return checksDeclaredIn('chaos/suite/requests/checks.ts');
+  return checksDeclaredIn('chaos/plans/run/checks.ts');
 }
 
 /** Returns the ids of the checks of `crucible verify` and of the searches of `crucible chaos`. */
 export function builtInCheckIds(): readonly string[] {
   const searches = checksDeclaredIn(
-    'chaos/suite/explore/search/results.ts',
-    'chaos/suite/messages/messages.ts',
-    'chaos/suite/durability/corruption.ts',
+    'chaos/plans/search/results.ts',
+    'chaos/searches/messages/messages.ts',
+    'chaos/searches/corruption/corruption.ts',
   );
   const checks = [...historyChecks(), ...memberChecks(), ...requestChecks(), ...searches];
   return [...checks.map(({ id }) => id), ...situations.map(({ name }) => name)];

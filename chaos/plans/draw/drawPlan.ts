@@ -1,0 +1,212 @@
+/** The fast-check arbitrary of plans: a cluster, some features, and their shuffled steps. */
+import fc from 'fast-check';
+import { weighted } from '../../../models/oracle/requests';
+import { leavesOf, mapFields } from '../../../src/history';
+import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
+import { featureNames, features, type Episode, type FeatureName, type Setting } from './features';
+import { limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
+import { isEtcdRequest, isFault, isRequest } from '../format/plan';
+import type { ClusterPlan, Plan, Step } from '../format/plan';
+import * as drawn from './requests';
+import { featuresOfStep } from '../format/traits';
+
+/** What plans may use on one store. */
+export interface Scope {
+  /** The features for each number of members. */
+  readonly features: ReadonlyMap<number, readonly FeatureName[]>;
+  readonly flags: OfferedFlags;
+  readonly isKubernetes: boolean;
+  /** Whether other clients use the store, so that no step may harm it. */
+  readonly isLive: boolean;
+}
+
+/** The most features that a case has of each cost. One that pays for peers always uses them. */
+const featuresMax = { low: 8, usual: 4, peers: 2 };
+/** How many tuning flags a case draws. Some are drawn twice. */
+const TUNING_DRAWS = 12;
+const QUICK_OPERATIONS_MAX = 20;
+const contender = { clients: 3, times: 12 };
+/** How many times a case draws from the generators of its features. */
+const drawCounts = { minLength: 8, maxLength: 26, size: 'max' } as const;
+/** A case on three members costs five times as much as on one, so they get most of the time. */
+const weightsOfSizes: Readonly<Record<number, number>> = { 1: 76, 3: 23, 5: 1 };
+
+/**
+ * Capabilities depend on the machine and the user. So plans are drawn as if the target had them
+ * all, and then lose what it cannot do, and a seed gives the same cases everywhere.
+ */
+export function plans(scope: Scope): fc.Arbitrary<Plan> {
+  const drawable = [...scope.features].map(([size, possible]) => {
+    const isDrawn = (name: FeatureName): boolean => {
+      const { needs, cost } = features[name];
+      if (needs === undefined) return possible.includes(name);
+      return suits(name, scope) && (size > 1 || cost !== 'peers');
+    };
+    return [size, featureNames.filter(isDrawn)] as const;
+  });
+  const all = new Map(drawable);
+  return plansOf({ ...scope, features: all }).map(({ cluster, steps }) => {
+    const possible = scope.features.get(cluster.members)!;
+    const lacking = all.get(cluster.members)!.filter((name) => !possible.includes(name));
+    return { cluster, steps: steps.flatMap((step) => withoutFeatures(step, lacking)) };
+  });
+}
+
+/** Whether the profile, the store's flags and the safety of a live cluster allow a feature. */
+export function suits(name: FeatureName, scope: Omit<Scope, 'features'>): boolean {
+  const { isSafe, isForKubernetes, flags: purposes = [] } = features[name];
+  if ((scope.isLive && !isSafe) || (scope.isKubernetes && !isForKubernetes)) return false;
+  if (name === 'tls') return scope.flags.tls.length > 0;
+  return purposes.every((purpose) => scope.flags[purpose].length > 0);
+}
+
+function withoutFeatures(step: Step, lacking: readonly FeatureName[]): readonly Step[] {
+  const plain = withoutGaps({
+    ...step,
+    ...(lacking.includes('load') && { isUnderLoad: undefined }),
+    ...(lacking.includes('snapshot') && { bySnapshot: undefined }),
+  });
+  return featuresOfStep(plain).some((name) => lacking.includes(name)) ? [] : [plain];
+}
+
+/** Draws from exactly the features of the scope. */
+export function plansOf(scope: Scope): fc.Arbitrary<Plan> {
+  const sizes = [...scope.features.keys()].map(
+    (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
+  );
+  const plan = weighted(...sizes).chain((members) => {
+    return someOf(scope.features.get(members)!).chain((names) =>
+      clusters(members, names, scope.flags).chain((cluster) => {
+        const has = (name: FeatureName): boolean => names.includes(name);
+        const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
+        return stepLists(names, setting).map((steps) => ({
+          cluster,
+          steps: scope.isLive ? steps.flatMap(harmless) : steps,
+        }));
+      }),
+    );
+  });
+  // fast-check prefers small and extreme values, which would make some features rare.
+  return fc.noBias(plan);
+}
+
+function someOf(names: readonly FeatureName[]): fc.Arbitrary<readonly FeatureName[]> {
+  const subsets = Object.entries(featuresMax).map(([cost, max]) => {
+    const all = names.filter((name) => (features[name].cost ?? 'usual') === cost);
+    // Even a store with few features gets cases that leave some of them out.
+    const minLength = all.length > 1 ? 1 : 0;
+    return fc.shuffledSubarray(all, { minLength, maxLength: Math.min(max, all.length) });
+  });
+  return fc.tuple(...subsets).map((chosen) => chosen.flat());
+}
+
+function clusters(
+  members: number,
+  names: readonly FeatureName[],
+  offered: OfferedFlags,
+): fc.Arbitrary<ClusterPlan> {
+  const tuningDraws = Math.min(TUNING_DRAWS, Math.ceil(offered.tuning.length / 2));
+  const choices = names
+    .flatMap((name) => [...(features[name].flags ?? []), ...(features[name].usefulFlags ?? [])])
+    .flatMap((purpose) =>
+      Array<typeof purpose>(purpose === 'tuning' ? tuningDraws : 1).fill(purpose),
+    )
+    .filter((purpose) => offered[purpose].length > 0)
+    .map((purpose) => fc.constantFrom(...offered[purpose]));
+  return fc.tuple(fc.tuple(...choices), fc.constantFrom(200, 2_000)).map(([all, keys]) => {
+    const flags = [...new Map(all.map((flag) => [nameOfFlag(flag), flag])).values()];
+    return {
+      members,
+      ...(names.includes('tls') && { tls: true }),
+      ...(flags.length > 0 && { flags }),
+      ...(names.includes('data') && { keys }),
+    };
+  });
+}
+
+function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrary<readonly Step[]> {
+  const basic = setting.isKubernetes ? drawn.objectRequests : drawn.keyRequests;
+  const own = names.flatMap((name) => features[name].steps?.(setting) ?? []);
+  const draws = weighted<readonly Step[]>(
+    [Math.max(1, Math.ceil(own.length / 2)), basic.map((step) => [step])],
+    ...own.map((steps) => [1, steps] as const),
+  );
+  const places = fc.array(fc.nat(99), { minLength: 5, maxLength: 5 });
+  const episodes = [
+    ...names.flatMap((name) => features[name].episode?.(setting) ?? []),
+    ...(setting.has('contention') ? [contentionOf(draws)] : []),
+  ]
+    // An episode sometimes happens twice, since the first may leave something behind.
+    .flatMap((episode) => [episode, weighted<Episode>([4, fc.constant([])], [1, episode])])
+    .map((episode) => fc.tuple(episode, places));
+  return fc
+    .tuple(fc.array(draws, drawCounts), fc.tuple(...episodes))
+    .map(([groups, placed]) => interleave(groups, placed))
+    .chain((steps) => fc.tuple(...steps.map((step) => withDelivery(step, setting))));
+}
+
+/** Gives some requests to other clients. They start late, since their writes end the model. */
+function contentionOf(draws: fc.Arbitrary<readonly Step[]>): fc.Arbitrary<Episode> {
+  return fc.array(draws, { minLength: 2, maxLength: 5, size: 'max' }).map((groups) => {
+    const requests = groups.flat().filter(isQuick);
+    return [[], requests.map((step) => ({ ...step, ...contender }))];
+  });
+}
+
+/** Whether a step is a request that is cheap enough to send many times. */
+function isQuick(step: Step): boolean {
+  if (step.f === 'txn' && leavesOf(step).length > QUICK_OPERATIONS_MAX) return false;
+  return isRequest(step) && !['scan', 'call'].includes(step.f) && step.padding === undefined;
+}
+
+/** Puts the parts of each episode between the groups of steps, at percentages of their length. */
+function interleave(
+  groups: readonly (readonly Step[])[],
+  episodes: readonly (readonly [Episode, readonly number[]])[],
+): readonly Step[] {
+  const parts = episodes.flatMap(([episode, percentages]) => {
+    // The latest place stays unused, so that more steps follow an episode than precede it.
+    const places = percentages.slice(0, episode.length + 1).sort((a, b) => a - b);
+    return episode.map((steps, i) => ({ steps, place: places[i]! }));
+  });
+  const others = groups.map((steps, i) => ({ steps, place: (100 * i) / groups.length }));
+  return [...others, ...parts].sort((a, b) => a.place - b.place).flatMap(({ steps }) => steps);
+}
+
+/** Draws when a step starts and, for a request, who sends it where and whether it is cancelled. */
+function withDelivery(step: Step, { members, has }: Setting): fc.Arbitrary<Step> {
+  const sometimes = <T>(isOn: boolean, count: number, values: fc.Arbitrary<T>) =>
+    weighted<T | undefined>([count - 1, fc.constant(undefined)], [isOn ? 1 : 0, values]);
+  const canOverlap = has('concurrency') && (isRequest(step) || isFault(step) || step.f === 'lead');
+  const afterMs = sometimes(canOverlap, 3, fc.constantFrom(0, 0, 1, 3, 10));
+  if (!isRequest(step)) return afterMs.map((ms) => withoutGaps({ ...step, afterMs: ms }));
+  // Root makes most changes of the state that later steps meet, or they would mostly be denied.
+  const isAdministrative = ['access', 'alarmRaise', 'alarmDisarm', 'call'].includes(step.f);
+  const users = weighted([5, drawn.userNames], [1, fc.constant('')]);
+  const delivery = fc.record({
+    member: fc.nat(members - 1).map((member) => step.member ?? (member || undefined)),
+    user: sometimes(has('auth') && step.f !== 'scan', isAdministrative ? 10 : 2, users),
+    cancelMs: sometimes(has('cancellation'), step.f === 'scan' ? 2 : 8, cancelTimes),
+    afterMs,
+    times: sometimes(has('repetition') && isQuick(step), 5, fc.constantFrom(2, 6, 12)).map(
+      (times) => step.times ?? times,
+    ),
+  });
+  return delivery.map((fields) => withoutGaps({ ...step, ...fields }));
+}
+
+const cancelTimes = fc.constantFrom(1, 2, 4, 8, 16, 32, 64);
+
+function withoutGaps(step: object): Step {
+  return Object.fromEntries(
+    Object.entries(step).filter(([, value]) => value !== undefined),
+  ) as Step;
+}
+
+/** Makes a step safe for a live cluster, or drops it. */
+export function harmless(step: Step): readonly Step[] {
+  // A list of leases would show those of other clients.
+  if (step.f === 'leaseLeases' || (step.f === 'txn' && writesAndReadsThePast(step))) return [];
+  if (step.f === 'txn') return [{ ...step, ...(forLiveCluster(step) as Step) }];
+  return [isEtcdRequest(step) || step.f === 'watch' ? mapFields(step, boundedKeys) : step];
+}

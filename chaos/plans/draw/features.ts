@@ -1,0 +1,235 @@
+/**
+ * The features that a case can combine. Each case draws only some of them (swarm testing), so that
+ * their steps meet often and a defect of one feature does not hide those of the others.
+ *
+ * How likely a feature is depends only on its cost. None is written for a particular defect.
+ */
+import fc from 'fast-check';
+import { weighted } from '../../../models/oracle/requests';
+import { op } from '../../../src/history';
+import type { Capability } from '../../target';
+import type { Limits, OfferedFlags } from '../format/flags';
+import { FILLED_KEY, LONG_TTL_SECONDS } from '../format/plan';
+import type { FaultName, MemberChoice, Request, Step } from '../format/plan';
+import * as drawn from './requests';
+
+export type FeatureName = keyof typeof features;
+
+/** What the generators of a feature know about the rest of the case. */
+export interface Setting {
+  readonly members: number;
+  readonly limits: Limits;
+  readonly isKubernetes: boolean;
+  readonly has: (name: FeatureName) => boolean;
+}
+
+/** Groups of steps that keep their order. The steps of other features come in between. */
+export type Episode = readonly (readonly Step[])[];
+
+export interface Feature {
+  readonly needs?: readonly Capability[];
+  /** The purposes of the flags that the feature cannot do without. */
+  readonly flags?: readonly (keyof OfferedFlags)[];
+  /** The purposes of flags that make it quicker. */
+  readonly usefulFlags?: readonly (keyof OfferedFlags)[];
+  /** A request that only a store with this feature serves. */
+  readonly sample?: Request;
+  /** Whether the feature cannot harm a live cluster. Default false. */
+  readonly isSafe?: boolean;
+  /** Whether a store for Kubernetes must have it. Default false. */
+  readonly isForKubernetes?: boolean;
+  /** `low`: it is quick and hinders no other feature. `peers`: it needs several members. */
+  readonly cost?: 'low' | 'peers';
+  readonly steps?: (setting: Setting) => fc.Arbitrary<readonly Step[]>;
+  readonly episode?: (setting: Setting) => fc.Arbitrary<Episode>;
+}
+
+const singly = (steps: fc.Arbitrary<Step>): fc.Arbitrary<readonly Step[]> => steps.map((s) => [s]);
+const some = (steps: fc.Arbitrary<Step>, maxLength: number): fc.Arbitrary<readonly Step[]> =>
+  fc.array(steps, { minLength: 1, maxLength, size: 'max' });
+const anyMember = ({ members }: Setting): fc.Arbitrary<MemberChoice> => fc.nat(members - 1);
+const leaseSample: Request = { f: 'leaseGrant', value: { ttlSeconds: LONG_TTL_SECONDS } };
+
+/** A fault and its end, at once or after other steps. The member may then take over as leader. */
+function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Arbitrary<Episode> {
+  const { members, has } = setting;
+  const canHitAll = !bySnapshot && f !== 'partition' && f !== 'pause';
+  const member = weighted<MemberChoice | 'all'>(
+    [3, anyMember(setting)],
+    [1, fc.constant('leader')],
+    [canHitAll ? 2 : 0, fc.constant('all')],
+  );
+  return fc
+    .tuple(member, drawn.oneIn(4), fc.boolean(), fc.boolean())
+    .map(([target, isBrief, isLoaded, leads]) => {
+      const fault: Step = {
+        f,
+        member: target,
+        ...(isLoaded && has('load') && { isUnderLoad: true }),
+      };
+      const end: readonly Step[] = [
+        // This step heals all faults, so it must not take the snapshot from another one.
+        { f: 'recover', ...(has('snapshot') && { bySnapshot: true }) },
+        ...(leads && has('leadership') ? [{ f: 'lead', member: 'recovered' } as const] : []),
+      ];
+      // A snapshot should bring changes that the member has not seen.
+      const endsAtOnce = (isBrief && !bySnapshot) || target === 'all' || members === 1;
+      return endsAtOnce ? [[fault, ...end]] : [[fault], end];
+    });
+}
+
+const faultFeature = (f: FaultName, ...needs: readonly Capability[]): Feature => ({
+  needs,
+  isForKubernetes: true,
+  episode: (setting) => faultEpisode(f, setting),
+});
+
+const membershipEpisode = (setting: Setting): fc.Arbitrary<Episode> =>
+  fc
+    .tuple(anyMember(setting), fc.boolean(), fc.boolean())
+    .chain(([member, isLearner, atFollower]) => {
+      const changes = isLearner
+        ? (['remove', 'addLearner', 'update', 'promote'] as const)
+        : (['update', 'remove', 'addVoter'] as const);
+      const steps = changes.map((f): readonly Step[] => [
+        { f, member, ...(atFollower && { atFollower }) },
+      ]);
+      return fc.subarray(steps, { minLength: 1 });
+    });
+
+/** Exceeds the quota and later, as etcd's manual says, makes room and disarms the alarm. */
+function quotaEpisode({ members }: Setting): fc.Arbitrary<Episode> {
+  const remedy: readonly Step[] = [
+    op.delete(FILLED_KEY),
+    { f: 'compact', value: { revision: -1, physical: true } },
+    ...Array.from({ length: members }, (_, member): Step => ({ f: 'defragment', member })),
+    { f: 'alarmDisarm', value: { alarm: 'NOSPACE' } },
+  ];
+  return fc.constant([[{ f: 'fill' }], remedy]);
+}
+
+function snapshotEpisode(setting: Setting): fc.Arbitrary<Episode> {
+  const others = (['partition', 'stop'] as const).filter(setting.has);
+  return fc.constantFrom('kill', ...others).chain((f) => faultEpisode(f, setting, true));
+}
+
+function historySteps({ has }: Setting): fc.Arbitrary<readonly Step[]> {
+  const weight = has('transactions') ? 1 : 0;
+  return singly(weighted<Step>([1, drawn.pastReads], [weight, drawn.pastReadsInTransactions]));
+}
+
+/** Gives every entry the same type, and keeps the names. */
+const tableOf = <Name extends string>(table: Record<Name, Feature>): Record<Name, Feature> => table;
+
+export const features = tableOf({
+  transactions: {
+    cost: 'low',
+    isSafe: true,
+    sample: op.txn({ success: [op.range('a')] }),
+    steps: () => singly(drawn.transactions),
+  },
+  nesting: {
+    cost: 'low',
+    isSafe: true,
+    sample: op.txn({ success: [op.txn({ success: [op.range('a')] })] }),
+    steps: () => singly(drawn.nestedTransactions),
+  },
+  history: { cost: 'low', isSafe: true, steps: historySteps },
+  compaction: { cost: 'low', needs: ['compaction'], steps: () => singly(drawn.compactions) },
+  leases: {
+    cost: 'low',
+    isSafe: true,
+    sample: leaseSample,
+    steps: () => some(drawn.leaseRequests, 2),
+  },
+  expiry: {
+    sample: leaseSample,
+    episode: () =>
+      some(drawn.shortLeaseRequests, 3).map((uses) => [uses, [{ f: 'wait', ms: 1_600 }]]),
+  },
+  watches: {
+    cost: 'low',
+    isSafe: true,
+    isForKubernetes: true,
+    steps: ({ isKubernetes }) =>
+      singly(
+        weighted<Step>(
+          [3, isKubernetes ? drawn.objectWatches : drawn.watchRequests],
+          [1, fc.constantFrom({ f: 'progress' }, { f: 'progress' }, { f: 'unwatch' })],
+        ),
+      ),
+  },
+  auth: {
+    cost: 'low',
+    sample: { f: 'userList' },
+    episode: () =>
+      fc.tuple(fc.array(drawn.grants, { maxLength: 3 }), drawn.oneIn(5)).map(([grants, ends]) => {
+        const enable = drawn.access({ change: 'enable' });
+        return [[...grants, enable], ...(ends ? [[drawn.access({ change: 'disable' })]] : [])];
+      }),
+  },
+  users: {
+    cost: 'low',
+    sample: { f: 'userList' },
+    steps: () => some(fc.oneof(drawn.grants, drawn.accessRequests), 2),
+  },
+  maintenance: {
+    cost: 'low',
+    needs: ['defragment', 'hash'],
+    steps: () => singly(drawn.maintenanceRequests),
+  },
+  // The calls are cheap, but end the work of the model, so there are many and they come late.
+  calls: { episode: () => drawn.rawCalls.map((calls) => [[], calls]) },
+  // `drawPlan` applies these four features to the steps of the others.
+  concurrency: { cost: 'low', isSafe: true, isForKubernetes: true },
+  cancellation: { isForKubernetes: true },
+  repetition: { isForKubernetes: true },
+  contention: {},
+  limits: {
+    flags: ['txnOps', 'requestBytes'],
+    steps: ({ limits }) => drawn.requestsAtLimits(limits),
+  },
+  data: {
+    sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
+    steps: () => singly(weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
+  },
+  flags: { cost: 'low', isForKubernetes: true, flags: ['tuning'] },
+  tls: { isForKubernetes: true },
+  quota: { flags: ['quota'], episode: quotaEpisode },
+  alarms: {
+    sample: { f: 'alarmList' },
+    episode: () =>
+      drawn.alarms.map((alarm) =>
+        (['alarmRaise', 'alarmDisarm'] as const).map((f) => [{ f, value: { alarm } }]),
+      ),
+  },
+  kill: faultFeature('kill', 'kill'),
+  stop: faultFeature('stop', 'stop'),
+  pause: faultFeature('pause', 'pause'),
+  partition: { ...faultFeature('partition', 'partition'), cost: 'peers' },
+  power: faultFeature('power', 'disk', 'kill', 'pause'),
+  load: { needs: ['kill'], isForKubernetes: true },
+  snapshot: {
+    cost: 'peers',
+    needs: ['kill', 'moveLeader'],
+    isForKubernetes: true,
+    flags: ['snapshots'],
+    usefulFlags: ['shortLog'],
+    episode: snapshotEpisode,
+  },
+  leadership: {
+    cost: 'peers',
+    needs: ['moveLeader'],
+    isForKubernetes: true,
+    episode: (setting) => anyMember(setting).map((member) => [[{ f: 'lead', member }]]),
+  },
+  membership: {
+    cost: 'peers',
+    needs: ['kill', 'rejoin'],
+    isForKubernetes: true,
+    usefulFlags: ['quickChanges'],
+    episode: membershipEpisode,
+  },
+});
+
+export const featureNames = Object.keys(features) as readonly FeatureName[];

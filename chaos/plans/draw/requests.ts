@@ -1,0 +1,263 @@
+/** Generators of requests. They share a few keys, leases and users, so that they collide. */
+import fc from 'fast-check';
+import type { RuleChange } from '../../../models/etcd/accessRules';
+import * as oracle from '../../../models/oracle/requests';
+import { weighted } from '../../../models/oracle/requests';
+import { MIB } from '../../../src/basics/sizes';
+import { mapFields, op, type TxnOperation } from '../../../src/history';
+import { rpcs, rpcsByService } from '../calls/rpcs';
+import { extremeMessages, simplerMessages } from '../calls/text';
+import { hasOperations } from '../shrink/shrinker';
+import { withoutLeadBytes } from './sequences';
+import { newestRanges, withoutOverlaps } from './transactions';
+import type { Limits } from '../format/flags';
+import { alarmNames, inspections, passwords, LONG_TTL_SECONDS, SHORT_LEASE } from '../format/plan';
+import type { Request, RequestStep, Step } from '../format/plan';
+
+type Requests = fc.Arbitrary<Request>;
+
+/** Generates true once in `count` times. */
+export const oneIn = (count: number): fc.Arbitrary<boolean> =>
+  fc.nat(count - 1).map((n) => n === 0);
+
+const key = fc.constantFrom('a', 'b', 'ab', 'c');
+const value = fc.constantFrom('1', '2', '3');
+export const lease = fc.constantFrom('1', '1', '2');
+export const userNames = fc.constantFrom('u1', 'u1', 'u2');
+/** Key ranges that are not empty. */
+export const span = fc.constantFrom(
+  ...['a', 'a', 'b', 'ab', 'c'].map((from) => ({ key: from, end: '' })),
+  ...['\0', 'a', 'b'].flatMap((from) => ['\0', 'c'].map((end) => ({ key: from, end }))),
+  { key: 'a', end: 'b' },
+);
+/** Mostly a recent revision, sometimes an early or a future one. */
+const revision = weighted([6, fc.integer({ min: -4, max: -1 })], [1, fc.constantFrom(1, 2, 3, 99)]);
+
+export const plainPut = fc.tuple(key, value).map(([name, text]) => op.put(name, text));
+export const plainOperation = weighted<TxnOperation>(
+  [5, plainPut],
+  [3, span.map(({ key: from, end }) => op.range(from, oracle.withoutDefaults({ end })))],
+  [2, span.map(({ key: from, end }) => op.delete(from, oracle.withoutDefaults({ end })))],
+);
+
+/** An operation with any of its options, except for a past revision or an invalid lease. */
+const richOperation = weighted<TxnOperation>(
+  [3, oracle.putRequests],
+  [2, newestRanges],
+  [1, oracle.deleteRequests],
+).map((request) =>
+  mapFields(request, { value: withoutLeadBytes, lease: (id) => (id === '2' ? id : '1') }),
+);
+
+const operation = weighted([3, plainOperation], [2, richOperation]);
+
+export const keyRequests: Requests = weighted<Request>(
+  [20, operation],
+  [1, span.map(({ key: from, end }) => ({ f: 'rangeStream', key: from, value: { end } }))],
+  [1, key.map((name) => op.range(name, { serializable: true }))],
+);
+
+const compare = oracle.compares.map((one) =>
+  mapFields(one, { value: withoutLeadBytes, lease: () => '1' }),
+);
+
+/** Generates transactions. Half only wrap an operation, which must not change its effect. */
+function transactionsOf(operations: fc.Arbitrary<TxnOperation>): fc.Arbitrary<TxnOperation> {
+  const list = (maxLength: number) => fc.array(operations, { maxLength });
+  const whole = fc
+    .record({ compare: fc.array(compare, { maxLength: 1 }), success: list(3), failure: list(2) })
+    .filter(hasOperations);
+  return weighted(
+    [4, operations.map((only) => op.txn({ success: [only] }))],
+    [3, whole.map((txn) => op.txn(withoutOverlaps(txn)))],
+    [1, whole.map((txn) => op.txn(txn))],
+  );
+}
+
+export const transactions: Requests = transactionsOf(operation);
+
+export const nestedTransactions: Requests = transactionsOf(
+  weighted([2, transactionsOf(operation)], [1, operation]),
+);
+
+export const compactions: Requests = fc
+  .record({ revision, physical: fc.boolean() })
+  .map((input) => ({ f: 'compact', value: { ...input } }));
+
+export const pastReads = fc
+  .tuple(span, revision)
+  .map(([{ key: from, end }, at]) => op.range(from, oracle.withoutDefaults({ end, revision: at })));
+
+export const pastReadsInTransactions: Requests = transactionsOf(fc.oneof(pastReads, operation));
+
+export const leasedPut = (id: fc.Arbitrary<string>) =>
+  fc.tuple(key, value, id).map(([name, text, chosen]) => op.put(name, text, { lease: chosen }));
+
+const leaseCalls = (id: fc.Arbitrary<string>): Requests =>
+  fc
+    .tuple(id, fc.boolean())
+    .chain(([chosen, keys]) =>
+      fc.constantFrom<Request>(
+        { f: 'leaseKeepAlive', value: { lease: chosen } },
+        { f: 'leaseTimeToLive', value: { lease: chosen, keys } },
+        { f: 'leaseRevoke', value: { lease: chosen } },
+      ),
+    );
+
+export const leaseRequests: Requests = weighted<Request>(
+  [3, leasedPut(lease)],
+  [1, leasedPut(lease).map((put) => op.txn({ success: [put] }))],
+  [4, leaseCalls(lease)],
+  [1, lease.map((id) => ({ f: 'leaseGrant', value: { lease: id, ttlSeconds: LONG_TTL_SECONDS } }))],
+  [1, fc.constant({ f: 'leaseLeases', value: {} })],
+);
+
+export const shortLeaseRequests: Requests = weighted(
+  [3, leasedPut(fc.constant(SHORT_LEASE)) as Requests],
+  [1, leaseCalls(fc.constant(SHORT_LEASE))],
+);
+
+export const watchRequests: Requests = fc
+  .record({
+    span,
+    revision: fc.oneof(fc.constant(0), revision),
+    prevKv: fc.boolean(),
+    progressNotify: oneIn(4),
+    fragment: oneIn(4),
+    filters: fc.constantFrom([], [], [], ['noput'], ['nodelete']),
+  })
+  .map(({ span: { key: from, end }, ...options }) => {
+    return { f: 'watch', key: from, value: oracle.withoutDefaults({ end, ...options }) };
+  });
+
+export const access = (change: RuleChange & { readonly password?: string }): Request => ({
+  f: 'access',
+  value: change,
+});
+
+const permission = fc
+  .tuple(fc.constantFrom('read', 'write', 'readwrite'), span)
+  .map(([kind, { key: from, end }]) => ({ access: kind, key: from, rangeEnd: end }));
+
+export const grants: Requests = fc
+  .tuple(userNames, permission)
+  .map(([role, granted]) => access({ change: 'grantPermission', role, permission: granted }));
+
+export const accessRequests: Requests = fc
+  .record({ user: userNames, role: userNames, permission, password: fc.constantFrom(...passwords) })
+  .chain(({ user, role, password, ...rest }) =>
+    fc.constantFrom<Request>(
+      access({ change: 'grantPermission', role, ...rest }),
+      access({ change: 'revokePermission', role, ...rest }),
+      access({ change: 'changePassword', user, password }),
+      access({ change: 'grantRole', user, role }),
+      access({ change: 'revokeRole', user, role }),
+      access({ change: 'addUser', user }),
+      access({ change: 'deleteUser', user }),
+      access({ change: 'addRole', role }),
+      access({ change: 'deleteRole', role }),
+      { f: 'login', value: { name: user, password } },
+      { f: 'userGet', value: { name: user } },
+      { f: 'roleGet', value: { name: role } },
+    ),
+  );
+
+export const maintenanceRequests: Requests = fc
+  .constantFrom(...inspections, 'defragment')
+  .map((f) => ({ f }));
+
+export const alarms = fc.constantFrom(...alarmNames, 'NOSPACE');
+
+export const scans: Requests = fc
+  .constantFrom(1, 2, 20, 100)
+  .map((times) => ({ f: 'scan', value: { times } }));
+
+/** Generates requests just within and just beyond the limits of the store. */
+export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary<readonly Step[]> {
+  const wide = fc.tuple(fc.constantFrom(-1, 0, 1), plainOperation, fc.nat(2));
+  const transaction = wide.map(([excess, first, shape]): Request => {
+    const others = Array.from({ length: txnOps + excess - 1 }, () => op.range('a'));
+    const success = [first, ...others];
+    if (shape === 0) return op.txn({ success: [op.txn({ success })] });
+    const conditions = success.map(() => op.compare('a', 'version', 0, { result: 'notEqual' }));
+    return op.txn(shape === 1 ? { success } : { compare: conditions, success: [first] });
+  });
+  const put = fc
+    .tuple(plainPut, fc.constantFrom(-1_000, -1_000, -30, 1, 600_000))
+    .map(([plain, excess]) => [{ ...plain, padding: requestBytes + excess }, plain]);
+  // A huge value is overwritten at once, or every later read would have to carry it.
+  const isHuge = requestBytes > MIB;
+  return weighted<readonly Step[]>(
+    [isHuge ? 2 : 1, transaction.map((step) => [step])],
+    [1, put.map((steps) => (isHuge ? steps : steps.slice(0, 1)))],
+  );
+}
+
+export const largePuts: fc.Arbitrary<RequestStep> = fc
+  .tuple(plainPut, fc.constantFrom(5_000, 200_000))
+  .map(([request, padding]) => ({ ...request, padding }));
+
+/** Generates a call of these RPCs: at random, with few fields, or with one at an extreme. */
+const callsOf = (names: readonly string[]): Requests =>
+  fc
+    .tuple(fc.constantFrom(...names), fc.nat(2), fc.array(fc.nat(), { minLength: 24 }))
+    .chain(([rpc, variant, picks]) =>
+      rpcs[rpc]!.requests.map((drawn): Request => {
+        // Most random messages are rejected for one of their fields, which hides all the others.
+        const plainer = (message: object, pick: number): object =>
+          pickFrom(simplerMessages(message), pick) ?? message;
+        const base = variant === 0 ? drawn : picks.slice(picks[0]! % 24).reduce(plainer, drawn);
+        const extreme = variant === 2 ? pickFrom(extremeMessages(base), picks[1]!) : undefined;
+        return { f: 'call', rpc, request: extreme?.[1] ?? base };
+      }),
+    );
+
+/** Generates calls of any RPCs, or of two services, so that they build on each other. */
+export const rawCalls: fc.Arbitrary<readonly Request[]> = fc
+  .oneof(
+    fc.constant(rpcsByService),
+    fc.subarray([...rpcsByService], { minLength: 2, maxLength: 2 }),
+  )
+  .chain((services) =>
+    fc.array(callsOf(services.flat()), { minLength: 10, maxLength: 60, size: 'max' }),
+  );
+
+function pickFrom<T>(items: readonly T[], pick: number): T | undefined {
+  return items[pick % items.length];
+}
+
+/** The keys of the Kubernetes profile are objects in one folder. */
+export const objectList = op.range('objects/', { end: 'objects0' });
+const objectKey = fc.constantFrom('objects/a', 'objects/a', 'objects/b', 'objects/c');
+const recent = fc.constantFrom(-1, -1, -2, -3);
+
+export function createRequest(name: string, text: string, leaseId?: string): TxnOperation {
+  const put = op.put(name, text, leaseId === undefined ? {} : { lease: leaseId });
+  return op.txn({ compare: [op.compare(name, 'mod', 0)], success: [put] });
+}
+
+/** Generates the reads and guarded writes of a Kubernetes API server. */
+export const objectRequests: Requests = fc
+  .tuple(objectKey, value, recent, fc.nat(2))
+  .chain(([name, text, mod, limit]) => {
+    const guarded = (write: TxnOperation): Request =>
+      op.txn({
+        compare: [op.compare(name, 'mod', mod)],
+        success: [write],
+        failure: [op.range(name)],
+      });
+    const list = (options: object): Request =>
+      op.range(objectList.key, { ...objectList.value, ...oracle.withoutDefaults(options) });
+    return fc.constantFrom<Request>(
+      ...[1, 2].flatMap(() => [createRequest(name, text), guarded(op.put(name, text))]),
+      guarded(op.delete(name)),
+      op.range(name),
+      list({ limit }),
+      list({ limit, revision: mod }),
+    );
+  });
+
+export const objectWatches: Requests = fc.oneof(fc.constant(0), recent).map((at) => {
+  const options = { ...objectList.value, prevKv: true, revision: at };
+  return { f: 'watch', key: objectList.key, value: options };
+});

@@ -1,0 +1,226 @@
+/**
+ * Generators of client request sequences that use every option. The writes, transactions and leases
+ * are those of the reference state machine's tests, with reads in between. Compactions and restarts
+ * affect the whole store, so they are used only on stores that the run started.
+ */
+import fc from 'fast-check';
+import { describeFields, describeRequest } from '../../../models/etcd/etcdDescribe';
+import {
+  values,
+  weighted,
+  withoutDefaults,
+  writeRequests,
+  compares,
+  keys,
+  putRequests,
+  rangeEnds,
+  rangeRequests,
+} from '../../../models/oracle/requests';
+import { plainMessage } from '../../../src/client';
+import {
+  isReadOnly,
+  leavesOf,
+  op,
+  mapFields,
+  type FieldMappings,
+  type RangeInput,
+  type RequestOf,
+  type TxnOperation,
+  type Write,
+} from '../../../src/history';
+import { hasOperations, isTxnOperation } from '../shrink/shrinker';
+import { withoutOverlaps, transactions, withoutUnspecifiedOrder } from './transactions';
+import { abbreviateHuge } from '../calls/text';
+
+/** One client request, or an event that affects the whole store. */
+export type SequenceStep =
+  | ModelStep
+  | RequestOf<'leaseTimeToLive'>
+  | { readonly f: 'restart' }
+  /** A protobuf message of any RPC, which may be malformed. */
+  | { readonly f: 'call'; readonly rpc: string; readonly request: object };
+
+export type Sequence = readonly SequenceStep[];
+
+export type ModelStep = Write | TxnOperation;
+
+/** Whether the model can apply this step. */
+export function isModelStep(step: { readonly f: string }): step is ModelStep {
+  return isTxnOperation(step) || ['compact', 'leaseGrant', 'leaseRevoke'].includes(step.f);
+}
+
+export function hasRestart(steps: Sequence): boolean {
+  return steps.some(({ f }) => f === 'restart');
+}
+
+export function describeStep(step: SequenceStep): string {
+  if (step.f === 'restart') return 'killed and restarted';
+  if (step.f === 'call') {
+    return abbreviateHuge(`${step.rpc} ${describeFields(plainMessage(step.request), true)}`);
+  }
+  return describeRequest(step, true);
+}
+
+/** Lease TTL: long enough to outlast a sequence, short enough to leave nothing behind. */
+const TTL_SECONDS = 120;
+/** The largest TTL that etcd grants. */
+const TTL_SECONDS_MAX = 9_000_000_000;
+/** A value for every range option. A new option does not compile until it is added here. */
+const readOptions = (
+  bound: number,
+): Required<Omit<RangeInput, 'end' | 'serializable' | 'sortOrder' | 'sortTarget'>> => ({
+  limit: 1 + (bound % 3),
+  revision: bound,
+  keysOnly: true,
+  countOnly: true,
+  minModRevision: bound,
+  maxModRevision: bound,
+  minCreateRevision: bound,
+  maxCreateRevision: bound,
+});
+const optionNames = Object.keys(readOptions(1));
+const PARTS_MAX = 24;
+const READS_MAX = 6;
+
+/** Replaces UTF-8 lead bytes with 0xff, so that raw bytes are not read back as one character. */
+export const withoutLeadBytes = (value: string): string =>
+  value.replaceAll(/[\udcc2-\udcf4]/gu, '\udcff');
+
+/** Replaces a negative lease id by 0 (no lease), since these sequences never grant such an id. */
+const nonNegativeLease = (id: string): string => (id.startsWith('-') ? '0' : id);
+
+const drawnCommands = weighted<Write>(
+  [10, putRequests],
+  [4, fc.oneof(writeRequests.delete, writeRequests.leaseGrant, writeRequests.leaseRevoke)],
+  [8, transactions],
+);
+
+const clientCommands = fc
+  .tuple(drawnCommands, fc.nat(4))
+  .map(([command, sloppy]): Write => {
+    const { f, value } = command;
+    if (f === 'leaseGrant') {
+      const seconds = value.ttlSeconds <= TTL_SECONDS_MAX ? TTL_SECONDS : value.ttlSeconds;
+      return { f, value: { lease: value.lease === '1' ? '1' : '2', ttlSeconds: seconds } };
+    }
+    if (f !== 'txn' && f !== 'put') return command;
+    const plain = mapFields(command, { lease: nonNegativeLease, value: withoutLeadBytes });
+    return plain.f === 'put' || sloppy === 0 ? plain : op.txn(withoutOverlaps(plain.value));
+  })
+  .filter(({ f, value }) => f !== 'txn' || hasOperations(value));
+
+/** Whether a write txn contains a historical read. Before etcd 3.7, replicas can diverge on it. */
+export function writesAndReadsThePast(request: Write): boolean {
+  const readsThePast = leavesOf(request).some(({ f, value }) => f === 'range' && value.revision);
+  return readsThePast && !isReadOnly(request);
+}
+
+/** Range reads with at most two options, since more would usually filter out every key. */
+const reads: fc.Arbitrary<SequenceStep> = fc
+  .record({
+    interval: fc.oneof(
+      { weight: 3, arbitrary: fc.constant({ key: '\0', end: '\0' }) },
+      { weight: 1, arbitrary: fc.record({ key: keys, end: rangeEnds }) },
+    ),
+    sortOrder: fc.constantFrom('none', 'none', 'ascend', 'descend'),
+    sortTarget: fc.constantFrom('key', 'version', 'create', 'mod', 'value'),
+    bound: fc.integer({ min: 1, max: 12 }),
+    options: fc.subarray(optionNames, { maxLength: 2 }),
+    isSorted: fc.boolean(),
+  })
+  .map(({ interval: { key, end }, sortOrder, sortTarget, bound, options, isSorted }) => {
+    const chosen = Object.entries(readOptions(bound)).filter(([name]) => options.includes(name));
+    const order = isSorted ? { sortTarget, sortOrder } : {};
+    return op.range(key, withoutDefaults({ end, ...order, ...Object.fromEntries(chosen) }));
+  });
+
+/** Transactions with a comparison on a key range, which holds only if all its keys match. */
+const conditions: fc.Arbitrary<SequenceStep> = fc
+  .record({
+    compare: compares,
+    key: fc.constantFrom('\0', 'a', 'b'),
+    end: fc.constantFrom('', '\0', '\0', 'c'),
+  })
+  .map(({ compare, key, end }) => {
+    const count = op.range('\0', { end: '\0', countOnly: true });
+    return op.txn({ compare: [{ ...compare, key, end }], success: [count] });
+  });
+
+const readStep = fc.oneof({ weight: 3, arbitrary: reads }, { weight: 1, arbitrary: conditions });
+
+/** Whether the step is a range or a read-only transaction. */
+export function isRead(step: SequenceStep): boolean {
+  if (step.f !== 'txn') return step.f === 'range';
+  const { success, failure } = step.value;
+  return [...success, ...failure].every(({ f }) => f === 'range');
+}
+
+const writeOrReads = weighted<Sequence>(
+  [3, clientCommands.filter((write) => !writesAndReadsThePast(write)).map((write) => [write])],
+  [2, fc.array(readStep, { minLength: 1, maxLength: READS_MAX })],
+);
+
+const grants = ['1', '2'].map((lease): SequenceStep => ({
+  f: 'leaseGrant',
+  value: { lease, ttlSeconds: TTL_SECONDS },
+}));
+
+/** Initial puts that overwrite keys, so that sorting by mod and by create revision differ. */
+const firstPuts = fc.array(
+  fc
+    .tuple(fc.constantFrom('a', 'b', 'ab', 'c', 'a\0'), values)
+    .map(([key, value]) => op.put(key, withoutLeadBytes(value))),
+  { maxLength: 8, size: 'max' },
+);
+
+/** Sequences to which every etcd version responds in the same way. */
+export const sequences: fc.Arbitrary<Sequence> = fc
+  .tuple(
+    fc.boolean(),
+    firstPuts,
+    fc.array(writeOrReads, { minLength: 1, maxLength: PARTS_MAX, size: 'max' }),
+  )
+  .map(([hasLeases, puts, parts]) => [...(hasLeases ? grants : []), ...puts, ...parts.flat()]);
+
+/** Transactions with a put and a historical read; they fail if the read's revision is missing. */
+const conditionalWrites: fc.Arbitrary<Write> = fc
+  .record({
+    put: putRequests,
+    range: rangeRequests,
+    revision: fc.integer({ min: 1, max: 5 }),
+    isPutFirst: fc.boolean(),
+  })
+  .map(({ put, range, revision, isPutFirst }) => {
+    const read = op.range(range.key, { ...range.value, revision });
+    return op.txn({ success: isPutFirst ? [put, read] : [read, put] });
+  });
+
+/** Any sequence that a client may send; all members must agree on its effect. */
+export const anySequences = fc.array(fc.oneof(conditionalWrites, clientCommands), {
+  minLength: 1,
+  maxLength: 6,
+  size: 'max',
+});
+
+/** A key that sorts after every generated key. */
+const BEYOND_ALL = '\udcff\udcff\udcff\udcff';
+
+/** Reads all keys that the sequence has written, and no others. */
+export const readOwnKeys = op.range('\0', { end: BEYOND_ALL });
+
+/** Replaces empty keys and open range ends, so a faulty store cannot touch other clients' keys. */
+export const boundedKeys: FieldMappings = {
+  key: (key) => (key === '' ? 'a' : key),
+  end: (end) => (end === '\0' ? BEYOND_ALL : end),
+};
+
+/** Confines a step to our keys. With bounded ranges, duplicate writes cannot crash etcd. */
+export function confineToOwnKeys(step: SequenceStep): SequenceStep {
+  return isTxnOperation(step) ? mapFields(step, boundedKeys) : step;
+}
+
+/** Makes a step safe for a live cluster: confined to our keys, with a single correct response. */
+export function forLiveCluster(step: SequenceStep): SequenceStep {
+  const confined = confineToOwnKeys(step);
+  return confined.f === 'txn' ? op.txn(withoutUnspecifiedOrder(confined.value)) : confined;
+}

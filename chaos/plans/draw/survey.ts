@@ -1,0 +1,54 @@
+/** Finds out what plans may use on a store: from its target, its help, and one request each. */
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import { profiles } from '../../profile';
+import type { Stage, TestContext } from '../../stage';
+import type { Cluster } from '../../target';
+import { suits, type Scope } from './drawPlan';
+import { featureNames, features, type FeatureName } from './features';
+import { offeredFlags } from '../format/flags';
+import type { GroundOptions } from '../run/ground';
+import { Sender } from '../run/sender';
+
+const SAMPLE_MS = 10_000;
+const clusterSizes = [1, 3, 5];
+
+export interface Survey extends Pick<GroundOptions, 'hasOwnKeys' | 'fixedFlags'> {
+  readonly scope: Scope;
+}
+
+export async function survey(stage: Stage, context: TestContext): Promise<Survey> {
+  const { part } = stage.cluster;
+  const isLive = part !== undefined;
+  const isKubernetes = !profiles[context.profile].usesFullApi;
+  const choices = stage.target.flagChoices?.() ?? { helpTexts: [], listed: [], fixed: [] };
+  const flags = offeredFlags(choices);
+  const client = stage.connect({ isRecorded: false });
+  const all =
+    isLive || isKubernetes ? undefined : await client.range({ key: '\0', end: '\0', limit: 1 });
+  const hasOwnKeys = all?.type !== 'ok' || all.value.kvs.length > 0;
+  const sender = new Sender(client, stage.storeKey('survey/'), 0n);
+  const supported: FeatureName[] = [];
+  for (const name of featureNames) {
+    if (!suits(name, { flags, isKubernetes, isLive })) continue;
+    const { sample } = features[name];
+    const reply = sample && (await sender.send({ request: sample, user: ROOT_ROLE }, 0, SAMPLE_MS));
+    if (reply?.type !== 'rejected' && !(reply && 'isUnsupported' in reply)) supported.push(name);
+  }
+  const targets = isLive ? [stage.target] : await targetsOf(stage, context);
+  const bySize = targets.map(({ description, capabilities }) => {
+    const isPossible = (name: FeatureName): boolean =>
+      (features[name].needs ?? []).every((need) => capabilities.has(need));
+    return [description.memberCount, supported.filter(isPossible)] as const;
+  });
+  const scope = { features: new Map(bySize), flags, isKubernetes, isLive };
+  return { scope, hasOwnKeys, fixedFlags: choices.fixed };
+}
+
+/** Describes a cluster of each size. A cluster file gives the same size whatever is asked for. */
+async function targetsOf({ options }: Stage, context: TestContext): Promise<readonly Cluster[]> {
+  const sizes = context.memberCount === undefined ? clusterSizes : [context.memberCount];
+  const targets: Cluster[] = [];
+  for (const memberCount of sizes)
+    targets.push(await context.makeCluster(options.directory ?? '', { memberCount, disks: 'own' }));
+  return targets;
+}

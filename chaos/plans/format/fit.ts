@@ -1,0 +1,53 @@
+/** Adapts a stored plan to a target, or says why that target cannot run it. */
+import { counted } from '../../../src/basics/words';
+import { Unsupported } from '../../stage';
+import { harmless, type Scope } from '../draw/drawPlan';
+import { respelled } from './flags';
+import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan';
+import { featuresOfCluster, featuresOfStep, leasesIn } from './traits';
+
+/** Whether a step that no search draws could reach the leases or watches of other clients. */
+function mayAffectOthers(step: Step): boolean {
+  if (step.f === 'watch') return step.value.offset !== undefined;
+  const leases = isRequest(step) ? leasesIn(step) : [];
+  return isOpaque(step) || leases.some((id) => !implicitLeases.includes(id));
+}
+
+/** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */
+export function fitted(
+  { cluster, steps }: Plan,
+  { features, isLive, flags: offered }: Scope,
+): Plan {
+  const sizes = [...features.keys()];
+  if (sizes.length === 1 && !features.has(cluster.members))
+    throw new Unsupported(
+      `the plan needs ${counted(cluster.members, 'member')}, and the target has ${sizes[0]}`,
+    );
+  const possible = features.get(cluster.members) ?? features.get(3)!;
+  const needed = [...featuresOfCluster(cluster), ...steps.flatMap(featuresOfStep)];
+  const missing = needed.find((name) => !possible.includes(name));
+  const reason = isLive ? 'is not safe on a live cluster' : 'this target or profile lacks';
+  if (missing !== undefined) throw new Unsupported(`the plan uses ${missing}, which ${reason}`);
+  const unsafe = isLive && steps.find(mayAffectOthers);
+  if (unsafe) throw new Unsupported(`the plan has a ${unsafe.f} step that ${reason}`);
+  // A plan may come from someone else, so it may set no flag that a search would not draw.
+  const flags = (cluster.flags ?? []).map((flag) => {
+    const spelled = respelled(flag, offered);
+    if (spelled === undefined) throw new Unsupported(`plans cannot set ${flag} on this target`);
+    return spelled;
+  });
+  return {
+    cluster: { ...cluster, ...(cluster.flags && { flags }) },
+    steps: isLive ? steps.flatMap(harmless) : steps,
+  };
+}
+
+/** Like `fitted`, but returns the reason if the target cannot run the plan. */
+export function fittedOrReason(plan: Plan, scope: Scope): Plan | string {
+  try {
+    return fitted(plan, scope);
+  } catch (error) {
+    if (error instanceof Unsupported) return error.message;
+    throw error;
+  }
+}

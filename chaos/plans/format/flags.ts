@@ -1,0 +1,140 @@
+/**
+ * The server flags that plans draw from. A flag is offered if the store's own help lists it, so no
+ * table of versions is needed. None of them may change a response, except through `limitsOf`.
+ */
+import type { FlagChoices } from '../../target';
+
+/** Stands for the path of a file with a secret, which the runner writes for each case. */
+export const SECRET_FILE = '{secretFile}';
+
+/** Unusual values of etcd's tuning flags: mostly the smallest, so that rare paths run often. */
+const tuningFlags = [
+  '--snapshot-count=5',
+  '--max-wals=1',
+  '--max-snapshots=1',
+  '--backend=memory',
+  '--backend-batch-limit=1',
+  '--backend-batch-interval=10ms',
+  '--backend-batch-interval=10s',
+  '--backend-bbolt-freelist-type=array',
+  '--bootstrap-defrag-threshold-megabytes=1',
+  '--txn-mode-write-with-shared-buffer=false',
+  '--compaction-batch-limit=1',
+  '--compaction-batch-limit=2',
+  '--compaction-sleep-interval=1ms',
+  '--auto-compaction-retention=1s',
+  '--initial-election-tick-advance=false',
+  '--pre-vote=false',
+  '--pre-vote=true',
+  '--initial-corrupt-check=true',
+  '--corrupt-check-time=1s',
+  '--compact-hash-check-enabled=true',
+  '--compact-hash-check-time=200ms',
+  '--downgrade-check-time=200ms',
+  '--stop-grpc-service-on-defrag=true',
+  '--max-learners=2',
+  '--enable-grpc-gateway=false',
+  '--enable-lease-checkpoint=true',
+  '--watch-progress-notify-interval=100ms',
+  '--auth-token-ttl=1',
+  `--auth-token=jwt,sign-method=HS256,priv-key=${SECRET_FILE}`,
+  '--logger=zap',
+  '--log-level=debug',
+  '--metrics=extensive',
+  '--warning-apply-duration=1ns',
+  '--warning-unary-request-duration=1ns',
+  '--enable-v2=true',
+];
+
+/** The flags that features set, by their purpose. */
+const featureFlags = {
+  // Most limits are small, which makes them cheap to reach. One of each is far above its default.
+  txnOps: [4, 8, 12, 300].map((count) => `--max-txn-ops=${count}`),
+  requestBytes: [4, 8, 16, 32, 64, 12_288].map((kib) => `--max-request-bytes=${kib * 1_024}`),
+  quota: ['--quota-backend-bytes=196608'],
+  snapshots: ['--snapshot-count=10'],
+  shortLog: ['--snapshot-catchup-entries=1'],
+  quickChanges: ['--strict-reconfig-check=false'],
+  tls: ['--cert-file'],
+};
+
+export type OfferedFlags = Readonly<
+  Record<keyof typeof featureFlags | 'tuning', readonly string[]>
+>;
+
+export function nameOfFlag(flag: string): string {
+  return flag.split(/[= ]/, 1)[0]!.replace('--experimental-', '--');
+}
+
+export function offeredFlags({ helpTexts, listed, fixed }: FlagChoices): OfferedFlags {
+  const isInHelp = (flag: string): boolean => {
+    const entry = new RegExp(`^\\s+${flag.split('=', 1)[0]}\\s`, 'm');
+    return helpTexts.length > 0 && helpTexts.every((help) => entry.test(help));
+  };
+  const spelled = (flag: string): string | undefined =>
+    [flag, flag.replace('--', '--experimental-')].find(isInHelp);
+  const offered = (flags: readonly string[]): readonly string[] => [
+    ...flags.flatMap((flag) => spelled(flag) ?? []),
+    ...listed.filter((flag) => flags.some((other) => nameOfFlag(other) === nameOfFlag(flag))),
+  ];
+  const byPurpose = Object.entries(featureFlags).map(([name, flags]) => [name, offered(flags)]);
+  const all = [...offered(tuningFlags), ...flippedGates(helpTexts), ...listed];
+  const isFree = (flag: string): boolean => !fixed.map(nameOfFlag).includes(nameOfFlag(flag));
+  const tuning = [...new Set(all)].filter(isFree);
+  return { ...Object.fromEntries(byPurpose), tuning } as OfferedFlags;
+}
+
+/** Returns a flag as this store spells it, if it is offered with this value or with any number. */
+export function respelled(flag: string, offered: OfferedFlags): string | undefined {
+  const plain = (text: string): string => text.replace('--experimental-', '--');
+  const [, number] = /^[\w-]+=(\d+)[mn]?s?$/.exec(flag) ?? [];
+  const candidates = Object.values(offered)
+    .flat()
+    .map((other) => (number === undefined ? other : other.replace(/=\d+/, `=${number}`)));
+  return candidates.find((other) =>
+    other.includes('=')
+      ? plain(other) === plain(flag)
+      : other === flag && offered.tuning.includes(flag),
+  );
+}
+
+/** Returns a flag for each feature gate in the help, with the opposite of its default. */
+function flippedGates([help = '', ...others]: readonly string[]): readonly string[] {
+  const gates = [...help.matchAll(/^\s+(?!All)(\w+)=true\|false \(\w+ - default=(\w+)\)/gm)]
+    .filter(([line]) => others.every((other) => other.includes(line)))
+    .map(([, name, value]) => ({ name: name!, flipped: `${name}=${value === 'false'}` }));
+  // A gate whose name extends that of another refines it, and needs it to be on.
+  const withBases = ({ name }: { readonly name: string }): string =>
+    String(gates.filter((base) => name.startsWith(base.name)).map(({ flipped }) => flipped));
+  return gates.map((gate) => `--feature-gates=${withBases(gate)}`);
+}
+
+/** What the model must know about the flags of a cluster. */
+export interface Limits {
+  readonly txnOps: number;
+  readonly requestBytes: number;
+  readonly quotaBytes: number;
+  /** Whether the quota is so small that any write may be rejected for lack of space. */
+  readonly hasSmallQuota: boolean;
+  /** Whether the store may compact revisions without a request of ours. */
+  readonly compactsItself: boolean;
+}
+
+const SMALL_QUOTA_BYTES = 64 * 1024 * 1024;
+
+/** Reads the limits from flags, of which the last one wins. The defaults are etcd's. */
+export function limitsOf(flags: readonly string[]): Limits {
+  const text = flags.join(' ');
+  const valueOf = (name: string): number | undefined => {
+    const value = [...text.matchAll(new RegExp(`--${name}[= ](\\d+)`, 'g'))].at(-1)?.[1];
+    return Number(value ?? 0) || undefined;
+  };
+  const quotaBytes = valueOf('quota-backend-bytes') ?? Infinity;
+  return {
+    quotaBytes,
+    txnOps: valueOf('max-txn-ops') ?? 128,
+    requestBytes: valueOf('max-request-bytes') ?? 1.5 * 1024 * 1024,
+    hasSmallQuota: quotaBytes < SMALL_QUOTA_BYTES,
+    compactsItself: valueOf('auto-compaction-retention') !== undefined,
+  };
+}

@@ -1,0 +1,60 @@
+/** Limits the whole of a plan, since its parts multiply: repeats, clients, times and sizes. */
+import { sum } from '../../../src/basics/lists';
+import { MIB } from '../../../src/basics/sizes';
+import { isRequest, type Plan, type RequestStep } from './plan';
+import { encode } from './shapes';
+
+/** docs/reference/formats.md lists these limits. */
+export const planLimits = {
+  'levels of nesting': 200,
+  steps: 20_000,
+  'JSON values': 1_000_000,
+  characters: 64 * MIB,
+  flags: 1_000,
+  requests: 100_000,
+  'other clients': 1_000,
+  'bytes to send': 256 * MIB,
+  'ms of waiting': 600_000,
+};
+
+export type Amounts = Readonly<Partial<Record<keyof typeof planLimits, number>>>;
+
+/** @throws Error with the first amount that is too large, and its limit. */
+export function assertWithinLimits(amounts: Amounts, subject = 'the plan has'): void {
+  for (const [name, limit] of Object.entries(planLimits)) {
+    const amount = amounts[name as keyof Amounts] ?? 0;
+    if (amount > limit) throw new Error(`${subject} ${amount} ${name}; the limit is ${limit}`);
+  }
+}
+
+export function added(one: Amounts, other: Amounts): Amounts {
+  const names = Object.keys(other) as (keyof Amounts)[];
+  return Object.fromEntries(names.map((name) => [name, (one[name] ?? 0) + other[name]!]));
+}
+
+/** Measures parsed JSON without recursion, so that any depth can be reported. */
+export function amountsOfJson(json: unknown): Amounts {
+  let [depth, values] = [0, 0];
+  for (let level = [json]; level.length > 0; depth++) {
+    values += level.length;
+    level = level.flatMap((value): unknown[] =>
+      typeof value === 'object' && value !== null ? Object.values(value) : [],
+    );
+  }
+  return { 'levels of nesting': depth - 1, 'JSON values': values };
+}
+
+/** Returns the work that a run of the plan does. */
+export function workOf({ cluster, steps }: Plan): Amounts {
+  const requests = steps.filter(isRequest);
+  const total = (amountOf: (step: RequestStep) => number): number =>
+    sum(requests.map((step) => amountOf(step) * (step.times ?? 1) * (step.clients ?? 1)));
+  const waits = steps.map((step) => (step.afterMs ?? 0) + (step.f === 'wait' ? step.ms : 0));
+  return {
+    flags: cluster.flags?.length ?? 0,
+    requests: total((step) => (step.f === 'scan' ? step.value.times : 1)),
+    'other clients': sum(requests.map(({ clients = 0 }) => clients)),
+    'bytes to send': total((step) => JSON.stringify(step, encode).length + (step.padding ?? 0)),
+    'ms of waiting': sum(waits) + sum(requests.map(({ cancelMs = 0 }) => cancelMs)),
+  };
+}

@@ -1,0 +1,124 @@
+/**
+ * Stores a plan as JSON. In the message of a raw call, `{ "$bytes": "..." }` holds bytes as Latin-1
+ * and `{ "$int": "..." }` a 64-bit number. docs/reference/formats.md describes the format.
+ */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+
+import { readText } from '../../../src/runtime/textFile';
+import { capabilities } from '../../target';
+import { rpcs } from '../calls/rpcs';
+import { amountsOfJson, assertWithinLimits, planLimits, workOf, type Amounts } from './limits';
+import { clusterShape, label, stepShape, type Plan, type Step } from './plan';
+import { expanded, expandedAmounts } from './repeats';
+import { anyObject, count, each, encode, few, flag, listOf, oneOf, record, text } from './shapes';
+
+const FORMAT = 'raft-crucible plan 1';
+
+/** A plan file that cannot be used. The message names the file and the field. */
+export class PlanFileError extends Error {}
+
+/** The field `shows` of a plan file: the defect that a later run looks for when it replays it. */
+export type Shown = ReturnType<typeof shownShape>;
+const shownShape = record(
+  /** The plan failed in `failures` of `runs` replays. */
+  { signature: text, title: text, runs: count, failures: count },
+  {
+    /** Missing if another runner found the defect. It then shows in the plan's last step. */
+    symptom: text,
+    crash: record({}, { function: text, reason: text }),
+    /** The features and options without which the defect does not show. */
+    needs: listOf(text),
+    phase: oneOf('steps', 'checks', 'probes'),
+    /** Whether the plan always fails, and nothing can be removed from it. */
+    isMinimal: flag,
+  },
+);
+
+export function planText({ cluster, steps }: Plan, shows?: Shown): string {
+  const lines = steps.map((step) => `    ${JSON.stringify(step, encode)}`).join(',\n');
+  const head = Object.entries({ format: FORMAT, ...(shows && { shows }), cluster })
+    .map(([name, value]) => `  "${name}": ${JSON.stringify(value)},\n`)
+    .join('');
+  return `{\n${head}  "steps": [\n${lines}\n  ]\n}\n`;
+}
+
+export async function writePlan(file: string, plan: Plan): Promise<void> {
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, planText(plan));
+}
+
+function decode(_: string, value: unknown): unknown {
+  const { $bytes, $int } = Object(value) as Readonly<Record<string, unknown>>;
+  if (typeof $bytes === 'string') return Buffer.from($bytes, 'latin1');
+  return typeof $int === 'string' ? BigInt($int) : value;
+}
+
+interface ParsedPlan {
+  readonly plan: Plan;
+  readonly shows: Shown | undefined;
+  readonly amounts: Amounts;
+}
+
+/** @throws Error that names the field which is wrong, or the limit which is exceeded. */
+export function parsePlan(content: string): ParsedPlan {
+  assertWithinLimits(amountsOfJson(JSON.parse(content)));
+  const written = Object(JSON.parse(content, decode)) as Record<string, unknown>;
+  const { format } = written;
+  if (format !== FORMAT) throw new Error(`not a plan: "format" must be "${FORMAT}"`);
+  const blocks = Object(written['blocks']) as Record<string, unknown>;
+  const size = expandedAmounts(written['steps'], blocks);
+  assertWithinLimits(size, 'the plan expands to');
+  const fields = { ...written, steps: expanded(written['steps'], blocks) };
+  const { cluster, steps, shows } = planShape(fields, '');
+  const work = workOf({ cluster, steps });
+  assertWithinLimits(work);
+  steps.forEach(assertEncodable);
+  return { plan: { cluster, steps }, shows, amounts: { ...size, ...work } };
+}
+
+/** @throws PlanFileError */
+export function readPlan(file: string): Plan {
+  try {
+    return parsePlan(readText(file, planLimits.characters)).plan;
+  } catch (error) {
+    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+    throw new PlanFileError(`${file}: ${isMissing ? 'no such file' : (error as Error).message}`);
+  }
+}
+
+function assertEncodable(step: Step, index: number): void {
+  if (step.f !== 'call') return;
+  try {
+    rpcs[step.rpc]!.encode(step.request as never);
+  } catch (cause) {
+    const message = `steps[${index}].request is not a message of ${step.rpc} with all its fields`;
+    throw new Error(message, { cause });
+  }
+}
+
+const symptoms = (value: unknown, path: string): object =>
+  record(each(Object.keys(value ?? {}), record({}, label)))(value, path);
+const situation = record(
+  {
+    ...each(['promise', 'failureTitle'], text),
+    category: label.category,
+    trigger: oneOf('client', 'administrator', 'fault'),
+    needs: listOf(oneOf(...Object.keys(capabilities))),
+    seconds: few,
+  },
+  {
+    effect: text,
+    /** Unused. The plans of earlier releases have it. */
+    isSentByKubernetes: flag,
+    tags: listOf(oneOf('kubernetes', 'permissions')),
+    runs: few,
+    symptoms,
+    evidence: listOf(oneOf('events', 'notifications', 'denied')),
+    ...each(['checksLeaks', 'hasProxyVariant', 'mayCompact'], flag),
+  },
+);
+const planShape = record(
+  { format: text, cluster: clusterShape, steps: listOf(stepShape) },
+  { situation, blocks: anyObject, shows: shownShape },
+);

@@ -1,0 +1,77 @@
+/** The keys that the model does not follow: a cluster's initial keys, and those of a load. */
+import { findingKinds } from '../../../models';
+import { op } from '../../../src/history';
+import { createRequest } from '../draw/requests';
+import { CaseFailure } from './failure';
+import type { Scene } from './scene';
+import { backgroundKeys } from './sender';
+
+const BATCH_KEYS_MAX = 100;
+const BATCHES_MAX = 20;
+const WRITERS = 8;
+const WRITE_MS = 600;
+/** The fault comes after this many writes of a load, and the load ends after twice as many. */
+const LOAD_WRITES = 40;
+const LOAD_PREFIX = `${backgroundKeys.key}load/`;
+
+export class Background {
+  private readonly acknowledged: string[] = [];
+  private writeCount = 0;
+
+  constructor(private readonly scene: Scene) {}
+
+  /** Writes the first keys of a cluster, as far as its limits allow. */
+  async fill(count: number, txnOps: number): Promise<void> {
+    const { scene } = this;
+    const size = Math.min(BATCH_KEYS_MAX, txnOps);
+    for (let first = 0; first < Math.min(count, size * BATCHES_MAX); first += size) {
+      const puts = Array.from({ length: size }, (_, i) =>
+        op.put(`${backgroundKeys.key}${first + i}`, '1'),
+      );
+      const reply = await scene.send(0, op.txn({ success: puts }), scene.patienceMs);
+      if (reply.type === 'lost')
+        throw new Error(`the first keys could not be written: ${reply.error}`);
+    }
+  }
+
+  /** Runs `act` while several clients write to these members. */
+  async underLoad(members: readonly number[], act: () => Promise<void>): Promise<void> {
+    const { scene } = this;
+    let acting: Promise<void> | undefined;
+    let count = 0;
+    scene.lines.push(`${WRITERS} other clients write new keys, until the next step`);
+    const write = async (member: number): Promise<void> => {
+      while (count < 2 * LOAD_WRITES) {
+        if (++count === LOAD_WRITES) (acting = act()).catch(() => undefined);
+        const key = `${LOAD_PREFIX}${++this.writeCount}`;
+        const reply = await scene.send(member, createRequest(key, '1'), WRITE_MS);
+        if (reply.type !== 'served') return;
+        if ('succeeded' in reply.value && reply.value.succeeded === true)
+          this.acknowledged.push(key);
+      }
+    };
+    await Promise.all(
+      Array.from({ length: WRITERS }, (_, i) => write(members[i % members.length]!)),
+    );
+    await (acting ?? act());
+  }
+
+  /** Ends the case if a member lacks an acknowledged write of a load. */
+  async assertKept(member: number): Promise<void> {
+    const { scene, acknowledged } = this;
+    // A raw call may delete any key.
+    if (acknowledged.length === 0 || scene.used.has('calls')) return;
+    const all = { key: LOAD_PREFIX, end: `${LOAD_PREFIX.slice(0, -1)}0` };
+    const reply = await scene.ask(member, (options) => scene.sender.client.range(all, options));
+    if (reply.type !== 'served') return;
+    const keys = new Set(reply.value.kvs.map(({ key }) => key));
+    const missing = acknowledged.filter((key) => !keys.has(key));
+    if (missing.length === 0) return;
+    throw new CaseFailure({
+      kind: findingKinds.missing,
+      symptom: 'missing writes',
+      expected: `all ${acknowledged.length} acknowledged keys of the other clients`,
+      actual: `${scene.names[member]} lacks ${missing.length} of them, such as "${missing[0]}"`,
+    });
+  }
+}

@@ -1,0 +1,237 @@
+/**
+ * What etcd may do with one request in one state. It joins the models of keys, users and
+ * permissions, and adds alarms and limits. Where etcd's versions differ on an undocumented case,
+ * both a response and a rejection are allowed.
+ */
+import { noRules, permissionsOf, rulesAfter } from '../../../models/etcd/accessRules';
+import type { AccessRules } from '../../../models/etcd/accessRules';
+import { checkPermission, requirementsOf, ROOT_ROLE } from '../../../models/etcd/permissions';
+import type { PermissionDecision } from '../../../models/etcd/permissions';
+import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
+import { isReadOnly, leavesOf, type TxnInput } from '../../../src/history';
+import type { Limits } from '../format/flags';
+import { isEtcdRequest, isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE } from '../format/plan';
+import type { AlarmName, Request } from '../format/plan';
+
+export interface State {
+  readonly kv: NaiveModel;
+  readonly rules: AccessRules;
+  readonly passwords: Readonly<Record<string, string>>;
+  /** The alarms that a request has raised. A small quota can raise another at any time. */
+  readonly alarms: readonly AlarmName[];
+  /** The TTL with which each lease was last granted. */
+  readonly ttls: Readonly<Record<string, number>>;
+}
+
+export const emptyState = (): State => ({
+  kv: new NaiveModel(),
+  rules: noRules,
+  passwords: {},
+  alarms: [],
+  ttls: {},
+});
+
+export function hasShortLease({ kv, ttls }: State): boolean {
+  return kv.leases.has(SHORT_LEASE) && ttls[SHORT_LEASE]! < LONG_TTL_SECONDS;
+}
+
+/** A request with the name of its sender, which is empty without a login. */
+export interface Call {
+  readonly request: Request;
+  readonly user: string;
+}
+
+export type Ground = 'permissions' | 'limits' | AlarmName | 'request';
+
+export interface Outcome {
+  readonly state: State;
+  /** Why the request is rejected. Absent if it is served. */
+  readonly rejection?: { readonly ground: Ground; readonly text: string };
+  /** The response. Absent if the model does not predict it. */
+  readonly value?: object;
+  /** For a valid request that is rejected: its outcome at a store that ignores the ground. */
+  readonly ifIgnored?: Outcome;
+}
+
+/** A request this close to the size limit may be on either side, as the store adds a header. */
+const SIZE_MARGIN_BYTES = 500;
+
+/** Returns the allowed outcomes, the most usual one first. */
+export function outcomesOf(state: State, call: Call, limits: Limits): readonly Outcome[] {
+  const { request } = call;
+  const names = state.alarms.filter((alarm) => alarm === 'NOSPACE');
+  const listsAlarms = request.f === 'alarmList' && !limits.hasSmallQuota;
+  const executed: Outcome = listsAlarms ? { state, value: { names } } : execute(state, request);
+  const isChange = executed.state !== state;
+  const decision = permissionOf(state, call);
+  const excess = request.f === 'put' ? request.value.value.length - limits.requestBytes : -Infinity;
+  const isAlarmed = (alarm: AlarmName): boolean =>
+    state.alarms.includes(alarm) && !/^(?:access|login|alarm|user|role)/.test(request.f);
+  const isGrowth = request.f === 'leaseGrant' || hasNewValue(executed.state.kv, state.kv);
+  const grounds: readonly (readonly [Ground, string, isPossible: boolean, isCertain: boolean])[] = [
+    ['permissions', 'permission denied', decision !== 'allowed', decision === 'denied'],
+    ['limits', 'too large', excess > -SIZE_MARGIN_BYTES, excess > 0],
+    ['limits', 'too large', request.f === 'txn' && mayBeLarge(request.value, limits), false],
+    ['limits', 'too many operations', isWide(request, limits.txnOps), true],
+    ['CORRUPT', 'the CORRUPT alarm is raised', isAlarmed('CORRUPT'), isChange],
+    ['NOSPACE', 'the NOSPACE alarm is raised', isAlarmed('NOSPACE') && addsData(request), isGrowth],
+    ['request', 'compacted by others', limits.compactsItself && namesRevision(request), false],
+  ];
+  const possible = grounds.filter(([, , isPossible]) => isPossible);
+  const rejected = ([ground, text]: (typeof grounds)[number]): Outcome => ({
+    state,
+    rejection: { ground, text },
+    ...(executed.rejection === undefined && { ifIgnored: executed }),
+  });
+  const certain = possible.find(([, , , isCertain]) => isCertain);
+  return certain ? [rejected(certain)] : [executed, ...possible.map(rejected)];
+}
+
+/** Returns the reads that show whether a store has the alarms and access rules of a state. */
+export function inspectionsOf({ rules, passwords: current }: State): readonly Request[] {
+  const login = { name: ROOT_ROLE, password: current[ROOT_ROLE] ?? passwords[0] };
+  const users = [...rules.rolesByUser.keys()];
+  const roles = [...rules.grantsByRole.keys()];
+  return [
+    { f: 'alarmList' },
+    ...(users.includes(ROOT_ROLE) ? [{ f: 'login', value: login } as const] : []),
+    ...users.map((name) => ({ f: 'userGet', value: { name } }) as const),
+    ...roles.map((name) => ({ f: 'roleGet', value: { name } }) as const),
+  ];
+}
+
+/** Whether etcd counts the request against its quota: it has a put in any branch, or is a grant. */
+export function addsData(request: Request): boolean {
+  if (!isEtcdRequest(request)) return false;
+  return leavesOf(request).some(({ f }) => f === 'put' || f === 'leaseGrant');
+}
+
+/** Whether the request may change the state of the model. */
+export function mayWrite(request: Request): boolean {
+  if (isEtcdRequest(request)) return !isReadOnly(request) && request.f !== 'leaseKeepAlive';
+  return ['access', 'alarmRaise', 'alarmDisarm'].includes(request.f) || isOpaque(request);
+}
+
+function hasNewValue(after: NaiveModel, before: NaiveModel): boolean {
+  return (
+    after.revision > before.revision && after.events.at(-1)!.some(({ type }) => type === 'put')
+  );
+}
+
+function namesRevision(request: Request): boolean {
+  const leaves = isEtcdRequest(request) ? leavesOf(request) : [];
+  return leaves.some(({ value }) => 'revision' in value && value.revision);
+}
+
+/** The JSON of a transaction is longer than its message. */
+function mayBeLarge(txn: TxnInput, { requestBytes }: Limits): boolean {
+  return JSON.stringify(txn).length > requestBytes - SIZE_MARGIN_BYTES;
+}
+
+/** As in etcd, a nested transaction may have only the operations that the outer ones leave. */
+function isWide(request: Request, txnOps: number): boolean {
+  if (request.f !== 'txn') return request.f === 'scan' && request.value.times > txnOps;
+  const { compare, success, failure } = request.value;
+  const left = txnOps - Math.max(compare.length, success.length, failure.length);
+  return left < 0 || [...success, ...failure].some((one) => isWide(one, left));
+}
+
+function permissionOf(state: State, { request, user }: Call): PermissionDecision {
+  const { rules, kv } = state;
+  if (!rules.isEnabled || request.f === 'login') return 'allowed';
+  if (request.f === 'renew')
+    return permissionOf(state, { user, request: { ...request, f: 'leaseKeepAlive' } });
+  if (request.f === 'lock' || request.f === 'campaign') return 'open';
+  const permissions = permissionsOf(rules, user);
+  if (request.f === 'access' || request.f === 'scan' || request.f === 'call') {
+    const isOwnPassword = request.f === 'access' && request.value.change === 'changePassword';
+    if (user === ROOT_ROLE) return 'allowed';
+    return isOwnPassword && request.value.user === user ? 'open' : 'denied';
+  }
+  // A user who was deleted may still hold a token, so only access to keys must be denied.
+  const deleted = user === '' ? undefined : { name: user, roles: [], grants: [] };
+  const leases = new Map([...kv.leases].map((id) => [id, kv.leaseKeys(id)]));
+  const decision = checkPermission(requirementsOf(request, leases), permissions ?? deleted);
+  return permissions === undefined && decision === 'allowed' ? 'open' : decision;
+}
+
+function execute(state: State, request: Request): Outcome {
+  const { kv, rules } = state;
+  const served = (value?: object): Outcome => ({ state, ...(value && { value }) });
+  const invalid = (text: string): Outcome => ({ state, rejection: { ground: 'request', text } });
+  const named = (list: readonly string[] | undefined): Outcome =>
+    list === undefined ? invalid('not found') : served({ names: list.toSorted() });
+  switch (request.f) {
+    case 'rangeStream':
+      return execute(state, { ...request, f: 'range' });
+    case 'range':
+    case 'put':
+    case 'delete':
+    case 'txn':
+    case 'compact':
+    case 'leaseGrant':
+    case 'leaseRevoke': {
+      const copy = kv.copy();
+      const response = copy.apply(request);
+      if (response instanceof OracleRejection) return invalid(response.message);
+      const isSame = copy.revision === kv.revision && !/^(?:compact|lease)/.test(request.f);
+      const isStale = request.f === 'range' && request.value.serializable === true;
+      const granted = request.f === 'leaseGrant' && {
+        [request.value.lease!]: request.value.ttlSeconds,
+      };
+      const changed = { ...state, kv: copy, ttls: { ...state.ttls, ...granted } };
+      return isStale ? served() : { state: isSame ? state : changed, value: response };
+    }
+    case 'renew':
+    case 'leaseKeepAlive':
+    case 'leaseTimeToLive': {
+      const { lease } = request.value;
+      // An expired lease is reported as missing a moment before its keys are deleted.
+      if (lease === SHORT_LEASE && hasShortLease(state)) return served();
+      const exists = kv.leases.has(lease);
+      if (request.f === 'renew') return served({ lease, seconds: exists ? state.ttls[lease] : 0 });
+      const hasKeys = exists && 'keys' in request.value && request.value.keys;
+      return served({ exists, ...(hasKeys && { keys: kv.leaseKeys(lease) }) });
+    }
+    case 'leaseLeases':
+      return named([...kv.leases]);
+    case 'access':
+      return changeAccess(state, request) ?? invalid('not a valid change');
+    case 'login': {
+      const { name, password } = request.value;
+      const isKnown = rules.rolesByUser.has(name) && state.passwords[name] === password;
+      if (!rules.isEnabled) return invalid('authentication is not enabled');
+      return isKnown
+        ? served()
+        : { state, rejection: { ground: 'permissions', text: 'no such login' } };
+    }
+    case 'userList':
+      return named([...rules.rolesByUser.keys()]);
+    case 'roleList':
+      return named([...rules.grantsByRole.keys()]);
+    case 'userGet':
+      return named(rules.rolesByUser.get(request.value.name));
+    case 'roleGet':
+      return named(rules.grantsByRole.get(request.value.name)?.map(nameOfGrant));
+    case 'alarmRaise':
+    case 'alarmDisarm': {
+      const others = state.alarms.filter((alarm) => alarm !== request.value.alarm);
+      const alarms = request.f === 'alarmRaise' ? [...others, request.value.alarm].sort() : others;
+      return { state: { ...state, alarms } };
+    }
+    default:
+      return served();
+  }
+}
+
+function changeAccess(state: State, { value }: Request & { f: 'access' }): Outcome | undefined {
+  const { change, user = '', password = passwords[0] } = value;
+  const rules = rulesAfter(state.rules, value);
+  const isNew = change === 'addUser' || change === 'changePassword';
+  const newPasswords = { ...state.passwords, ...(isNew && { [user]: password }) };
+  return rules && { state: { ...state, rules, passwords: newPasswords } };
+}
+
+export function nameOfGrant(grant: { access: string; key: string; end?: string }): string {
+  return `${grant.access} ${JSON.stringify([grant.key, grant.end ?? ''])}`;
+}

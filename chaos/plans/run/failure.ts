@@ -1,0 +1,134 @@
+/** What can go wrong in a case. */
+import { findingKinds, type Crash, type FindingKind } from '../../../models';
+import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
+import type { Correct } from '../../reproduce/correct';
+import type { RunningCluster, UnexpectedExit } from '../../target';
+import { panicOf, REASON_BYTES } from '../../targets/exitReason';
+import { fileTail } from '../../targets/memberProcess';
+import type { Request, Step } from '../format/plan';
+import type { Ground } from './expected';
+
+export const kinds = {
+  unauthorized: {
+    kind: 'unauthorized',
+    failureTitle: 'A request was served although the roles of its user do not permit it',
+    category: 'access',
+  },
+  denied: {
+    kind: 'wrongly-denied',
+    failureTitle: 'A request was denied although the roles of its user permit it',
+    category: 'api',
+    effect: 'Clients cannot use permissions that they were granted.',
+  },
+  broken: {
+    kind: 'broken-feature',
+    failureTitle: 'A request kept failing although its member served reads',
+    category: 'outage',
+    effect: 'Clients of that member cannot use this part of the API.',
+  },
+  hashes: {
+    kind: 'different-hashes',
+    failureTitle: 'Members have the same keys, but different hashes of their history',
+    category: 'other',
+    effect: 'A corruption check can raise its alarm, and reads of old revisions may differ.',
+  },
+  tokens: {
+    kind: 'rejected-tokens',
+    failureTitle: 'A member rejects the token of every new login',
+    category: 'outage',
+    effect: 'No client can use that member.',
+  },
+  uneven: {
+    kind: 'uneven-members',
+    failureTitle: 'One member rejected a request that another one served',
+    category: 'api',
+    effect: 'The result of a request depends on the member that a client is connected to.',
+  },
+  unrepeatable: {
+    kind: 'unrepeatable-read',
+    failureTitle: 'The same read gave two results at one revision',
+    category: 'api',
+  },
+  lingering: {
+    kind: 'lingering-key',
+    failureTitle: 'A key that should be gone still existed',
+    category: 'api',
+  },
+  members: {
+    kind: 'wrong-members',
+    failureTitle: 'The member list does not match the changes that were acknowledged',
+    category: 'outage',
+  },
+} as const satisfies Readonly<Record<string, FindingKind>>;
+
+export interface Failure {
+  readonly kind: FindingKind;
+  /** Names what was wrong, without any value. Shrinking keeps it the same. */
+  readonly symptom: string;
+  readonly expected: string;
+  readonly actual: string;
+  /** Whether a busy machine could have caused it, so that it counts only if it recurs. */
+  readonly needsRepeat?: boolean;
+  /** Whether something did not happen within a time limit. Default false. */
+  readonly isTimeout?: boolean;
+  /** Whether the options of the failing request tell this defect from others. Default false. */
+  readonly dependsOnRequest?: boolean;
+  /** What should have made the store reject a request that it served. */
+  readonly ignored?: Ground;
+  readonly crash?: Crash;
+  /** Tags that a situation adds to its finding. */
+  readonly traits?: readonly string[];
+  /** If a member exited as the plan allows, but in a wrong way: a text in its log. */
+  readonly logText?: string;
+  /** The step that showed the failure. The runner sets it, if there is one. */
+  readonly step?: Step | undefined;
+  /** The request of that step as it was sent, with the revisions that it had then. */
+  readonly sent?: Request;
+  /** The index of that step among the lines of the case. */
+  readonly line?: number;
+}
+
+export function isAboutPermissions({ kind }: Failure): boolean {
+  return kind === kinds.unauthorized || kind === kinds.denied;
+}
+
+/** Reads a crash from the member's log file, since the tail in `exit` may miss the panic. */
+export function crashIn(cluster: RunningCluster, exit: UnexpectedExit): Crash {
+  const log = cluster.log(exit.member);
+  return crashOf(exit, log && fileTail(log, REASON_BYTES));
+}
+
+export function failureOfCrash(crash: Crash): Failure {
+  return {
+    kind: findingKinds.crash,
+    symptom: crashSignature(crash, 'explore'),
+    expected: 'no member exits',
+    actual: describeCrash(crash),
+    // A member may give up on purpose when its peers respond too late.
+    needsRepeat: !/^(?:panic|fatal error|SIG)/.test(crash.reason ?? '') && !crash.function,
+    crash,
+  };
+}
+
+/** Looks for a runtime error in the log of a member that exited while it started or stopped. */
+export function failureInLog(process: string, logFile: string, exit: string): Failure | undefined {
+  const panic = panicOf(fileTail(logFile, REASON_BYTES));
+  // Any other panic may be the store's way to reject its flags, or to give up.
+  const isRuntimeError = /^(?:fatal error|panic: (?:runtime error|.* closed channel))/;
+  if (!isRuntimeError.test(panic.reason ?? '')) return undefined;
+  return failureOfCrash({ process, exit, ...panic, isPanic: true });
+}
+
+/** Ends a case with a failure. */
+export class CaseFailure extends Error {
+  readonly untilMs = performance.now();
+
+  /** `sinceMs` is the time just before the requests whose responses show the failure. */
+  constructor(
+    readonly failure: Failure,
+    readonly sinceMs?: number,
+    readonly correct?: Correct,
+  ) {
+    super(failure.actual);
+  }
+}

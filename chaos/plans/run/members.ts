@@ -1,0 +1,237 @@
+/** The faults and roles of the members in a case, and the steps that change them. */
+import { findingKinds } from '../../../models';
+import { listed } from '../../../src/basics/words';
+import { op } from '../../../src/history';
+import { Undecided } from '../../stage';
+import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
+import type { FaultName, MemberChoice } from '../format/plan';
+import { CaseFailure, failureInLog, kinds } from './failure';
+import type { Scene } from './scene';
+
+export type Role = 'voter' | 'learner' | 'removed';
+
+/** A write that changes nothing, but adds an entry to the log of any store. */
+const emptyWrite = op.txn({
+  compare: [op.compare('!none', 'mod', 1)],
+  success: [op.put('!none', '')],
+  failure: [op.range('!none')],
+});
+/** More entries than plans allow between two snapshots. */
+const SNAPSHOT_ENTRIES = 24;
+
+const noReads = { kind: findingKinds.hang, symptom: 'no reads' };
+const noToken = { kind: kinds.tokens, symptom: 'no valid token' };
+
+const faultVerbs: Partial<Record<FaultName, string>> = {
+  partition: 'isolate',
+  power: 'cut the power of',
+};
+
+export class Members {
+  readonly roles: Role[];
+  readonly faults = new Map<number, FaultName>();
+  /** The members that have recovered or joined, the latest last. */
+  readonly recovered = new Set<number>();
+  /** The member that last got all its state from another one, by a snapshot or by joining. */
+  rebuilt: number | undefined;
+  private firstLeader = 0;
+
+  constructor(private readonly scene: Scene) {
+    this.roles = scene.names.map(() => 'voter');
+  }
+
+  /** Numbers the members from the leader on, so that a plan means the same in every run. */
+  async begin(keepsOrder = false): Promise<void> {
+    await this.settle();
+    if (keepsOrder) return;
+    const { capabilities, part } = this.scene.cluster;
+    // The endpoints of a live cluster may be proxies, or only some of its members.
+    if (this.roles.length === 1 || !capabilities.has('leader') || part !== undefined) return;
+    this.firstLeader = await this.leader();
+    this.scene.lines.push(`${this.scene.names[this.firstLeader]} leads`);
+  }
+
+  withRole(...roles: readonly Role[]): readonly number[] {
+    return [...this.roles.keys()].filter((member) => roles.includes(this.roles[member]!));
+  }
+
+  /** The members that must serve every request: voters without a fault, if they have a quorum. */
+  get serving(): readonly number[] {
+    const voters = this.withRole('voter');
+    const healthy = voters.filter((member) => !this.faults.has(member));
+    const needsQuorum = this.scene.cluster.capabilities.has('leader');
+    return needsQuorum && 2 * healthy.length <= voters.length ? [] : healthy;
+  }
+
+  /** Returns the member that a plan means, even if it has been removed. */
+  async chosen(choice: MemberChoice = 0): Promise<number> {
+    if (typeof choice === 'number') return (this.firstLeader + choice) % this.roles.length;
+    if (choice === 'recovered') return [...this.recovered].at(-1) ?? this.firstLeader;
+    const canAsk = this.serving.length > 1 && this.scene.cluster.capabilities.has('leader');
+    return canAsk ? this.leader() : (this.serving[0] ?? this.firstLeader);
+  }
+
+  /** Like `chosen`, but takes another member in place of a removed one. */
+  async present(choice: MemberChoice | undefined): Promise<number> {
+    const member = await this.chosen(choice);
+    return this.roles[member] === 'removed' ? this.withRole('voter')[0]! : member;
+  }
+
+  /** Waits until each serving member has applied all that was committed before. */
+  async settle(): Promise<void> {
+    const { scene } = this;
+    const { client } = scene.sender;
+    const failure = { ...noReads, expected: 'a response' };
+    const problemAt = async (member: number): Promise<string | undefined> => {
+      const reply = await scene.send(member, op.range(client.healthKey));
+      if (reply.type !== 'lost' && reply.type !== 'void') return undefined;
+      Object.assign(failure, 'isTokenRejected' in reply ? noToken : noReads);
+      return `${scene.names[member]} has a quorum, but serves no read (${reply.error})`;
+    };
+    await scene.expect(failure, async () =>
+      (await Promise.all(this.serving.map(problemAt))).find(Boolean),
+    );
+  }
+
+  async inject(fault: FaultName, targets: readonly number[]): Promise<void> {
+    const { cluster, names, lines } = this.scene;
+    const others = (name: string): readonly string[] => names.filter((other) => other !== name);
+    const injectInto = async (name: string): Promise<unknown> => {
+      if (fault === 'power') return cluster.disk(name).cutPower();
+      if (fault !== 'partition') return cluster[fault](name);
+      const cuts = others(name).flatMap((other) => [
+        cluster.cut(name, other),
+        cluster.cut(other, name),
+      ]);
+      return Promise.all(cuts);
+    };
+    const unharmed = targets.filter((member) => !this.faults.has(member));
+    if (unharmed.length === 0) return;
+    lines.push(`${faultVerbs[fault] ?? fault} ${this.list(unharmed)}`);
+    for (const member of unharmed) this.faults.set(member, fault);
+    await this.forEach(unharmed, injectInto);
+    for (const name of fault === 'stop' ? unharmed.map((member) => names[member]!) : []) {
+      const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
+      if (failure !== undefined) throw new CaseFailure(failure);
+    }
+  }
+
+  /** Heals all faults. `hasShortLog` says that the members keep no entries for slow followers. */
+  async recover(snapshot?: { readonly hasShortLog: boolean }): Promise<void> {
+    const { cluster, names, lines, used } = this.scene;
+    const absent = [...this.faults.keys()];
+    if (absent.length === 0) return;
+    const installs = () => absent.map((one) => snapshotsInstalled(cluster, names[one]!));
+    const before = snapshot && this.serving.length > 0 ? installs() : undefined;
+    if (before !== undefined) await this.dropLog(snapshot!.hasShortLog);
+    lines.push(`${this.list(absent)} ${absent.length === 1 ? 'comes' : 'come'} back`);
+    if ([...this.faults.values()].includes('partition')) await cluster.mendAll();
+    await this.forEach(absent, (name, member) => {
+      const fault = this.faults.get(member);
+      // The old connections would still deliver the entries that they have buffered.
+      if (fault === 'partition') return before && cluster.breakConnections(name);
+      return fault === 'pause' ? cluster.resume(name) : cluster.start(name);
+    });
+    this.faults.clear();
+    for (const member of absent) this.markRecovered(member);
+    try {
+      await this.settle();
+    } finally {
+      const receiver = before && absent[installs().findIndex((count, i) => count !== before[i])];
+      if (receiver !== undefined) {
+        this.rebuilt = receiver;
+        used.add('snapshot');
+        lines.push(`${lines.pop()}, and gets a snapshot`);
+      }
+    }
+  }
+
+  async upgrade(member: number): Promise<void> {
+    const { cluster, names, lines } = this.scene;
+    const { versions } = cluster;
+    if (versions === undefined) throw new Undecided('an upgrade needs a target with two versions');
+    await this.recover();
+    await this.inject('stop', [member]);
+    lines.push(`switch ${names[member]} to version ${versions.newer}`);
+    versions.choose(names[member]!, versions.newer);
+    await this.recover();
+  }
+
+  markRecovered(member: number): void {
+    this.recovered.delete(member);
+    this.recovered.add(member);
+  }
+
+  /** Makes a serving member the leader. */
+  async lead(member: number): Promise<void> {
+    const { scene } = this;
+    const { client } = scene.sender;
+    if (!this.serving.includes(member) || (await this.leader()) === member) return;
+    scene.lines.push(`leadership is moved to ${scene.names[member]}`);
+    const failure = { kind: kinds.broken, symptom: 'no transfer', expected: 'a new leader' };
+    await scene.expect(failure, async () => {
+      const status = await scene.ask(member, (options) => client.status(options));
+      const leader = await this.leader();
+      if (leader === member) return undefined;
+      if (status.type !== 'served') return status.error;
+      const id = status.value.header?.memberId ?? 0n;
+      const reply = await scene.ask(leader, (options) => client.moveLeader(id, options));
+      return reply.type === 'served' ? undefined : `MoveLeader fails (${reply.error})`;
+    });
+    await this.settle();
+  }
+
+  async leader(): Promise<number> {
+    const { scene } = this;
+    let leader = -1;
+    await scene.waitFor(async () => {
+      const claims = await Promise.all(
+        this.serving.map(async (member) => {
+          const reply = await scene.ask(member, (options) => scene.sender.client.status(options));
+          const leads =
+            reply.type === 'served' && reply.value.leader === reply.value.header?.memberId;
+          return leads ? [member] : [];
+        }),
+      );
+      [leader = -1] = claims.flat();
+      return claims.flat().length === 1 ? undefined : 'no single member reports that it leads';
+    });
+    return leader;
+  }
+
+  async appendEntry(): Promise<void> {
+    await this.scene.send(this.serving[0]!, emptyWrite);
+  }
+
+  /** Makes the serving members take a snapshot, and forget the entries before it. */
+  private async dropLog(hasShortLog: boolean): Promise<void> {
+    const { scene, serving } = this;
+    const { cluster, lines } = scene;
+    lines.push(`${SNAPSHOT_ENTRIES} transactions that change nothing`);
+    // Members take a snapshot only between two batches of entries.
+    for (let i = 0; i < SNAPSHOT_ENTRIES; i += 4)
+      await Promise.all(Array.from({ length: 4 }, () => this.appendEntry()));
+    if (hasShortLog) return;
+    lines.push(`kill and restart ${this.list(serving)}, so that the log begins at the snapshot`);
+    await this.settle();
+    scene.assertAlive();
+    await this.forEach(serving, (name) => cluster.kill(name));
+    await this.forEach(serving, (name) => cluster.start(name));
+    await this.settle();
+  }
+
+  /** Acts on members at once. A member that has crashed meanwhile explains any error. */
+  private async forEach(
+    members: readonly number[],
+    act: (name: string, member: number) => unknown,
+  ): Promise<void> {
+    const acts = members.map(async (member) => await act(this.scene.names[member]!, member));
+    const failure = (await Promise.allSettled(acts)).find((one) => one.status === 'rejected');
+    this.scene.assertAlive();
+    if (failure !== undefined) throw failure.reason;
+  }
+
+  private list(members: readonly number[]): string {
+    return listed(members.map((member) => this.scene.names[member]!).sort());
+  }
+}

@@ -1,0 +1,239 @@
+import { op } from '../../../src/history';
+import { limitsOf } from '../format/flags';
+import type { Request } from '../format/plan';
+import { access } from '../draw/requests';
+import { inspectionsOf } from './expected';
+import { Model } from './model';
+import { failureOfMismatch, type Exchange } from './responses';
+import type { Reply } from './sender';
+import { failureOfWatch } from './watchEvents';
+import type { Watch } from './watches';
+
+const served = (revision: number, value = {}): Reply => ({ type: 'served', revision, value });
+const rejected = (error = 'no'): Reply => ({
+  type: 'rejected',
+  error,
+  isDenial: error === 'denied',
+  isCertain: true,
+});
+const lost: Reply = { type: 'lost', error: 'timeout' };
+const full: Reply = { type: 'full', error: 'no space' };
+const pair = (value: string, mod: number, version = 1, create = mod) => ({
+  key: 'a',
+  value,
+  mod,
+  create,
+  version,
+});
+const read = (revision: number, ...kvs: object[]) =>
+  served(revision, { kvs, count: kvs.length, more: false });
+const [put, get] = [op.put('a', '1'), op.range('a')];
+
+type Row = readonly [Request, Reply, Partial<Exchange>?];
+
+function modelAfter(
+  rows: readonly (Row | readonly Row[])[],
+  flags: string[] = [],
+  hasGaps = false,
+) {
+  const model = new Model({ limits: limitsOf(flags), isKubernetes: false, hasGaps });
+  for (const [i, row] of rows.entries()) {
+    const group = (Array.isArray(row[0]) ? row : [row]) as readonly Row[];
+    const times = { startMs: 2 * i, endMs: 2 * i + 1 };
+    const mismatch = model.observe(
+      group.map(([request, reply, more]) => ({ request, reply, user: 'root', ...times, ...more })),
+    );
+    if (mismatch === undefined) continue;
+    const { symptom } = failureOfMismatch(mismatch, model);
+    return { model, symptom, suspicion: mismatch.suspicion };
+  }
+  return { model, symptom: model.isOn ? 'none' : 'gave up' };
+}
+
+const enable: readonly Row[] = [
+  access({ change: 'addUser', user: 'root' }),
+  access({ change: 'grantRole', user: 'root', role: 'root' }),
+  access({ change: 'addUser', user: 'u' }),
+  access({ change: 'enable' }),
+].map((request) => [request, served(0)]);
+const noSpace: Row = [{ f: 'alarmRaise', value: { alarm: 'NOSPACE' } }, served(0)];
+const shortLease: readonly Row[] = [
+  [{ f: 'leaseGrant', value: { lease: '3', ttlSeconds: 1 } }, served(1, { lease: '3' })],
+  [op.put('a', '1', { lease: '3' }), served(2)],
+];
+const twoPuts: readonly Row[] = [
+  [put, served(3)],
+  [op.put('a', '2'), served(2)],
+];
+const wide = op.txn({ success: [get, op.txn({ success: [get, get, get] })] });
+const quota = ['--quota-backend-bytes=1000'];
+
+it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
+  [
+    'a write that is read back',
+    'none',
+    [
+      [put, served(2)],
+      [get, read(2, pair('1', 2))],
+    ],
+  ],
+  [
+    'a write that a read misses',
+    'kvs of range',
+    [
+      [put, served(2)],
+      [get, read(2)],
+    ],
+  ],
+  [
+    'a write without a response that appears late',
+    'none',
+    [
+      [put, lost],
+      [get, read(1)],
+      [get, read(2, pair('1', 2))],
+    ],
+  ],
+  [
+    'such a write that appears twice',
+    'counting',
+    [
+      [put, lost],
+      [get, read(3, pair('1', 3, 2, 2))],
+    ],
+  ],
+  [
+    'a rejected write that appears',
+    'counting',
+    [
+      [op.put('a', '1', { lease: '1' }), rejected()],
+      [get, read(2, pair('1', 2))],
+    ],
+  ],
+  ['concurrent writes in either order', 'none', [twoPuts, [get, read(3, pair('1', 3, 2, 2))]]],
+  [
+    'writes in an order that their times exclude',
+    'counting',
+    [[twoPuts[0]!, [twoPuts[1]![0], twoPuts[1]![1], { startMs: 5, endMs: 6 }]]],
+  ],
+  ['too many writes without a response', 'gave up', Array.from({ length: 5 }, () => [put, lost])],
+  ['a lease that expires after its TTL', 'none', [...shortLease, [get, read(3), { endMs: 1_001 }]]],
+  ['a lease that expires early', 'counting', [...shortLease, [get, read(3), { endMs: 999 }]]],
+  ['a denied read', 'none', [...enable, [get, rejected('denied'), { user: 'u' }]]],
+  [
+    'a read without a permission',
+    'served despite permissions of range',
+    [...enable, [get, read(1), { user: 'u' }]],
+  ],
+  ['root being denied', 'denied of range', [...enable, [get, rejected('denied')]]],
+  ['a put that an alarm stops', 'none', [noSpace, [put, full]]],
+  ['a put despite an alarm', 'served despite NOSPACE of put', [noSpace, [put, served(2)]]],
+  ['no space without a cause', 'rejected for lack of space of put', [[put, full]]],
+  [
+    'the write that exceeds a quota',
+    'none',
+    [
+      [put, full],
+      [get, read(2, pair('1', 2))],
+    ],
+    quota,
+  ],
+  ['a read that a quota stops', 'rejected for lack of space of range', [[get, full]], quota],
+  ['a transaction that is too wide', 'none', [[wide, rejected()]], ['--max-txn-ops=4']],
+  ['a transaction that just fits', 'rejected of txn', [[wide, rejected()]], ['--max-txn-ops=5']],
+])('the model of explore, on %s: %s', (_, symptom, rows, flags = []) => {
+  expect(modelAfter(rows, flags).symptom).toBe(symptom);
+});
+
+it('with other writers, the model accepts gaps in revisions but no step back', () => {
+  const first: Row = [put, served(7)];
+  const { model, symptom } = modelAfter([first, [get, read(9, pair('1', 7))]], [], true);
+  expect([symptom, model.revisionFor(-1), model.revisionFor(-2)]).toEqual(['none', 7, 1]);
+  expect(modelAfter([first, [put, served(7)]], [], true).symptom).toBe('counting');
+});
+
+const [one, two] = [pair('1', 2), pair('1', 3, 2, 2)].map((kv) => ({ type: 'put', kv }) as const);
+const second = { ...two!, prevKv: one!.kv };
+
+it.each<[string | undefined, Partial<Watch>]>([
+  [undefined, { events: [one!, second], marks: [{ revision: 2, count: 1 }] }],
+  [undefined, { events: [one!], stream: { hasEnded: true } as never }],
+  ['watch stalled', { events: [one!] }],
+  ['watch missed', { events: [second] }],
+  ['watch duplicates', { events: [one!, one!] }],
+  ['watch wrongStart', { events: [one!, second], start: 3 }],
+  ['watch previous', { events: [one!, two!] }],
+  ['watch progress', { events: [one!, second], marks: [{ revision: 3, count: 1 }] }],
+  ['watch regress', { events: [one!, second], marks: [{ revision: 2, count: 2 }] }],
+  ['watch cancelled', { cancellation: { reason: '', isCompacted: true } }],
+])('a watch is judged as %s', (symptom, changes) => {
+  const { model } = modelAfter([
+    [put, served(2)],
+    [put, served(3)],
+  ]);
+  const request = { f: 'watch', key: 'a', value: { prevKv: true } };
+  const watch = { request, stream: {}, start: 2, events: [], marks: [], ...changes } as Watch;
+  expect(failureOfWatch(watch, model)?.symptom).toBe(symptom);
+});
+
+it('a transaction may be rejected for its size only if that is near the limit', () => {
+  const txn = op.txn({ success: [put, ...Array.from({ length: 120 }, () => get)] });
+  const symptomAt = (bytes: number) =>
+    modelAfter([[txn, rejected()]], [`--max-request-bytes=${bytes}`]).symptom;
+  expect([symptomAt(1_000), symptomAt(65_536)]).toEqual(['none', 'rejected of txn']);
+});
+
+it('a write that an alarm forbids is blamed, and not the read beside it that shows it', () => {
+  const together: readonly Row[] = [
+    [get, read(2, pair('1', 2))],
+    [put, served(2)],
+  ];
+  expect(modelAfter([noSpace, together]).symptom).toBe('served despite NOSPACE of put');
+});
+
+describe('a store that ignores a rule, which a write without a response may have lifted', () => {
+  const asUser = { user: 'u' };
+  const compact: Request = { f: 'compact', value: { revision: 1 } };
+  const grant: Request = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 60 } };
+  const lostDisable: Row = [access({ change: 'disable' }), lost];
+  const lostDisarm: Row = [{ f: 'alarmDisarm', value: { alarm: 'NOSPACE' } }, lost];
+  const denied: Row = [get, rejected('denied'), asUser];
+  const nestedPut = op.txn({ success: [op.txn({ success: [put] })] });
+  const written = { succeeded: true, results: [{ succeeded: true, results: [{}] }] };
+  const login: Request = { f: 'login', value: { name: 'root', password: 'first' } };
+
+  it.each<[string, readonly Row[]]>([
+    ['permissions of compact', [...enable, lostDisable, [compact, served(1), asUser], denied]],
+    [
+      'permissions of leaseGrant',
+      [...enable, lostDisable, [grant, served(1, { lease: '1' }), { user: '' }], denied],
+    ],
+    ['NOSPACE of txn', [noSpace, lostDisarm, [nestedPut, served(2, written)], [put, full]]],
+    ['NOSPACE of txn', [noSpace, [nestedPut, lost], [get, read(2, pair('1', 2))]]],
+    ['permissions of put', [...enable, [put, lost, asUser], [get, read(2, pair('1', 2))]]],
+  ])('is suspected of it: served despite %s', (symptom, rows) => {
+    const { model, suspicion } = modelAfter(rows);
+    expect(failureOfMismatch(suspicion!.breach, model).symptom).toBe(`served despite ${symptom}`);
+  });
+
+  it('is cleared by a read of a state that the suspicion does not predict', () => {
+    const { suspicion } = modelAfter([...enable, lostDisable, [get, read(1), asUser], denied]);
+    const isRefuted = (reply: Reply): boolean =>
+      suspicion!.model.observe([{ request: login, reply, user: '', startMs: 90, endMs: 91 }]) !==
+      undefined;
+    expect(inspectionsOf(suspicion!.model.states[0]!)).toContainEqual(login);
+    expect([isRefuted(served(0)), isRefuted(rejected('not enabled'))]).toEqual([false, true]);
+  });
+
+  it('passes as long as the write explains every response', () => {
+    const rows: Row[] = [...enable, lostDisable, [compact, served(1), asUser]];
+    expect(modelAfter([...rows, [get, read(1), asUser]]).symptom).toBe('none');
+  });
+
+  it('is not suspected because of a rejection, which shows that its rule was in force', () => {
+    const lostEnable: Row = [access({ change: 'enable' }), lost];
+    const rows: Row[] = [...enable.slice(0, -1), lostEnable, denied, [compact, served(1), asUser]];
+    const { symptom, suspicion } = modelAfter(rows);
+    expect([symptom, suspicion]).toEqual(['served despite permissions of compact', undefined]);
+  });
+});

@@ -1,0 +1,163 @@
+/**
+ * Checks at the end of a case that the store still works at every member, whichever member leads.
+ * The probes need no model: each only has to succeed within the time limit.
+ */
+import { findingKinds } from '../../../models';
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import { op, type OutputOf } from '../../../src/history';
+import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
+import { createRequest } from '../draw/requests';
+import { describePlanned } from '../format/traits';
+import { kinds } from './failure';
+import type { Members } from './members';
+import { describeReply } from './responses';
+import { REQUEST_MS, type Scene } from './scene';
+import { disarm } from './sender';
+import type { Watches } from './watches';
+
+/** A new leader gives each lease its whole TTL again, and stores look for expiry periodically. */
+const EXPIRY_SHARE = 0.5;
+
+/** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
+const leaseFeatures = ['leases', 'expiry'] as const;
+const loadingFeatures = ['kill', 'stop', 'power', 'snapshot', 'membership'] as const;
+
+/** Ends the probes early: a store with a small quota may rightly stay full. */
+class StillFull extends Error {}
+
+export class Probes {
+  private keyCount = 0;
+  /** The requests of the probes. They join the trace only as the evidence of a failure. */
+  private readonly lines = new Set<string>();
+
+  constructor(
+    private readonly scene: Scene,
+    private readonly members: Members,
+    private readonly watches: Watches,
+    private readonly hasSmallQuota: boolean,
+  ) {}
+
+  async run(): Promise<void> {
+    const { scene, members } = this;
+    if (scene.uses('alarms', 'quota', 'calls')) await this.disarm();
+    const canMove = scene.cluster.capabilities.has('moveLeader') && members.serving.length > 1;
+    const leaders = [...members.recovered].filter(
+      (member, i, { length }) => canMove && (i === length - 1 || member === members.rebuilt),
+    );
+    try {
+      if (leaders.length === 0) await this.probeAll();
+      for (const leader of leaders) {
+        await members.lead(leader);
+        await this.probeAll();
+      }
+    } catch (error) {
+      if (error instanceof StillFull) return;
+      scene.lines.push(...this.lines);
+      throw error;
+    }
+  }
+
+  private async disarm(): Promise<void> {
+    const { scene } = this;
+    const failure = { kind: kinds.broken, symptom: 'no disarming', expected: 'no alarm' };
+    await scene.expect(failure, async () => {
+      const list = await scene.ask(this.members.serving[0]!, (options) =>
+        disarm(scene.sender.client, options),
+      );
+      if (list.type !== 'served') return list.type === 'lost' ? list.error : undefined;
+      if (list.value.alarms.length > 0) scene.lines.push('disarm all alarms');
+      return list.value.alarms.length === 0 || this.hasSmallQuota ? undefined : 'an alarm remains';
+    });
+  }
+
+  private async probeAll(): Promise<void> {
+    const { scene, members } = this;
+    const { used } = scene;
+    const leasedKey = scene.uses(...leaseFeatures, ...loadingFeatures) && (await this.leaseKey());
+    for (const member of members.serving) {
+      const key = this.newKey();
+      await this.send(createRequest(key, '1'), member);
+      if (used.has('watches')) await this.probeWatch(key, member);
+      if (used.has('auth')) await this.probeLogin(member);
+    }
+    if (!leasedKey) return;
+    const failure = {
+      kind: findingKinds.noExpiry,
+      symptom: 'no expiry',
+      expected: 'the key is deleted',
+    };
+    const problemOf = async (): Promise<string | undefined> => {
+      const read = await this.send<'range'>(op.range(leasedKey.key), members.serving[0]!);
+      return read?.kvs.length
+        ? `the key of a lease of ${leasedKey.ttlSeconds} s is still there`
+        : undefined;
+    };
+    await scene.sleep(leasedKey.ttlSeconds * 1_000);
+    await scene.expect(failure, problemOf, EXPIRY_SHARE * scene.patienceMs);
+  }
+
+  /** Writes a key with a short lease, and asks every member about the lease. */
+  private async leaseKey(): Promise<{ key: string; ttlSeconds: number } | undefined> {
+    const { serving } = this.members;
+    const request = { f: 'leaseGrant', value: { ttlSeconds: SHORT_TTL_SECONDS } } as const;
+    const grant = await this.send<'leaseGrant'>(request, serving[0]!);
+    if (grant === undefined) return undefined;
+    const { lease, ttlSeconds } = grant;
+    const key = this.newKey();
+    // On a busy machine, the lease may expire before it gets its key.
+    await this.send(createRequest(key, '1', lease), serving[0]!, /lease not found/);
+    for (const member of this.scene.used.has('leases') ? serving : []) {
+      await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, /lease not found/);
+      await this.send({ f: 'leaseTimeToLive', value: { lease } }, member, /lease not found/);
+    }
+    return { key, ttlSeconds };
+  }
+
+  private async probeWatch(key: string, member: number): Promise<void> {
+    const { scene, watches } = this;
+    const read = await this.send<'range'>(op.range(key), member);
+    const request = { f: 'watch', key, value: { revision: read?.kvs[0]?.mod ?? 1 } } as const;
+    const failure = { kind: findingKinds.stalled, symptom: 'no new watch', expected: 'an event' };
+    await scene.expect(failure, async () => {
+      const own = watches.all.filter((watch) => watch.request === request);
+      if (own.some(({ events }) => events.length > 0)) return undefined;
+      const isOpen = own.some(({ stream }) => !stream.hasEnded);
+      const reply = isOpen
+        ? undefined
+        : await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
+      const cause = reply !== undefined && 'error' in reply ? ` (${reply.error})` : '';
+      return `a new watch at ${scene.names[member]} gets no event${cause}`;
+    });
+  }
+
+  private async probeLogin(member: number): Promise<void> {
+    const login = { name: ROOT_ROLE, password: passwords[0] };
+    await this.send({ f: 'login', value: login }, member, /authentication is not enabled/);
+  }
+
+  private newKey(): string {
+    return `objects/probe-${++this.keyCount}`;
+  }
+
+  /** Sends a request until it is served. Returns nothing if it is unsupported or `mayFail`. */
+  private async send<F extends 'range' | 'leaseGrant'>(
+    request: Request,
+    member: number,
+    mayFail?: RegExp,
+  ): Promise<OutputOf<F> | undefined> {
+    const { scene } = this;
+    let output: OutputOf<F> | undefined;
+    const failure = { kind: kinds.broken, symptom: `no ${request.f}`, expected: 'a response' };
+    await scene.expect(failure, async () => {
+      const reply = await scene.sendPlanned(member, request);
+      this.lines.add(
+        `${scene.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
+      );
+      if (reply.type === 'served') return void (output = reply.value as OutputOf<F>);
+      if (reply.type === 'full' && this.hasSmallQuota) throw new StillFull();
+      if ('isUnsupported' in reply || mayFail?.test(reply.error)) return undefined;
+      return `${scene.names[member]}: ${describePlanned(request)} fails (${reply.error})`;
+    });
+    return output;
+  }
+}

@@ -1,0 +1,341 @@
+/** Sends the requests of a case after their preconditions, and gives the replies to the model. */
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import { counted } from '../../../src/basics/words';
+import { op, type RangeOutput } from '../../../src/history';
+import { Undecided } from '../../stage';
+import { FILLED_KEY, isOpaque, requestOf } from '../format/plan';
+import type { Addressed, Request, RequestStep } from '../format/plan';
+import { preconditionsOf } from '../format/preconditions';
+import { describePlanned } from '../format/traits';
+import { Contention } from './contention';
+import { inspectionsOf, mayWrite } from './expected';
+import { CaseFailure, kinds, type Failure } from './failure';
+import type { Members } from './members';
+import type { Model, Suspicion } from './model';
+import { assertExpected, correctOf, describeReply, failureOfMismatch } from './responses';
+import type { Exchange } from './responses';
+import { REQUEST_MS, type Scene } from './scene';
+import { isAnswer, type Reply } from './sender';
+import type { Watches } from './watches';
+
+interface Sent extends Exchange, Addressed {
+  /** The reply itself. `reply` is void in its place if it proves nothing. */
+  readonly actual: Reply;
+}
+
+/** The timeout at a member that cannot be expected to respond. */
+const DOUBTFUL_MS = 300;
+/** Only this many requests go to members under one fault, as each may take effect much later. */
+const DOUBTFUL_REQUESTS_MAX = 2;
+const FILL_PUTS_MAX = 80;
+const TTL_SECONDS_MAX = 9e9;
+
+export class Requester {
+  /** The requests that got a response, and those of them that were denied. */
+  readonly counts = { answered: 0, denied: 0 };
+  /** Whether some write may still take effect. */
+  hasLostWrite = false;
+  /** The first step whose request the store does not support. */
+  unsupported: string | undefined;
+  /** Why a step did not reach the state that it is for. */
+  shortfall: string | undefined;
+  /** The users and leases that have been created for a step. */
+  readonly created = new Set<string>();
+  readonly contention: Contention;
+  /** The index of each request among the lines of the case. */
+  private readonly lineOf = new WeakMap<Exchange, number>();
+  private doubtfulCount = 0;
+  private hasUnsettledWrite = true;
+
+  /** `isKnown` says whether a failure is a known defect, which should not end the case. */
+  constructor(
+    private readonly scene: Scene,
+    private readonly members: Members,
+    private readonly model: Model,
+    private readonly watches: Watches,
+    private readonly allKeys: Request,
+    private readonly isKnown: (failure: Failure) => boolean,
+  ) {
+    this.contention = new Contention(scene, model);
+  }
+
+  /** Chooses the member for a step, and creates its users and leases if this is their first use. */
+  async prepare(step: RequestStep): Promise<Addressed> {
+    const { members } = this;
+    let member = await members.present(step.member);
+    if (members.faults.size === 0) this.doubtfulCount = 0;
+    else if (!members.serving.includes(member) && ++this.doubtfulCount > DOUBTFUL_REQUESTS_MAX) {
+      if (members.serving.length === 0) await members.recover();
+      else member = members.serving[0]!;
+    }
+    for (const [name, requests] of preconditionsOf(step)) {
+      if (this.created.has(name)) continue;
+      if (members.serving.length === 0) await members.recover();
+      this.created.add(name);
+      for (const request of requests)
+        await this.sendAlone({ step: request, member: members.serving[0]! });
+    }
+    return { step, member };
+  }
+
+  /** Runs a step of the plan that overlaps no other. */
+  async run(addressed: Addressed): Promise<void> {
+    const { scene, members, model } = this;
+    const { step, member } = addressed;
+    const { clients, times = 1, atOnce = 1 } = step;
+    if (clients !== undefined) {
+      if (mayWrite(step)) [model.isOn, this.hasLostWrite] = [false, true];
+      const who = `${counted(clients, 'other client')}, ${counted(times, 'time')} each from now on`;
+      scene.lines.push(`${this.where(addressed)}, ${who}: ${describePlanned(requestOf(step))}`);
+      return this.contention.start(addressed);
+    }
+    const reply = await this.sendAlone(addressed);
+    if (!members.serving.includes(member)) return;
+    const together = atOnce === 1 ? '' : `, ${atOnce} concurrently`;
+    if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}${together}`);
+    for (let count = 1; count < times; count += atOnce) {
+      if (atOnce === 1) await this.sendAlone(addressed, true);
+      else await this.sendCopies(addressed, Math.min(atOnce, times - count));
+    }
+    if (reply.type === 'rejected' && !step.expect) await this.assertRejectedElsewhere(addressed);
+  }
+
+  /** Copies of a request need no search for their order, since their revisions give it. */
+  private async sendCopies(addressed: Addressed, length: number): Promise<void> {
+    const sending = Array.from({ length }, () =>
+      this.send(addressed, this.scene.patienceMs, false),
+    );
+    const all = await Promise.all(sending);
+    const revisionOf = ({ reply }: Sent): number => (reply.type === 'served' ? reply.revision : 0);
+    for (const sent of all.sort((a, b) => revisionOf(a) - revisionOf(b)))
+      await this.check([sent], true);
+  }
+
+  /** The model allows some requests to be served or rejected, but members must decide alike. */
+  private async assertRejectedElsewhere({ step, member }: Addressed): Promise<void> {
+    const { scene, members } = this;
+    const other = members.serving.find((one) => one > member) ?? members.serving[0]!;
+    const isSteady = !this.hasLostWrite && this.model.isOn && this.model.isSettled;
+    if (other === member || !isSteady || step.cancelMs !== undefined) return;
+    const call = { request: this.model.requestFor(step), user: step.user ?? ROOT_ROLE };
+    if (!this.model.mayServe(call)) return;
+    await this.settle();
+    const sinceMs = performance.now();
+    const here = await this.sendAlone({ step, member }, true);
+    if (here.type !== 'rejected') return;
+    if ((await this.sendAlone({ step, member: other })).type !== 'served') return;
+    const failure = {
+      kind: kinds.uneven,
+      symptom: `uneven ${step.f}`,
+      expected: 'the same decision at both members',
+      actual: `${scene.names[member]}: ${describeReply(here)}; ${scene.names[other]}: served`,
+      needsRepeat: true,
+    };
+    if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
+  }
+
+  /** Sends a request, and repeats it if a healthy member gives no response. */
+  async sendAlone(addressed: Addressed, isQuiet = false): Promise<Reply> {
+    const { scene, members } = this;
+    const { step, member } = addressed;
+    // A raw call may wait for a lock, and a physical compaction lasts as long as the flags make it.
+    // Other clients may keep the member busy, or keep invalidating the token.
+    const mayBlock =
+      this.contention.isActive ||
+      isOpaque(step) ||
+      (step.f === 'compact' && step.value.physical === true);
+    const isDue = members.serving.includes(member) && step.cancelMs === undefined && !mayBlock;
+    // The attempts to watch on a named stream queue up behind each other, and need no disk.
+    const isQueued = step.f === 'watch' && step.value.stream !== undefined;
+    const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
+    let sinceMs: number | undefined;
+    for (const [attempt, timeoutMs] of attemptsMs.entries()) {
+      const isLocal = isAnsweredLocally(step);
+      if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
+        await this.settle();
+      const sent = await this.send(addressed, timeoutMs, true);
+      const { actual } = sent;
+      sinceMs ??= sent.startMs;
+      const hasResult = !isDue || isAnswer(actual) || 'isUnsupported' in actual;
+      await this.check([sent], isQuiet && hasResult);
+      if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
+      if (hasResult) assertExpected(step, { ...sent, reply: actual });
+      if (hasResult) return actual;
+      scene.assertAlive();
+    }
+    await this.settle();
+    const failure = { kind: kinds.broken, symptom: `no ${step.f}`, expected: 'a response' };
+    const cause = { step, sent: this.model.requestFor(step), dependsOnRequest: true };
+    const actual = `${attemptsMs.length} attempts in a row got no result`;
+    throw new CaseFailure({ ...failure, ...cause, actual, needsRepeat: true }, sinceMs, {
+      type: 'served',
+    });
+  }
+
+  /** Sends requests that overlap each other, or `beside`, which is any other work. */
+  async sendTogether(all: readonly Addressed[], beside: () => Promise<void>): Promise<void> {
+    const { lines } = this.scene;
+    const [startMs, firstLine] = [performance.now(), lines.length];
+    const sending = all.map(async (addressed) => {
+      if (addressed.step.afterMs) await this.scene.sleep(addressed.step.afterMs);
+      return this.send(addressed, REQUEST_MS / 2, false);
+    });
+    const [work] = await Promise.allSettled([beside(), ...sending]);
+    for (let i = firstLine; i < lines.length; i++) lines[i] += ', concurrently with the next steps';
+    // A crash keeps the later requests from being sent, but the earlier ones are its evidence.
+    const settled = await Promise.allSettled(sending);
+    const exchanges = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+    if (exchanges.length < all.length) {
+      for (const sent of exchanges) this.print(sent, startMs);
+      await Promise.all(sending);
+    }
+    await this.check(exchanges, false, startMs);
+    for (const sent of exchanges) assertExpected(sent.step, { ...sent, reply: sent.actual });
+    if (work.status === 'rejected') throw work.reason;
+  }
+
+  /** Overwrites one key with large values until the store is out of space. */
+  async fill(): Promise<void> {
+    const { scene, members } = this;
+    const { requestBytes, hasSmallQuota, quotaBytes } = this.model.options.limits;
+    if (!hasSmallQuota) return;
+    if (members.serving.length === 0) await members.recover();
+    const padding = Math.min(60_000, requestBytes - 1_000);
+    const step = { f: 'put', key: FILLED_KEY, value: { value: '' }, padding } as const;
+    for (let count = 1; count <= FILL_PUTS_MAX; count++) {
+      const reply = await this.sendAlone({ step, member: members.serving[0]! }, true);
+      if (reply.type !== 'served')
+        return void scene.lines.push(
+          `${count} puts of ${padding} bytes; the last -> ${describeReply(reply)}`,
+        );
+      // etcd measures its database only when it commits, every 100 ms.
+      if (count * padding > quotaBytes) await scene.sleep(60);
+    }
+    scene.lines.push(`${FILL_PUTS_MAX} puts of ${padding} bytes`);
+    this.shortfall = `no put was rejected with a quota of ${quotaBytes} bytes`;
+  }
+
+  /** Waits until a key exists, or ends the case if it does not disappear. */
+  async until(key: string, isGone: boolean): Promise<void> {
+    const { scene } = this;
+    scene.lines.push(`wait until "${key}" ${isGone ? 'is gone' : 'exists'}`);
+    const problemOf = async (): Promise<string | undefined> => {
+      const reply = await scene.sendPlanned(
+        this.members.serving[0] ?? 0,
+        op.range(key),
+        scene.patienceMs,
+      );
+      if (reply.type !== 'served') throw new Undecided(reply.error);
+      const exists = (reply.value as RangeOutput).kvs.length > 0;
+      return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
+    };
+    const failure = { kind: kinds.lingering, symptom: 'lingering key', expected: 'no such key' };
+    if (isGone)
+      return scene.expect(failure, problemOf, scene.patienceMs / 4, {
+        type: 'response',
+        message: {},
+      });
+    await scene.waitFor(problemOf);
+  }
+
+  private async settle(): Promise<void> {
+    await this.members.settle();
+    this.hasUnsettledWrite = false;
+  }
+
+  private async send(addressed: Addressed, usualMs: number, isAlone: boolean): Promise<Sent> {
+    const { members } = this;
+    const { step, member } = addressed;
+    const { user = ROOT_ROLE } = step;
+    let request = this.model.requestFor(step);
+    const isServing = members.serving.includes(member);
+    const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
+    const startMs = performance.now();
+    const actual = await this.watches.send({ request, user }, member, timeoutMs);
+    const isCalm = isServing && isAlone;
+    const isDenial = actual.type === 'rejected' && actual.isDenial;
+    let reply = actual;
+    if (actual.type === 'rejected' && !actual.isCertain && (!isCalm || step.cancelMs))
+      reply = { type: 'lost', error: actual.error };
+    // A member that is behind, or that others change meanwhile, judges by an outdated state.
+    else if (!isCalm && (isAnsweredLocally(request) || isDenial))
+      reply = { type: 'void', error: '' };
+    if (step.expect === 'either' && actual.type === 'rejected') reply = { type: 'void', error: '' };
+    // A store may accept a TTL that etcd rejects. That lease must then outlast the case.
+    if (step.expect === 'either' && request.f === 'leaseGrant' && reply.type === 'served') {
+      const ttlSeconds = Math.min(request.value.ttlSeconds, TTL_SECONDS_MAX);
+      request = { ...request, value: { ...request.value, ttlSeconds } };
+    }
+    if (isAnswer(actual)) this.counts.answered += 1;
+    if (isDenial) this.counts.denied += 1;
+    this.hasUnsettledWrite ||= mayWrite(request);
+    this.hasLostWrite ||= mayWrite(request) && reply.type === 'lost';
+    return { ...addressed, request, user, reply, actual, startMs, endMs: performance.now() };
+  }
+
+  private async check(
+    all: readonly Sent[],
+    isQuiet: boolean,
+    groupStartMs?: number,
+  ): Promise<void> {
+    const { model } = this;
+    const latest = model.observe(all);
+    if (!isQuiet || latest !== undefined) for (const sent of all) this.print(sent, groupStartMs);
+    if (latest === undefined) return;
+    const { suspicion } = latest;
+    const mismatch = suspicion && (await this.isConfirmed(suspicion)) ? suspicion.breach : latest;
+    const blamed = mismatch.exchange as Sent;
+    const { step, request, startMs } = blamed;
+    const line = this.lineOf.get(blamed) ?? this.print(blamed);
+    const failure = { ...failureOfMismatch(mismatch, model), step, sent: request, line };
+    // The model has followed the wrong states since the breach, so they must not be compared again.
+    if (mismatch !== latest) model.isOn = false;
+    // The lack of a response is no evidence that a script could compare.
+    const sinceMs = blamed.reply.type === 'lost' ? undefined : startMs;
+    const correct = correctOf(mismatch, model, this.scene.sender.namespace);
+    if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs, correct);
+    // After a wrong response to a read, the state is still known.
+    if (all.length > 1 || mayWrite(request) || failure.dependsOnRequest !== true)
+      model.isOn = false;
+  }
+
+  /** Reads the state of the store, since the responses so far fit both explanations. */
+  private async isConfirmed({ model }: Suspicion): Promise<boolean> {
+    const [member] = this.members.serving;
+    if (member === undefined) return false;
+    await this.settle();
+    for (const step of [this.allKeys, ...inspectionsOf(model.states[0]!)]) {
+      const sent = await this.send({ step, member }, this.scene.patienceMs, true);
+      if (!isAnswer(sent.reply) || model.observe([sent]) !== undefined) return false;
+    }
+    return true;
+  }
+
+  /** Adds a request to the lines of the case, and returns its index there. */
+  private print(sent: Sent, groupStartMs?: number): number {
+    const line = this.scene.lines.push(this.describe(sent, groupStartMs)) - 1;
+    this.lineOf.set(sent, line);
+    return line;
+  }
+
+  /** A request of a concurrent group gets its times in that group, which show what overlapped. */
+  private describe(sent: Sent, groupStartMs?: number): string {
+    const { request, actual, startMs, endMs } = sent;
+    const [from, to] = [startMs, endMs].map((ms) => (ms - (groupStartMs ?? 0)).toFixed(1));
+    const timing = groupStartMs === undefined ? '' : `, concurrently, ${from} to ${to} ms`;
+    return `${this.where(sent)}${timing}: ${describePlanned(request)} -> ${describeReply(actual)}`;
+  }
+
+  private where({ step: { user, cancelMs }, member }: Addressed): string {
+    const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
+    const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
+    return `${this.scene.names[member]}${sender}${end}`;
+  }
+}
+
+/** Whether a member responds from its own state, without asking the others if that is current. */
+function isAnsweredLocally(request: Request): boolean {
+  if (request.f === 'range') return request.value.serializable === true;
+  if (request.f === 'login' || request.f === 'leaseKeepAlive') return true;
+  return !mayWrite(request) && !['rangeStream', 'txn', 'scan'].includes(request.f);
+}

@@ -1,0 +1,209 @@
+/** Compares what a watch has delivered with the events of the model. */
+import { findingKinds } from '../../../models';
+import { describeKv, quoted } from '../../../models/etcd/etcdDescribe';
+import type { NaiveModel, OracleEvent } from '../../../models/oracle/naiveModel';
+import { counted } from '../../../src/basics/words';
+import { covers } from '../../../src/history';
+import { reasonIn } from '../../../src/client';
+import { correctEvents, type Correct } from '../../reproduce/correct';
+import { Undecided } from '../../stage';
+import { SETTLE_MS } from './watchAudit';
+import { describePlanned, withoutPadding } from '../format/traits';
+import { CaseFailure, type Failure } from './failure';
+import type { Model } from './model';
+import { objectOf } from './responses';
+import type { Scene } from './scene';
+import type { Watch } from './watches';
+
+/** A message lists only the last events, since a difference is at the end. */
+const LISTED_MAX = 3;
+
+/** Waits for the events that are due, and ends the case if a watch has anything else. */
+export async function checkWatches(
+  scene: Scene,
+  watches: readonly Watch[],
+  model: Model,
+  isCalm: boolean,
+  isKnown: (failure: Failure) => boolean,
+): Promise<void> {
+  if (isCalm) await scene.sleep(SETTLE_MS);
+  for (const watch of watches) {
+    const failureOf = (): Failure | undefined => {
+      const other = isCalm ? failureOfCalmWatch(watch) : undefined;
+      const failure = failureOfWatch(watch, model);
+      return failure?.isTimeout ? (other ?? failure) : (failure ?? other);
+    };
+    await scene.problemAfterWait(
+      () => (failureOf()?.isTimeout ? 'late' : undefined),
+      scene.patienceMs / 2,
+    );
+    const failure = failureOf();
+    const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
+    if (failure === undefined || isKnown(failure)) continue;
+    const comparison = new Comparison(model.states[0]!.kv, watch, model);
+    throw new CaseFailure({ ...failure, actual }, watch.sentMs, comparison.correct(scene));
+  }
+}
+
+/** Returns what is wrong with a watch in every state of the model. A timeout may still pass. */
+export function failureOfWatch(watch: Watch, model: Model): Failure | undefined {
+  // The API does not define the events of a watch from a negative revision.
+  if (watch.request.value.revision! < 0) return undefined;
+  const failures = model.states.map((state) => new Comparison(state.kv, watch, model).failure());
+  if (failures.includes(undefined)) return undefined;
+  return failures.find((failure) => failure!.isTimeout) ?? failures[0];
+}
+
+/**
+ * Checks what holds only if nothing disturbs a watch, which a plan says with the step `check`.
+ * @throws Undecided if its member was unavailable.
+ */
+function failureOfCalmWatch(watch: Watch): Failure | undefined {
+  const { request, stream, start, id, marks, cancellation } = watch;
+  const failed = (
+    symptom: string,
+    actual: string,
+    expected: string,
+    kind = findingKinds.stalled,
+  ) => ({ kind, symptom, actual: `${describePlanned(request)}: ${actual}`, expected });
+  if (request.value.mayEnd) return undefined;
+  const error = stream.end?.error ?? cancellation?.reason;
+  if (stream.end?.code === 'unavailable' || reasonIn(error ?? '').reason === 'noLeader')
+    throw new Undecided(`a watch ended: ${error}`);
+  if (stream.end) return failed('stream ended', `its stream ended (${error})`, 'it stays open');
+  const excess = stream.audit.failureOf(id);
+  if (excess !== undefined) {
+    const { actual, expected, kind, traits = [] } = excess;
+    return { ...failed(`watch ${kind!.kind}`, actual, expected, kind), traits };
+  }
+  const early = request.value.revision && marks.find(({ revision }) => revision < start - 1);
+  if (early) {
+    const actual = `progress up to revision ${early.revision}`;
+    return failed('early progress', actual, `at least ${start - 1}`, findingKinds.wrongStart);
+  }
+  const awaited = watch.isUnwatched
+    ? !stream.audit.isCanceled(id) && 'cancellation'
+    : watch.isIncomplete && 'last fragment';
+  if (!awaited || stream.hasEnded) return undefined;
+  return { ...failed(`no ${awaited}`, 'no further response', `the ${awaited}`), isTimeout: true };
+}
+
+class Comparison {
+  private readonly due: readonly OracleEvent[];
+  private readonly got: readonly OracleEvent[];
+
+  constructor(
+    private readonly kv: NaiveModel,
+    private readonly watch: Watch,
+    private readonly model: Model,
+  ) {
+    const { key, value } = watch.request;
+    const { end = '', filters = [] } = value;
+    this.due = kv.events
+      .slice(Math.max(0, watch.start))
+      .flat()
+      .filter(
+        (event) => covers({ key, end }, event.kv.key) && !filters.includes(`no${event.type}`),
+      );
+    // A write without a response, or an expiry, may come after the model's last state.
+    this.got = watch.events.filter((event) => event.kv.mod <= kv.revision || model.isSettled);
+  }
+
+  failure(): Failure | undefined {
+    return this.wrongEvent() ?? this.wrongPrevious() ?? this.wrongProgress() ?? this.earlyEnd();
+  }
+
+  /** Returns what a script must observe, unless the client has ended the watch. */
+  correct({ sender }: Scene): Correct | undefined {
+    const { request, start, isUnwatched } = this.watch;
+    if (isUnwatched) return undefined;
+    const events = this.due.map(({ type, kv }) => {
+      const before = this.kv.states[kv.mod - 1]?.find(({ key }) => key === kv.key);
+      return { type, kv, prevKv: request.value.prevKv ? before : undefined };
+    });
+    return correctEvents(events, start, sender.namespace.toStore);
+  }
+
+  private wrongEvent(): Failure | undefined {
+    const { got, due } = this;
+    // With gaps, the model does not know at which revision a lease was revoked.
+    const idOf = (event: OracleEvent): string =>
+      this.model.hasGaps && event.type === 'delete' ? `delete ${event.kv.key}` : this.list([event]);
+    const at = got.findIndex((event, i) => due[i] === undefined || idOf(event) !== idOf(due[i]));
+    if (at < 0) return undefined;
+    const isRepeat = got.slice(0, at).some((event) => this.list([event]) === this.list([got[at]!]));
+    const kind =
+      got[at]!.kv.mod < this.watch.start ? 'wrongStart' : isRepeat ? 'duplicates' : 'missed';
+    return this.failed(kind, this.list(got.slice(0, at + 1)), this.list(due.slice(0, at + 1)));
+  }
+
+  private wrongPrevious(): Failure | undefined {
+    const { kv, got, watch } = this;
+    for (const [i, event] of watch.request.value.prevKv ? got.entries() : []) {
+      const { mod, key, create } = this.due[i]!.kv;
+      const before = kv.states[mod - 1]!.find((other) => other.key === key);
+      const mayBeGone = mod <= kv.compacted || this.model.options.limits.compactsItself;
+      if (before === undefined || create === mod || (event.prevKv === undefined && mayBeGone))
+        continue;
+      const [actual = 'missing', expected] = [event.prevKv, before].map(
+        (pair) => pair && withoutPadding(describeKv(objectOf(pair), true)),
+      );
+      if (actual !== expected)
+        return this.failed(
+          'previous',
+          `the value before ${this.list([event])} is ${actual}`,
+          expected!,
+        );
+    }
+    return undefined;
+  }
+
+  private wrongProgress(): Failure | undefined {
+    for (const { revision, count } of this.watch.marks) {
+      const [last, next] = [this.got[count - 1], this.got[count] ?? this.due[count]];
+      const notice = `progress up to revision ${revision}`;
+      if (next && next.kv.mod <= revision)
+        return this.failed('progress', notice, `first ${this.list([next])}`);
+      if (last && last.kv.mod > revision)
+        return this.failed('regress', notice, `at least ${last.kv.mod}`);
+    }
+    return undefined;
+  }
+
+  private earlyEnd(): Failure | undefined {
+    const { kv, got, due } = this;
+    const { cancellation, start, stream, isUnwatched } = this.watch;
+    if (cancellation !== undefined) {
+      const mayBeCompacted = kv.compacted > start || this.model.options.limits.compactsItself;
+      if (cancellation.isCompacted && mayBeCompacted) return undefined;
+      if (this.watch.request.value.mayEnd) return undefined;
+      const failure = this.failed('stalled', `cancelled (${cancellation.reason})`, 'it stays open');
+      return { ...failure, symptom: 'watch cancelled', needsRepeat: true };
+    }
+    if (stream.hasEnded || isUnwatched === true || got.length >= due.length) return undefined;
+    return {
+      ...this.failed('stalled', this.list(got), this.list(due)),
+      needsRepeat: true,
+      isTimeout: true,
+    };
+  }
+
+  private list(events: readonly OracleEvent[]): string {
+    const { isKubernetes, ignoresVersions } = this.model.options;
+    const texts = events
+      .slice(-LISTED_MAX)
+      .map(({ type, kv }) =>
+        type === 'put'
+          ? `put ${describeKv(isKubernetes || ignoresVersions ? objectOf(kv) : kv, true)}`
+          : `delete ${quoted(kv.key)} (changed ${kv.mod})`,
+      );
+    if (events.length > LISTED_MAX) texts.unshift(counted(events.length - LISTED_MAX, 'event'));
+    return withoutPadding(texts.join(', ')) || 'no event';
+  }
+
+  private failed(kind: keyof typeof findingKinds, actual: string, expected: string): Failure {
+    const symptom = `watch ${kind}`;
+    const text = `${describePlanned(this.watch.request)}: ${actual}`;
+    return { kind: findingKinds[kind], symptom, actual: text, expected };
+  }
+}

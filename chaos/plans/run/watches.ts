@@ -1,0 +1,198 @@
+/** The watches of a case. They stay open until its end, and record all that they get. */
+import type { OracleEvent } from '../../../models/oracle/naiveModel';
+import type { WatchResponse } from '../../../src/api';
+import { fromInt64, fromWire, reasonIn } from '../../../src/client';
+import type { RequestOptions, RequestOutcome, WatchEnd, WatchStream } from '../../../src/client';
+import { mapFields } from '../../../src/history';
+import { pause } from '../../wait';
+import { WatchAudit } from './watchAudit';
+import type { Request, StepOf } from '../format/plan';
+import { describePlanned } from '../format/traits';
+import type { Call } from './expected';
+import { Renewals } from './renewals';
+import { REQUEST_MS, type Scene } from './scene';
+import type { Reply } from './sender';
+
+type WatchRequest = Extract<Request, { f: 'watch' }>;
+
+export interface Watch {
+  readonly request: WatchRequest;
+  readonly stream: Stream;
+  readonly id: bigint;
+  readonly sentMs: number;
+  /** The first revision whose events are due. */
+  readonly start: number;
+  readonly events: OracleEvent[];
+  /** Each progress notification, with the number of events that came before it. */
+  readonly marks: { readonly revision: number; readonly count: number }[];
+  /** Why the store cancelled the watch, unless the client had asked for that. */
+  cancellation?: { readonly reason: string; readonly isCompacted: boolean };
+  isUnwatched?: boolean;
+  /** Whether the last response announced a further fragment. */
+  isIncomplete?: boolean;
+}
+
+interface Stream {
+  readonly name: string | undefined;
+  readonly audit: WatchAudit;
+  readonly member: number;
+  readonly call: WatchStream;
+  /** What to do with the responses to create requests, which come in order. */
+  readonly creations: ((response: WatchResponse | string) => void)[];
+  hasEnded: boolean;
+  /** How the stream ended, unless the plan closed it. */
+  end?: WatchEnd;
+}
+
+export class Watches implements Disposable {
+  readonly all: Watch[] = [];
+  /** The watches of one token at one member share a stream, as they do in etcd's client. */
+  private readonly streams = new Map<string, Stream>();
+  private readonly renewals = new Map<string, Renewals>();
+
+  constructor(private readonly scene: Scene) {}
+
+  /** Sends any request. If it is a watch, that stays open. */
+  async send({ request, user }: Call, member: number, timeoutMs: number): Promise<Reply> {
+    const { sender } = this.scene;
+    if (request.f === 'renew') return this.renew(request, user, member, timeoutMs);
+    if (request.f !== 'watch') return sender.send({ request, user }, member, timeoutMs);
+    let token: string | undefined;
+    const create = (options: RequestOptions) => (
+      (token = options.token),
+      this.create(request, options)
+    );
+    const reply = await sender.sendAs(user, create, member, timeoutMs);
+    if (reply.type !== 'rejected' || !reply.isDenial) return reply;
+    // A store may deny a watch whose token has expired, without naming that cause.
+    const isValid = token === (await sender.validToken(user, member, REQUEST_MS));
+    return isValid ? reply : { type: 'void', error: `${reply.error}, with an expired token` };
+  }
+
+  requestProgress(): void {
+    for (const { call } of this.streams.values()) call.requestProgress();
+  }
+
+  unwatch({ stream: name, id }: StepOf<'unwatch'>): void {
+    const chosen =
+      name === undefined
+        ? this.all.find(({ isUnwatched, cancellation }) => !isUnwatched && !cancellation)
+        : this.all.findLast(({ stream }) => stream.name === name);
+    if (chosen === undefined) return;
+    const watchId = BigInt(id ?? chosen.id);
+    chosen.stream.call.cancel(watchId);
+    const watch = this.all.findLast((one) => one.stream === chosen.stream && one.id === watchId);
+    if (watch === undefined) return;
+    watch.isUnwatched = true;
+    this.scene.lines.push(`cancel: ${describePlanned(watch.request)}`);
+  }
+
+  close(name?: string): void {
+    for (const stream of this.streams.values()) {
+      if (name !== undefined && stream.name !== name) continue;
+      stream.hasEnded = true;
+      stream.call.close();
+    }
+    if (name !== undefined) return;
+    for (const { call } of this.renewals.values()) call.close();
+    this.renewals.clear();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  private async renew(
+    request: Request & { f: 'renew' },
+    user: string,
+    endpoint: number,
+    timeoutMs: number,
+  ): Promise<Reply> {
+    const { sender } = this.scene;
+    const { stream, requireLeader = false } = request.value;
+    const token = sender.logsIn ? await sender.validToken(user, endpoint, timeoutMs) : undefined;
+    const key = `${endpoint} ${token} ${stream}`;
+    const options = { endpoint, requireLeader, ...(token !== undefined && { token }) };
+    if (!this.renewals.has(key)) this.renewals.set(key, new Renewals(sender, options));
+    const reply = await this.renewals.get(key)!.renew(request, timeoutMs);
+    if (reply.type === 'void') this.renewals.delete(key);
+    return reply;
+  }
+
+  private async create(
+    request: WatchRequest,
+    options: RequestOptions,
+  ): Promise<RequestOutcome<object>> {
+    const { toStore, fromStore } = this.scene.sender.namespace;
+    const stream = this.streamFor(options, request.value);
+    const sentMs = performance.now();
+    const answered = new AbortController();
+    const unanswered = { type: 'fail', code: 'unavailable', error: 'no response' } as const;
+    let outcome: RequestOutcome<object> = unanswered;
+    stream.creations.push((response) => {
+      answered.abort();
+      if (typeof response === 'string') outcome = { ...unanswered, error: response };
+      else if (response.canceled)
+        outcome = { type: 'fail', code: 'aborted', error: response.cancelReason };
+      else {
+        const revision = fromStore.revision!(fromInt64(response.header?.revision ?? 0n));
+        const start = request.value.revision || revision + 1;
+        const id = response.watchId;
+        this.all.push({ request, stream, id, sentMs, start, events: [], marks: [] });
+        outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
+      }
+    });
+    const { id, ...init } = mapFields({ key: request.key, ...request.value }, toStore);
+    stream.call.create({ ...init, ...(id !== undefined && { watchId: BigInt(id) }) });
+    await pause(options.timeoutMs!, answered.signal);
+    return { ...outcome, ...('error' in outcome && reasonIn(outcome.error)) };
+  }
+
+  private streamFor(
+    { endpoint: member = 0, token }: RequestOptions,
+    { stream: name, requireLeader = false }: WatchRequest['value'],
+  ): Stream {
+    const key = `${member} ${token} ${name}`;
+    const open = this.streams.get(key);
+    if (open !== undefined && !open.hasEnded) return open;
+    const handlers = {
+      onResponse: (response: WatchResponse) => this.receive(stream, response),
+      onEnd: (end: WatchEnd): void => {
+        if (!stream.hasEnded) stream.end = end;
+        stream.hasEnded = true;
+        for (const finish of stream.creations.splice(0)) finish(end.error);
+      },
+    };
+    const options = { endpoint: member, requireLeader, ...(token !== undefined && { token }) };
+    const call = this.scene.sender.client.watch(handlers, options);
+    const audit = new WatchAudit();
+    const stream: Stream = { name, audit, member, call, creations: [], hasEnded: false };
+    this.streams.set(key, stream);
+    return stream;
+  }
+
+  private receive(stream: Stream, response: WatchResponse): void {
+    stream.audit.observe(response);
+    if (response.created) return stream.creations.shift()?.(response);
+    const { fromStore } = this.scene.sender.namespace;
+    const { watchId, events, canceled, cancelReason, compactRevision, header } = response;
+    for (const watch of this.all) {
+      const isAddressed = watch.stream === stream && [-1n, watch.id].includes(watchId);
+      if (!isAddressed || watch.cancellation || watch.isUnwatched) continue;
+      if (watchId === watch.id) watch.isIncomplete = response.fragment;
+      for (const { type, kv, prevKv } of events) {
+        const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
+        watch.events.push({
+          type: Number(type) === 0 ? 'put' : 'delete',
+          ...mapFields(pairs, fromStore),
+        });
+      }
+      if (canceled)
+        watch.cancellation = { reason: cancelReason, isCompacted: compactRevision > 0n };
+      else if (events.length === 0) {
+        const revision = fromStore.revision!(fromInt64(header?.revision ?? 0n));
+        watch.marks.push({ revision, count: watch.events.length });
+      }
+    }
+  }
+}

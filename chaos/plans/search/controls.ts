@@ -1,0 +1,240 @@
+/**
+ * Measures the effect and the trigger of a defect with control runs. Each changes one thing in the
+ * plan: its faults, its cluster, a restart or its sender. A usual plan needs about five runs.
+ *
+ * Invariant: a control that cannot run, has no verdict or is stopped gives no result.
+ */
+import type { Finding, Trigger } from '../../../models/check';
+import { senders, weakestSender } from '../../../models/controls';
+import type { BySender, Controls, Outage, Sender } from '../../../models/controls';
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import { candidateIssues } from '../../../reports/diagnosis/upstream';
+import { op } from '../../../src/history';
+import { unlessAborted } from '../../wait';
+import type { Scope } from '../draw/drawPlan';
+import { fittedOrReason } from '../format/fit';
+import { isFault, isRequest, requestOf, type Plan, type Step } from '../format/plan';
+import type { Shown } from '../format/planFile';
+import { access } from '../draw/requests';
+import { describePlanned } from '../format/traits';
+import type { Ground } from '../run/ground';
+import { runCase, type CaseOptions, type CaseResult } from '../run/runCase';
+import type { Scene } from '../run/scene';
+import { isAnswer } from '../run/sender';
+import { observeOutage } from './outage';
+import { replayOnce, type Replayed } from './replay';
+
+export interface ControlOptions {
+  readonly ground: Ground;
+  readonly scope: Scope;
+  readonly signal: AbortSignal;
+}
+
+/** A plan that has failed, and how. */
+export interface Subject {
+  readonly plan: Plan;
+  readonly shows: Shown;
+  /** Whether the failure is a wait in vain, which makes every run slow. Default false. */
+  readonly isTimeout?: boolean | undefined;
+}
+
+const CONTROL_USER = 'control';
+const CLUSTER_SIZE = 3;
+const restart: readonly Step[] = [{ f: 'kill', member: 'all' }, { f: 'recover' }];
+/** These steps are no requests, but need no permission either. */
+const clientSteps: readonly Step['f'][] = [
+  'wait',
+  'until',
+  'check',
+  'progress',
+  'unwatch',
+  'close',
+];
+/** Below root, each has the permissions of the next one, so the first pass ends the trials. */
+const ladder: readonly Sender[] = ['writer', 'reader', 'user', 'anonymous'];
+
+export async function runControls(subject: Subject, options: ControlOptions): Promise<Controls> {
+  // A live cluster must keep its members and users, and a plan that never recurred shows nothing.
+  if (options.scope.isLive || subject.shows.failures === 0) return {};
+  return new ControlRuns(subject, options).run();
+}
+
+/** Whether known.yaml has one of the finding's names. Nobody reads the details of such a one. */
+export function isAccepted(
+  finding: Finding,
+  checkId: string,
+  accepted: readonly string[] = [],
+): boolean {
+  const issues = candidateIssues(checkId, finding).map(({ id }) => id);
+  const names = [finding.signature, ...(finding.aliases ?? []), ...issues];
+  return names.some((name) => accepted.includes(name));
+}
+
+/** Adds the results of controls to a finding, and corrects the trigger that its steps suggested. */
+export function withControls(finding: Finding, controls: Controls = {}): Finding {
+  if (Object.values(controls).every((result) => result === undefined)) return finding;
+  const { trigger: suggested, ...rest } = finding;
+  const isRefuted = suggested === 'fault' && controls.withoutFaults === true;
+  const trigger = measuredTrigger(controls) ?? (isRefuted ? undefined : suggested);
+  return { ...rest, controls, ...(trigger && { trigger }) };
+}
+
+function measuredTrigger({ withoutFaults, allRequests }: Controls): Trigger | undefined {
+  if (withoutFaults === false) return 'fault';
+  const sender = weakestSender(allRequests);
+  return sender && (sender === 'root' ? 'administrator' : 'client');
+}
+
+class ControlRuns {
+  private plan: Plan;
+  private shows: Shown;
+
+  constructor(
+    private readonly subject: Subject,
+    private readonly options: ControlOptions,
+  ) {
+    this.plan = subject.plan;
+    this.shows = subject.shows;
+  }
+
+  async run(): Promise<Controls> {
+    const { shows, isTimeout } = this.subject;
+    // An exit may be noticed only in the final checks, whose requests as root would blur a control.
+    if (shows.crash && shows.phase !== 'steps') {
+      this.shows = { ...shows, phase: 'steps' };
+      if (!(await this.recurs(this.plan))) this.shows = shows;
+    }
+    const steps = this.plan.steps.filter((step) => !isFault(step) && step.f !== 'recover');
+    const hasFaults = this.plan.steps.some(isFault);
+    const withoutFaults = hasFaults ? await this.recurs({ ...this.plan, steps }) : undefined;
+    if (isTimeout) return { withoutFaults };
+    if (withoutFaults) this.plan = { ...this.plan, steps };
+    const effect = shows.crash ? await this.effectOfCrash() : await this.effectOfFailure();
+    if (this.plan.steps.some(isFault)) return { withoutFaults, ...effect };
+    const crashRequest = shows.crash && (await this.crashRequest());
+    return { withoutFaults, ...effect, crashRequest, ...(await this.senders()) };
+  }
+
+  private async replay(plan: Plan, runner = runToRest): Promise<Replayed | undefined> {
+    const { ground, scope, signal } = this.options;
+    const fitted = fittedOrReason(plan, scope);
+    if (typeof fitted === 'string' || signal.aborted) return undefined;
+    return unlessAborted(replayOnce(ground, fitted, this.shows, { runner }), signal);
+  }
+
+  /** Returns nothing without a verdict. A pass says nothing if the plan sometimes passes. */
+  private async recurs(plan: Plan, runner = runToRest): Promise<boolean | undefined> {
+    const { runs, failures } = this.shows;
+    const result = await this.replay(plan, runner);
+    if (result?.found !== undefined) return true;
+    return result === undefined || result.doubt !== undefined || failures < runs
+      ? undefined
+      : false;
+  }
+
+  /** The plan on a larger cluster, if its own has a single member. */
+  private get enlarged(): Plan | undefined {
+    const { cluster, steps } = this.plan;
+    if (cluster.members >= CLUSTER_SIZE) return undefined;
+    return { cluster: { ...cluster, members: CLUSTER_SIZE }, steps };
+  }
+
+  private async effectOfCrash(): Promise<Controls> {
+    const { enlarged } = this;
+    let outage: Outage | undefined;
+    const runner: typeof runCase = async (plan, scene, options) => {
+      const result = await runToRest(plan, scene, options);
+      if (result.failure?.crash) outage = await observeOutage(scene, this.options.signal);
+      return result;
+    };
+    const onThreeMembers = enlarged && (await this.recurs(enlarged, runner));
+    const hasRecurred = onThreeMembers === true || (await this.recurs(this.plan, runner));
+    return { onThreeMembers, outage: hasRecurred ? outage : undefined };
+  }
+
+  private async effectOfFailure(): Promise<Controls> {
+    const { enlarged, plan } = this;
+    const { steps } = plan;
+    const onThreeMembers = enlarged && (await this.recurs(enlarged));
+    // A restart needs earlier steps whose effect may outlast it. It would end a stream or a race.
+    const at = this.shows.phase === 'steps' ? steps.length - 1 : steps.length;
+    const isInterruptible = (step: Step): boolean =>
+      !isFault(step) && step.f !== 'watch' && step.afterMs === undefined && !('clients' in step);
+    if (at < 1 || !steps.every(isInterruptible)) return { onThreeMembers };
+    const restarted = { ...plan, steps: steps.toSpliced(at, 0, ...restart) };
+    return { onThreeMembers, afterRestart: await this.recurs(restarted) };
+  }
+
+  private async crashRequest(): Promise<string | undefined> {
+    const { cluster, steps } = this.plan;
+    const last = steps.at(-1);
+    if (last === undefined || !isRequest(last) || last.afterMs !== undefined) return undefined;
+    const { isMinimal, phase = 'steps' } = this.shows;
+    if (phase !== 'steps') return undefined;
+    const isNeeded =
+      isMinimal || (await this.recurs({ cluster, steps: steps.slice(0, -1) })) === false;
+    return isNeeded ? describePlanned(requestOf(last)) : undefined;
+  }
+
+  private async senders(): Promise<Controls> {
+    const { cluster, steps } = this.plan;
+    const last = steps.at(-1);
+    const lastSwitch = steps.findLast(switchesAuthentication);
+    const isOn = lastSwitch?.f === 'access' && lastSwitch.value.change === 'enable';
+    // No permission of a plan covers the initial keys, and without authentication anyone is root.
+    if (last === undefined || cluster.keys !== undefined || (lastSwitch && !isOn)) return {};
+    const isByClients = steps.every((step) => isRequest(step) || clientSteps.includes(step.f));
+    const allRequests = !isOn && isByClients ? await this.descend(ladder, 0) : undefined;
+    if (!isRequest(last) || steps.length === 1 || (this.shows.phase ?? 'steps') !== 'steps')
+      return { allRequests };
+    // The earlier steps may only prepare a state that a cluster in use has anyway.
+    const ownUser = isOn && last.user !== ROOT_ROLE ? last.user : undefined;
+    if (ownUser === '') return { lastRequest: { anonymous: true } };
+    const known = ownUser === undefined ? weakestSender(allRequests) : 'planned';
+    const weaker = ladder.filter((one) => senders.indexOf(one) > senders.indexOf(known ?? 'root'));
+    const results = await this.descend(weaker, steps.length - 1);
+    return { allRequests, lastRequest: { ...(known && { [known]: true }), ...results } };
+  }
+
+  /** Tries senders in turn for the steps from this index on, as long as the failure recurs. */
+  private async descend(candidates: readonly Sender[], from: number): Promise<BySender> {
+    const results: Partial<Record<Sender, boolean>> = {};
+    const recursAs = async (sender: Sender): Promise<boolean | undefined> => {
+      const result = await this.recurs(sentBy(sender, this.plan, from));
+      if (result !== undefined) results[sender] = result;
+      return result;
+    };
+    for (const sender of candidates) if ((await recursAs(sender)) !== true) break;
+    // Authentication itself may hide the failure, so root must show that permissions did.
+    if (from === 0 && results.writer === false) await recursAs('root');
+    return results;
+  }
+}
+
+/** Runs a case, which passes only if all members still respond: an exit may be noticed late. */
+async function runToRest(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
+  const result = await runCase(plan, scene, options);
+  if (result.failure !== undefined || result.doubt !== undefined) return result;
+  const read = op.range(scene.sender.client.healthKey);
+  const replies = await Promise.all(scene.names.map((_, member) => scene.send(member, read)));
+  return replies.every(isAnswer) ? result : { ...result, doubt: 'a member did not respond' };
+}
+
+function switchesAuthentication(step: Step): boolean {
+  if (step.f === 'call') return step.rpc === 'authEnable' || step.rpc === 'authDisable';
+  return step.f === 'access' && (step.value.change === 'enable' || step.value.change === 'disable');
+}
+
+/** Turns authentication on, and has one sender make the requests from this index on. */
+function sentBy(sender: Sender, { cluster, steps }: Plan, from: number): Plan {
+  const user = sender === 'anonymous' ? '' : sender === 'root' ? ROOT_ROLE : CONTROL_USER;
+  const setup: Step[] = [];
+  if (sender === 'writer' || sender === 'reader') {
+    const kind = sender === 'writer' ? 'readwrite' : 'read';
+    const permission = { access: kind, key: '\0', rangeEnd: '\0' } as const;
+    setup.push(access({ change: 'grantPermission', role: user, permission }));
+  }
+  if (!steps.some(switchesAuthentication)) setup.push(access({ change: 'enable' }));
+  const sent = steps.map((step, i) => (i >= from && isRequest(step) ? { ...step, user } : step));
+  return { cluster, steps: [...setup, ...sent] };
+}

@@ -1,0 +1,150 @@
+/**
+ * The defects that a search has found. They decide whether another failure is worth shrinking, and
+ * which steps later cases leave out, so that a frequent defect does not hide the rare ones.
+ */
+import type { Script } from '../../../reports/runReport';
+import { featuresOf } from '../format/requestFeatures';
+import type { FeatureName } from '../draw/features';
+import { isEtcdRequest, requestOf, type Plan, type Step } from '../format/plan';
+import type { Shown } from '../format/planFile';
+import { featuresOfStep, traitsOfCluster, traitsOfStep } from '../format/traits';
+import type { Failure } from '../run/failure';
+import type { Phase } from '../run/runCase';
+
+/** A failure with the features that its case had used. */
+export type Sighting = Pick<Counterexample, 'failure' | 'used'>;
+
+/** A plan with what happened in one of its failing runs. */
+export interface Counterexample {
+  readonly plan: Plan;
+  readonly failure: Failure;
+  readonly used: ReadonlySet<FeatureName>;
+  readonly script?: Script;
+  readonly lines: readonly string[];
+  readonly phase: Phase;
+}
+
+export interface Defect extends Counterexample {
+  /** How often the shrunk plan was run again, and how many of those runs failed in the same way. */
+  readonly replays: { readonly runs: number; readonly failures: number };
+  /** The number of the case that showed it first, from 1. */
+  readonly caseNumber: number;
+  readonly seconds: number;
+  /** Where the plan is stored. */
+  readonly planFile: string;
+  /** Whether the plan always fails, and its shrinking came to an end. */
+  readonly isMinimal: boolean;
+  /** Set if the run knew the defect from the start: its names, and its plan if that is stored. */
+  readonly earlier?: { readonly names: readonly string[]; readonly stored?: Stored };
+  /** Tells its signature from that of a stored defect which only looks the same. */
+  readonly distinction?: string;
+}
+
+/** A failure that counts only if it recurs, and whose retries did not finish. */
+export type Unconfirmed = Pick<Defect, 'failure' | 'planFile'>;
+
+export function describeUnconfirmed({ failure, planFile }: Unconfirmed): string {
+  return (
+    'a failure could not be confirmed, because its retries did not finish: ' +
+    `${failure.actual}; expected: ${failure.expected}. Run it again with --plan ${planFile}`
+  );
+}
+
+/** The content of a plan file, and the defect that it shows. */
+export interface Stored {
+  readonly text: string;
+  readonly shows: Shown;
+}
+
+/** These features only change timing or appear in most plans, so they tell no defects apart. */
+const incidental: readonly FeatureName[] = [
+  'concurrency',
+  'contention',
+  'repetition',
+  'data',
+  'flags',
+  'load',
+  'transactions',
+];
+
+const states: readonly FeatureName[] = ['alarms', 'quota', 'kill', 'stop', 'snapshot'];
+
+/** Returns the features that a defect needs. A stop and a kill are both a restart. */
+export function ingredientsOf(used: ReadonlySet<FeatureName>): readonly string[] {
+  const needed = [...used].filter((name) => !incidental.includes(name));
+  const names = needed.map((name) => (name === 'kill' || name === 'stop' ? 'restart' : name));
+  const isImplied = (name: string): boolean =>
+    (name === 'users' && used.has('auth')) || (name === 'restart' && used.has('snapshot'));
+  return [...new Set(names)].filter((name) => !isImplied(name)).sort();
+}
+
+/** Returns the options of the failing request, if they tell its defect from others. */
+export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[] {
+  if (step === undefined || dependsOnRequest !== true) return [];
+  if (step.f === 'watch') return traitsOfStep(step).filter((trait) => trait.startsWith('watch '));
+  const isKeyRequest = isEtcdRequest(step) && ['range', 'put', 'delete', 'txn'].includes(step.f);
+  const options = isKeyRequest ? featuresOf([requestOf({ ...step, padding: 0 }) as never])[0]! : [];
+  return options.filter((option) => option !== 'txn' && option !== 'nested txn');
+}
+
+export function needsOf({ failure, used }: Sighting): readonly string[] {
+  return [...ingredientsOf(used), ...optionsOf(failure)];
+}
+
+/** Whether the defect can be the cause of a failure in a case that used these features. */
+export function explains(defect: Sighting, { failure, used }: Sighting): boolean {
+  const { symptom, ignored, step: own } = defect.failure;
+  const ofRequest: readonly FeatureName[] = own
+    ? featuresOfStep(own).filter((name) => name !== 'nesting')
+    : [];
+  // A store that ignores a rule only in some state does so for many kinds of request.
+  const isOfState =
+    ignored !== undefined &&
+    ignored === failure.ignored &&
+    states.some((name) => defect.used.has(name) && !ofRequest.includes(name));
+  if (symptom !== failure.symptom && !isOfState) return false;
+  if (failure.crash !== undefined) return true;
+  const traits = failure.step === undefined ? [] : traitsOfStep(failure.step);
+  const present = [
+    ...ingredientsOf(used),
+    ...used,
+    ...(used.has('snapshot') ? ['restart'] : []),
+    ...(isOfState ? ofRequest : []),
+  ];
+  // Only the failing request itself can have a defect of nested transactions.
+  const isNested = (step: Step | undefined): boolean =>
+    step !== undefined && traitsOfStep(step).includes('txn: nested');
+  return (
+    ingredientsOf(defect.used).every((name) => present.includes(name)) &&
+    optionsOf(defect.failure).every((option) => traits.includes(option)) &&
+    (!isNested(defect.failure.step) || isNested(failure.step))
+  );
+}
+
+/** Removes the steps that would complete the plan of a defect which always recurs. */
+export function avoiding(defects: readonly Pick<Defect, 'plan' | 'replays'>[], plan: Plan): Plan {
+  const clusterTraits = traitsOfCluster(plan.cluster);
+  const patterns = defects
+    .filter(({ replays }) => replays.runs > 0 && replays.failures === replays.runs)
+    .filter((defect) =>
+      traitsOfCluster(defect.plan.cluster).every((one) => clusterTraits.includes(one)),
+    )
+    .map((defect) => defect.plan.steps.map(patternOf));
+  const matched = patterns.map(() => 0);
+  const steps = plan.steps.filter((step) => {
+    const traits = traitsOfStep(step);
+    const continues = patterns.map((pattern, i) =>
+      pattern[matched[i]!]?.every((one) => traits.includes(one)),
+    );
+    if (continues.some((isNext, i) => isNext && matched[i] === patterns[i]!.length - 1))
+      return false;
+    for (const [i, isNext] of continues.entries()) if (isNext) matched[i]! += 1;
+    return true;
+  });
+  return { ...plan, steps };
+}
+
+/** Shrinking cannot turn one kind of operation into another, so the kind may be incidental. */
+function patternOf(step: Step): readonly string[] {
+  return traitsOfStep(step).filter((trait) => !/^txn: (?:put|range|delete|txn)$/.test(trait));
+}

@@ -1,0 +1,190 @@
+/** Tests searches that know the plans of an earlier one, on a stub of the store. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import type { CheckResult } from '../../../reports';
+import { plansOfRun } from '../../../reports/storedPlans';
+import { op } from '../../../src/history';
+import { Random } from '../../random';
+import { plansOf, type Scope } from '../draw/drawPlan';
+import { offeredFlags } from '../format/flags';
+import type { Step } from '../format/plan';
+import { planText } from '../format/planFile';
+import type { Counterexample } from './defects';
+import { Memory } from './memory';
+import { resultsOf } from './results';
+import { Search } from './search';
+import { after, stubGround, type StubDefect } from './testing';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-memory-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const scope: Scope = {
+  features: new Map([[1, ['leases', 'compaction', 'watches', 'kill', 'users', 'transactions']]]),
+  flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }),
+  isKubernetes: false,
+  isLive: false,
+};
+
+async function night(
+  seed: string,
+  defect: StubDefect,
+  earlier: readonly CheckResult[] = [],
+  runsMax = Infinity,
+) {
+  const stop = new AbortController();
+  let runCount = 0;
+  const ground = stubGround(defect, {}, undefined, () => {
+    if (++runCount > runsMax) stop.abort();
+    stop.signal.throwIfAborted();
+  });
+  const stored = plansOfRun({ properties: earlier });
+  const memory = new Memory({ stored, crashes: [], ground, scope, directory, signal: stop.signal });
+  const options = { ground, memory, plans: plansOf(scope), sizes: [1], cases: 150, directory };
+  const search = new Search({ ...options, random: new Random(seed), signal: stop.signal });
+  await search.run();
+  const results = resultsOf(search, scope, 150);
+  const fresh = results.flatMap(({ finding }) =>
+    finding && !finding.aliases ? finding.signature : [],
+  );
+  return {
+    results,
+    fresh,
+    attempts: search.totals.attempts,
+    outcomes: memory.replays.map(({ outcome }) => outcome),
+  };
+}
+
+const changing = (change: string) => (step: Step) =>
+  step.f === 'access' && step.value.change === change;
+/** A put fails after such a step, always with the same symptom. */
+const putAfter =
+  (isCause: (step: Step) => boolean): StubDefect =>
+  (step, before) =>
+    step.f === 'put' && before.some(isCause) ? 'wrong' : undefined;
+const either =
+  (one: StubDefect, other: StubDefect): StubDefect =>
+  (...given) =>
+    one(...given) ?? other(...given);
+const compactAfterKill = after('kill', 'compact');
+
+it.each(['2', '3', '4'])(
+  'a stored defect is still there, and is not shrunk again with seed %s',
+  async (seed) => {
+    const first = await night('1', compactAfterKill);
+    expect(first.attempts).toBeGreaterThan(5);
+    const second = await night(seed, compactAfterKill, first.results);
+    expect(second).toMatchObject({ fresh: [], attempts: 0, outcomes: ['present'] });
+  },
+);
+
+it('a stored defect is fixed if its plan passes', async () => {
+  const { results } = await night('1', compactAfterKill);
+  expect(await night('2', () => undefined, results)).toMatchObject({
+    results: [{ verdict: 'ok' }],
+    outcomes: ['fixed'],
+  });
+});
+
+it('a defect that never recurred is not fixed by a few passes', async () => {
+  let count = 0;
+  const { results } = await night('1', () => (++count === 50 ? 'once' : undefined));
+  expect((await night('2', () => undefined, results)).outcomes).toEqual(['undecided']);
+});
+
+it('a stored defect does not cover another one with the same symptom and features', async () => {
+  const accepted = putAfter(changing('grantPermission'));
+  const first = await night('1', accepted);
+  const second = await night(
+    '2',
+    either(accepted, putAfter(changing('deleteRole'))),
+    first.results,
+  );
+  expect([first.fresh, second.fresh]).toEqual([
+    ['explore:wrong:users'],
+    ['explore:wrong:users:deleteRole'],
+  ]);
+});
+
+it('a stored defect that needs a restart does not cover the same failure without one', async () => {
+  const { results } = await night(
+    '1',
+    putAfter(({ f }) => f === 'kill'),
+  );
+  expect(
+    (
+      await night(
+        '2',
+        putAfter(() => true),
+        results,
+      )
+    ).fresh,
+  ).toEqual(['explore:wrong']);
+});
+
+it('a stored defect does not cover the same failure after fewer steps of its kind', async () => {
+  const afterKills =
+    (count: number): StubDefect =>
+    (step, before) =>
+      step.f === 'put' && before.filter(({ f }) => f === 'kill').length >= count
+        ? 'wrong'
+        : undefined;
+  const { results } = await night('1', afterKills(2));
+  expect((await night('2', afterKills(2), results)).fresh).toEqual([]);
+  expect((await night('2', afterKills(1), results)).fresh).toEqual([
+    'explore:wrong:restart:other-1',
+  ]);
+});
+
+it('a defect whose shrinking was cut short is shrunk by the next run, and is not new', async () => {
+  const always: StubDefect = (step) => (step.f === 'put' ? 'wrong' : undefined);
+  const first = await night('1', always, [], 2);
+  expect(first.results[0]!.finding!.counts).toMatchObject({ replays: 0 });
+  const second = await night('2', always, first.results);
+  expect(second).toMatchObject({
+    fresh: [],
+    results: [{ finding: { counts: { steps: 1, replays: 3 } } }],
+  });
+  expect(await night('3', always, [...second.results, ...first.results])).toMatchObject({
+    fresh: [],
+    attempts: 0,
+  });
+});
+
+it('a stored defect is not new when its operation is sent in a transaction', async () => {
+  const alone: StubDefect = (step) => (step.f === 'delete' ? 'wrong delete' : undefined);
+  const inside: StubDefect = (step) =>
+    step.f === 'txn' && step.value.success.some(({ f }) => f === 'delete')
+      ? 'wrong txn'
+      : undefined;
+  const { results } = await night('1', alone);
+  expect((await night('2', either(alone, inside), results)).fresh).toEqual([]);
+  expect((await night('2', inside, results)).fresh).toEqual(['explore:wrong-txn']);
+});
+
+it.each([
+  [['kill', 'stop'], true],
+  [['stop', 'kill'], false],
+])('after the steps %j, a stored defect explains another symptom: %s', async (faults, expected) => {
+  const damage = after('kill', 'stop');
+  const plan = { cluster: { members: 1 }, steps: [{ f: 'kill' }, { f: 'stop' }] } as const;
+  const shows = { signature: 'a', title: '', symptom: 'stop after kill', runs: 3, failures: 3 };
+  const stored = [
+    { names: [], text: planText(plan, { ...shows, phase: 'checks', isMinimal: true }) },
+  ];
+  const { signal } = new AbortController();
+  const withStops = { ...scope, features: new Map([[1, ['kill', 'stop'] as const]]) };
+  const memory = new Memory({
+    stored,
+    crashes: [],
+    ground: stubGround(damage),
+    scope: withStops,
+    directory,
+    signal,
+  });
+  const steps = [...faults.map((f) => ({ f }) as Step), op.range('a')];
+  const failure = { symptom: 'wrong read', step: steps.at(-1) };
+  const found = { plan: { ...plan, steps }, failure } as unknown as Counterexample;
+  expect(await memory.explains(found)).toBe(expected);
+});

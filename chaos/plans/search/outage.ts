@@ -1,0 +1,67 @@
+/** Observes a cluster after a crash: how many members it takes, and whether they come back. */
+import type { Outage } from '../../../models/controls';
+import { op } from '../../../src/history';
+import { TargetError } from '../../target';
+import { hasLostPort } from '../../targets/exitReason';
+import { pause, settleAll, waitUntil, WaitTimeout } from '../../wait';
+import type { Scene } from '../run/scene';
+import { isAnswer } from '../run/sender';
+
+/** A state that is not reached in this time stays unknown. */
+const LIMIT_MS = 10_000;
+/** A member may respond just before it exits, and the members of a cluster exit one by one. */
+const EXIT_DELAY_MS = 300;
+
+/** Restarts the crashed members, so the case must be over. @throws if the run is stopped. */
+export async function observeOutage(
+  scene: Scene,
+  signal: AbortSignal,
+): Promise<Outage | undefined> {
+  const { cluster, names } = scene;
+  const { client } = scene.sender;
+  const exitCount = (): number => cluster.unexpectedExits().length;
+  const hasCrashed = (name: string): boolean =>
+    cluster.unexpectedExits().some(({ member }) => member === name);
+  const survivors = (): readonly string[] => names.filter((name) => !hasCrashed(name));
+  const hasQuorum = (): boolean => 2 * survivors().length > names.length;
+  // A linearizable read shows that a member has applied whatever crashed the others.
+  const serves = async (name: string): Promise<boolean> => {
+    const member = names.indexOf(name);
+    const isServed = isAnswer(await scene.send(member, op.range(client.healthKey)));
+    if (!isServed) client.reconnect(member);
+    return isServed;
+  };
+  const allServe = async (members: readonly string[]): Promise<boolean> =>
+    (await Promise.all(members.map(serves))).every(Boolean);
+  const reaches = async (condition: () => boolean | Promise<boolean>): Promise<boolean> => {
+    try {
+      await waitUntil('the members', LIMIT_MS, condition, { signal, intervalMs: 100 });
+    } catch (error) {
+      if (error instanceof WaitTimeout) return false;
+      throw error;
+    }
+    await pause(EXIT_DELAY_MS, signal);
+    signal.throwIfAborted();
+    return true;
+  };
+
+  const isSettled = await reaches(() => !hasQuorum() || allServe(survivors()));
+  const crashed = names.filter(hasCrashed);
+  // Only a companion of the members has crashed, such as their database.
+  if (crashed.length === 0) return undefined;
+  const othersServe = isSettled ? hasQuorum() : undefined;
+  const outage = { members: names.length, crashed: crashed.length, othersServe };
+  if (!cluster.capabilities.has('kill')) return outage;
+  const countBefore = exitCount();
+  await settleAll(crashed.map((name) => cluster.start(name))).catch((error: unknown) => {
+    if (!(error instanceof TargetError)) throw error;
+  });
+  const isKnown = await reaches(() => exitCount() > countBefore || allServe(crashed));
+  if (!isKnown || cluster.unexpectedExits().some(hasLostPort)) return outage;
+  const again = cluster.unexpectedExits().slice(countBefore);
+  if (again.some(({ member }) => crashed.includes(member)))
+    return { ...outage, afterRestart: 'crashes' };
+  // The restart has restored a quorum, and a survivor has then applied the fatal entry.
+  const total = names.filter(hasCrashed).length;
+  return { ...outage, crashed: total, ...(again.length === 0 && { afterRestart: 'serves' }) };
+}

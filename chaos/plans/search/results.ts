@@ -1,0 +1,267 @@
+/** Turns the defects and counts of a search into check results and notes. */
+import { defineCheck, findingOf, type Finding, type FindingDetails } from '../../../models';
+import type { Check, Trigger } from '../../../models/check';
+import {
+  comparisonLines,
+  failed,
+  groupDigits,
+  inconclusive,
+  needing,
+  passed,
+  offendingAt,
+  withSteps,
+  type TraceLine,
+} from '../../../reports';
+import type { CheckResult, Evidence } from '../../../reports';
+import { INCIDENTAL } from '../../../reports/diagnosis/upstreamIssue';
+import { counted, listed } from '../../../src/basics/words';
+import { crashFinding, panicFields } from '../../checks/crash';
+import { numbered } from '../run/checks';
+import { triggerOfStep } from '../format/requestFeatures';
+import type { Scope } from '../draw/drawPlan';
+import { featureNames } from '../draw/features';
+import { isEtcdRequest, isFault, type Step } from '../format/plan';
+import { planText, type Shown } from '../format/planFile';
+import { causesOfServing, describePlanned, featuresOfStep } from '../format/traits';
+import { traitsOfCluster, traitsOfSteps } from '../format/traits';
+import { nameOfRequest } from '../run/responses';
+import { withControls } from './controls';
+import { describeUnconfirmed, needsOf, type Defect } from './defects';
+import type { Search } from './search';
+
+export const casesCheck = defineCheck({
+  id: 'generated-cases',
+  title: 'In generated cases with any requests and faults, the store behaves as etcd should',
+  failureTitle: 'A generated case failed',
+  category: 'other',
+  evidence: { operations: 1, 'compared responses': 1 },
+});
+
+/** The verdict on the work of a search that has findings. */
+export const workCheck = defineCheck({
+  ...casesCheck,
+  id: 'cases-completed',
+  title: 'The search completed its generated cases',
+});
+
+function triggerOf(steps: readonly Step[]): Trigger {
+  if (steps.some(isFault)) return 'fault';
+  const isOrdinary = (step: Step): boolean =>
+    step.f === 'call'
+      ? triggerOfStep(step) === 'client'
+      : isEtcdRequest(step) ||
+        ['watch', 'scan', 'wait', 'fill', 'progress', 'unwatch'].includes(step.f);
+  // Without a step, the failure comes from the cluster's settings.
+  return steps.length > 0 && steps.every(isOrdinary) ? 'client' : 'administrator';
+}
+
+/** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
+export function storyOf(defect: Defect): readonly TraceLine[] {
+  const { lines, failure } = defect;
+  const shown = offendingAt(lines, failure.line ?? -1);
+  return [describeReplays(defect), ...shown, ...comparisonLines(failure.actual, failure.expected)];
+}
+
+function describeReplays({ replays: { runs, failures }, earlier }: Defect): string {
+  if (earlier?.stored !== undefined) return 'This defect is known from a stored plan.';
+  if (runs > 0) return `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
+  if (earlier !== undefined) return 'This crash is accepted, so its plan was not shrunk.';
+  return 'No replay of this plan finished, and it may not be fully shrunk.';
+}
+
+/** In an unshrunk plan, the options of other requests would suggest the wrong upstream issue. */
+function traitsOf({ plan, used, replays, failure: { step, ignored } }: Defect): readonly string[] {
+  const isNarrowed = replays.runs === 0 && ignored !== undefined && step !== undefined;
+  const steps = isNarrowed ? causesOfServing(step, plan.steps) : plan.steps;
+  const isNested = steps.flatMap(featuresOfStep).includes('nesting');
+  const features = [...used].filter((name) => name !== 'nesting' || isNested);
+  return [...features, ...traitsOfCluster(plan.cluster), ...traitsOfSteps(steps)];
+}
+
+export function detailsOf(defect: Defect): FindingDetails {
+  const { plan, failure, replays, planFile } = defect;
+  const { symptom, sent, crash, actual, expected } = failure;
+  const text = sent && describePlanned(sent);
+  // A plan that could not be shrunk has traits that have nothing to do with its failure. If it only
+  // lacked the time, they still suggest an upstream issue, which is then marked as uncertain.
+  const hasTraits = replays.failures > 0 || replays.runs === 0;
+  return {
+    observed: crash
+      ? actual
+      : `${text === undefined ? '' : `${text}: `}${actual}; expected: ${expected}`,
+    actual,
+    expected,
+    traits: [
+      ...new Set([
+        symptom,
+        ...(hasTraits ? traitsOf(defect) : []),
+        ...(defect.distinction ? [INCIDENTAL] : []),
+      ]),
+    ],
+    trigger: triggerOf(plan.steps),
+    counts: {
+      steps: plan.steps.length,
+      clusterSize: plan.cluster.members,
+      replays: replays.runs,
+      reproduced: replays.failures,
+    },
+    planFile,
+    ...(text !== undefined && { step: { text } }),
+  };
+}
+
+/** Returns what a run of the defect's plan looks for. */
+export function shownBy(defect: Defect, { signature, title }: Finding): Shown {
+  const { failure, replays, phase, isMinimal } = defect;
+  const { symptom, crash } = failure;
+  const shows = { signature, title, ...replays, symptom, needs: needsOf(defect), phase, isMinimal };
+  return { ...shows, ...(crash && { crash: panicFields(crash) }) };
+}
+
+/** Adds the plan from which a later run replays the defect, and the names that it had before. */
+export function withPlan(finding: Finding, defect: Defect): Finding {
+  const { plan, failure, replays, earlier } = defect;
+  if (earlier?.stored !== undefined) {
+    const { text, shows } = earlier.stored;
+    // The signature of a crash has its line, which must stay true.
+    const name = failure.crash === undefined ? shows.signature : finding.signature;
+    return { ...finding, signature: name, plan: text, aliases: earlier.names };
+  }
+  if (earlier !== undefined && replays.runs === 0) return finding;
+  const text = planText(plan, shownBy(defect, finding));
+  return { ...finding, plan: text, ...(earlier && { aliases: earlier.names }) };
+}
+
+export function findingOfDefect(defect: Defect): Finding {
+  const { failure, replays, distinction, earlier } = defect;
+  const { kind, symptom, sent, crash } = failure;
+  const details = detailsOf(defect);
+  // The faults of a plan that was not shrunk may be irrelevant. Only lost data is blamed on them.
+  const { trigger, ...untriggered } = details;
+  // Without a trigger, an accepted crash counts as a vulnerability and stays out of the summaries.
+  const isAccepted = earlier !== undefined && replays.runs === 0;
+  if (crash !== undefined)
+    return crashFinding(crash, 'explore', isAccepted ? untriggered : details);
+  const needs = replays.failures === 0 ? [] : needsOf(defect);
+  const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
+  const words = [...subject, ...needs];
+  const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
+  return findingOf(kind, {
+    ...(isUnproven ? untriggered : details),
+    signature: ['explore', symptom, needs.join('+'), distinction]
+      .filter(Boolean)
+      .join(':')
+      .replaceAll(/:? /g, '-'),
+    title: words.length === 0 ? kind.failureTitle : `${kind.failureTitle} (${words.join(', ')})`,
+  });
+}
+
+/** Returns the pairs of features that a case could have combined, and those that none did. */
+function pairsOf(
+  { coverage }: Search,
+  scope: Scope,
+): { readonly count: number; readonly missing: readonly string[] } {
+  const together = [...scope.features.values()];
+  const pairs = featureNames.flatMap((a, i) =>
+    featureNames
+      .slice(i + 1)
+      .filter((b) => together.some((names) => names.includes(a) && names.includes(b)))
+      .map((b) => [a, b] as const),
+  );
+  const missing = pairs.filter(([a, b]) => !coverage.some((used) => used.has(a) && used.has(b)));
+  return { count: pairs.length, missing: missing.map((pair) => pair.join(' with ')) };
+}
+
+function evidenceOf(search: Search, scope: Scope): Evidence {
+  const { totals, doubts } = search;
+  const { count, missing } = pairsOf(search, scope);
+  const counts = {
+    cases: totals.cases,
+    'compared responses': totals.compared,
+    ...(count > 0 && { 'pairs of features': count - missing.length }),
+    ...(doubts.length > 0 && { 'inconclusive cases': doubts.length }),
+  };
+  return { operations: totals.answered, counts };
+}
+
+/** Passes if enough cases had a verdict, and no failure is left unconfirmed. */
+export function workResult(
+  check: Check,
+  search: Search,
+  scope: Scope,
+  casesMin: number,
+  stopReason?: string,
+): CheckResult {
+  const { totals, doubts } = search;
+  const evidence = evidenceOf(search, scope);
+  const [unconfirmed] = search.unconfirmed;
+  if (unconfirmed) return inconclusive(check, evidence, describeUnconfirmed(unconfirmed));
+  if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
+  const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
+  const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
+  return inconclusive(check, evidence, reasons.join('; '));
+}
+
+/** Returns one result for each defect or, without any, the verdict on the whole search. */
+export function resultsOf(
+  search: Search,
+  scope: Scope,
+  casesMin: number,
+  stopReason?: string,
+): readonly CheckResult[] {
+  const { allDefects, sightings } = search;
+  if (allDefects.length === 0) return [workResult(casesCheck, search, scope, casesMin, stopReason)];
+  const evidence = evidenceOf(search, scope);
+  return allDefects.map((defect, i) => {
+    const { seconds, caseNumber } = defect;
+    const planned = withPlan(findingOfDefect(defect), defect);
+    const finding = {
+      ...withControls(planned, search.controls.get(defect)),
+      ...(scope.isKubernetes && { isSentByKubernetes: true }),
+    };
+    const failedCases = sightings.get(defect);
+    const counts = {
+      ...evidence.counts,
+      ...(failedCases && { 'first failed case': caseNumber, 'failed cases': failedCases }),
+    };
+    return failed(numbered(casesCheck, i + 1), { ...evidence, seconds, counts }, finding, {
+      title: finding.title,
+      ...withSteps(storyOf(defect)),
+      script: defect.script,
+    });
+  });
+}
+
+/** Says which pairs of features and faults were covered, and which features the target lacks. */
+export function notesOf(search: Search, scope: Scope): readonly string[] {
+  const { count, missing } = pairsOf(search, scope);
+  const possible = new Set([...scope.features.values()].flat());
+  const absent = featureNames.filter((name) => !possible.has(name));
+  const pairs = `${count} pairs of ${possible.size} features and faults`;
+  const covered = `${count - missing.length} of the ${pairs}`;
+  const rest = missing.length === 0 ? '' : `; more --minutes would add ${listed(missing, 3)}`;
+  const { doubts, totals } = search;
+  return [
+    `explore: ${groupDigits(totals.cases)} cases covered ${covered}${rest}`,
+    ...(absent.length > 0 ? [`explore: not drawn on this target: ${listed(absent)}`] : []),
+    ...(doubts.length > 0
+      ? [`explore: ${counted(doubts.length, 'case')} had no verdict; see explore/inconclusive.txt`]
+      : []),
+  ];
+}
+
+/** Returns how many cases combined each two features, as a table with tabs. */
+export function coverageTable({ coverage }: Search): string {
+  const rows = featureNames.map((a) => [
+    a,
+    ...featureNames.map((b) => coverage.filter((used) => used.has(a) && used.has(b)).length),
+  ]);
+  return [['cases', ...featureNames], ...rows].map((row) => `${row.join('\t')}\n`).join('');
+}
+
+/** Returns the steps of each case that had no verdict, and the reason. */
+export function doubtsText({ doubts }: Search): string {
+  return doubts
+    .map(({ reason, lines }) => [...lines, `no verdict: ${reason}`, ''].join('\n'))
+    .join('\n');
+}

@@ -1,0 +1,51 @@
+/** A stub of a store for tests of the search. It fails for some kinds of plan. */
+import type { Plan, Step } from '../format/plan';
+import { featuresOfStep } from '../format/traits';
+import { kinds, type Failure } from '../run/failure';
+import type { Ground, RunOptions } from '../run/ground';
+import type { CaseResult } from '../run/runCase';
+
+/** Returns the symptom of the last step, given those before it. */
+export type StubDefect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;
+
+export const after =
+  (first: Step['f'], then: Step['f']): StubDefect =>
+  (step, before) =>
+    step.f === then && before.some(({ f }) => f === first) ? `${then} after ${first}` : undefined;
+
+export function stubGround(
+  defect: StubDefect,
+  changes: Partial<Failure> = {},
+  doubt?: string,
+  onRun?: () => void,
+): Ground {
+  const run = (plan: Plan, { isKnown }: RunOptions): Promise<CaseResult> => {
+    onRun?.();
+    const used = new Set<ReturnType<typeof featuresOfStep>[number]>();
+    const counts = { answered: 1, compared: 1, denied: 0 };
+    const result = {
+      used,
+      counts,
+      lines: ['cluster'],
+      phase: 'steps' as const,
+      stepCount: plan.steps.length,
+    };
+    for (const [i, step] of plan.steps.entries()) {
+      for (const name of featuresOfStep(step)) used.add(name);
+      const symptom = defect(step, plan.steps.slice(0, i), plan);
+      if (symptom === undefined) continue;
+      const failure = {
+        kind: kinds.broken,
+        symptom,
+        step,
+        actual: 'x',
+        expected: 'y',
+        needsRepeat: false,
+        ...changes,
+      };
+      if (!isKnown(failure, used)) return Promise.resolve({ ...result, failure, stepCount: i + 1 });
+    }
+    return Promise.resolve({ ...result, ...(doubt !== undefined && { doubt }) });
+  };
+  return { run } as Ground;
+}

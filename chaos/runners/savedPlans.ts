@@ -1,0 +1,276 @@
+/**
+ * Turns each file in `plans` into a situation. The runner and the checks are those of `explore`;
+ * the file only says how their failures are reported.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+import { findingKinds, findingOf, type Finding } from '../../models';
+import type { Outage } from '../../models/controls';
+import { comparisonLines, offendingAt, packageDirectory } from '../../reports';
+import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
+import { shortened } from '../../src/basics/words';
+import { crashFinding } from '../checks/crash';
+import { profiles } from '../profile';
+import { hasTag, noVerdict, pass, unconfirmedVerdict, Unsupported, violation } from '../stage';
+import type { ProvenFinding, Stage, TestContext, TestVerdict } from '../stage';
+import type { Cluster } from '../target';
+import type { TargetOptions } from '../targets/makeTarget';
+import { unlessAborted } from '../wait';
+import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
+import { isFault, type Label, type Plan, type SectionStep } from '../plans/format/plan';
+import { readPlan } from '../plans/format/planFile';
+import { describePlanned } from '../plans/format/traits';
+import type { Failure } from '../plans/run/failure';
+import { clusterOptionsFor, PATIENCE_MS, PREFIX, transferMsOf } from '../plans/run/ground';
+import { toolFor } from '../plans/run/restoreTool';
+import { runCase, type CaseResult } from '../plans/run/runCase';
+import { Scene } from '../plans/run/scene';
+import { Sender } from '../plans/run/sender';
+import { withControls } from '../plans/search/controls';
+import { observeOutage } from '../plans/search/outage';
+import { withAftermathChecks } from '../suite/resources/aftermath';
+import { checkOf, signatureOf, type Situation } from './situation';
+
+/** The field `situation` of a plan file. CONTRIBUTING.md describes it. */
+interface Header extends Omit<Situation, 'name' | 'run'> {
+  readonly symptoms?: Readonly<Record<string, Label>>;
+  readonly evidence?: readonly (keyof CaseResult['counts'])[];
+  readonly checksLeaks?: boolean;
+  readonly hasProxyVariant?: boolean;
+  readonly mayCompact?: boolean;
+}
+
+type Saved = Header & Situation & { readonly isProxied: boolean };
+
+type SavedRun = CaseResult & { readonly outage: Outage | undefined };
+
+export const PLANS_FOLDER = join(packageDirectory(), 'chaos', 'plans', 'saved');
+const PROXY_SUFFIX = ', through the gRPC proxy';
+/** The extra time to start the proxy, and to wait in vain for events that it withholds. */
+const PROXY_SECONDS = 6;
+const LINE_LENGTH_MAX = 300;
+/** The flags that become cluster options, so that every kind of target gets them in its way. */
+const PORTABLE_FLAG = /^--(?:snapshot-count|quota-backend-bytes)=/;
+
+/** Every command lists the situations, so their steps are validated only when they are needed. */
+export function situationsIn(file: string): readonly Situation[] {
+  const { situation: header } = JSON.parse(readFileSync(file, 'utf8')) as { situation: Header };
+  let plan: Plan | undefined;
+  const planOf = (): Plan => (plan ??= readPlan(file));
+  return (header.hasProxyVariant ? [false, true] : [false]).map((isProxied) => {
+    const saved: Saved = {
+      ...(isProxied ? throughProxy(header) : header),
+      name: (isProxied ? 'proxy-' : '') + basename(file, '.json'),
+      isProxied,
+      clusterOptions: () => ({ ...optionsOf(planOf()), ...(isProxied && { grpcProxy: true }) }),
+      skipReason: (target) => skipReasonOf(planOf(), target),
+      run: (stage, context) => runSections(saved, planOf(), stage, context),
+    };
+    return header.checksLeaks ? withAftermathChecks(saved) : saved;
+  });
+}
+
+function throughProxy(header: Header): Header {
+  const { promise, failureTitle, needs, seconds, tags = [] } = header;
+  return {
+    ...header,
+    promise: promise + PROXY_SUFFIX,
+    failureTitle: failureTitle + PROXY_SUFFIX,
+    needs: [...needs, 'grpcProxy'],
+    seconds: seconds + PROXY_SECONDS,
+    tags: tags.filter((tag) => tag !== 'kubernetes'),
+  };
+}
+
+function optionsOf(plan: Plan): TargetOptions {
+  const { flags = [] } = plan.cluster;
+  const { quotaBytes } = limitsOf(flags);
+  const snapshotCount = Number(/--snapshot-count=(\d+)/.exec(flags.join())?.[1]);
+  return {
+    ...clusterOptionsFor(plan),
+    flags: flags.filter((flag) => !PORTABLE_FLAG.test(flag)),
+    ...(quotaBytes < Infinity && { quotaBytes }),
+    ...(snapshotCount > 0 && { snapshotCount, catchUpEntries: 1 }),
+  };
+}
+
+function skipReasonOf(plan: Plan, target: Cluster): string | undefined {
+  const { members } = plan.cluster;
+  const needsPeers = plan.steps.some((step) => isFault(step) && step.member !== 'all');
+  if (needsPeers && target.description.memberCount < members)
+    return `the test needs ${members} members`;
+  const missing = optionsOf(plan).flags!.find(
+    (flag) => !target.flagChoices || respelled(flag, offeredFlags(target.flagChoices())) !== flag,
+  );
+  return missing && `the store has no flag ${missing}`;
+}
+
+/** Runs a plan. After a failure in a section with a kind, the later ones get a new cluster. */
+async function runSections(
+  saved: Saved,
+  { cluster, steps: all }: Plan,
+  first: Stage,
+  context: TestContext,
+): Promise<TestVerdict> {
+  const isKubernetes = !profiles[context.profile].usesFullApi;
+  let section: SectionStep | undefined;
+  const sectionOf = new Map(
+    all.map((step) => [step, step.f === 'section' ? (section = step) : section]),
+  );
+  let steps = all.filter((step) => !isKubernetes || !sectionOf.get(step)?.needsFullApi);
+  let [stage, runCount] = [first, 0];
+  const { signal } = first.options;
+  /** Returns nothing if the run is stopped first, so that the failures so far are kept. */
+  const run = async (): Promise<SavedRun | undefined> => {
+    if (runCount++ > 0) {
+      const starting = stage.close().then(() => context.startCluster(`run-${runCount}`));
+      const next = await unlessAborted(starting, signal);
+      if (next === undefined) return undefined;
+      stage = next;
+    }
+    return runOn(stage, saved, { cluster, steps });
+  };
+  const findings: ProvenFinding[] = [];
+  let verdict: TestVerdict | undefined;
+  while (verdict === undefined) {
+    const result = await run();
+    if (result === undefined) break;
+    const { failure, stepCount, outage } = result;
+    verdict = verdictWithoutFinding(saved, result);
+    if (verdict !== undefined || failure === undefined) break;
+    const second = isCertain(saved, failure, stage) ? result : await run();
+    if (second?.failure?.symptom !== failure.symptom) {
+      const isFinished = second !== undefined && second.doubt === undefined;
+      const ending = isFinished ? 'but not in a second run' : 'and a second run did not finish';
+      verdict = (signal?.aborted ? unconfirmedVerdict : noVerdict)(`${failure.actual}, ${ending}`);
+      break;
+    }
+    const failed = sectionOf.get(steps[stepCount - 1]!);
+    const finding = withControls(findingOfFailure(saved, failure, failed, stage), { outage });
+    findings.push({ finding, lines: traceOf(result), script: result.script });
+    const next = steps.findIndex(({ f }, i) => f === 'section' && i >= stepCount);
+    if (failed?.kind === undefined || next < 0) break;
+    steps = steps.filter((step, i) => i >= next || sectionOf.get(step) === undefined);
+  }
+  const { actual = '', expected = '' } = findings[0]?.finding ?? {};
+  return findings.length > 0 ? { ...violation(actual, expected), findings } : verdict!;
+}
+
+async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<SavedRun> {
+  const { cluster, target, signal } = stage;
+  // In any profile, such a plan must work on a store that serves only the requests of Kubernetes.
+  const isKubernetes = hasTag(saved, 'kubernetes');
+  const sender = new Sender(stage.connect(), PREFIX, 0n);
+  // A missing tool skips the test before its steps take any time.
+  for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);
+  const limits = limitsOf([...(target.flagChoices?.().fixed ?? []), ...(plan.cluster.flags ?? [])]);
+  let ignored: Failure | undefined;
+  const scene = new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan));
+  const result = await runCase(plan, scene, {
+    limits: { ...limits, ...(saved.mayCompact && { compactsItself: true }) },
+    isKubernetes,
+    hasGaps: isKubernetes,
+    isLive: false,
+    needsEveryStep: true,
+    // The proxy is in front of the first member.
+    keepsOrder: saved.isProxied,
+    isKnown: (failure) => isForOtherTests(saved, failure) && Boolean((ignored = failure)),
+    ...(saved.symptoms && { lastPhase: 'checks', ignoresVersions: true }),
+  });
+  const outage =
+    result.failure?.crash && (await unlessAborted(observeOutage(scene, signal), signal));
+  return { ...(result.shortfall && ignored && { failure: ignored }), ...result, outage };
+}
+
+/** Returns the label of a failure that the plan is about. A hang is one only if it is listed. */
+function labelOf({ symptoms }: Saved, { symptom, kind, crash }: Failure): Label | undefined {
+  if (crash !== undefined) return undefined;
+  if (symptoms === undefined) return kind === findingKinds.hang ? undefined : {};
+  return symptoms[symptom] ?? symptoms[kind.kind] ?? symptoms[kind.category];
+}
+
+/** An election may explain a rejection or a hang, but not the wrong state that a plan is about. */
+function isCertain(saved: Saved, failure: Failure, { names }: Stage): boolean {
+  const { needsRepeat, isTimeout = false, kind } = failure;
+  const isSought = labelOf(saved, failure) !== undefined && kind !== findingKinds.hang;
+  return !needsRepeat || (isSought && (isTimeout || names.length === 1));
+}
+
+/** The random requests report each difference from etcd's API once, and not for every plan. */
+function isForOtherTests(saved: Saved, failure: Failure): boolean {
+  return failure.kind.category === 'api' && labelOf(saved, failure) === undefined;
+}
+
+function verdictWithoutFinding(saved: Saved, result: CaseResult): TestVerdict | undefined {
+  const { failure, unsupported, shortfall, doubt = shortfall, counts } = result;
+  if (failure?.crash !== undefined) return undefined;
+  if (unsupported !== undefined) throw new Unsupported(unsupported);
+  if (failure !== undefined && isForOtherTests(saved, failure))
+    return noVerdict(`the store differs from etcd in another way: ${observedIn(failure)}`);
+  if (doubt !== undefined) return noVerdict(doubt);
+  if (failure !== undefined) return undefined;
+  const evidence = (saved.evidence ?? []).map((name) => [name, counts[name] ?? 0] as const);
+  return pass({ requests: counts.answered, ...Object.fromEntries(evidence) });
+}
+
+function observedIn({ sent, actual, expected }: Failure): string {
+  const [request, got, wanted] = [sent ? `${describePlanned(sent)} -> ` : '', actual, expected].map(
+    brief,
+  );
+  return `${request}${got}; expected: ${wanted}`;
+}
+
+function brief(text: string): string {
+  return shortened(text, LINE_LENGTH_MAX);
+}
+
+function findingOfFailure(
+  saved: Saved,
+  failure: Failure,
+  section: SectionStep | undefined,
+  stage: Stage,
+): Finding {
+  const { name, trigger, isProxied } = saved;
+  const { actual, expected, sent, crash } = failure;
+  const step = sent && { step: { text: brief(describePlanned(sent)) } };
+  const context = {
+    actual,
+    expected,
+    trigger,
+    ...(hasTag(saved, 'kubernetes') && !section?.needsFullApi && { isSentByKubernetes: true }),
+    ...stage.describeOffence(),
+    ...step,
+  };
+  if (crash !== undefined) return crashFinding(crash, name, context);
+  const details = { ...context, observed: observedIn(failure) };
+  const label = labelOf(saved, failure);
+  if (label === undefined) {
+    const { kind, traits = [] } = failure;
+    const isShared = kind === findingKinds.hang && context.fault === undefined;
+    const signature = signatureOf(saved, { kind, isShared });
+    return findingOf(kind, { ...details, signature, traits: [...traits, INCIDENTAL] });
+  }
+  const { kind: id, title, category = saved.category, traits } = { ...label, ...section };
+  // A defect that shows through the proxy is usually its own, so it gets a kind of its own.
+  const [prefix, suffix] = isProxied ? ['proxy-', PROXY_SUFFIX] : ['', ''];
+  const own = { ...checkOf(saved), category, ...(id && { kind: prefix + id }) };
+  const kind = Object.values(findingKinds).find((one) => one.kind === id) ?? own;
+  const signature = signatureOf(saved, id === undefined ? {} : { kind });
+  return findingOf(kind, {
+    ...details,
+    signature,
+    ...(title && { title: title + suffix }),
+    ...(traits && { traits }),
+  });
+}
+
+function traceOf({ lines, failure }: CaseResult): ProvenFinding['lines'] {
+  // Any step may have built the state that the failure needs, so none is left out.
+  const steps = offendingAt(lines.map(brief), failure!.line ?? -1);
+  return [...steps, ...comparisonLines(failure!.actual, failure!.expected)];
+}
+
+export const savedSituations: readonly Situation[] = readdirSync(PLANS_FOLDER)
+  .filter((name) => name.endsWith('.json'))
+  .flatMap((name) => situationsIn(join(PLANS_FOLDER, name)));

@@ -1,0 +1,224 @@
+/** Runs plans on real members: each general check passes on the reference, and can fail. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { op } from '../../../src/history';
+import { storedBy, versionsWith } from '../../../properties/stored/testing/versions';
+import type { MakeCluster } from '../../stage';
+import { makeTarget } from '../../targets/makeTarget';
+import { clusterWithDefect, type PlantedDefect } from '../../suite/testing/plants';
+import { featureNames } from '../../plans/draw/features';
+import { offeredFlags } from '../../plans/format/flags';
+import type { Plan } from '../../plans/format/plan';
+import { readPlan } from '../../plans/format/planFile';
+import { access } from '../../plans/draw/requests';
+import { Ground } from '../../plans/run/ground';
+import { runControls } from '../../plans/search/controls';
+
+const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-explore-'));
+afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
+
+const { signal } = new AbortController();
+
+function groundOf(makeCluster: MakeCluster): Ground {
+  const directory = mkdtempSync(join(SCRATCH, 'run-'));
+  const store = { live: undefined, hasOwnKeys: false, fixedFlags: [], isKubernetes: false };
+  return new Ground({ ...store, makeCluster, directory, signal });
+}
+
+function run(plan: Plan, makeCluster: MakeCluster, patienceMs = 20_000) {
+  return groundOf(makeCluster).run(plan, { isKnown: () => false, patienceMs });
+}
+
+const plantedWith =
+  (defect: PlantedDefect): MakeCluster =>
+  (directory, { electionMs = 1_000, memberCount = 3 }) =>
+    Promise.resolve(
+      clusterWithDefect(defect, directory, memberCount, {
+        directory: join(directory, 'cluster'),
+        electionMs,
+        heartbeatMs: electionMs / 10,
+      }),
+    );
+
+const reference: MakeCluster = (directory, options) =>
+  makeTarget({ kind: 'reference', runtime: 'process' }, directory, options);
+
+it('the reference passes the shrunk plan of c5da816a', async () => {
+  const { failure, doubt, counts } = await run(
+    readPlan(storedBy('c5da816a', 'plan.json')),
+    reference,
+  );
+  expect({ failure, doubt }).toEqual({});
+  expect(counts.denied).toBeGreaterThan(0);
+});
+
+it.each(versionsWith('plan.json').filter((version) => version !== 'c5da816a'))(
+  'the reference passes the plan of %s, with every kind of step',
+  async (version) => {
+    const { failure, doubt, used, counts } = await run(
+      readPlan(storedBy(version, 'plan.json')),
+      reference,
+    );
+    expect({ failure, doubt }).toEqual({});
+    expect([...used]).toEqual(expect.arrayContaining(['snapshot', 'membership', 'auth', 'quota']));
+    expect(counts.denied).toBeGreaterThan(0);
+  },
+);
+
+it('the reference passes a raw streamed read of a binary key', async () => {
+  const request = { key: Buffer.from([0x61, 0xff]), rangeEnd: Buffer.alloc(0) };
+  const steps = [op.put('a\udcff', '1'), { f: 'call', rpc: 'rangeStream', request }] as const;
+  const { failure, doubt } = await run({ cluster: { members: 1 }, steps }, reference);
+  expect({ failure, doubt }).toEqual({});
+});
+
+const applying = (first: string): PlantedDefect => ({
+  module: 'kv/stateMachine',
+  className: 'StateMachine',
+  method: 'apply',
+  first: `const command = given[0].command ?? given[0]; ${first}`,
+});
+const ofBackend = (method: string, first: string) => ({
+  module: 'server/assembly/memberBackend',
+  className: 'MemberBackend',
+  method,
+  first,
+});
+const flag = (name: string) => `process.argv[process.argv.indexOf('${name}') + 1]`;
+const ifRestarted = `const [fs, file] = [require('node:fs'), ${flag('--data-dir')} + '.pid'];
+  if (!fs.existsSync(file)) fs.writeFileSync(file, String(process.pid));
+  if (fs.readFileSync(file, 'utf8') !== String(process.pid))`;
+const put = op.put('a', '1');
+const grant = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 600 } } as const;
+const permission = { access: 'read', key: 'a', rangeEnd: '' } as const;
+
+it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
+  [
+    /^crash:/,
+    1,
+    [put, { f: 'compact', value: { revision: -1 } }],
+    applying("if (command.kind === 'compact') process.exit(2);"),
+  ],
+  [
+    /^mod of range$/,
+    1,
+    [put, put],
+    { ...applying('given[0] = { ...given[0], revision: 0 };'), method: 'startRange' },
+  ],
+  [
+    /^diverged users and roles$/,
+    3,
+    [access({ change: 'grantPermission', role: 'u1', permission })],
+    applying(`if (${flag('--name')} === 'm2' && command.request?.change === 'grantPermission')
+      command.request.permission.key = 'b';`),
+  ],
+  [
+    /^changed leases$/,
+    1,
+    [grant, { f: 'kill' }],
+    ofBackend('leaseBackend', `${ifRestarted} return { ...right.call(this), all: () => [] };`),
+  ],
+  [
+    /^no reads$/,
+    1,
+    [{ f: 'kill' }],
+    ofBackend('linearizableRead', `${ifRestarted} return new Promise(() => {});`),
+  ],
+  [
+    /^no expiry$/,
+    1,
+    [{ f: 'kill' }],
+    { module: 'member/leases/leases', className: 'Leases', method: 'tick', first: 'return;' },
+  ],
+  [
+    /^served despite permissions of put$/,
+    1,
+    [access({ change: 'enable' }), { ...put, user: 'u1' }],
+    applying("if (given[0].kind === 'as') given[0].login.user = 'root';"),
+  ],
+  [
+    /^unrepeatable read$/,
+    1,
+    [put, { ...op.range('a'), clients: 2, times: 5 }],
+    {
+      ...applying(
+        "if (given[0].key === 'a' && (this.reads = (this.reads ?? 0) + 1) === 7)\n" +
+          "given[0] = { ...given[0], key: 'b' };",
+      ),
+      method: 'startRange',
+    },
+  ],
+  [
+    /^crash:/,
+    1,
+    [{ ...put, times: 6 }],
+    applying("if (command.kind === 'put' && this.revision === 6) process.exit(2);"),
+  ],
+  [
+    /^crash:/,
+    1,
+    [{ f: 'stop' }],
+    ofBackend('stop', "console.error('panic: close of closed channel'); process.exit(2);"),
+  ],
+  [
+    /^crash:/,
+    1,
+    [],
+    ofBackend('leaseBackend', "console.error('panic: runtime error: nil'); process.exit(2);"),
+  ],
+  [
+    /^uneven defragment$/,
+    3,
+    [
+      { f: 'alarmRaise', value: { alarm: 'CORRUPT' } },
+      ...[0, 1, 2].map((member) => ({ f: 'defragment', member }) as const),
+    ],
+    ofBackend('defragment', `if (${flag('--name')} === 'm2') throw new Error('not here');`),
+  ],
+  [
+    /^uneven change from voter to removed$/,
+    3,
+    [{ f: 'remove', member: 1, atFollower: true }],
+    ofBackend(
+      'members',
+      `const { remove } = Object.getPrototypeOf(this.membership);
+      this.membership.remove = (id) => {
+        if ((this.refuses ??= isFirst())) throw new Error('not here');
+        return remove.call(this.membership, id);
+      };
+      const isFirst = () => require('node:fs').mkdirSync(__filename + '.d', { recursive: true });`,
+    ),
+  ],
+])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {
+  const { failure, doubt } = await run({ cluster: { members }, steps }, plantedWith(defect), 8_000);
+  expect(failure?.symptom ?? doubt).toMatch(symptom);
+});
+
+it('control runs show what a crash does to three members, and who can cause it', async () => {
+  const crashing =
+    "if (given[0].key === 'fatal') { console.error('panic: fatal key'); process.exit(2); }";
+  const ground = groundOf(plantedWith({ ...applying(crashing), method: 'startRange' }));
+  const scope = {
+    features: new Map([1, 3].map((size) => [size, featureNames])),
+    flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }),
+    isKubernetes: false,
+    isLive: false,
+  };
+  const plan = { cluster: { members: 1 }, steps: [op.range('fatal')] };
+  const crash = { reason: 'panic: fatal key' };
+  const shows = { signature: '', title: '', runs: 3, failures: 3, isMinimal: true, crash };
+  expect(await runControls({ plan, shows }, { ground, scope, signal })).toEqual({
+    onThreeMembers: true,
+    outage: { members: 3, crashed: 1, othersServe: true, afterRestart: 'serves' },
+    crashRequest: 'get "fatal"',
+    allRequests: { writer: true, reader: true, user: false },
+  });
+});
+
+it('a counterexample marks only the steps that were concurrent', async () => {
+  const steps = [{ ...put, afterMs: 0 }, put, { ...op.range('b'), afterMs: 0 }];
+  const { lines } = await run({ cluster: { members: 1 }, steps }, reference);
+  expect(lines.slice(1).map((line) => line.includes('concurrently'))).toEqual([false, true, true]);
+});

@@ -1,0 +1,147 @@
+/**
+ * The scenario `explore`: a stateful fast-check test on real clusters. Each case combines a few
+ * features and faults, is judged only by general checks, and shrinks if it fails.
+ *
+ * `plan` generates and stores plans, `run` runs one, and `search` runs many and shrinks them.
+ */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import type { Controls } from '../../../models/controls';
+import { groupDigits, type CheckResult } from '../../../reports';
+import { counted } from '../../../src/basics/words';
+import { thisMachine } from '../../machine';
+import { Admission } from '../../schedule/admission';
+import { stopReasonOf, type Stage, type TestContext } from '../../stage';
+import { unlessAborted } from '../../wait';
+import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
+import { plans } from '../../plans/draw/drawPlan';
+import { fitted } from '../../plans/format/fit';
+import { readPlan } from '../../plans/format/planFile';
+import { Ground } from '../../plans/run/ground';
+import { isAccepted, runControls, type ControlOptions } from '../../plans/search/controls';
+import type { Defect } from '../../plans/search/defects';
+import { Memory } from '../../plans/search/memory';
+import {
+  coverageTable,
+  doubtsText,
+  findingOfDefect,
+  notesOf,
+  resultsOf,
+} from '../../plans/search/results';
+import { casesCheck, shownBy, withPlan, workCheck, workResult } from '../../plans/search/results';
+import { Search } from '../../plans/search/search';
+import { survey } from '../../plans/draw/survey';
+
+export const EXPLORE = 'explore';
+export const CASES_DEFAULT = 60;
+const SHORT_CASES = 20;
+
+export interface ExploreWork {
+  /** How many cases must reach a verdict. Default 60, or 20 in a short run. */
+  readonly cases?: number;
+  /** Whether there is time for more. Default: until the test's seconds are up. */
+  readonly hasTime?: () => boolean;
+}
+
+export function exploreTest(work: ExploreWork = {}): LongTest {
+  return {
+    name: EXPLORE,
+    promise: 'Generated cases that combine any requests, settings and faults find no defect',
+    needs: [],
+    clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
+    seconds: 15,
+    tags: ['timed', 'kubernetes', 'anySize', 'search'],
+    run: (stage, context) => explore(stage, context, work),
+  };
+}
+
+/** It gets more of a run's time than all other timed scenarios together. */
+export const exploreScenario: Scenario = { ...scenarioOf(exploreTest()), weight: 12 };
+
+async function explore(
+  stage: Stage,
+  context: TestContext,
+  work: ExploreWork,
+): Promise<readonly CheckResult[]> {
+  const { directory = tmpdir(), signal = new AbortController().signal, onNotice } = stage.options;
+  const endMs = performance.now() + context.seconds * 1_000;
+  const {
+    cases = context.isShort ? SHORT_CASES : CASES_DEFAULT,
+    hasTime = () => performance.now() < endMs,
+  } = work;
+  const { scope, ...store } = await survey(stage, context);
+  const live = scope.isLive ? stage.cluster : undefined;
+  if (live === undefined) await stage.close();
+  const stop = AbortSignal.any([signal, ...(live?.part ? [live.part.spent] : [])]);
+  const { makeCluster, planFile } = context;
+  const admission = new Admission(thisMachine());
+  const ground = new Ground({ ...store, ...scope, makeCluster, live, directory, signal: stop });
+  const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
+  const { target } = stage.target.description;
+  const own = stored.filter((one) => (one.target ?? target) === target);
+  const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal: stop });
+  const search: Search = new Search({
+    ground,
+    memory,
+    plans: plans(scope),
+    sizes: [...scope.features.keys()],
+    keepsRequests: scope.isKubernetes,
+    random: stage.random,
+    cases,
+    hasTime,
+    ...(live === undefined && { hasRoom: (count: number) => admission.admitsCase(count) }),
+    directory,
+    signal: stop,
+    onProgress: () => stage.progress(describeProgress(search)),
+    measure: (defect) => controlsOf(defect, { ground, scope, signal: stop }, accepted),
+    onDefect: (defect) => {
+      const size = counted(defect.plan.steps.length, 'step');
+      onNotice?.(`case ${defect.caseNumber}, shrunk to ${size}: ${findingOfDefect(defect).title}`);
+    },
+  });
+  if (planFile !== undefined) {
+    const plan = fitted(readPlan(planFile), scope);
+    await unlessAborted(search.replay(plan, planFile), stop);
+  } else {
+    await search.run();
+    onReplays?.(memory.replays);
+    stage.notes.push(...notesOf(search, scope));
+    await mkdir(directory, { recursive: true });
+    await writeFile(join(directory, 'coverage.tsv'), coverageTable(search));
+    if (search.doubts.length > 0)
+      await writeFile(join(directory, 'inconclusive.txt'), doubtsText(search));
+  }
+  const stopReason = signal.aborted
+    ? stopReasonOf(signal)
+    : stop.aborted
+      ? (stop.reason as Error).message
+      : undefined;
+  const casesMin = planFile === undefined ? cases : 1;
+  const results = resultsOf(search, scope, casesMin, stopReason);
+  // If all findings are accepted, only this result says whether the search did its work.
+  if (results[0]!.verdict !== 'fail') return results;
+  // A single plan may fail at its first request, before any response agrees with the model.
+  const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
+  return [...results, workResult(check, search, scope, casesMin, stopReason)];
+}
+
+async function controlsOf(
+  defect: Defect,
+  options: ControlOptions,
+  accepted: readonly string[] | undefined,
+): Promise<Controls> {
+  const finding = withPlan(findingOfDefect(defect), defect);
+  if (isAccepted(finding, casesCheck.id, accepted)) return {};
+  const { plan, failure } = defect;
+  return runControls(
+    { plan, shows: shownBy(defect, finding), isTimeout: failure.isTimeout },
+    options,
+  );
+}
+
+function describeProgress({ totals, defects }: Search): string {
+  const shrinking = totals.attempts === 0 ? '' : `, ${groupDigits(totals.attempts)} runs to shrink`;
+  return `${groupDigits(totals.cases)} cases, ${counted(defects.length, 'defect')}${shrinking}`;
+}

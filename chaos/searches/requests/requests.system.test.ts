@@ -1,0 +1,325 @@
+/** Tests that random requests alone, without injected faults, expose each faulty store. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { status } from '@grpc/grpc-js';
+import type { PropertyResult } from '../../../reports';
+import { RangeRequest_SortTarget, type TxnRequest } from '../../../src/api';
+import { ProgressLine } from '../../../src/runtime/command/progress';
+import {
+  FaultyStore,
+  type ResponseWithHeader,
+  type StoreDefect,
+} from '../../testing/faultyStores/faultyStore';
+import { withRevision } from '../../testing/faultyStores/namedDefect';
+import { EtcdClient } from '../../../src/client';
+import { Stage } from '../../stage';
+import { stubCluster } from '../../stage/testing';
+import { findOnPath } from '../../targets/etcdProcess';
+import { runAgreement } from './agreement';
+import { responsesCheck } from '../../plans/run/checks';
+import type { ResponseDiff } from './difference';
+import { checkRequests } from './requests';
+import { searchResults } from './results';
+import { anySequences } from '../../plans/draw/sequences';
+import { SearchedStore } from './store';
+import { searchOf } from './testing/soloCluster';
+import type { RunSequence } from './trial';
+
+/** Most tests stop at their first finding, long before this many sequences. */
+const SEQUENCES_MAX = 3_000;
+const { signal } = new AbortController();
+
+const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
+afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
+
+async function runSearch(
+  urls: readonly string[],
+  count: number,
+  { seed = 'requests', shrinkTries = Infinity } = {},
+) {
+  const properties = await checkRequests({
+    target: { kind: 'endpoints', urls },
+    amount: { count },
+    seed,
+    directory: mkdtempSync(join(SCRATCH, 'run-')),
+    findingsMax: 1,
+    shrinkTries,
+    progress: new ProgressLine({ isTTY: false, write: () => undefined }),
+    signal,
+  });
+  const byId = new Map(properties.map((property) => [property.id, property]));
+  return (id: string): PropertyResult => byId.get(id)!;
+}
+
+async function searchFaulty(defect: StoreDefect, count = SEQUENCES_MAX) {
+  const store = await FaultyStore.start(defect);
+  try {
+    return await runSearch(store.urls, count);
+  } finally {
+    await store.close();
+  }
+}
+
+/** Drops the failure branch of every nested transaction. */
+function withoutNestedFailures(request: TxnRequest, depth = 0): TxnRequest {
+  const inner = (ops: TxnRequest['success']): TxnRequest['success'] =>
+    ops.map(({ request: op }) =>
+      op?.$case === 'requestTxn'
+        ? { request: { ...op, value: withoutNestedFailures(op.value, depth + 1) } }
+        : { request: op },
+    );
+  const { compare, success, failure } = request;
+  return { compare, success: inner(success), failure: depth > 0 ? [] : inner(failure) };
+}
+
+const faultyStores: readonly (readonly [string, string, StoreDefect])[] = [
+  [
+    'sorts by create revision instead of mod revision',
+    'wrong-response:range-sorted-by-mod',
+    {
+      range: (request, next) => {
+        const { sortTarget: target } = request;
+        const { MOD, CREATE } = RangeRequest_SortTarget;
+        return next({ ...request, sortTarget: target === MOD ? CREATE : target });
+      },
+    },
+  ],
+  [
+    'never sets `more` on a limited range',
+    'wrong-response:range-with-limit',
+    { range: async (request, next) => ({ ...(await next(request)), more: false }) },
+  ],
+  [
+    'compares only the first key of a range',
+    'wrong-response:txn-compare-many',
+    {
+      txn: (request, next) => {
+        const compare = request.compare.map((item) => ({ ...item, rangeEnd: Buffer.alloc(0) }));
+        return next({ ...request, compare });
+      },
+    },
+  ],
+  [
+    'ignores the failure branch of nested transactions',
+    'wrong-response:nested-txn',
+    { txn: (request, next) => next(withoutNestedFailures(request)) },
+  ],
+  [
+    'returns prevKv from a put that did not request it',
+    'wrong-response:prevKv-of-put',
+    { put: (request, next) => next({ ...request, prevKv: true }) },
+  ],
+];
+
+describe('the random request test', () => {
+  it.each(faultyStores)('reports the defect of a store that %s', async (_, signature, defect) => {
+    const { verdict, finding, counterexample } = (await searchFaulty(defect))('requests');
+    expect(verdict).toBe('fail');
+    expect(finding).toMatchObject({ signature, trigger: 'client' });
+    expect(counterexample!.lines.length).toBeLessThanOrEqual(12);
+  });
+
+  it.each(faultyStores)(
+    'reports the same failure signature with shrinking disabled, for a store that %s',
+    async (_, signature, defect) => {
+      const store = await FaultyStore.start(defect);
+      try {
+        for (const seed of ['a', 'b', 'c']) {
+          const resultOf = await runSearch(store.urls, SEQUENCES_MAX, { seed, shrinkTries: 3 });
+          expect(resultOf('requests').finding!.signature).toBe(signature);
+        }
+      } finally {
+        await store.close();
+      }
+    },
+  );
+
+  it('fails on a store that sends malformed responses, without aborting the run', async () => {
+    const resultOf = await searchFaulty({
+      txn: async (request, next) => {
+        const response = await next(request);
+        return { ...response, responses: response.responses.map(() => ({ response: undefined })) };
+      },
+    });
+    expect(resultOf('requests')).toMatchObject({
+      verdict: 'fail',
+      reason: expect.stringContaining('an empty operation') as string,
+    });
+  });
+
+  it('fails on a store that accepts requests that etcd rejects', async () => {
+    const resultOf = await searchFaulty({
+      put: (request, next) => next({ ...request, ignoreLease: false, ignoreValue: false }),
+    });
+    expect(resultOf('requests').verdict).toBe('fail');
+  });
+
+  it('fails on a store that rejects requests that etcd accepts', async () => {
+    const rejection = Object.assign(new Error(), {
+      code: status.INVALID_ARGUMENT,
+      details: 'invalid limit',
+    });
+    const resultOf = await searchFaulty({
+      range: (request, next) => (request.limit > 1n ? Promise.reject(rejection) : next(request)),
+    });
+    expect(resultOf('requests')).toMatchObject({
+      verdict: 'fail',
+      reason: expect.stringMatching(/limit/) as string,
+    });
+  });
+
+  it('passes on a store without leases, and counts the unsupported requests', async () => {
+    const resultOf = await searchFaulty({ without: ['LeaseService'] }, 30);
+    expect(resultOf('requests').verdict).toBe('ok');
+    expect(resultOf('requests').evidence.counts!['unsupported']).toBeGreaterThan(0);
+  });
+
+  it('tolerates concurrent compactions and lease responses without a revision', async () => {
+    let reads = 0;
+    const compacted = Object.assign(new Error(), {
+      code: status.OUT_OF_RANGE,
+      details: 'etcdserver: mvcc: required revision has been compacted',
+    });
+    const noRevision = <R extends ResponseWithHeader>(response: R): R =>
+      withRevision(response, () => 0n);
+    const resultOf = await searchFaulty(
+      {
+        range: (request, next) =>
+          request.revision > 0n && ++reads % 3 === 0 ? Promise.reject(compacted) : next(request),
+        leaseGrant: async (request, next) => noRevision(await next(request)),
+        leaseRevoke: async (request, next) => noRevision(await next(request)),
+      },
+      60,
+    );
+    expect(resultOf('requests')).toMatchObject({ verdict: 'ok' });
+  });
+
+  it('passes on a correct store, and leaves no keys behind', async () => {
+    const store = await FaultyStore.start({}, {});
+    const client = new EtcdClient({ endpoints: store.urls });
+    try {
+      await client.put({ key: 'of others', value: '1' });
+      const resultOf = await runSearch(store.urls, 30);
+      expect(resultOf('requests').verdict).toBe('ok');
+      expect(resultOf('requests').evidence.counts!['random sequences']).toBe(30);
+      expect(resultOf('requests-agreement')).toMatchObject({
+        verdict: 'skipped',
+        reason: expect.stringContaining('diverge permanently') as string,
+      });
+      const remainingKeys = await client.range({ key: '\0', end: '\0' });
+      expect(remainingKeys).toMatchObject({ type: 'ok', value: { count: 1 } });
+    } finally {
+      client.close();
+      await store.close();
+    }
+  });
+});
+
+it('an interrupted random request test does not mark unfinished checks as passed', async () => {
+  const interruption = new AbortController();
+  const directory = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
+  try {
+    const properties = await checkRequests({
+      target: { kind: 'reference', runtime: 'process' },
+      amount: { count: 100 },
+      seed: 'ended',
+      directory,
+      signal: interruption.signal,
+      // Use a stub: the real progress line throttles updates, which would delay the abort.
+      progress: {
+        update: (text) => void (/requests: [1-9]/.test(text) && interruption.abort()),
+        line: () => undefined,
+      },
+    });
+    expect(properties.map(({ id, verdict }) => `${id} ${verdict}`)).toEqual([
+      'requests-lasting unknown',
+      'requests-calls unknown',
+      'requests unknown',
+      'requests-agreement unknown',
+      'requests-alive unknown',
+    ]);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+});
+
+if (findOnPath('etcd') === undefined) {
+  it.todo('skipped: no etcd on PATH');
+} else {
+  it('the random request test finds a request that crashes etcd, and shrinks it', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
+    try {
+      const properties = await checkRequests({
+        target: { kind: 'etcd', runtime: 'process' },
+        amount: { count: 20 },
+        seed: 'ends',
+        directory,
+        signal,
+        findingsMax: 1,
+        shrinkTries: Infinity,
+        progress: new ProgressLine({ isTTY: false, write: () => undefined }),
+      });
+      const alive = properties.find(({ id }) => id === 'requests-alive')!;
+      expect(alive.verdict).toBe('fail');
+      expect(alive.finding).toMatchObject({ kind: 'crash', trigger: 'client' });
+      expect(alive.counterexample!.lines.length).toBeLessThanOrEqual(12);
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  }, 200_000);
+}
+
+it('a wrong response that does not reproduce in an empty store is inconclusive', async () => {
+  const server = await FaultyStore.start({});
+  const openStage = () => Stage.open(stubCluster(server.urls[0]!), { name: 'once', seed: '' });
+  try {
+    await using store = new SearchedStore(await openStage(), openStage);
+    const differences: ResponseDiff[] = [{ expected: 'ok', actual: 'nothing', wrong: 'lease' }];
+    const failOnce: RunSequence = (trial) => {
+      trial.record({ f: 'leaseTimeToLive', value: { lease: '1' } }, trial.nextMember());
+      return Promise.resolve(differences.pop());
+    };
+    const search = searchOf(store, { signal, runner: failOnce, findingsMax: 1 });
+    await search.find(anySequences, { sequences: SEQUENCES_MAX });
+    const [result] = searchResults([{ check: responsesCheck, search }]);
+    expect(result).toMatchObject({
+      verdict: 'unknown',
+      reason: expect.stringContaining('not reproduced in an empty store') as string,
+    });
+  } finally {
+    await server.close();
+  }
+});
+
+it("the random request test shows each member's data if the members diverge", async () => {
+  const store = await FaultyStore.start(
+    {},
+    {
+      range: async (request, next) => {
+        const response = await next(request);
+        return { ...response, kvs: response.kvs.slice(1) };
+      },
+    },
+  );
+  const members = () =>
+    store.urls.map((clientUrl, i) => ({
+      name: `m${i + 1}`,
+      clientUrl,
+      pid: undefined,
+      state: 'running' as const,
+    }));
+  try {
+    const stage = await Stage.open(stubCluster('', { members }), { name: 'agreement', seed: '' });
+    await using searched = new SearchedStore(stage);
+    const search = searchOf(searched, { signal, runner: runAgreement, findingsMax: 1 });
+    await search.find(anySequences, { sequences: SEQUENCES_MAX });
+    const [divergence] = search.discoveries;
+    expect(divergence!.actual).toMatch(
+      /^m1 has 1 new revision, the keys .*; m2 has 1 new revision, no keys$/,
+    );
+    expect(divergence!.lines.length).toBeLessThanOrEqual(2);
+  } finally {
+    await store.close();
+  }
+});

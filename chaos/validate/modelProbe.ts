@@ -1,0 +1,87 @@
+/** Builds probes from requests for an empty store. The model computes the expected responses. */
+import { NaiveModel, OracleRejection } from '../../models/oracle/naiveModel';
+import { FROM_KEY } from '../../src/client';
+import { mapFields, op, type EtcdOutput, type OutputOf } from '../../src/history';
+import type { RangeInput, RequestOf, TxnOperation } from '../../src/history';
+import { differs, type Probe, type ProbeContext } from './probeContext';
+
+type Request = TxnOperation | RequestOf<'compact'>;
+
+/** The range end that stands for the end of the probe's keys. */
+const END = '~';
+/** Other clients cannot reach a revision this far ahead during a probe. */
+const FAR_AHEAD = 1_000_000;
+
+export const readAll = (options?: RangeInput): Request => op.range('', { end: END, ...options });
+
+/**
+ * `setup` lists writes such as `a=1 b=2`, which are made in any way that the store supports. The
+ * first has revision 2. A revision after the last of them is one in the future.
+ */
+export function modelProbe(setup: string, ...requests: readonly Request[]): Probe['run'] {
+  return async (ctx) => {
+    const model = new NaiveModel();
+    const revisions = [0, 1];
+    for (const [pair, name, value] of setup.matchAll(/(\w)=(\w)/g)) {
+      model.apply(op.put(ctx.key + name!, value!));
+      revisions.push(await ctx.write(pair));
+    }
+    const key = (name: string): string => ctx.key + name;
+    const end = (name: string): string =>
+      ({ [FROM_KEY]: name, [END]: ctx.all.end })[name] ?? key(name);
+    const revision = (at: number): number => revisions[at] ?? revisions.at(-1)! + FAR_AHEAD;
+    for (const request of requests.map((one) => mapFields(one, { key, end }))) {
+      const expected = model.apply(request);
+      const pending = ctx.client.send(mapFields(request, { revision }), ctx.options);
+      const view = (output: OutputOf | EtcdOutput): string => viewOf(ctx, request, output);
+      const difference =
+        expected instanceof OracleRejection
+          ? await ctx.rejects(expected.message.replace(/^.*: /, ''), pending)
+          : differs(view((await ctx.served(pending)).value), view(expected));
+      if (difference !== undefined) return difference;
+    }
+    return undefined;
+  };
+}
+
+/** Prints only the fields that a request asks for, so that one defect fails few probes. */
+function viewOf(
+  ctx: ProbeContext,
+  { f, value }: Request,
+  output: OutputOf | EtcdOutput = {},
+): string {
+  const {
+    kvs = [],
+    more,
+    count,
+    prevKv,
+    prevKvs = [],
+    deleted,
+    succeeded,
+    results = [],
+  } = output as Partial<OutputOf<'range'> & OutputOf<'put'> & OutputOf<'delete'> & OutputOf<'txn'>>;
+  switch (f) {
+    case 'range':
+      if (value.countOnly) return `${kvs.length} keys, count ${count}`;
+      // A range without an end also counts the keys of other probes.
+      if (!value.limit || value.end === FROM_KEY) return ctx.formatKvs(kvs);
+      return `${ctx.formatKvs(kvs)}, more ${more}, count ${count}`;
+    case 'put':
+      return value.prevKv && prevKv ? ctx.formatKvs([prevKv]) : '';
+    case 'delete':
+      return `${deleted} deleted${value.prevKv ? ` (${ctx.formatKvs(prevKvs)})` : ''}`;
+    case 'txn': {
+      const isUnconditional = value.compare.length === 0 && value.success.length > 0;
+      const branch = succeeded || isUnconditional ? value.success : value.failure;
+      const reads = branch.flatMap((one, i) =>
+        one.f === 'range' ? viewOf(ctx, one, results[i]) || 'no keys' : [],
+      );
+      // Without a comparison, only the probe of an empty transaction is about `succeeded`.
+      if (isUnconditional) return reads.join(', ');
+      const tests = value.compare.map(({ target, result }) => ` for ${target} ${result}`);
+      return [`succeeded ${succeeded}${tests.join()}`, ...reads].join(', ');
+    }
+    case 'compact':
+      return '';
+  }
+}

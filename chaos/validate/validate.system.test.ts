@@ -1,0 +1,168 @@
+/** Tests the API probes of `validate` on a real etcd, on faulty stores and on empty responses. */
+import { status } from '@grpc/grpc-js';
+import { RangeRequest } from '../../src/api';
+import { EtcdClient } from '../../src/client';
+import { FaultyStore, type StoreDefect } from '../testing/faultyStores/faultyStore';
+import { stubCluster } from '../stage/testing';
+import { endpoints } from '../targets/endpoints';
+import { etcdProcess } from '../targets/etcdProcess';
+import { describeWithEtcd, quickTimings } from '../testing';
+import { txnProbes } from './kvProbes';
+import { ProbeContext } from './probeContext';
+import { emptyClient } from './testing';
+import { probesByArea, validate } from './validate';
+import { probeIds } from './probeIds';
+
+/** Probes for which an empty response is correct, or that only require some response. */
+const probesPassingWhenEmpty = [
+  'range: serializable',
+  'delete: a missing key changes nothing',
+  'alarms',
+  'defragment',
+];
+
+describe('the API probes', () => {
+  const allProbes = Object.values(probesByArea).flatMap((probes) => Object.entries(probes));
+
+  it.concurrent.each(allProbes.filter(([title]) => !probesPassingWhenEmpty.includes(title)))(
+    'report a difference if the store sends only empty responses: %s',
+    async (_, probe) => {
+      const run = typeof probe === 'function' ? probe : probe.run;
+      const ctx = new ProbeContext(emptyClient(), 'x', '7');
+      const difference = await run(ctx).catch((error: Error) => error.message);
+      expect(difference).toEqual(expect.any(String));
+    },
+  );
+});
+
+it('only one probe depends on `succeeded` of a transaction without comparisons', async () => {
+  const store = await FaultyStore.start({
+    txn: async (request, next) => {
+      const response = await next(request);
+      return { ...response, succeeded: response.succeeded && request.compare.length > 0 };
+    },
+  });
+  const client = new EtcdClient({ endpoints: store.urls });
+  try {
+    const failed: string[] = [];
+    for (const [title, run] of Object.entries(txnProbes))
+      if (await run(new ProbeContext(client, `${title}/`, '7'))) failed.push(title);
+    expect(failed).toEqual(['an empty transaction']);
+  } finally {
+    client.close();
+    await store.close();
+  }
+});
+
+const unimplemented = { code: status.UNIMPLEMENTED };
+
+/** Returns a store's result for each probe, by probe title. */
+async function tableOf(defect: StoreDefect): Promise<ReadonlyMap<string, string>> {
+  const store = await FaultyStore.start(defect);
+  try {
+    const { findings } = await validate({ cluster: stubCluster(store.urls[0]!) });
+    return new Map(findings.map(({ title, answer }) => [title, answer]));
+  } finally {
+    await store.close();
+  }
+}
+
+describe('API validation of a store with one defect', () => {
+  let normalTable: ReturnType<typeof tableOf> | undefined;
+
+  /** Returns the probes whose result differs from that of the store without the defect. */
+  async function changedBy(defect: StoreDefect): Promise<readonly string[]> {
+    const [normal, table] = await Promise.all([(normalTable ??= tableOf({})), tableOf(defect)]);
+    expect([...table.keys()]).toEqual([...normal.keys()]);
+    return [...table]
+      .filter(([title, answer]) => answer !== normal.get(title))
+      .map(([title]) => title);
+  }
+
+  it.concurrent('fails exactly one probe if a future revision can be compacted', async () => {
+    let isCompacted = false;
+    const compacted = Object.assign(new Error(), {
+      code: status.OUT_OF_RANGE,
+      details: 'etcdserver: mvcc: required revision has been compacted',
+    });
+    const changed = await changedBy({
+      compact: async (request, next, store) => {
+        if (request.revision < 1_000_000n) return next(request);
+        isCompacted = true;
+        return store.range(RangeRequest.create({ key: Buffer.from('a') }));
+      },
+      range: (request, next) =>
+        isCompacted && request.revision > 0n ? Promise.reject(compacted) : next(request),
+      watch: () => {
+        return { create: (request) => (isCompacted ? { ...request, prevKv: false } : request) };
+      },
+    });
+    expect(changed).toEqual(['compact: a future revision is rejected']);
+  });
+
+  it.concurrent.each<readonly [string, StoreDefect]>([
+    ['rejects puts', { put: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) }],
+    [
+      'ignores puts that overwrite a value',
+      {
+        put: async (request, next, store) => {
+          const { kvs } = await store.range(RangeRequest.create({ key: request.key }));
+          return next(kvs.length === 0 ? request : { ...request, key: Buffer.from('elsewhere') });
+        },
+      },
+    ],
+    [
+      'rejects deletes outside transactions',
+      { deleteRange: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) },
+    ],
+  ])('fails only put and delete probes if the store %s', async (_, defect) => {
+    const changed = await changedBy(defect);
+    expect(changed.length).toBeGreaterThan(0);
+    expect(changed.filter((title) => !/\b(?:put|delete)\b/.test(title))).toEqual([]);
+  });
+});
+
+it.concurrent('validate distinguishes a timeout from a rejection', async () => {
+  const details = 'etcdserver: unhealthy cluster';
+  const store = await FaultyStore.start({
+    compact: () => new Promise(() => undefined),
+    hashKv: () => Promise.reject(Object.assign(new Error(), { code: status.UNAVAILABLE, details })),
+  });
+  const cluster = stubCluster(store.urls[0]!);
+  const { findings } = await validate({ cluster }).finally(() => store.close());
+  const resultsOf = (pattern: RegExp) => findings.filter(({ title }) => pattern.test(title));
+  const how = expect.stringMatching(/^no response \(deadlineExceeded: /) as string;
+  expect(resultsOf(/compact/)).toMatchObject(Array(3).fill({ answer: 'other', how }));
+  expect(resultsOf(/^hash of all/)).toMatchObject([{ answer: 'refused' }]);
+}, 120_000);
+
+describeWithEtcd('the API table of a real etcd', () => {
+  it('has no unexpected response for any API call', async () => {
+    const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
+    const { findings, version } = await validate({ cluster });
+    expect(version).toMatch(/^3\./);
+    expect(findings.filter(({ answer }) => answer === 'other')).toEqual([]);
+    const unsupported = findings
+      .filter(({ answer }) => answer !== 'etcd')
+      .map(({ title }) => title);
+    // Features that are newer than the installed version.
+    const newerFeatures = ['RangeStream (since etcd 3.7)', 'auth status'];
+    expect(newerFeatures).toEqual(expect.arrayContaining(unsupported));
+  });
+
+  it('does not report a request as rejected if it was withheld from a live cluster', async () => {
+    await using running = await etcdProcess({ ...quickTimings, memberCount: 1 }).start();
+    const urls = running.members().map(({ clientUrl }) => clientUrl);
+    for (const isOwn of [true, false]) {
+      const { findings } = await validate({ cluster: endpoints({ urls, isOwn }) });
+      const failures = findings.filter(({ answer }) => answer === 'refused' || answer === 'other');
+      expect(failures.filter(({ how = '' }) => /not sent/.test(how))).toEqual([]);
+      expect(findings.some(({ answer }) => answer === 'notAsked')).toBe(true);
+    }
+  });
+});
+
+it('every title that has a stable id belongs to an existing API probe', () => {
+  const titles = Object.values(probesByArea).flatMap((probes) => Object.keys(probes));
+  expect(titles).toEqual(expect.arrayContaining(Object.keys(probeIds)));
+});
