@@ -105,12 +105,16 @@ export function drawLosses(unsynced: Unsynced, random: Random): readonly Loss[] 
 }
 
 /** Returns states that lose less than this one, the smallest first. */
-export function smallerStates({ model, losses, unsynced }: BuiltState): readonly CrashState[] {
+export function smallerStates({
+  model,
+  losses,
+  unsynced,
+}: Omit<BuiltState, 'description'>): readonly CrashState[] {
   if (losses.length === 0) return [];
   const alone = losses.length > 1 ? losses.map((loss) => [loss]) : [];
   const without = losses.length > 2 ? losses.map((_, i) => losses.toSpliced(i, 1)) : [];
   const narrowed = losses.flatMap(({ label, first, last }, i) => {
-    const end = Math.min(last, unsynced.get(label)!);
+    const end = Math.min(last, unsynced.get(label) ?? first);
     const middle = Math.floor((first + end) / 2);
     const ends = end > first ? [lossOf(label, end, last), lossOf(label, first, first)] : [];
     const halves = [lossOf(label, middle + 1, last), lossOf(label, first, middle)];

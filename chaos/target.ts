@@ -323,9 +323,12 @@ export interface RunningCluster extends AsyncDisposable {
     | undefined;
   /**
    * Passes all Raft messages to `handler`, until the returned function is called. Needs the
-   * capability `messages`.
+   * capability `messages`. Without `byIds`, the running members are asked for their ids.
    */
-  interceptMessages?(handler: MessageHandler): Promise<() => void>;
+  interceptMessages?(
+    handler: MessageHandler,
+    byIds?: ReadonlyMap<bigint, string>,
+  ): Promise<() => void>;
 }
 
 /** Returns the members, followed by the helpers. */

@@ -16,6 +16,7 @@ export type BySender = Readonly<Partial<Record<Sender, boolean>>>;
 /** What a crash did to its cluster. */
 export interface Outage {
   readonly members: number;
+  /** How many of them crashed; 0 if only a companion did, such as their database. */
   readonly crashed: number;
   /** Whether the other members then served linearizable reads. */
   readonly othersServe?: boolean | undefined;

@@ -11,9 +11,10 @@ import { isInternalError } from '../../src/basics/internalError';
 import { plainMessage, type Failure } from '../../src/client';
 import type { WireTap } from '../../src/client/wireTap';
 import { mapFields, op } from '../../src/history';
-import { isEtcdRequest, isOpaque, isRequest, requestOf } from '../plans/format/plan';
+import { isOpaque, isRequest, requestOf } from '../plans/format/plan';
 import type { Plan, RequestStep, Step } from '../plans/format/plan';
 import { preconditionsOf } from '../plans/format/preconditions';
+import { isEtcdRequest } from '../plans/format/requestShapes';
 import { describeCluster, describePlanned } from '../plans/format/traits';
 import { Background } from '../plans/run/background';
 import { mayWrite } from '../plans/run/expected';
@@ -203,7 +204,7 @@ async function act(step: Step, members: Members, watches: Watches): Promise<void
   if (step.f === 'unwatch') return watches.unwatch(step);
   if (step.f !== 'kill' && step.f !== 'stop') return;
   watches.close();
-  await members.inject(step.f, members.withRole('voter'));
+  await members.inject({ f: step.f }, members.withRole('voter'));
   await members.recover();
 }
 

@@ -218,7 +218,7 @@ class Comparison {
       return again && upTo(candidate, again);
     };
     const keepsRequests = this.options.builds.target.scope.isKubernetes;
-    return shrinkPlan(plan, attempt, { sizes: [plan.cluster.members], keepsRequests }, () => 0);
+    return shrinkPlan(plan, attempt, { sizes: [plan.cluster.members], keepsRequests });
   }
 }
 

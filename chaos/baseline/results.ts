@@ -6,7 +6,7 @@ import type { ResponseChange, Trial } from '../../reports/changes';
 import { describeTrial } from '../../reports/changeText';
 import { counted } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
-import { numbered } from '../plans/run/checks';
+import { numbered } from '../plans/search/results';
 import { CONFIRMING_RUNS, type ComparedResponses } from './responses';
 import { needsTrial } from './trials';
 

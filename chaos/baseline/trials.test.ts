@@ -15,7 +15,7 @@ const lost = findingOf(findingKinds.lost, { observed: 'gone' });
 const shows = {
   signature: 'lost',
   title: 'lost',
-  symptom: 'lost',
+  symptom: 'missing-writes' as const,
   runs: 3,
   failures: 3,
   isMinimal: true,
@@ -33,7 +33,11 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
     ];
   };
   const buildOf = (side: Side) => {
-    const outcomes = { x: { failure: { symptom: 'lost' } }, '.': {}, '?': { doubt: 'no start' } };
+    const outcomes = {
+      x: { failure: { symptom: 'missing-writes' } },
+      '.': {},
+      '?': { doubt: 'no start' },
+    };
     const run = () => Promise.resolve(outcomes[next(side) as 'x']);
     return {
       scope: { features: new Map([[1, []]]) },

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { checkOptions } from '../checkOptions';
 import { diskModels, everything, failedPages, stateNamed, type DiskModel } from '../crashState';
 import { fileCallKinds, isRepeatable, messageKinds } from '../intercepted';
-import type { FileCall, FileCallKind, MessageKind, RaftMessage } from '../intercepted';
+import type { FileCall, FileCallKind, MessageKind } from '../intercepted';
 import { Random } from '../random';
 import { TargetError, type RunningCluster } from '../target';
 import { pause, waitFor } from '../wait';
@@ -20,6 +20,7 @@ import {
 } from './fileCallTrap';
 import { damageFile, damageKinds, dataFiles, type DamageKind } from './fileDamage';
 import { startStopped } from './healing';
+import { messageActions, MessageTrap } from './messageTrap';
 
 const COLOUR = '#b0569a';
 /** How long a fault waits for its call or message after the test's work has ended. */
@@ -122,8 +123,6 @@ export function atFileCall(aim: Aim = 'random', options: FileCallOptions = {}): 
   });
 }
 
-const messageActions = ['hold', 'drop', 'repeat', 'killSender', 'killReceiver'] as const;
-
 export interface MessageOptions {
   /** The kind of Raft message. Default `append`. */
   readonly kind?: MessageKind;
@@ -140,33 +139,19 @@ export function atMessage(aim: Aim = 'leader', options: MessageOptions = {}): Fa
   const { kind = 'append', action = 'hold' } = options;
   if (action === 'repeat' && !isRepeatable(kind))
     throw new TypeError(`atMessage: Raft need not tolerate a repeated ${kind}`);
-  let hits: RaftMessage[] = [];
-  let killing: Promise<unknown> = Promise.resolve();
-  let stop = (): void => undefined;
+  let trap: MessageTrap | undefined;
   return defineFault({
     name: `${action} ${kind} of ${describeAim(aim)}`,
     needs: ['messages', 'kill'],
     aim,
     colour: COLOUR,
-    inject: async (cluster, members) => {
-      hits = [];
-      stop = await cluster.interceptMessages!((message) => {
-        if (message.kind !== kind || !members.includes(message.from)) return message.deliver();
-        hits.push(message);
-        if (action !== 'hold' && action !== 'drop') message.deliver();
-        if (hits.length > 1 || !action.startsWith('kill')) return;
-        killing = crashMember(cluster, message[action === 'killSender' ? 'from' : 'to']);
-        // An error is thrown by `heal`.
-        killing.catch(() => undefined);
-      });
+    inject: async (cluster, senders) => {
+      trap = await MessageTrap.set(cluster, { senders, kinds: [kind], action });
     },
-    hasStruck: () => becomesTrue(() => hits.length > 0),
+    hasStruck: () => becomesTrue(() => trap!.hits.length > 0),
     heal: async (cluster) => {
-      stop();
-      await killing;
-      if (action === 'hold' || action === 'repeat') for (const { deliver } of hits) deliver();
-      const [first] = hits;
-      if (first && action.startsWith('kill')) await startStopped(cluster, [first.from, first.to]);
+      await trap?.remove();
+      if (trap?.victim !== undefined) await startStopped(cluster, [trap.victim]);
     },
   });
 }

@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { candidateIssues } from '../../reports/diagnosis/upstream';
 import type { KeyValue } from '../../src/api';
 import { op } from '../../src/history';
+import { SAVED_FOLDER } from '../plans/format/planFile';
 import { stubCluster } from '../stage/testing';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
-import { PLANS_FOLDER, situationsIn } from './savedPlans';
+import { situationsIn } from './savedPlans';
 import { runSituation } from './situationRun';
 
 const NAME = 'watch-from-compaction';
@@ -17,7 +18,7 @@ const steps = [op.put('a', '1'), { f: 'watch', key: 'a', value: { revision: -1 }
 async function outcomeOf(symptoms: object | undefined, wrong: Partial<KeyValue>): Promise<unknown> {
   const directory = mkdtempSync(join(tmpdir(), 'crucible-saved-'));
   const file = join(directory, `${NAME}.json`);
-  const saved = JSON.parse(readFileSync(join(PLANS_FOLDER, `${NAME}.json`), 'utf8')) as {
+  const saved = JSON.parse(readFileSync(join(SAVED_FOLDER, `${NAME}.json`), 'utf8')) as {
     situation: object;
   };
   writeFileSync(

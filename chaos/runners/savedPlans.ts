@@ -7,10 +7,12 @@ import { basename, join } from 'node:path';
 
 import { findingKinds, findingOf, type Finding } from '../../models';
 import type { Outage } from '../../models/controls';
-import { comparisonLines, offendingAt, packageDirectory } from '../../reports';
+import { comparisonLines, offendingAt } from '../../reports';
 import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { shortened } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
+import type { CaseResult } from '../plans/run/caseResult';
+import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';
 import { profiles } from '../profile';
 import { hasTag, noVerdict, pass, unconfirmedVerdict, Unsupported, violation } from '../stage';
 import type { ProvenFinding, Stage, TestContext, TestVerdict } from '../stage';
@@ -19,12 +21,12 @@ import type { TargetOptions } from '../targets/makeTarget';
 import { unlessAborted } from '../wait';
 import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
 import { isFault, type Label, type Plan, type SectionStep } from '../plans/format/plan';
-import { readPlan } from '../plans/format/planFile';
+import { readPlan, SAVED_FOLDER } from '../plans/format/planFile';
 import { describePlanned } from '../plans/format/traits';
 import type { Failure } from '../plans/run/failure';
-import { clusterOptionsFor, PATIENCE_MS, PREFIX, transferMsOf } from '../plans/run/ground';
+import { PATIENCE_MS, PREFIX } from '../plans/run/ground';
 import { toolFor } from '../plans/run/restoreTool';
-import { runCase, type CaseResult } from '../plans/run/runCase';
+import { runCase } from '../plans/run/runCase';
 import { Scene } from '../plans/run/scene';
 import { Sender } from '../plans/run/sender';
 import { withControls } from '../plans/search/controls';
@@ -45,7 +47,6 @@ type Saved = Header & Situation & { readonly isProxied: boolean };
 
 type SavedRun = CaseResult & { readonly outage: Outage | undefined };
 
-export const PLANS_FOLDER = join(packageDirectory(), 'chaos', 'plans', 'saved');
 const PROXY_SUFFIX = ', through the gRPC proxy';
 /** The extra time to start the proxy, and to wait in vain for events that it withholds. */
 const PROXY_SECONDS = 6;
@@ -176,7 +177,7 @@ async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<SavedRun> 
     // The proxy is in front of the first member.
     keepsOrder: saved.isProxied,
     isKnown: (failure) => isForOtherTests(saved, failure) && Boolean((ignored = failure)),
-    ...(saved.symptoms && { lastPhase: 'checks', ignoresVersions: true }),
+    ...(saved.symptoms && { lastPhase: 'checks', ignores: ['wrong-versions'] }),
   });
   const outage =
     result.failure?.crash && (await unlessAborted(observeOutage(scene, signal), signal));
@@ -271,6 +272,6 @@ function traceOf({ lines, failure }: CaseResult): ProvenFinding['lines'] {
   return [...steps, ...comparisonLines(failure!.actual, failure!.expected)];
 }
 
-export const savedSituations: readonly Situation[] = readdirSync(PLANS_FOLDER)
+export const savedSituations: readonly Situation[] = readdirSync(SAVED_FOLDER)
   .filter((name) => name.endsWith('.json'))
-  .flatMap((name) => situationsIn(join(PLANS_FOLDER, name)));
+  .flatMap((name) => situationsIn(join(SAVED_FOLDER, name)));

@@ -1,5 +1,5 @@
 /** All cluster tests: short ones (situations) for `verify`, long ones (scenarios) for `chaos`. */
-import { crashes, shortCrashSweep } from '../searches/crashes/sweep';
+import { crashes, shortCrashSweep } from '../searches/crashes/crashes';
 import { corruption } from '../searches/corruption/corruption';
 import { allFaultsScenario, faultScenarios } from './durability/faultRuns';
 import { pairSituations } from './durability/pairs';

@@ -165,3 +165,6 @@ async function buildTarget(
       return probedEndpoints(choice);
   }
 }
+
+/** Options with which a member retains fewer than a few hundred log entries. */
+export const shortLog: TargetOptions = { snapshotCount: 50, catchUpEntries: 60 };

@@ -149,12 +149,16 @@ export class RunningProcessCluster extends RunningMembers<PlacedProcess> {
     return this.memberNamed(name).gate;
   }
 
-  async interceptMessages(handler: MessageHandler): Promise<() => void> {
+  async interceptMessages(
+    handler: MessageHandler,
+    byIds?: ReadonlyMap<bigint, string>,
+  ): Promise<() => void> {
     const { messageProxies } = this.parts;
     // The members have elected a leader, so they have exchanged messages by now.
     if (!messageProxies?.hasSeenMessages) this.lack('peer protocol that can be read');
-    const names = new Map<bigint, string>();
-    for (const { name } of this.members().filter(({ state }) => state === 'running')) {
+    const names = new Map(byIds);
+    const asked = byIds ? [] : this.members().filter(({ state }) => state === 'running');
+    for (const { name } of asked) {
       const wait = { what: `the id of ${name}`, limitMs: STATUS_LIMIT_MS };
       names.set((await waitFor(() => this.status(name), wait)).memberId, name);
     }

@@ -14,7 +14,7 @@ import type { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
 import { CASES_DEFAULT } from '../searches/explore/explore';
-import { RANDOM_SEQUENCES } from '../searches/requests/results';
+import { RANDOM_SEQUENCES } from '../searches/requests/part';
 import { quickMemory } from '../suite/resources/memory';
 import { queueScenarios } from '../runners/runScenarios';
 import { scenarioOf, type Scenario } from '../runners/scenario';

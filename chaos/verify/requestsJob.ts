@@ -3,7 +3,7 @@ import type { CheckResult } from '../../reports';
 import { describeInternalError, isInternalError } from '../../src/basics/internalError';
 import { NOT_SENT_BY_KUBERNETES, profiles } from '../profile';
 import type { Job, Scheduler, Slot } from '../schedule/scheduler';
-import { agreementCheck, responsesCheck } from '../plans/run/checks';
+import { agreementCheck, responsesCheck } from '../searches/requests/checks';
 import { checkRequests } from '../searches/requests/requests';
 import { inconclusiveResults, skippedResults } from '../searches/requests/results';
 import { withoutUsers } from '../targets/makeTarget';

@@ -25,6 +25,9 @@ const needServer = [
   'cancellation',
   'load',
   'contention',
+  'fileCalls',
+  'messages',
+  'damage',
 ];
 const simulated = featureNames.filter((name) => !needServer.includes(name));
 

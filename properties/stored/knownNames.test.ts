@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 
 import { crashSignature } from '../../chaos/checks/crash';
+import { kinds } from '../../chaos/plans/format/kinds';
 import { situations } from '../../chaos/suite';
-import { kinds } from '../../chaos/plans/run/failure';
 import type { Defect } from '../../chaos/plans/search/defects';
 import { findingOfDefect } from '../../chaos/plans/search/results';
 import { parseKnownFailures } from '../../reports';
@@ -20,7 +20,7 @@ function isReportable(name: string, release = '3.5.0'): boolean {
     return crashSignature(crash, 'requests') === name;
   }
   if (name.startsWith('explore:')) {
-    const failure = { kind: kinds.tokens, symptom: 'no valid token', actual: '', expected: '' };
+    const failure = { kind: kinds.tokens, symptom: 'no-valid-token', actual: '', expected: '' };
     const plan = { cluster: { members: 1 }, steps: [] };
     const defect = { plan, failure, used: new Set(), replays: { runs: 5, failures: 0 } };
     return findingOfDefect(defect as unknown as Defect).signature === name;

@@ -26,6 +26,7 @@ const restartTexts = {
 } as const;
 
 export function describeCrashed({ crashed, members }: Outage): string {
+  if (crashed === 0) return 'a process that the members depend on';
   if (members === 1) return 'the only member';
   return crashed === members ? `all ${members} members` : `${crashed} of ${members} members`;
 }
@@ -33,7 +34,7 @@ export function describeCrashed({ crashed, members }: Outage): string {
 function describeOutage(outage: Outage): string {
   const { crashed, members, othersServe } = outage;
   const start = `It crashed ${describeCrashed(outage)}`;
-  if (crashed === members) return `${start}.`;
+  if (crashed === members || crashed === 0) return `${start}.`;
   if (othersServe === undefined) return `${start}; whether the rest kept serving is unknown.`;
   return `${start}, ${othersServe ? 'and the rest kept serving' : 'which left no quorum'}.`;
 }

@@ -75,8 +75,10 @@ export function reproduceCommand(
   const replay = property.counterexample?.replay;
   if (part === 'simulation' && replay !== undefined) return replay;
   if (invocation !== undefined) {
-    const { attempt, planFile } = property.finding ?? {};
-    if (planFile !== undefined) return planCommand(invocation, planFile, accessFlags);
+    const { attempt, planFile, counts } = property.finding ?? {};
+    // A race that no replay has shown is better sought with --point, which goes on until it fails.
+    const isRare = attempt !== undefined && !counts?.['reproduced'];
+    if (planFile !== undefined && !isRare) return planCommand(invocation, planFile, accessFlags);
     if (attempt !== undefined) {
       // This command repeats the one attempt until it fails again.
       const repeat = scenarioCommand(invocation, attempt.scenario, ['--seed', '--disk']);

@@ -4,7 +4,7 @@
  * so the result would not be simpler.
  */
 import { isDefault } from '../../../src/client';
-import { simplerLists } from '../shrink/shrinker';
+import { simplerLists } from '../shrink/simplerLists';
 
 /** Number of values in the enum of each field; numbers from this one upwards are invalid. */
 export const enumSizes = {

@@ -2,13 +2,15 @@
 import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { leavesOf, mapFields } from '../../../src/history';
+import { faultsOf } from '../faults/draw';
+import { isEtcdRequest } from '../format/requestShapes';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
 import { featureNames, features, type Episode, type FeatureName, type Setting } from './features';
 import { limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
-import { isEtcdRequest, isFault, isRequest } from '../format/plan';
+import { isFault, isRequest } from '../format/plan';
 import type { ClusterPlan, Plan, Step } from '../format/plan';
 import * as drawn from './requests';
-import { featuresOfStep } from '../format/traits';
+import { featuresOfFault, featuresOfStep } from '../format/traits';
 
 /** What plans may use on one store. */
 export interface Scope {
@@ -20,8 +22,11 @@ export interface Scope {
   readonly isLive: boolean;
 }
 
-/** The most features that a case has of each cost. One that pays for peers always uses them. */
-const featuresMax = { low: 8, usual: 4, peers: 2 };
+/**
+ * The most features that a case has of each cost. One that pays for peers always uses them, and
+ * has more of the others too, since they add little to its cost.
+ */
+const featuresMax = (members: number) => ({ low: 8, usual: members > 1 ? 8 : 4, peers: 3 });
 /** How many tuning flags a case draws. Some are drawn twice. */
 const TUNING_DRAWS = 12;
 const QUICK_OPERATIONS_MAX = 20;
@@ -33,7 +38,7 @@ const weightsOfSizes: Readonly<Record<number, number>> = { 1: 76, 3: 23, 5: 1 };
 
 /**
  * Capabilities depend on the machine and the user. So plans are drawn as if the target had them
- * all, and then lose what it cannot do, and a seed gives the same cases everywhere.
+ * all, and then lose what it cannot do, and a seed gives the same cases for one store.
  */
 export function plans(scope: Scope): fc.Arbitrary<Plan> {
   const drawable = [...scope.features].map(([size, possible]) => {
@@ -61,8 +66,11 @@ export function suits(name: FeatureName, scope: Omit<Scope, 'features'>): boolea
 }
 
 function withoutFeatures(step: Step, lacking: readonly FeatureName[]): readonly Step[] {
+  const lacksFault =
+    'fault' in step && featuresOfFault(step.fault).some((name) => lacking.includes(name));
   const plain = withoutGaps({
     ...step,
+    ...(lacksFault && { fault: undefined }),
     ...(lacking.includes('load') && { isUnderLoad: undefined }),
     ...(lacking.includes('snapshot') && { bySnapshot: undefined }),
   });
@@ -75,7 +83,7 @@ export function plansOf(scope: Scope): fc.Arbitrary<Plan> {
     (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
   );
   const plan = weighted(...sizes).chain((members) => {
-    return someOf(scope.features.get(members)!).chain((names) =>
+    return someOf(scope.features.get(members)!, members).chain((names) =>
       clusters(members, names, scope.flags).chain((cluster) => {
         const has = (name: FeatureName): boolean => names.includes(name);
         const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
@@ -90,8 +98,11 @@ export function plansOf(scope: Scope): fc.Arbitrary<Plan> {
   return fc.noBias(plan);
 }
 
-function someOf(names: readonly FeatureName[]): fc.Arbitrary<readonly FeatureName[]> {
-  const subsets = Object.entries(featuresMax).map(([cost, max]) => {
+function someOf(
+  names: readonly FeatureName[],
+  members: number,
+): fc.Arbitrary<readonly FeatureName[]> {
+  const subsets = Object.entries(featuresMax(members)).map(([cost, max]) => {
     const all = names.filter((name) => (features[name].cost ?? 'usual') === cost);
     // Even a store with few features gets cases that leave some of them out.
     const minLength = all.length > 1 ? 1 : 0;
@@ -142,7 +153,7 @@ function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrar
   return fc
     .tuple(fc.array(draws, drawCounts), fc.tuple(...episodes))
     .map(([groups, placed]) => interleave(groups, placed))
-    .chain((steps) => fc.tuple(...steps.map((step) => withDelivery(step, setting))));
+    .chain((steps) => fc.tuple(...steps.map((step) => withFault(step, setting))));
 }
 
 /** Gives some requests to other clients. They start late, since their writes end the model. */
@@ -171,6 +182,12 @@ function interleave(
   });
   const others = groups.map((steps, i) => ({ steps, place: (100 * i) / groups.length }));
   return [...others, ...parts].sort((a, b) => a.place - b.place).flatMap(({ steps }) => steps);
+}
+
+function withFault(step: Step, setting: Setting): fc.Arbitrary<Step> {
+  return fc
+    .tuple(withDelivery(step, setting), faultsOf(step, setting))
+    .map(([delivered, fault]) => withoutGaps({ ...delivered, fault }));
 }
 
 /** Draws when a step starts and, for a request, who sends it where and whether it is cancelled. */
@@ -207,6 +224,6 @@ function withoutGaps(step: object): Step {
 export function harmless(step: Step): readonly Step[] {
   // A list of leases would show those of other clients.
   if (step.f === 'leaseLeases' || (step.f === 'txn' && writesAndReadsThePast(step))) return [];
-  if (step.f === 'txn') return [{ ...step, ...(forLiveCluster(step) as Step) }];
+  if (step.f === 'txn') return [forLiveCluster(step)];
   return [isEtcdRequest(step) || step.f === 'watch' ? mapFields(step, boundedKeys) : step];
 }

@@ -8,6 +8,7 @@ import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { op } from '../../../src/history';
 import type { Capability } from '../../target';
+import { damageSteps, losses } from '../faults/draw';
 import type { Limits, OfferedFlags } from '../format/flags';
 import { FILLED_KEY, LONG_TTL_SECONDS } from '../format/plan';
 import type { FaultName, MemberChoice, Request, Step } from '../format/plan';
@@ -50,6 +51,13 @@ const some = (steps: fc.Arbitrary<Step>, maxLength: number): fc.Arbitrary<readon
 const anyMember = ({ members }: Setting): fc.Arbitrary<MemberChoice> => fc.nat(members - 1);
 const leaseSample: Request = { f: 'leaseGrant', value: { ttlSeconds: LONG_TTL_SECONDS } };
 
+function optionsOfFault(f: FaultName, bySnapshot: boolean): fc.Arbitrary<object> {
+  if (f === 'power') return losses;
+  // A snapshot needs the others to go on, which a one-way partition may prevent.
+  if (f !== 'partition' || bySnapshot) return fc.constant({});
+  return fc.constantFrom({}, {}, { direction: 'in' }, { direction: 'out' });
+}
+
 /** A fault and its end, at once or after other steps. The member may then take over as leader. */
 function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Arbitrary<Episode> {
   const { members, has } = setting;
@@ -60,11 +68,12 @@ function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Ar
     [canHitAll ? 2 : 0, fc.constant('all')],
   );
   return fc
-    .tuple(member, drawn.oneIn(4), fc.boolean(), fc.boolean())
-    .map(([target, isBrief, isLoaded, leads]) => {
+    .tuple(member, drawn.oneIn(4), fc.boolean(), fc.boolean(), optionsOfFault(f, bySnapshot))
+    .map(([target, isBrief, isLoaded, leads, options]) => {
       const fault: Step = {
         f,
         member: target,
+        ...options,
         ...(isLoaded && has('load') && { isUnderLoad: true }),
       };
       const end: readonly Step[] = [
@@ -207,7 +216,18 @@ export const features = tableOf({
   stop: faultFeature('stop', 'stop'),
   pause: faultFeature('pause', 'pause'),
   partition: { ...faultFeature('partition', 'partition'), cost: 'peers' },
-  power: faultFeature('power', 'disk', 'kill', 'pause'),
+  power: faultFeature('power', 'power', 'kill'),
+  // `faults/draw.ts` gives the faults of these two features to the steps of the others.
+  fileCalls: { needs: ['fileCalls', 'kill'], isForKubernetes: true },
+  messages: { cost: 'peers', needs: ['messages', 'kill'], isForKubernetes: true },
+  damage: {
+    cost: 'peers',
+    needs: ['files', 'kill', 'rejoin'],
+    isForKubernetes: true,
+    usefulFlags: ['quickChanges'],
+    episode: (setting: Setting): fc.Arbitrary<Episode> =>
+      damageSteps(setting).map((step) => [[step]]),
+  },
   load: { needs: ['kill'], isForKubernetes: true },
   snapshot: {
     cost: 'peers',

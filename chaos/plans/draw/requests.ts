@@ -7,11 +7,11 @@ import { MIB } from '../../../src/basics/sizes';
 import { mapFields, op, type TxnOperation } from '../../../src/history';
 import { rpcs, rpcsByService } from '../calls/rpcs';
 import { extremeMessages, simplerMessages } from '../calls/text';
-import { hasOperations } from '../shrink/shrinker';
+import { alarmNames, inspections } from '../format/requestShapes';
 import { withoutLeadBytes } from './sequences';
-import { newestRanges, withoutOverlaps } from './transactions';
+import { hasOperations, newestRanges, withoutOverlaps } from './transactions';
 import type { Limits } from '../format/flags';
-import { alarmNames, inspections, passwords, LONG_TTL_SECONDS, SHORT_LEASE } from '../format/plan';
+import { passwords, LONG_TTL_SECONDS, SHORT_LEASE } from '../format/plan';
 import type { Request, RequestStep, Step } from '../format/plan';
 
 type Requests = fc.Arbitrary<Request>;

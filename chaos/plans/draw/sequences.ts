@@ -1,10 +1,8 @@
 /**
  * Generators of client request sequences that use every option. The writes, transactions and leases
- * are those of the reference state machine's tests, with reads in between. Compactions and restarts
- * affect the whole store, so they are used only on stores that the run started.
+ * are those of the reference state machine's tests, with reads in between.
  */
 import fc from 'fast-check';
-import { describeFields, describeRequest } from '../../../models/etcd/etcdDescribe';
 import {
   values,
   weighted,
@@ -16,7 +14,6 @@ import {
   rangeEnds,
   rangeRequests,
 } from '../../../models/oracle/requests';
-import { plainMessage } from '../../../src/client';
 import {
   isReadOnly,
   leavesOf,
@@ -24,41 +21,25 @@ import {
   mapFields,
   type FieldMappings,
   type RangeInput,
-  type RequestOf,
   type TxnOperation,
   type Write,
 } from '../../../src/history';
-import { hasOperations, isTxnOperation } from '../shrink/shrinker';
-import { withoutOverlaps, transactions, withoutUnspecifiedOrder } from './transactions';
-import { abbreviateHuge } from '../calls/text';
+import type { Step } from '../format/plan';
+import { isTxnOperation } from '../format/requestShapes';
+import {
+  hasOperations,
+  transactions,
+  withoutOverlaps,
+  withoutUnspecifiedOrder,
+} from './transactions';
 
-/** One client request, or an event that affects the whole store. */
-export type SequenceStep =
-  | ModelStep
-  | RequestOf<'leaseTimeToLive'>
-  | { readonly f: 'restart' }
-  /** A protobuf message of any RPC, which may be malformed. */
-  | { readonly f: 'call'; readonly rpc: string; readonly request: object };
-
-export type Sequence = readonly SequenceStep[];
+export type Sequence = readonly Step[];
 
 export type ModelStep = Write | TxnOperation;
 
 /** Whether the model can apply this step. */
 export function isModelStep(step: { readonly f: string }): step is ModelStep {
   return isTxnOperation(step) || ['compact', 'leaseGrant', 'leaseRevoke'].includes(step.f);
-}
-
-export function hasRestart(steps: Sequence): boolean {
-  return steps.some(({ f }) => f === 'restart');
-}
-
-export function describeStep(step: SequenceStep): string {
-  if (step.f === 'restart') return 'killed and restarted';
-  if (step.f === 'call') {
-    return abbreviateHuge(`${step.rpc} ${describeFields(plainMessage(step.request), true)}`);
-  }
-  return describeRequest(step, true);
 }
 
 /** Lease TTL: long enough to outlast a sequence, short enough to leave nothing behind. */
@@ -116,7 +97,7 @@ export function writesAndReadsThePast(request: Write): boolean {
 }
 
 /** Range reads with at most two options, since more would usually filter out every key. */
-const reads: fc.Arbitrary<SequenceStep> = fc
+const reads: fc.Arbitrary<Step> = fc
   .record({
     interval: fc.oneof(
       { weight: 3, arbitrary: fc.constant({ key: '\0', end: '\0' }) },
@@ -135,7 +116,7 @@ const reads: fc.Arbitrary<SequenceStep> = fc
   });
 
 /** Transactions with a comparison on a key range, which holds only if all its keys match. */
-const conditions: fc.Arbitrary<SequenceStep> = fc
+const conditions: fc.Arbitrary<Step> = fc
   .record({
     compare: compares,
     key: fc.constantFrom('\0', 'a', 'b'),
@@ -149,7 +130,7 @@ const conditions: fc.Arbitrary<SequenceStep> = fc
 const readStep = fc.oneof({ weight: 3, arbitrary: reads }, { weight: 1, arbitrary: conditions });
 
 /** Whether the step is a range or a read-only transaction. */
-export function isRead(step: SequenceStep): boolean {
+export function isRead(step: Step): boolean {
   if (step.f !== 'txn') return step.f === 'range';
   const { success, failure } = step.value;
   return [...success, ...failure].every(({ f }) => f === 'range');
@@ -160,7 +141,7 @@ const writeOrReads = weighted<Sequence>(
   [2, fc.array(readStep, { minLength: 1, maxLength: READS_MAX })],
 );
 
-const grants = ['1', '2'].map((lease): SequenceStep => ({
+const grants = ['1', '2'].map((lease): Step => ({
   f: 'leaseGrant',
   value: { lease, ttlSeconds: TTL_SECONDS },
 }));
@@ -215,12 +196,14 @@ export const boundedKeys: FieldMappings = {
 };
 
 /** Confines a step to our keys. With bounded ranges, duplicate writes cannot crash etcd. */
-export function confineToOwnKeys(step: SequenceStep): SequenceStep {
+export function confineToOwnKeys(step: Step): Step {
   return isTxnOperation(step) ? mapFields(step, boundedKeys) : step;
 }
 
 /** Makes a step safe for a live cluster: confined to our keys, with a single correct response. */
-export function forLiveCluster(step: SequenceStep): SequenceStep {
+export function forLiveCluster(step: Step): Step {
   const confined = confineToOwnKeys(step);
-  return confined.f === 'txn' ? op.txn(withoutUnspecifiedOrder(confined.value)) : confined;
+  return confined.f === 'txn'
+    ? { ...confined, value: withoutUnspecifiedOrder(confined.value) }
+    : confined;
 }

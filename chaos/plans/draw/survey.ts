@@ -47,8 +47,9 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
 /** Describes a cluster of each size. A cluster file gives the same size whatever is asked for. */
 async function targetsOf({ options }: Stage, context: TestContext): Promise<readonly Cluster[]> {
   const sizes = context.memberCount === undefined ? clusterSizes : [context.memberCount];
+  const forFaults = { disks: 'logged', fileCalls: true, messages: true } as const;
   const targets: Cluster[] = [];
   for (const memberCount of sizes)
-    targets.push(await context.makeCluster(options.directory ?? '', { memberCount, disks: 'own' }));
+    targets.push(await context.makeCluster(options.directory ?? '', { memberCount, ...forFaults }));
   return targets;
 }

@@ -7,14 +7,14 @@ import {
 } from '../../../models/oracle/naiveModel';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import { op, type EtcdOutput, type TxnInput, type TxnOperation } from '../../../src/history';
-import { forLiveCluster, sequences, type ModelStep, type SequenceStep } from './sequences';
+import type { Step } from '../format/plan';
+import { forLiveCluster, sequences, type ModelStep } from './sequences';
 
 const put = (key: string) => op.put(key, '1');
 const get = (key: string) => op.range(key);
 const remove = (key: string) => op.delete(key);
 const txn = (...success: readonly TxnOperation[]) => op.txn({ success });
-const isKept = (step: SequenceStep): boolean =>
-  canonicalJson(forLiveCluster(step)) === canonicalJson(step);
+const isKept = (step: Step): boolean => canonicalJson(forLiveCluster(step)) === canonicalJson(step);
 
 it('forLiveCluster removes only the operations whose order etcd leaves unspecified', () => {
   expect(isKept(txn(put('a'), get('a'), remove('b')))).toBe(true);

@@ -14,10 +14,8 @@ function mayAffectOthers(step: Step): boolean {
 }
 
 /** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */
-export function fitted(
-  { cluster, steps }: Plan,
-  { features, isLive, flags: offered }: Scope,
-): Plan {
+export function fitted(plan: Plan, { features, isLive, flags: offered }: Scope): Plan {
+  const { cluster, steps } = plan;
   const sizes = [...features.keys()];
   if (sizes.length === 1 && !features.has(cluster.members))
     throw new Unsupported(
@@ -37,6 +35,7 @@ export function fitted(
     return spelled;
   });
   return {
+    ...plan,
     cluster: { ...cluster, ...(cluster.flags && { flags }) },
     steps: isLive ? steps.flatMap(harmless) : steps,
   };

@@ -49,12 +49,14 @@ export function workOf({ cluster, steps }: Plan): Amounts {
   const requests = steps.filter(isRequest);
   const total = (amountOf: (step: RequestStep) => number): number =>
     sum(requests.map((step) => amountOf(step) * (step.times ?? 1) * (step.clients ?? 1)));
-  const waits = steps.map((step) => (step.afterMs ?? 0) + (step.f === 'wait' ? step.ms : 0));
+  const waits = steps.map((step) => (step.afterMs ?? 0) + ('ms' in step ? step.ms : 0));
   return {
     flags: cluster.flags?.length ?? 0,
     requests: total((step) => (step.f === 'scan' ? step.value.times : 1)),
     'other clients': sum(requests.map(({ clients = 0 }) => clients)),
-    'bytes to send': total((step) => JSON.stringify(step, encode).length + (step.padding ?? 0)),
+    'bytes to send':
+      total((step) => JSON.stringify(step, encode).length + (step.padding ?? 0)) +
+      sum(steps.flatMap((step) => (step.f === 'diverge' ? step.valueSizes : []))),
     'ms of waiting': sum(waits) + sum(requests.map(({ cancelMs = 0 }) => cancelMs)),
   };
 }

@@ -1,5 +1,5 @@
 /**
- * A plan describes one case of `explore` as plain data: a cluster and a list of steps.
+ * A plan describes one case of any search as plain data: a cluster and a list of steps.
  *
  * Invariant: any list of steps is a valid plan, so that shrinking may remove any of them. The
  * runner creates what a step needs, such as its lease or its user, and heals all faults at the end.
@@ -7,16 +7,34 @@
  * A negative revision in a request counts back from the newest one, which is -1.
  */
 import { categories } from '../../../models/check';
-import { ruleChanges } from '../../../models/etcd/accessRules';
-import type { EtcdRequest } from '../../../src/history';
-import { rpcs } from '../calls/rpcs';
-import { anyObject, byName, count, each, few, flag, integer, isWithin, listOf } from './shapes';
+import { damage, lastingFaults, stepFault, type LastingFault } from '../faults/shapes';
+import { ledgerShape, ledgerSteps } from './ledgerSteps';
+import {
+  byName,
+  count,
+  each,
+  few,
+  flag,
+  isMember,
+  isWithin,
+  listOf,
+  memberOr,
+  without,
+} from './shapes';
 import { oneOf, record, shape, text, within } from './shapes';
 import type { OptionsOf, Shape, VariantOf } from './shapes';
+import { requestShapes, type Request } from './requestShapes';
+import type { Symptom } from './symptoms';
+
+export type { Request };
 
 export interface Plan {
   readonly cluster: ClusterPlan;
   readonly steps: readonly Step[];
+  /** The wrong responses that the model passes over, since they are defects of their own. */
+  readonly ignores?: readonly Symptom[];
+  /** Set if a time limit or a stop ended the shrinking of this plan. `--plan` continues it. */
+  readonly isUnfinished?: boolean;
 }
 
 export type ClusterPlan = ReturnType<typeof clusterShape>;
@@ -28,33 +46,14 @@ export const clusterShape = record(
     flags: listOf(text),
     /** How many keys the store gets before the first step. Only `scan` reads them. */
     keys: count,
+    /** If set, a ledger checks the store in place of the model; see `ledgerSteps.ts`. */
+    ledger: ledgerShape,
   },
 );
 
-export const alarmNames = ['NOSPACE', 'CORRUPT'] as const;
-export type AlarmName = (typeof alarmNames)[number];
-const faultNames = ['kill', 'stop', 'pause', 'partition', 'power'] as const;
-export type FaultName = (typeof faultNames)[number];
+export type FaultName = LastingFault['f'];
 export const membershipChanges = ['remove', 'addVoter', 'addLearner', 'promote', 'update'] as const;
 
-/** The requests of the Maintenance, Cluster and Auth services that have no arguments. */
-export const inspections = [
-  'status',
-  'hashKv',
-  'defragment',
-  'snapshot',
-  'memberList',
-  'alarmList',
-  'userList',
-  'roleList',
-] as const;
-
-const isMember = (value: unknown): boolean => isWithin(value, 0, 8);
-const memberOr = <const Name extends string>(...names: readonly Name[]): Shape<number | Name> =>
-  shape(
-    `a member from 0 to 8, or one of ${names.join(', ')}`,
-    (value) => isMember(value) || names.includes(value as Name),
-  );
 const someMembers = (max: number): Shape<readonly number[]> =>
   shape(
     `a list of members from 0 to 8, with 1 to ${max} items`,
@@ -65,95 +64,6 @@ const someMembers = (max: number): Shape<readonly number[]> =>
 export type MemberChoice = ReturnType<typeof member>;
 const member = memberOr('leader', 'recovered');
 
-const isId = (value: unknown, wrap: 'asIntN' | 'asUintN'): boolean =>
-  typeof value === 'string' &&
-  /^-?\d+$/.test(value) &&
-  String(BigInt[wrap](64, BigInt(value))) === value;
-const lease = shape<string>('a 64-bit lease id as a string', (value) => isId(value, 'asIntN'));
-/** `own` stands for the member that gets the request. Default 0. */
-const memberId = shape<string>(
-  '"own" or a member id as a string',
-  (value) => value === 'own' || isId(value, 'asUintN'),
-);
-const ttlSeconds = within('a whole number below 2^63', 0, 2n ** 63n - 1n);
-
-const compare: Shape = (value, path) => {
-  const { target } = Object(value) as { readonly target?: string };
-  const fields = {
-    key: text,
-    target: oneOf('version', 'create', 'mod', 'value', 'lease'),
-    result: oneOf('equal', 'greater', 'less', 'notEqual'),
-    value: target === 'value' ? text : target === 'lease' ? lease : integer,
-  };
-  return record(fields, { end: text })(value, path);
-};
-
-const rangeOptions = {
-  end: text,
-  sortOrder: oneOf('none', 'ascend', 'descend'),
-  sortTarget: oneOf('key', 'version', 'create', 'mod', 'value'),
-  ...each(['serializable', 'keysOnly', 'countOnly'], flag),
-  ...each(['limit', 'revision'], integer),
-  ...each(['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'], integer),
-};
-const putOptions = { lease, prevKv: flag, ignoreValue: flag, ignoreLease: flag };
-const branch: Shape = listOf((value, path): unknown => byName(operations)(value, path));
-const operations = {
-  range: record({ key: text, value: record({}, rangeOptions) }),
-  put: record({ key: text, value: record({ value: text }, putOptions) }),
-  delete: record({ key: text, value: record({}, { end: text, prevKv: flag }) }),
-  txn: record({ value: record({ compare: listOf(compare), success: branch, failure: branch }) }),
-};
-
-const etcdRequests = {
-  ...operations,
-  rangeStream: operations.range,
-  compact: record({ value: record({ revision: integer }, { physical: flag }) }),
-  leaseGrant: record({ value: record({ lease, ttlSeconds }) }),
-  ...each(['leaseRevoke', 'leaseKeepAlive'], record({ value: record({ lease }) })),
-  leaseTimeToLive: record({ value: record({ lease }, { keys: flag }) }),
-  leaseLeases: record({ value: record({}) }),
-} satisfies Record<EtcdRequest['f'], Shape>;
-
-const streamOptions = {
-  /** Requests with the same name, member and token share a stream. */
-  stream: text,
-  requireLeader: flag,
-  /** Whether the store may end the stream or the watch. */
-  mayEnd: flag,
-};
-const watchOptions = {
-  ...streamOptions,
-  id: count,
-  /** Added to the start revision, to get one that is in the future or negative. */
-  offset: integer,
-  end: text,
-  revision: integer,
-  filters: listOf(oneOf('noput', 'nodelete')),
-  ...each(['prevKv', 'progressNotify', 'fragment'], flag),
-};
-const access = oneOf('read', 'write', 'readwrite');
-const permission = record({ access, key: text, rangeEnd: text });
-const accessOptions = { user: text, role: text, password: text, permission };
-const alarm = oneOf(...alarmNames);
-
-const otherRequests = {
-  /** Like `leaseKeepAlive`, but on a stream that stays open. */
-  renew: record({ value: record({ lease }, streamOptions) }),
-  /** Waits for a lock or an election. The model cannot follow its effect. */
-  ...each(['lock', 'campaign'], record({ key: text, value: record({ lease }) })),
-  watch: record({ key: text, value: record({}, watchOptions) }),
-  access: record({ value: record({ change: oneOf(...ruleChanges) }, accessOptions) }),
-  login: record({ value: record({ name: text, password: text }) }),
-  ...each(['userGet', 'roleGet'], record({ value: record({ name: text }) })),
-  ...each(['alarmRaise', 'alarmDisarm'], record({ value: record({ alarm }, { memberId }) })),
-  ...each(inspections, record({})),
-  /** A slow read: it sorts the cluster's initial keys, in a transaction if more than once. */
-  scan: record({ value: record({ times: count }) }),
-  /** A protobuf message of any RPC, which may be malformed. The model cannot follow its effect. */
-  call: record({ rpc: oneOf(...Object.keys(rpcs)), request: anyObject }),
-};
-
 const timing = {
   /** If set, the step does not wait for the previous one, but starts this long after it. */
   afterMs: count,
@@ -161,6 +71,7 @@ const timing = {
 /** How a request is sent. Shrinking removes these fields in this order. */
 const delivery = {
   ...timing,
+  fault: stepFault,
   /** The client gives up after this time. */
   cancelMs: count,
   /** Who sends the request; the empty name sends it without a login. Default: root. */
@@ -183,11 +94,11 @@ export const deliveryFields = Object.keys(putDelivery);
 const category = oneOf(...categories);
 /** How a situation reports a failure. The defaults are the situation's own. */
 export const label = { kind: text, title: text, category, traits: listOf(text) };
-const victim = memberOr('leader', 'recovered', 'all');
 
 const clusterSteps = {
-  /** With `isUnderLoad`, other clients write at full speed when the fault comes. */
-  ...each(faultNames, record({}, { member: victim, isUnderLoad: flag })),
+  ...lastingFaults,
+  ...ledgerSteps,
+  damage,
   /** The leader gets the request, unless it is the changed member or `atFollower` is set. */
   ...each(membershipChanges, record({}, { member, atFollower: flag })),
   lead: record({}, { member }),
@@ -210,15 +121,14 @@ const clusterSteps = {
   /** Like `force`, but from a backup of the first. It skips and compacts `bump` revisions. */
   restore: record({ members: someMembers(9) }, { bump: few }),
   /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
-  recover: record({}, { bySnapshot: flag }),
+  recover: record({}, { bySnapshot: flag, fault: stepFault }),
   wait: record({ ms: count }),
 };
 
-export const stepShape = byName<Step>({ ...etcdRequests, ...otherRequests, ...clusterSteps }, (f) =>
+export const stepShape = byName<Step>({ ...requestShapes, ...clusterSteps }, (f) =>
   f in clusterSteps ? timing : f === 'put' ? putDelivery : delivery,
 );
 
-export type Request = EtcdRequest | VariantOf<typeof otherRequests>;
 export type RequestStep = Request & OptionsOf<typeof putDelivery>;
 export type ClusterStep = VariantOf<typeof clusterSteps> & OptionsOf<typeof timing>;
 export type Step = RequestStep | ClusterStep;
@@ -238,21 +148,21 @@ export function isRequest(step: Step): step is RequestStep {
 }
 
 export function isFault(step: Step): step is StepOf<FaultName> {
-  return (faultNames as readonly string[]).includes(step.f);
+  return step.f in lastingFaults;
+}
+
+/** Whether a step is a fault, or has one. */
+export function hasFault(step: Step): boolean {
+  return isFault(step) || 'fault' in step || step.f === 'damage' || step.f in ledgerSteps;
 }
 
 /** Returns the request of a step, without the fields that say how it is sent. */
 export function requestOf(step: RequestStep): Request {
   const { padding = 0 } = step;
-  const fields = Object.entries(step).filter(([name]) => !deliveryFields.includes(name));
-  const request = Object.fromEntries(fields) as Request;
+  const request: Request = without(step, ...deliveryFields);
   if (request.f !== 'put' || padding === 0) return request;
   const { value } = request;
   return { ...request, value: { ...value, value: value.value + 'x'.repeat(padding) } };
-}
-
-export function isEtcdRequest(request: { readonly f: string }): request is EtcdRequest {
-  return request.f in etcdRequests;
 }
 
 /** Whether the model cannot follow the effect of a step. It may write even if it fails. */
@@ -271,3 +181,6 @@ export const SHORT_TTL_SECONDS = 1;
 export const LONG_TTL_SECONDS = 600;
 /** Users start with the first password, and `changePassword` chooses between the two. */
 export const passwords = ['first', 'second'] as const;
+
+/** Kills all members at once, and starts them again. */
+export const restart: readonly Step[] = [{ f: 'kill', member: 'all' }, { f: 'recover' }];

@@ -3,20 +3,45 @@
  * and `{ "$int": "..." }` a 64-bit number. docs/reference/formats.md describes the format.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 
+import { findingKinds } from '../../../models';
+import { categories } from '../../../models/check';
+import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { readText } from '../../../src/runtime/textFile';
 import { capabilities } from '../../target';
 import { rpcs } from '../calls/rpcs';
+import { kinds } from './kinds';
+import { ledgerSteps } from './ledgerSteps';
 import { amountsOfJson, assertWithinLimits, planLimits, workOf, type Amounts } from './limits';
 import { clusterShape, label, stepShape, type Plan, type Step } from './plan';
 import { expanded, expandedAmounts } from './repeats';
-import { anyObject, count, each, encode, few, flag, listOf, oneOf, record, text } from './shapes';
+import {
+  anyObject,
+  count,
+  each,
+  encode,
+  few,
+  flag,
+  listOf,
+  oneOf,
+  record,
+  shape,
+  text,
+} from './shapes';
+import { symptomNamed, type Symptom } from './symptoms';
 
 const FORMAT = 'raft-crucible plan 1';
 
+export const SAVED_FOLDER = join(packageDirectory(), 'chaos', 'plans', 'saved');
+
 /** A plan file that cannot be used. The message names the file and the field. */
 export class PlanFileError extends Error {}
+
+const symptomShape = shape<Symptom>(
+  'the id of a symptom, such as "no-space:put"',
+  (name) => typeof name === 'string' && symptomNamed(name) !== undefined,
+);
 
 /** The field `shows` of a plan file: the defect that a later run looks for when it replays it. */
 export type Shown = ReturnType<typeof shownShape>;
@@ -25,7 +50,7 @@ const shownShape = record(
   { signature: text, title: text, runs: count, failures: count },
   {
     /** Missing if another runner found the defect. It then shows in the plan's last step. */
-    symptom: text,
+    symptom: symptomShape,
     crash: record({}, { function: text, reason: text }),
     /** The features and options without which the defect does not show. */
     needs: listOf(text),
@@ -35,9 +60,9 @@ const shownShape = record(
   },
 );
 
-export function planText({ cluster, steps }: Plan, shows?: Shown): string {
+export function planText({ steps, ...settings }: Plan, shows?: Shown): string {
   const lines = steps.map((step) => `    ${JSON.stringify(step, encode)}`).join(',\n');
-  const head = Object.entries({ format: FORMAT, ...(shows && { shows }), cluster })
+  const head = Object.entries({ format: FORMAT, ...(shows && { shows }), ...settings })
     .map(([name, value]) => `  "${name}": ${JSON.stringify(value)},\n`)
     .join('');
   return `{\n${head}  "steps": [\n${lines}\n  ]\n}\n`;
@@ -60,21 +85,42 @@ interface ParsedPlan {
   readonly amounts: Amounts;
 }
 
+let blocksOfAllPlans: object | undefined;
+
+/** Returns the lists of steps that several saved plans have in common. */
+function sharedBlocks(): object {
+  const file = join(SAVED_FOLDER, 'shared', 'blocks.json');
+  return (blocksOfAllPlans ??= (
+    JSON.parse(readText(file, planLimits.characters)) as { blocks: object }
+  ).blocks);
+}
+
 /** @throws Error that names the field which is wrong, or the limit which is exceeded. */
 export function parsePlan(content: string): ParsedPlan {
   assertWithinLimits(amountsOfJson(JSON.parse(content)));
   const written = Object(JSON.parse(content, decode)) as Record<string, unknown>;
   const { format } = written;
   if (format !== FORMAT) throw new Error(`not a plan: "format" must be "${FORMAT}"`);
-  const blocks = Object(written['blocks']) as Record<string, unknown>;
+  const blocks = { ...sharedBlocks(), ...(Object(written['blocks']) as object) };
   const size = expandedAmounts(written['steps'], blocks);
   assertWithinLimits(size, 'the plan expands to');
   const fields = { ...written, steps: expanded(written['steps'], blocks) };
-  const { cluster, steps, shows } = planShape(fields, '');
+  const { cluster, steps, shows, ignores, isUnfinished } = planShape(fields, '');
   const work = workOf({ cluster, steps });
   assertWithinLimits(work);
   steps.forEach(assertEncodable);
-  return { plan: { cluster, steps }, shows, amounts: { ...size, ...work } };
+  assertOneOracle({ cluster, steps });
+  const symptom = shows?.symptom && symptomNamed(shows.symptom);
+  return {
+    plan: {
+      cluster,
+      steps,
+      ...(ignores && { ignores: ignores.map((name) => symptomNamed(name)!) }),
+      ...(isUnfinished && { isUnfinished }),
+    },
+    shows: symptom ? { ...shows, symptom } : shows,
+    amounts: { ...size, ...work },
+  };
 }
 
 /** @throws PlanFileError */
@@ -87,6 +133,17 @@ export function readPlan(file: string): Plan {
   }
 }
 
+/** The model and the ledger each have their own steps, and share only `damage` and `recover`. */
+function assertOneOracle({ cluster, steps }: Plan): void {
+  const hasLedger = cluster.ledger !== undefined;
+  const at = steps.findIndex(
+    ({ f }) => f !== 'damage' && f !== 'recover' && f in ledgerSteps !== hasLedger,
+  );
+  if (at < 0) return;
+  const problem = hasLedger ? 'cannot run on a cluster with' : 'needs a cluster with';
+  throw new Error(`steps[${at}] is "${steps[at]!.f}", which ${problem} a "ledger"`);
+}
+
 function assertEncodable(step: Step, index: number): void {
   if (step.f !== 'call') return;
   try {
@@ -97,8 +154,20 @@ function assertEncodable(step: Step, index: number): void {
   }
 }
 
-const symptoms = (value: unknown, path: string): object =>
-  record(each(Object.keys(value ?? {}), record({}, label)))(value, path);
+const groupsOfSymptoms: readonly string[] = [
+  ...[...Object.values(findingKinds), ...Object.values(kinds)].map(({ kind }) => kind),
+  ...categories,
+];
+
+/** The labels of a situation's failures, by symptom, by kind of finding or by category. */
+function symptoms(value: unknown, path: string): object {
+  const names = Object.keys(anyObject(value, path));
+  const unknown = names.find((name) => !groupsOfSymptoms.includes(name) && !symptomNamed(name));
+  if (unknown !== undefined)
+    throw new Error(`${path.slice(1)} has "${unknown}", which is no symptom, kind or category`);
+  return record(each(names, record({}, label)))(value, path);
+}
+
 const situation = record(
   {
     ...each(['promise', 'failureTitle'], text),
@@ -120,5 +189,11 @@ const situation = record(
 );
 const planShape = record(
   { format: text, cluster: clusterShape, steps: listOf(stepShape) },
-  { situation, blocks: anyObject, shows: shownShape },
+  {
+    situation,
+    blocks: anyObject,
+    shows: shownShape,
+    ignores: listOf(symptomShape),
+    isUnfinished: flag,
+  },
 );

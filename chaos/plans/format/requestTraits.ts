@@ -7,19 +7,24 @@
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import type { Compare, TxnOperation } from '../../../src/history';
 import { messageTraits } from '../calls/text';
-import { isTxnOperation } from '../shrink/shrinker';
-import { isModelStep, type Sequence, type SequenceStep } from '../draw/sequences';
+import { isModelStep, type Sequence } from '../draw/sequences';
+import type { Step } from './plan';
+import { isTxnOperation } from './requestShapes';
 
 export type Traits = ReadonlySet<string>;
 
 /** Traits of the basic requests. Every sequence needs them, so they are never excluded. */
-const plainTraits = ['put', 'range', 'range of many', 'range to the end', 'delete', 'restart'];
+const plainTraits = [
+  'put',
+  'range',
+  'range of many',
+  'range to the end',
+  'delete',
+  'kill',
+  'recover',
+];
 
 const OVERWRITE_TRAIT = 'put over a value';
-
-export function arePlainTraits(traits: Traits): boolean {
-  return [...traits].every((trait) => plainTraits.includes(trait));
-}
 
 /** Whether the traits describe a basic put (including an overwrite), read, delete or restart. */
 export function isUsual(traits: Traits): boolean {
@@ -29,16 +34,16 @@ export function isUsual(traits: Traits): boolean {
 /** Returns labels for the options and state of each request, starting from an empty store. */
 export function traitsOf(steps: Sequence): readonly Traits[] {
   const model = new NaiveModel();
-  return steps.map((step) => new Set([...traitsOfStep(step), ...stateTraits(step, model)]));
+  return steps.map((step) => new Set([...traitsOfRequest(step), ...stateTraits(step, model)]));
 }
 
-export function traitsOfStep(step: SequenceStep): readonly string[] {
+export function traitsOfRequest(step: Step): readonly string[] {
   if (step.f === 'call') return [step.rpc, ...messageTraits(step.request, step.rpc)];
   return isTxnOperation(step) ? traitsOfOp(step) : [step.f];
 }
 
 /** Applies the step to `model`, and returns labels that depend on state, such as a rejection. */
-function stateTraits(step: SequenceStep, model: NaiveModel): readonly string[] {
+function stateTraits(step: Step, model: NaiveModel): readonly string[] {
   if (!isModelStep(step)) return [];
   const exists = step.f === 'put' && model.current.some(({ key }) => key === step.key);
   const response = model.apply(step);

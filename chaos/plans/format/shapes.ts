@@ -85,3 +85,16 @@ export function byName<T>(variants: Variants, moreOf?: (f: string) => Fields): S
 
 export const each = <Name extends string, T>(names: readonly Name[], value: T): Record<Name, T> =>
   Object.fromEntries(names.map((name) => [name, value])) as Record<Name, T>;
+
+export const isMember = (value: unknown): boolean => isWithin(value, 0, 8);
+export const memberOr = <const Name extends string>(
+  ...names: readonly Name[]
+): Shape<number | Name> =>
+  shape(
+    `a member from 0 to 8, or one of ${names.join(', ')}`,
+    (value) => isMember(value) || names.includes(value as Name),
+  );
+
+export function without<T extends object>(object: T, ...fields: readonly string[]): T {
+  return Object.fromEntries(Object.entries(object).filter(([name]) => !fields.includes(name))) as T;
+}

@@ -1,12 +1,15 @@
 /** Labels for what a step does: the features that it uses, and finer traits such as its options. */
 import { describeFields, describeRequest, describeSpan } from '../../../models/etcd/etcdDescribe';
 import { groupBy } from '../../../src/basics/lists';
+import { plainMessage } from '../../../src/client';
 import { leavesOf } from '../../../src/history';
-import { describeStep as describeCall, type SequenceStep } from '../draw/sequences';
-import { traitsOfStep as traitsOfRequest } from './requestTraits';
+import { abbreviateHuge } from '../calls/text';
+import { isAtMessage, selectsCall, type StepFault } from '../faults/shapes';
+import { inspections, isEtcdRequest } from './requestShapes';
+import { traitsOfRequest } from './requestTraits';
 import type { FeatureName } from '../draw/features';
 import { nameOfFlag } from './flags';
-import { inspections, isEtcdRequest, isFault, isRequest, membershipChanges } from './plan';
+import { isFault, isRequest, membershipChanges } from './plan';
 import {
   requestOf,
   SHORT_LEASE,
@@ -31,6 +34,11 @@ const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   upgrade: 'stop',
   force: 'membership',
   restore: 'membership',
+  damage: 'damage',
+  activity: 'kill',
+  traffic: 'messages',
+  diverge: 'messages',
+  elect: 'messages',
   ...Object.fromEntries(inspections.map((f) => [f, 'maintenance'])),
   ...Object.fromEntries(membershipChanges.map((f) => [f, 'membership'])),
 };
@@ -63,7 +71,15 @@ export function featuresOfStep(step: Step): readonly FeatureName[] {
     'cancelMs' in step && 'cancellation',
     'clients' in step ? 'contention' : 'times' in step && 'repetition',
   ];
-  return found.filter((name) => typeof name === 'string');
+  const ofFault = 'fault' in step && step.f !== 'activity' ? featuresOfFault(step.fault) : [];
+  return [...found.filter((name) => typeof name === 'string'), ...ofFault];
+}
+
+export function featuresOfFault(fault: StepFault | undefined): readonly FeatureName[] {
+  if (fault === undefined) return [];
+  if (isAtMessage(fault)) return ['messages'];
+  const crash = fault.f === 'power' ? 'power' : 'kill';
+  return fault.f === 'error' || selectsCall(fault) ? [crash, 'fileCalls'] : [crash];
 }
 
 export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): readonly FeatureName[] {
@@ -79,6 +95,12 @@ export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): reado
 
 /** Returns labels such as `txn: put with lease`. Steps with the same labels count as alike. */
 export function traitsOfStep(step: Step): readonly string[] {
+  const fault = 'fault' in step && step.fault ? [`with ${step.fault.f}`] : [];
+  return [...traitsWithoutFault(step), ...fault];
+}
+
+function traitsWithoutFault(step: Step): readonly string[] {
+  if ('direction' in step) return [step.f, 'one-way'];
   if ('bySnapshot' in step) return [step.f, 'by snapshot'];
   if ('atFollower' in step) return [step.f, 'at a follower'];
   if ('isUnderLoad' in step) return [step.f, 'under load'];
@@ -96,7 +118,7 @@ export function traitsOfStep(step: Step): readonly string[] {
     times !== undefined && 'repeated',
     clients !== undefined && 'by other clients',
   ];
-  return [...traitsOfRequest(request as SequenceStep), ...details.filter((one) => one !== false)];
+  return [...traitsOfRequest(request), ...details.filter((one) => one !== false)];
 }
 
 type Change = StepOf<'access'>['value'];
@@ -153,7 +175,9 @@ export function withoutPadding(text: string): string {
 export function describePlanned(request: Request): string {
   switch (request.f) {
     case 'call':
-      return describeCall(request);
+      return abbreviateHuge(
+        `${request.rpc} ${describeFields(plainMessage(request.request), true)}`,
+      );
     case 'access': {
       const { change, user, role, permission: granted, password } = request.value;
       const name = /able$/.test(change) ? `${change} authentication` : wordsOf(change);

@@ -4,12 +4,12 @@ import { MIB } from '../../../src/basics/sizes';
 import type { Failure, Ok, RequestOutcome } from '../../../src/client';
 import { crashFinding, crashOf } from '../../checks/crash';
 import { membersInState } from '../../faults/fault';
+import { faults } from '../../faults/faults';
 import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
 import { MachineLimit, type UnexpectedExit } from '../../target';
 import { crashExcerpt } from '../../targets/exitReason';
-import { cutOff } from '../../suite/snapshots/leftBehind';
 import { Chain, type Read } from './churn';
 import { findDiscrepancy, staleRead, type MemberRead } from './discrepancy';
 import { Ledger, rangeOfRound } from './ledger';
@@ -154,7 +154,7 @@ export class Testbed {
   /** Cuts all links of a member, until `reconnect` or the next check. */
   cutOff(endpoint: number): Promise<void> {
     this.isCut = true;
-    return cutOff(this.stage, endpoint);
+    return faults.isolate().inject(this.stage.cluster, [this.stage.names[endpoint]!]);
   }
 
   async reconnect(): Promise<void> {

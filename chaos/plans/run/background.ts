@@ -69,7 +69,7 @@ export class Background {
     if (missing.length === 0) return;
     throw new CaseFailure({
       kind: findingKinds.missing,
-      symptom: 'missing writes',
+      symptom: 'missing-writes',
       expected: `all ${acknowledged.length} acknowledged keys of the other clients`,
       actual: `${scene.names[member]} lacks ${missing.length} of them, such as "${missing[0]}"`,
     });

@@ -1,50 +1,64 @@
-/** Tests that differences between etcd versions are reported once, and hide no other difference. */
-import { OracleRejection } from '../../../models/oracle/naiveModel';
-import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import { op } from '../../../src/history';
-import { responsesCheck } from './checks';
-import { mismatchIn } from './comparison';
-import { sequenceFinding } from '../../searches/requests/findings';
-import { KnownFailures } from '../../searches/requests/known';
-import { savedSequences } from '../../searches/requests/plans';
+import { limitsOf } from '../format/flags';
+import type { Request } from '../format/plan';
+import type { Symptom } from '../format/symptoms';
+import { emptyState, type Outcome } from './expected';
+import { symptomOf } from './responses';
+import type { Reply } from './sender';
 
-const leasedKeyRead = savedSequences(responsesCheck)[1]!;
-const none = new Set<string>();
+function symptom(
+  request: Request,
+  outcome: Omit<Outcome, 'state'>,
+  reply: Reply,
+  ignores: readonly Symptom[] = [],
+  isAlone = true,
+) {
+  const exchange = { request, user: 'root', reply, startMs: 0, endMs: 1, isAlone };
+  const options = { limits: limitsOf([]), isKubernetes: false, hasGaps: false, ignores };
+  return symptomOf(exchange, { ...outcome, state: emptyState() }, { hasGaps: false, options });
+}
+
+const served = (value: object, revision = 1): Reply => ({ type: 'served', value, revision });
 const read = op.range('a', { keysOnly: true });
 const kv = { key: 'a', value: '', mod: 2, create: 2, version: 1 };
-const expected = { kvs: [{ ...kv, lease: '1' }], more: false, count: 1 };
-const withoutLease = { ...expected, kvs: [kv] };
+const value = { kvs: [{ ...kv, lease: '1' }], more: false, count: 1 };
+const withoutLease = { ...value, kvs: [kv] };
 
-describe('a keys-only read without the lease', () => {
-  const wrong = mismatchIn(read, expected, withoutLease, none)!;
-  const failure = { lines: [], expected: '', actual: '', sent: leasedKeyRead, wrong };
-
-  it('is matched to its upstream issue', () => {
-    expect(mismatchIn(read, expected, expected, none)).toBeUndefined();
-    const candidates = candidateIssues('requests', sequenceFinding(failure));
-    expect(candidates).toEqual([{ id: 'etcd-io/etcd#22209' }]);
-  });
-
-  it('is reported once, and its other fields are still compared', () => {
-    const known = new KnownFailures();
-    known.learn(failure);
-    expect(known.without(leasedKeyRead)).toEqual(leasedKeyRead);
-    expect(mismatchIn(read, expected, withoutLease, known.leftOut)).toBeUndefined();
-    expect(mismatchIn(read, expected, { ...withoutLease, count: 2 }, known.leftOut)).toBe('count');
-    expect(mismatchIn(op.range('a'), expected, withoutLease, known.leftOut)).toBe('lease');
-  });
+it('a keys-only read without the lease has a symptom of its own', () => {
+  expect(symptom(read, { value }, served(value))).toBeUndefined();
+  expect(symptom(read, { value }, served(withoutLease))).toBe('keys-only-lease:range');
+  expect(symptom(op.range('a'), { value }, served(withoutLease))).toBe('wrong-lease:range');
 });
 
-it('a lease must be granted with the requested id', () => {
+it('a symptom that is ignored hides no other field of the response', () => {
+  const ignores = ['keys-only-lease:range', 'wrong-versions'] as const;
+  const unversioned = { ...value, kvs: [{ ...kv, version: 0 }] };
+  expect(symptom(read, { value }, served(unversioned))).toBe('wrong-versions');
+  expect(symptom(read, { value }, served(unversioned), ignores)).toBeUndefined();
+  expect(symptom(read, { value }, served({ ...unversioned, count: 2 }), ignores)).toBe(
+    'wrong-count:range',
+  );
+});
+
+it('a grant must return the requested id and, if it is alone, the newest revision', () => {
   const grant = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 5 } } as const;
-  const other = { ...grant.value, lease: '5' };
-  expect(mismatchIn(grant, grant.value, other, none)).toBe('id of a granted lease');
+  expect(symptom(grant, grant, served(grant.value))).toBeUndefined();
+  expect(symptom(grant, grant, served({ ...grant.value, lease: '5' }))).toBe(
+    'wrong-response:leaseGrant',
+  );
+  expect(symptom(grant, grant, served(grant.value, 0))).toBe('no-revision');
+  expect(symptom(grant, grant, served(grant.value, 2), [], false)).toBeUndefined();
 });
 
 it('a read of a compacted revision must fail with the documented error', () => {
-  const compacted = new OracleRejection('outOfRange', 'required revision has been compacted');
-  const other = new OracleRejection('internal', 'no such revision');
-  expect(mismatchIn(read, compacted, compacted, none)).toBeUndefined();
-  expect(mismatchIn(read, compacted, other, none)).toBe('error');
-  expect(mismatchIn(read, other, compacted, none)).toBeUndefined();
+  const compacted = 'required revision has been compacted';
+  const symptomFor = (text: string, error: string) =>
+    symptom(
+      read,
+      { rejection: { ground: 'validity', text } },
+      { type: 'rejected', error, isDenial: false, isCertain: true },
+    );
+  expect(symptomFor(compacted, compacted)).toBeUndefined();
+  expect(symptomFor(compacted, 'no such revision')).toBe('wrong-error:range');
+  expect(symptomFor('no such revision', compacted)).toBeUndefined();
 });

@@ -1,101 +1,51 @@
-/** Compares a store's responses with the responses that the model expects. */
-import { describeOutput } from '../../../models/etcd/etcdDescribe';
-import { OracleRejection, type OracleResponse } from '../../../models/oracle/naiveModel';
+/** Compares the response to a key request with that of the model, field by field. */
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
-import type { EtcdOutput, OutputOf } from '../../../src/history';
-import type { SequenceStep } from '../draw/sequences';
-
-export function describeResponse(response: OracleResponse): string {
-  if (response instanceof OracleRejection)
-    return `rejected (${response.code}: ${response.message})`;
-  return describeOutput(response, true);
-}
-
-/** The name that leaves the versions of keys out of all comparisons. */
-export const ALL_VERSIONS = 'versions';
-
-/** The mismatch of a keys-only read that is right except for the leases of its keys. */
-const KEYS_ONLY_LEASE = 'lease of a keys-only range';
+import type { EtcdOutput } from '../../../src/history';
+import type { Request } from '../format/plan';
+import { differenceInField, type Difference } from '../format/symptoms';
 
 /**
- * Mismatches that would recur in many requests. Each is named separately, so that once it has been
- * reported, the other fields of those responses are still compared.
+ * Returns the differences in the order of their fields. The leases of a keys-only read come last
+ * and under a name of their own, since a store may omit only those.
  */
-const recurringMismatches = [KEYS_ONLY_LEASE, 'id of a granted lease'] as const;
-type RecurringMismatch = (typeof recurringMismatches)[number];
-
-export function isRecurring(wrong: string): boolean {
-  return recurringMismatches.some((name) => name === wrong);
+export function differencesIn(
+  request: Request,
+  expected: object,
+  actual: object,
+): readonly (Difference | 'version')[] {
+  const all = differingFields(expected, actual, 'answer');
+  if (all.length === 0) return [];
+  const [wanted, got] = [expected, actual].map((output) =>
+    withoutKeysOnlyLeases(request, output as EtcdOutput),
+  );
+  const others = differingFields(wanted, got, 'answer');
+  return [
+    ...others.map((field) => (field === 'version' ? field : differenceInField(field))),
+    ...(others.length < all.length ? (['keys-only-lease'] as const) : []),
+  ];
 }
 
-const COMPACTED = 'has been compacted';
-
-/**
- * Returns the first field in which the responses differ, `refused` or `served` if only one is a
- * rejection, else undefined. `exemptions.ts` explains why most rejections match each other.
- */
-export function mismatchIn(
-  step: SequenceStep,
-  expected: OracleResponse,
-  actual: OracleResponse,
-  leftOut: ReadonlySet<string>,
-): string | undefined {
-  if (expected instanceof OracleRejection) {
-    if (!(actual instanceof OracleRejection)) return 'served';
-    const isSpecified = step.f === 'range' && expected.message.includes(COMPACTED);
-    return isSpecified && !actual.message.includes(COMPACTED) ? 'error' : undefined;
-  }
-  if (actual instanceof OracleRejection) return 'refused';
-  const mismatchWithout = (ignored: readonly RecurringMismatch[]): string | undefined => {
-    const [left, right] = [expected, actual].map((result) => without(ignored, step, result));
-    return firstDifferent(left, right, 'answer', leftOut.has(ALL_VERSIONS));
-  };
-  if (mismatchWithout([]) === undefined) return undefined;
-  return (
-    mismatchWithout(recurringMismatches) ??
-    recurringMismatches.find((name) => !leftOut.has(name) && mismatchWithout([name]) === undefined)
+function differingFields(expected: unknown, actual: unknown, name: string): readonly string[] {
+  if (canonicalJson(expected) === canonicalJson(actual)) return [];
+  if (!isObject(expected) || !isObject(actual)) return [name];
+  const isList = Array.isArray(expected);
+  if (isList && expected.length !== actual['length']) return [name];
+  return Object.keys({ ...expected, ...actual }).flatMap((field) =>
+    differingFields(expected[field], actual[field], isList ? name : field),
   );
 }
 
-function firstDifferent(
-  expected: unknown,
-  actual: unknown,
-  name: string,
-  ignoresVersions: boolean,
-): string | undefined {
-  if (canonicalJson(expected) === canonicalJson(actual) || (ignoresVersions && name === 'version'))
-    return undefined;
-  if (!isPlainObject(expected) || !isPlainObject(actual)) return name;
-  if (Array.isArray(expected) && expected.length !== actual['length']) {
-    return name;
-  }
-  for (const field of Object.keys({ ...expected, ...actual })) {
-    const innerName = Array.isArray(expected) ? name : field;
-    const mismatch = firstDifferent(expected[field], actual[field], innerName, ignoresVersions);
-    if (mismatch !== undefined) return mismatch;
-  }
-  return ignoresVersions ? undefined : name;
-}
-
-function isPlainObject(value: unknown): value is Record<string, unknown> {
+function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null;
 }
 
-/** Returns a response without the fields in which these mismatches occur. */
-function without(
-  ignored: readonly RecurringMismatch[],
-  step: SequenceStep | undefined,
-  output: OutputOf | EtcdOutput,
-): object {
-  if (step?.f === 'leaseGrant' && ignored.includes('id of a granted lease')) {
-    return { ...output, lease: undefined };
+function withoutKeysOnlyLeases(request: Request | undefined, output: EtcdOutput): object {
+  if (request?.f === 'txn' && 'results' in output) {
+    const branch = output.succeeded ? request.value.success : request.value.failure;
+    const results = output.results.map((result, i) => withoutKeysOnlyLeases(branch[i], result));
+    return { ...output, results };
   }
-  const isKeysOnly = step?.f === 'range' && step.value.keysOnly;
-  if (isKeysOnly && 'kvs' in output && ignored.includes(KEYS_ONLY_LEASE)) {
-    return { ...output, kvs: output.kvs.map((kv) => ({ ...kv, lease: undefined })) };
-  }
-  if (step?.f !== 'txn' || !('results' in output)) return output;
-  const branch = output.succeeded ? step.value.success : step.value.failure;
-  const results = output.results.map((result, i) => without(ignored, branch[i], result));
-  return { ...output, results };
+  const isRead = request?.f === 'range' || request?.f === 'rangeStream';
+  if (!isRead || !request.value.keysOnly || !('kvs' in output)) return output;
+  return { ...output, kvs: output.kvs.map((kv) => ({ ...kv, lease: undefined })) };
 }

@@ -5,9 +5,10 @@
  */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { pause } from '../../wait';
+import { kinds } from '../format/kinds';
 import type { Addressed, Request } from '../format/plan';
 import { describePlanned } from '../format/traits';
-import { CaseFailure, kinds } from './failure';
+import { CaseFailure } from './failure';
 import type { Model } from './model';
 import { assertExpected, describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
@@ -83,7 +84,7 @@ export class Contention implements AsyncDisposable {
     const expected = this.results.get(read) ?? actual;
     this.results.set(read, expected);
     if (actual === expected) return;
-    const failure = { kind: kinds.unrepeatable, symptom: 'unrepeatable read' };
+    const failure = { kind: kinds.unrepeatable, symptom: 'unrepeatable-read' } as const;
     throw new CaseFailure({ ...failure, actual, expected: `as before, ${expected}` });
   }
 }

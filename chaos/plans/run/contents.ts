@@ -1,37 +1,40 @@
 /** Reads all state of a member, to compare it with other members or with itself after a restart. */
-import { findingKinds } from '../../../models';
+import { findingKinds, type FindingKind } from '../../../models';
 import { describeFields, describeKv } from '../../../models/etcd/etcdDescribe';
+import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../../../src/api';
 import { plainMessage } from '../../../src/client';
-import { mapFields, op, type RequestOf } from '../../../src/history';
+import { mapFields, op, type EtcdKeyValue, type RequestOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';
-import { durabilityCheck } from './checks';
 import type { FeatureName } from '../draw/features';
+import { kinds } from '../format/kinds';
+import type { StatePart } from '../format/symptoms';
 import { withoutPadding } from '../format/traits';
-import { CaseFailure, kinds } from './failure';
+import { CaseFailure } from './failure';
+import { CATCH_UP_MS } from './missedWrites';
 import type { Scene } from './scene';
 import { allAlarms, backgroundKeys, type Reply } from './sender';
 
 /** The parts that change only by a request, and not by an expiry or a full quota. */
-const lastingParts = [
+const lastingParts: readonly StatePart[] = [
   'keys',
-  'other keys',
+  'other-keys',
   'leases',
-  'users and roles',
+  'users-and-roles',
   'authentication',
   'alarms',
   'members',
-] as const;
-type TransientPart = 'leased keys' | 'short leases' | 'revision' | 'raised alarms' | 'hash';
-type Part = (typeof lastingParts)[number] | TransientPart;
+];
+
 /** One write that only some members apply can show in any of these parts. */
-const keyParts: readonly Part[] = ['keys', 'leased keys', 'other keys', 'revision'];
+const keyParts: readonly StatePart[] = ['keys', 'leased-keys', 'other-keys', 'revision'];
 
 /** The parts of a member's state as text. A part that the store lacks is absent. */
-type Parts = Readonly<Partial<Record<Part, string>>>;
+type Parts = Readonly<Partial<Record<StatePart, string>>>;
 
 export interface Contents {
   readonly parts: Parts;
+  readonly unleased?: readonly EtcdKeyValue[];
   /** As in etcd's own check, two hashes are comparable only if they begin at the same revision. */
   readonly hashedFrom?: bigint;
 }
@@ -44,6 +47,9 @@ const DIVERGED_MS = 1_500;
 class NoContents extends Error {}
 
 export class ContentsReader {
+  /** How many keys were seen to survive the last restart. */
+  keptKeyCount = 0;
+
   /** `allKeys` reads the keys of the case, before they are given its prefix. */
   constructor(
     private readonly scene: Scene,
@@ -55,8 +61,9 @@ export class ContentsReader {
   async assertAgreement(members: readonly number[]): Promise<void> {
     if (members.length < 2) return;
     const { scene } = this;
-    let part: Part | undefined;
-    let [previous, sinceMs] = ['', 0];
+    let part: StatePart | undefined;
+    let previous = '';
+    let sinceMs = 0;
     let hasDiverged = false;
     await scene.waitFor(async () => {
       const all = await Promise.all(members.map((member) => this.read(member)));
@@ -64,39 +71,60 @@ export class ContentsReader {
       const differing = all.flatMap((one) => all.flatMap((other) => differingParts(one!, other!)));
       // The keys come first, whichever two members differ in them.
       part = all
-        .flatMap((one) => Object.keys(one!.parts) as Part[])
+        .flatMap((one) => Object.keys(one!.parts) as StatePart[])
         .find((one) => differing.includes(one));
       if (part === undefined) return undefined;
       const text = all
         .map((one, i) => `${scene.names[members[i]!]} has ${one!.parts[part!] ?? 'none'}`)
         .join('; ');
-      if (text !== previous) [previous, sinceMs] = [text, performance.now()];
+      if (text !== previous) sinceMs = performance.now();
+      previous = text;
       hasDiverged = performance.now() - sinceMs > DIVERGED_MS;
-      return hasDiverged ? undefined : `the ${part} of the members keep changing`;
+      return hasDiverged ? undefined : `the ${inWords(part)} of the members keep changing`;
     });
     if (!hasDiverged) return;
-    const subject = keyParts.includes(part!) ? 'keys' : part;
-    const expected = `the same ${part} on every member`;
+    const subject = keyParts.includes(part!) ? 'keys' : part!;
+    const expected = `the same ${inWords(part!)} on every member`;
     const kind = part === 'hash' ? kinds.hashes : findingKinds.diverged;
-    const failure = { kind, symptom: `diverged ${subject}`, expected };
+    const failure = { kind, symptom: `diverged:${subject}`, expected } as const;
     throw new CaseFailure({ ...failure, actual: previous }, scene.lastPollMs, {
       type: 'agreement',
     });
   }
 
   /** Ends the case if a member's lasting state is not what it was before a restart. */
-  async assertUnchanged(before: Contents, member: number): Promise<void> {
+  async assertUnchanged(before: Contents, member: number, all: readonly number[]): Promise<void> {
     const sinceMs = performance.now();
-    const after = (await this.read(member)) ?? before;
-    const part = lastingParts.find((one) => differingParts(before, after).includes(one));
-    if (part === undefined) return;
+    const after = await this.read(member);
+    const part = after && lastingParts.find((one) => differingParts(before, after).includes(one));
+    if (part === undefined) return void (this.keptKeyCount = after?.unleased?.length ?? 0);
     const failure = {
-      kind: durabilityCheck,
-      symptom: `changed ${part}`,
-      expected: `${part} as before: ${before.parts[part]}`,
-      actual: `${this.scene.names[member]} has ${after.parts[part]}`,
-    };
+      kind: await this.kindOfChange(before, after!, member, all),
+      symptom: `changed:${part}`,
+      expected: `${inWords(part)} as before: ${before.parts[part]}`,
+      actual: `${this.scene.names[member]} has ${after!.parts[part]}`,
+    } as const;
     throw new CaseFailure(failure, sinceMs, { type: 'unchanged' });
+  }
+
+  /** Writes are lost only if every member keeps lacking them. */
+  private async kindOfChange(
+    before: Contents,
+    after: Contents,
+    member: number,
+    all: readonly number[],
+  ): Promise<FindingKind> {
+    const lacksWrite = (contents: Contents | undefined): boolean | undefined =>
+      contents?.unleased &&
+      before.unleased?.some(
+        ({ key, mod }) => !contents.unleased!.some((kv) => kv.key === key && kv.mod >= mod),
+      );
+    if (!lacksWrite(after)) return kinds.changedByRestart;
+    const problemOf = async () =>
+      lacksWrite(await this.read(member)) === false ? undefined : 'lacking';
+    if (!(await this.scene.problemAfterWait(problemOf, CATCH_UP_MS))) return findingKinds.stale;
+    const everywhere = await Promise.all(all.map((one) => this.read(one)));
+    return everywhere.every(lacksWrite) ? findingKinds.lost : kinds.changedByRestart;
   }
 
   /** Returns the state of a member; undefined if one of the requests got no response. */
@@ -123,7 +151,9 @@ export class ContentsReader {
   private async keys(member: number): Promise<Contents> {
     const { scene } = this;
     const { cluster, sender } = scene;
-    const reply = await scene.send(member, mapFields(this.allKeys, sender.namespace.toStore));
+    // Raw calls send their keys without the prefix of the case.
+    const own = mapFields(this.allKeys, sender.namespace.toStore);
+    const reply = await scene.send(member, scene.uses('calls') ? rangeOfAllKeys : own);
     if (reply.type === 'rejected') return { parts: {} };
     if (reply.type !== 'served') throw new NoContents();
     const textOf = (isLeased: boolean): string => {
@@ -133,8 +163,9 @@ export class ContentsReader {
         'no keys'
       );
     };
-    const keys = { keys: textOf(false), 'leased keys': textOf(true) };
-    if (this.isKubernetes) return { parts: keys };
+    const keys = { keys: textOf(false), 'leased-keys': textOf(true) };
+    const unleased = reply.value.kvs.filter(({ lease }) => lease === undefined);
+    if (this.isKubernetes) return { parts: keys, unleased };
     const count = op.range(backgroundKeys.key, { end: backgroundKeys.end, countOnly: true });
     const others = scene.uses('data', 'load') && (await valueOf(scene.send(member, count)));
     // Two versions may hash the same data differently.
@@ -145,16 +176,17 @@ export class ContentsReader {
     const parts = {
       ...keys,
       revision: `revision ${reply.revision}`,
-      ...(others && { 'other keys': `${others.count} other keys` }),
+      ...(others && { 'other-keys': `${others.count} other keys` }),
       ...(hash && { hash: `the hash ${hash.hash} from revision ${hash.compactRevision}` }),
     };
-    return { parts, ...(hash && { hashedFrom: hash.compactRevision }) };
+    return { parts, unleased, ...(hash && { hashedFrom: hash.compactRevision }) };
   }
 
   private async leases(member: number): Promise<Parts> {
     const { scene } = this;
     const list = await valueOf(scene.call(member, LeaseService.leaseLeases, {}));
-    const [lasting, short]: [string[], string[]] = [[], []];
+    const lasting: string[] = [];
+    const short: string[] = [];
     for (const { ID } of list?.leases ?? []) {
       const lease = await valueOf(
         scene.call(member, LeaseService.leaseTimeToLive, { ID, keys: true }),
@@ -163,7 +195,7 @@ export class ContentsReader {
       const texts = grantedTTL < LASTING_SECONDS ? short : lasting;
       texts.push(`${ID} (${grantedTTL} s, ${keys.length} keys)`);
     }
-    return { leases: sortedList('leases', lasting), 'short leases': sortedList('leases', short) };
+    return { leases: sortedList('leases', lasting), 'short-leases': sortedList('leases', short) };
   }
 
   private async access(member: number): Promise<Parts> {
@@ -177,7 +209,7 @@ export class ContentsReader {
       ...roles.map(async (role) => [role, await valueOf(scene.call(member, roleGet, { role }))]),
     ]);
     return {
-      'users and roles': textOf(entries),
+      'users-and-roles': textOf(entries),
       ...(status && { authentication: textOf(status) }),
     };
   }
@@ -190,7 +222,7 @@ export class ContentsReader {
         'alarms',
         alarms.filter(({ memberID }) => (memberID === 0n) === isOwn).map(textOf),
       );
-    return { alarms: listOf(true), 'raised alarms': listOf(false) };
+    return { alarms: listOf(true), 'raised-alarms': listOf(false) };
   }
 
   private async membership(member: number): Promise<Parts> {
@@ -213,10 +245,10 @@ async function valueOf<T>(pending: Promise<Reply<T>>): Promise<T | undefined> {
   throw new NoContents();
 }
 
-function differingParts(one: Contents, other: Contents): readonly Part[] {
-  const isComparable = (part: Part): boolean =>
+function differingParts(one: Contents, other: Contents): readonly StatePart[] {
+  const isComparable = (part: StatePart): boolean =>
     part in other.parts && (part !== 'hash' || one.hashedFrom === other.hashedFrom);
-  const parts = Object.keys(one.parts) as Part[];
+  const parts = Object.keys(one.parts) as StatePart[];
   return parts.filter((part) => isComparable(part) && one.parts[part] !== other.parts[part]);
 }
 
@@ -226,4 +258,8 @@ function sortedList(name: string, texts: readonly string[]): string {
 
 function textOf(message: unknown): string {
   return abbreviateHuge(describeFields(plainMessage(message, ['header']), true));
+}
+
+function inWords(part: StatePart): string {
+  return part.replaceAll('-', ' ');
 }

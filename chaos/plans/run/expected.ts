@@ -10,8 +10,9 @@ import type { PermissionDecision } from '../../../models/etcd/permissions';
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import { isReadOnly, leavesOf, type TxnInput } from '../../../src/history';
 import type { Limits } from '../format/flags';
-import { isEtcdRequest, isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE } from '../format/plan';
-import type { AlarmName, Request } from '../format/plan';
+import { isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE } from '../format/plan';
+import type { Request } from '../format/plan';
+import { isEtcdRequest, type AlarmName } from '../format/requestShapes';
 
 export interface State {
   readonly kv: NaiveModel;
@@ -41,12 +42,12 @@ export interface Call {
   readonly user: string;
 }
 
-export type Ground = 'permissions' | 'limits' | AlarmName | 'request';
+export type RejectionGround = 'permissions' | 'limits' | AlarmName | 'validity';
 
 export interface Outcome {
   readonly state: State;
   /** Why the request is rejected. Absent if it is served. */
-  readonly rejection?: { readonly ground: Ground; readonly text: string };
+  readonly rejection?: { readonly ground: RejectionGround; readonly text: string };
   /** The response. Absent if the model does not predict it. */
   readonly value?: object;
   /** For a valid request that is rejected: its outcome at a store that ignores the ground. */
@@ -68,14 +69,19 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
   const isAlarmed = (alarm: AlarmName): boolean =>
     state.alarms.includes(alarm) && !/^(?:access|login|alarm|user|role)/.test(request.f);
   const isGrowth = request.f === 'leaseGrant' || hasNewValue(executed.state.kv, state.kv);
-  const grounds: readonly (readonly [Ground, string, isPossible: boolean, isCertain: boolean])[] = [
+  const grounds: readonly (readonly [
+    RejectionGround,
+    string,
+    isPossible: boolean,
+    isCertain: boolean,
+  ])[] = [
     ['permissions', 'permission denied', decision !== 'allowed', decision === 'denied'],
     ['limits', 'too large', excess > -SIZE_MARGIN_BYTES, excess > 0],
     ['limits', 'too large', request.f === 'txn' && mayBeLarge(request.value, limits), false],
     ['limits', 'too many operations', isWide(request, limits.txnOps), true],
     ['CORRUPT', 'the CORRUPT alarm is raised', isAlarmed('CORRUPT'), isChange],
     ['NOSPACE', 'the NOSPACE alarm is raised', isAlarmed('NOSPACE') && addsData(request), isGrowth],
-    ['request', 'compacted by others', limits.compactsItself && namesRevision(request), false],
+    ['validity', 'compacted by others', limits.compactsItself && namesRevision(request), false],
   ];
   const possible = grounds.filter(([, , isPossible]) => isPossible);
   const rejected = ([ground, text]: (typeof grounds)[number]): Outcome => ({
@@ -158,7 +164,7 @@ function permissionOf(state: State, { request, user }: Call): PermissionDecision
 function execute(state: State, request: Request): Outcome {
   const { kv, rules } = state;
   const served = (value?: object): Outcome => ({ state, ...(value && { value }) });
-  const invalid = (text: string): Outcome => ({ state, rejection: { ground: 'request', text } });
+  const invalid = (text: string): Outcome => ({ state, rejection: { ground: 'validity', text } });
   const named = (list: readonly string[] | undefined): Outcome =>
     list === undefined ? invalid('not found') : served({ names: list.toSorted() });
   switch (request.f) {

@@ -1,70 +1,22 @@
 /** What can go wrong in a case. */
 import { findingKinds, type Crash, type FindingKind } from '../../../models';
+import type { Check } from '../../../models/check';
 import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
 import type { Correct } from '../../reproduce/correct';
+import type { ProvenFinding } from '../../stage';
 import type { RunningCluster, UnexpectedExit } from '../../target';
 import { panicOf, REASON_BYTES } from '../../targets/exitReason';
 import { fileTail } from '../../targets/memberProcess';
+import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
-import type { Ground } from './expected';
-
-export const kinds = {
-  unauthorized: {
-    kind: 'unauthorized',
-    failureTitle: 'A request was served although the roles of its user do not permit it',
-    category: 'access',
-  },
-  denied: {
-    kind: 'wrongly-denied',
-    failureTitle: 'A request was denied although the roles of its user permit it',
-    category: 'api',
-    effect: 'Clients cannot use permissions that they were granted.',
-  },
-  broken: {
-    kind: 'broken-feature',
-    failureTitle: 'A request kept failing although its member served reads',
-    category: 'outage',
-    effect: 'Clients of that member cannot use this part of the API.',
-  },
-  hashes: {
-    kind: 'different-hashes',
-    failureTitle: 'Members have the same keys, but different hashes of their history',
-    category: 'other',
-    effect: 'A corruption check can raise its alarm, and reads of old revisions may differ.',
-  },
-  tokens: {
-    kind: 'rejected-tokens',
-    failureTitle: 'A member rejects the token of every new login',
-    category: 'outage',
-    effect: 'No client can use that member.',
-  },
-  uneven: {
-    kind: 'uneven-members',
-    failureTitle: 'One member rejected a request that another one served',
-    category: 'api',
-    effect: 'The result of a request depends on the member that a client is connected to.',
-  },
-  unrepeatable: {
-    kind: 'unrepeatable-read',
-    failureTitle: 'The same read gave two results at one revision',
-    category: 'api',
-  },
-  lingering: {
-    kind: 'lingering-key',
-    failureTitle: 'A key that should be gone still existed',
-    category: 'api',
-  },
-  members: {
-    kind: 'wrong-members',
-    failureTitle: 'The member list does not match the changes that were acknowledged',
-    category: 'outage',
-  },
-} as const satisfies Readonly<Record<string, FindingKind>>;
+import type { Symptom } from '../format/symptoms';
+import type { RejectionGround } from './expected';
+import type { Reply } from './sender';
 
 export interface Failure {
   readonly kind: FindingKind;
   /** Names what was wrong, without any value. Shrinking keeps it the same. */
-  readonly symptom: string;
+  readonly symptom: Symptom;
   readonly expected: string;
   readonly actual: string;
   /** Whether a busy machine could have caused it, so that it counts only if it recurs. */
@@ -74,7 +26,7 @@ export interface Failure {
   /** Whether the options of the failing request tell this defect from others. Default false. */
   readonly dependsOnRequest?: boolean;
   /** What should have made the store reject a request that it served. */
-  readonly ignored?: Ground;
+  readonly ignored?: RejectionGround;
   readonly crash?: Crash;
   /** Tags that a situation adds to its finding. */
   readonly traits?: readonly string[];
@@ -84,6 +36,11 @@ export interface Failure {
   readonly step?: Step | undefined;
   /** The request of that step as it was sent, with the revisions that it had then. */
   readonly sent?: Request;
+  /** The member that got that request, and what it replied. */
+  readonly member?: { readonly index: number; readonly name: string };
+  readonly reply?: Reply;
+  /** The finding of a ledger, which needs no further wording, and the check that it fails. */
+  readonly proven?: ProvenFinding & { readonly check: Check };
   /** The index of that step among the lines of the case. */
   readonly line?: number;
 }
@@ -101,7 +58,7 @@ export function crashIn(cluster: RunningCluster, exit: UnexpectedExit): Crash {
 export function failureOfCrash(crash: Crash): Failure {
   return {
     kind: findingKinds.crash,
-    symptom: crashSignature(crash, 'explore'),
+    symptom: crashSignature(crash, 'explore') as Symptom,
     expected: 'no member exits',
     actual: describeCrash(crash),
     // A member may give up on purpose when its peers respond too late.

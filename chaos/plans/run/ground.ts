@@ -1,42 +1,39 @@
-/** Gives each case its cluster: a new one, or its own keys and leases in a live cluster. */
-import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises';
+/** Gives each case its cluster: a new one, a used one, or its own part of a live cluster. */
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
-import { sum } from '../../../src/basics/lists';
-import { MIB } from '../../../src/basics/sizes';
 import type { WireTap } from '../../../src/client/wireTap';
 import { clientOf } from '../../storeClient';
-import type { MakeCluster } from '../../stage';
+import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../target';
-import type { TargetOptions } from '../../targets/makeTarget';
 import { tryListDirectory } from '../../targets/systemFiles';
+import { settleAll } from '../../wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
 import type { Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';
+import { LedgerGround, type ClusterUse, type LedgerOptions } from '../ledger/ledgerGround';
+import { keepLogs, type CaseResult } from './caseResult';
 import { failureInLog } from './failure';
-import { runCase, type CaseOptions, type CaseResult } from './runCase';
+import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
+import { Pool } from './pool';
+import { runCase, type CaseOptions } from './runCase';
 import { Scene } from './scene';
 import { Sender } from './sender';
 
-export interface GroundOptions {
-  readonly makeCluster: MakeCluster;
+export interface GroundOptions extends LedgerOptions {
   /** The cluster that all cases share, if the run cannot start its own. */
   readonly live: RunningCluster | undefined;
   /** Whether a new cluster has keys of its own, which the reads of a case must not see. */
   readonly hasOwnKeys: boolean;
   /** The flags that every member has, whatever the plan says. */
   readonly fixedFlags: readonly string[];
-  readonly isKubernetes: boolean;
-  /** Where the members keep their data and logs. */
-  readonly directory: string;
-  readonly signal: AbortSignal;
+  /** The search that runs the cases, which has its own part of a live cluster. Default explore. */
+  readonly search?: keyof typeof firstLeases;
 }
 
-export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'> {
+export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'>, ClusterUse {
   /** The responsive time after which something that should happen has failed. Default 20 s. */
   readonly patienceMs?: number;
-  /** Where to keep the logs of the members if the case fails. Default: they are removed. */
-  readonly logDirectory?: string;
   /** Runs the steps. Default: `runCase`, which judges them. */
   readonly runner?: typeof runCase;
   /** Sees every call of the case, in place of the cluster's transcript. */
@@ -44,69 +41,103 @@ export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'> {
 }
 
 export const PATIENCE_MS = 20_000;
-const TRANSFER_MS_PER_MIB = 5_000;
 /** The keys of a case sort after all others, so that an open-ended range has only its own. */
 export const PREFIX = 'test/';
-/** The random requests of `verify` use the lease ids below this one. */
-const FIRST_LEASE = 1n << 24n;
+/** Searches that run side by side on a live cluster each have half of the run's lease ids. */
+const firstLeases = { requests: 0n, explore: 1n << 24n };
+const LEASES_PER_CASE = 256n;
 
-/** Returns the options of the cheapest cluster that can run the plan. */
-export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
-  const has = (name: string): boolean => steps.some(({ f }) => f === name);
-  return {
-    memberCount: cluster.members,
-    electionMs: cluster.members === 1 ? 100 : 500,
-    // A case waits for most of its time, so idle members should tick as seldom as they can.
-    electionTicks: 5,
-    cheapHashes: true,
-    cheapStarts: true,
-    partitions: has('partition'),
-    ...(has('upgrade') && { upgraded: 0 }),
-    ...(has('power') && { disks: 'own' }),
-    ...(cluster.tls === true && { tls: true }),
-  };
+interface OwnCluster extends AsyncDisposable {
+  readonly cluster: RunningCluster;
 }
 
-/** A large response needs hundreds of round trips, and a busy runner delays each of them. */
-export function transferMsOf({ steps }: Plan): number {
-  const bytes = sum(steps.map((step) => ('padding' in step && step.padding) || 0));
-  return TRANSFER_MS_PER_MIB * Math.floor(bytes / MIB);
-}
-
-export class Ground {
+export class Ground implements AsyncDisposable {
   private caseCount = 0;
+  private readonly pool = new Pool<OwnCluster>();
+  readonly ledgers: LedgerGround;
+  private readonly directoriesInUse = new Set<string>();
 
-  constructor(private readonly options: GroundOptions) {}
+  constructor(private readonly options: GroundOptions) {
+    this.ledgers = new LedgerGround(options);
+  }
 
   /** Runs a plan. Throws only if the run is stopped, or for a bug of ours. */
   async run(plan: Plan, options: RunOptions): Promise<CaseResult> {
-    const { live, makeCluster, signal, hasOwnKeys } = this.options;
+    const { live, signal, search = 'explore' } = this.options;
     const number = ++this.caseCount;
+    // The keys of a case sort after those of earlier ones, which an open-ended range would show.
+    const folder = `${String(number).padStart(7, '0')}/`;
     if (live?.part !== undefined) {
-      const prefix = `${live.part.keyPrefix}explore/${number}/`;
-      const leaseOffset = live.part.leaseRoot + FIRST_LEASE + 4n * BigInt(number);
-      return this.runOn(live, plan, options, prefix, leaseOffset);
+      const firstLease =
+        firstLeases[search] + ((LEASES_PER_CASE * BigInt(number)) % firstLeases.explore);
+      const prefix = `${live.part.keyPrefix}${search}/${folder}`;
+      return this.runOn(live, plan, options, prefix, live.part.leaseRoot + firstLease);
     }
+    if (plan.cluster.ledger !== undefined) return this.ledgers.run(plan, options);
     const directory = join(this.options.directory, `case-${number}`);
-    const secretFile = resolve(directory, 'secret');
-    const flags = (plan.cluster.flags ?? []).map((flag) => flag.replace(SECRET_FILE, secretFile));
-    const hasOtherKeys =
-      plan.cluster.keys !== undefined || plan.steps.some((step) => 'isUnderLoad' in step);
     try {
-      await mkdir(directory, { recursive: true });
-      await writeFile(secretFile, 'the key that signs tokens in this test');
-      const target = await makeCluster(directory, { ...clusterOptionsFor(plan), flags });
-      await using cluster = await target.start(signal);
-      const prefix = hasOwnKeys || hasOtherKeys ? PREFIX : '';
-      const result = await this.runOn(cluster, plan, options, prefix);
-      if (result.failure !== undefined && options.logDirectory)
-        await keepLogs(cluster, options.logDirectory);
-      return result;
+      return await (options.mayReuse && allowsReuse(plan)
+        ? this.runOnShared(plan, options, directory, PREFIX + folder)
+        : this.runOnNew(plan, options, directory));
     } catch (error) {
       if (!(error instanceof TargetError) || signal.aborted) throw error;
       return failedStart(plan, error, join(directory, 'cluster'));
     } finally {
+      if (!this.directoriesInUse.has(directory))
+        await rm(directory, { recursive: true, force: true });
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await settleAll([this.pool, this.ledgers].map(async (one) => one[Symbol.asyncDispose]()));
+  }
+
+  private async start(plan: Plan, directory: string): Promise<OwnCluster> {
+    const { makeCluster, signal } = this.options;
+    const secretFile = resolve(directory, 'secret');
+    const flags = (plan.cluster.flags ?? []).map((flag) => flag.replace(SECRET_FILE, secretFile));
+    await mkdir(directory, { recursive: true });
+    await writeFile(secretFile, 'the key that signs tokens in this test');
+    const target = await makeCluster(directory, { ...clusterOptionsFor(plan), flags });
+    const cluster = await target.start(signal);
+    this.directoriesInUse.add(directory);
+    const remove = async (): Promise<void> => {
+      this.directoriesInUse.delete(directory);
+      await cluster[Symbol.asyncDispose]();
       await rm(directory, { recursive: true, force: true });
+    };
+    return { cluster, [Symbol.asyncDispose]: remove };
+  }
+
+  private async runOnNew(plan: Plan, options: RunOptions, directory: string): Promise<CaseResult> {
+    await using own = await this.start(plan, directory);
+    const hasOtherKeys =
+      plan.cluster.keys !== undefined || plan.steps.some((step) => 'isUnderLoad' in step);
+    const prefix = this.options.hasOwnKeys || hasOtherKeys ? PREFIX : '';
+    const result = await this.runOn(own.cluster, plan, options, prefix);
+    if (result.failure !== undefined && options.logDirectory)
+      await keepLogs(own.cluster, options.logDirectory);
+    return result;
+  }
+
+  /** The cluster is used again if all its members still have the same keys, and no lease. */
+  private async runOnShared(
+    plan: Plan,
+    options: RunOptions,
+    directory: string,
+    prefix: string,
+  ): Promise<CaseResult> {
+    const key = clusterOptionsFor(plan);
+    const used = this.pool.take(key);
+    const own = used ?? (await this.start(plan, directory));
+    let isFit = false;
+    try {
+      const result = await this.runOn(own.cluster, plan, options, prefix);
+      const isHarmless = result.failure === undefined || result.failure.reply !== undefined;
+      isFit = isHarmless && result.doubt === undefined && (await revokeLeases(own.cluster));
+      return { ...result, isReused: used !== undefined };
+    } finally {
+      await (isFit ? this.pool.give(key, own) : own[Symbol.asyncDispose]());
     }
   }
 
@@ -154,10 +185,15 @@ function failedStart({ cluster }: Plan, error: Error, logDirectory: string): Cas
   };
 }
 
-async function keepLogs(cluster: RunningCluster, directory: string): Promise<void> {
-  await mkdir(directory, { recursive: true });
-  for (const { name } of cluster.members()) {
-    const log = cluster.log(name);
-    if (log !== undefined) await copyFile(log, join(directory, `${name}.log`));
+/** Returns whether no lease is left, whose expiry would disturb a later case. */
+async function revokeLeases(cluster: RunningCluster): Promise<boolean> {
+  const client = clientOf(cluster);
+  try {
+    const list = await client.send({ f: 'leaseLeases', value: {} });
+    if (list.type !== 'ok') return hasResponse(list);
+    const revoke = (lease: string) => client.send({ f: 'leaseRevoke', value: { lease } });
+    return (await Promise.all(list.value.leases.map(revoke))).every(hasResponse);
+  } finally {
+    client.close();
   }
 }

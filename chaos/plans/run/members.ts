@@ -2,13 +2,16 @@
 import { findingKinds } from '../../../models';
 import { listed } from '../../../src/basics/words';
 import { op } from '../../../src/history';
+import type { BuiltState } from '../../crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
+import { injectLasting } from '../faults/inject';
+import type { LastingFault } from '../faults/shapes';
+import { kinds } from '../format/kinds';
 import type { FaultName, MemberChoice } from '../format/plan';
-import { CaseFailure, failureInLog, kinds } from './failure';
+import type { Role } from '../format/symptoms';
+import { CaseFailure, failureInLog } from './failure';
 import type { Scene } from './scene';
-
-export type Role = 'voter' | 'learner' | 'removed';
 
 /** A write that changes nothing, but adds an entry to the log of any store. */
 const emptyWrite = op.txn({
@@ -19,17 +22,21 @@ const emptyWrite = op.txn({
 /** More entries than plans allow between two snapshots. */
 const SNAPSHOT_ENTRIES = 24;
 
-const noReads = { kind: findingKinds.hang, symptom: 'no reads' };
-const noToken = { kind: kinds.tokens, symptom: 'no valid token' };
+const noReads = { kind: findingKinds.hang, symptom: 'no-reads' } as const;
+const noToken = { kind: kinds.tokens, symptom: 'no-valid-token' } as const;
 
-const faultVerbs: Partial<Record<FaultName, string>> = {
-  partition: 'isolate',
-  power: 'cut the power of',
-};
+interface Recovery {
+  /** `hasShortLog` says that the members keep no entries for slow followers. */
+  readonly snapshot?: { readonly hasShortLog: boolean } | undefined;
+  /** Runs the healing itself, so that a fault can interrupt it. Default: none does. */
+  readonly around?: (heal: () => Promise<void>) => Promise<void>;
+}
 
 export class Members {
   readonly roles: Role[];
   readonly faults = new Map<number, FaultName>();
+  /** Whether a fault is active under which Raft promises no progress at any member. */
+  isDisturbed = false;
   /** The members that have recovered or joined, the latest last. */
   readonly recovered = new Set<number>();
   /** The member that last got all its state from another one, by a snapshot or by joining. */
@@ -57,6 +64,7 @@ export class Members {
 
   /** The members that must serve every request: voters without a fault, if they have a quorum. */
   get serving(): readonly number[] {
+    if (this.isDisturbed) return [];
     const voters = this.withRole('voter');
     const healthy = voters.filter((member) => !this.faults.has(member));
     const needsQuorum = this.scene.cluster.capabilities.has('leader');
@@ -93,57 +101,85 @@ export class Members {
     );
   }
 
-  async inject(fault: FaultName, targets: readonly number[]): Promise<void> {
+  /** Injects a lasting fault into those targets that have none. Returns the crash states. */
+  async inject(fault: LastingFault, targets: readonly number[]): Promise<readonly BuiltState[]> {
     const { cluster, names, lines } = this.scene;
-    const others = (name: string): readonly string[] => names.filter((other) => other !== name);
-    const injectInto = async (name: string): Promise<unknown> => {
-      if (fault === 'power') return cluster.disk(name).cutPower();
-      if (fault !== 'partition') return cluster[fault](name);
-      const cuts = others(name).flatMap((other) => [
-        cluster.cut(name, other),
-        cluster.cut(other, name),
-      ]);
-      return Promise.all(cuts);
-    };
     const unharmed = targets.filter((member) => !this.faults.has(member));
-    if (unharmed.length === 0) return;
-    lines.push(`${faultVerbs[fault] ?? fault} ${this.list(unharmed)}`);
-    for (const member of unharmed) this.faults.set(member, fault);
-    await this.forEach(unharmed, injectInto);
-    for (const name of fault === 'stop' ? unharmed.map((member) => names[member]!) : []) {
+    if (unharmed.length === 0) return [];
+    const victims = unharmed.map((member) => names[member]!);
+    for (const member of unharmed) this.faults.set(member, fault.f);
+    this.isDisturbed ||= 'direction' in fault;
+    // The line must precede those of the requests that overlap the fault.
+    const line = lines.push(`${fault.f} ${this.list(unharmed)}`) - 1;
+    // A member that has crashed meanwhile explains any error.
+    const { text, states } = await injectLasting(cluster, fault, victims).finally(() =>
+      this.scene.assertAlive(),
+    );
+    lines[line] = text;
+    for (const name of fault.f === 'stop' ? victims : []) {
       const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
       if (failure !== undefined) throw new CaseFailure(failure);
     }
+    return states;
   }
 
-  /** Heals all faults. `hasShortLog` says that the members keep no entries for slow followers. */
-  async recover(snapshot?: { readonly hasShortLog: boolean }): Promise<void> {
+  /** Heals all faults, and waits until the members serve. */
+  async recover({ snapshot, around = (heal) => heal() }: Recovery = {}): Promise<void> {
     const { cluster, names, lines, used } = this.scene;
     const absent = [...this.faults.keys()];
-    if (absent.length === 0) return;
+    if (absent.length === 0) return around(() => Promise.resolve());
     const installs = () => absent.map((one) => snapshotsInstalled(cluster, names[one]!));
     const before = snapshot && this.serving.length > 0 ? installs() : undefined;
     if (before !== undefined) await this.dropLog(snapshot!.hasShortLog);
-    lines.push(`${this.list(absent)} ${absent.length === 1 ? 'comes' : 'come'} back`);
-    if ([...this.faults.values()].includes('partition')) await cluster.mendAll();
-    await this.forEach(absent, (name, member) => {
-      const fault = this.faults.get(member);
-      // The old connections would still deliver the entries that they have buffered.
-      if (fault === 'partition') return before && cluster.breakConnections(name);
-      return fault === 'pause' ? cluster.resume(name) : cluster.start(name);
-    });
-    this.faults.clear();
-    for (const member of absent) this.markRecovered(member);
+    const line =
+      lines.push(`${this.list(absent)} ${absent.length === 1 ? 'comes' : 'come'} back`) - 1;
     try {
+      await around(() => this.heal(absent, before !== undefined));
       await this.settle();
     } finally {
       const receiver = before && absent[installs().findIndex((count, i) => count !== before[i])];
       if (receiver !== undefined) {
         this.rebuilt = receiver;
         used.add('snapshot');
-        lines.push(`${lines.pop()}, and gets a snapshot`);
+        lines[line] += ', and gets a snapshot';
       }
     }
+  }
+
+  private async heal(absent: readonly number[], needsSnapshot: boolean): Promise<void> {
+    const { cluster } = this.scene;
+    if ([...this.faults.values()].includes('partition')) await cluster.mendAll();
+    await this.forEach(absent, (name, member) => {
+      const fault = this.faults.get(member);
+      // The old connections would still deliver the entries that they have buffered.
+      if (fault === 'partition') return needsSnapshot && cluster.breakConnections(name);
+      return fault === 'pause' ? cluster.resume(name) : cluster.start(name);
+    });
+    this.faults.clear();
+    this.isDisturbed = false;
+    for (const member of absent) this.markRecovered(member);
+  }
+
+  /** Starts members that a fault of a step has crashed. */
+  async restart(crashed: readonly number[]): Promise<void> {
+    const { cluster, lines } = this.scene;
+    if (crashed.length > 0) lines.push(`restart ${this.list(crashed)}`);
+    await this.forEach(crashed, (name) => cluster.start(name));
+    for (const member of crashed) {
+      this.markRecovered(member);
+      // The fault may have killed a paused member.
+      if (this.faults.get(member) === 'pause') this.faults.delete(member);
+    }
+    await this.settle();
+  }
+
+  isDown(member: number): boolean {
+    return this.scene.cluster.members()[member]!.state === 'down';
+  }
+
+  /** Returns the number by which a plan means this member. */
+  numberOf(member: number): number {
+    return (member + this.roles.length - this.firstLeader) % this.roles.length;
   }
 
   async upgrade(member: number): Promise<void> {
@@ -151,7 +187,7 @@ export class Members {
     const { versions } = cluster;
     if (versions === undefined) throw new Undecided('an upgrade needs a target with two versions');
     await this.recover();
-    await this.inject('stop', [member]);
+    await this.inject({ f: 'stop' }, [member]);
     lines.push(`switch ${names[member]} to version ${versions.newer}`);
     versions.choose(names[member]!, versions.newer);
     await this.recover();
@@ -168,7 +204,11 @@ export class Members {
     const { client } = scene.sender;
     if (!this.serving.includes(member) || (await this.leader()) === member) return;
     scene.lines.push(`leadership is moved to ${scene.names[member]}`);
-    const failure = { kind: kinds.broken, symptom: 'no transfer', expected: 'a new leader' };
+    const failure = {
+      kind: kinds.broken,
+      symptom: 'no-transfer',
+      expected: 'a new leader',
+    } as const;
     await scene.expect(failure, async () => {
       const status = await scene.ask(member, (options) => client.status(options));
       const leader = await this.leader();

@@ -2,9 +2,11 @@
 import { findingKinds } from '../../../models';
 import { ClusterService, type Member } from '../../../src/api';
 import { hasResponse, Undecided } from '../../stage';
+import { kinds } from '../format/kinds';
 import type { membershipChanges, StepOf } from '../format/plan';
-import { CaseFailure, kinds } from './failure';
-import type { Members, Role } from './members';
+import type { Role } from '../format/symptoms';
+import { CaseFailure } from './failure';
+import type { Members } from './members';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './sender';
 
@@ -64,7 +66,7 @@ export class Membership {
     if (members.faults.get(member) === 'partition') await cluster.mendAll();
     members.faults.delete(member);
     members.recovered.delete(member);
-    const isDown = (): boolean => cluster.members()[member]!.state === 'down';
+    const isDown = (): boolean => members.isDown(member);
     if (!isDown())
       await cluster
         .kill(name)
@@ -88,7 +90,11 @@ export class Membership {
     members.markRecovered(member);
     members.rebuilt = member;
     // A member that is interrupted before it has joined may rightly refuse to start again.
-    const failure = { kind: findingKinds.hang, symptom: 'no joining', expected: 'a response' };
+    const failure = {
+      kind: findingKinds.hang,
+      symptom: 'no-joining',
+      expected: 'a response',
+    } as const;
     await scene.expect(failure, async () => {
       const outcome = await sender.client.status({ endpoint: member, timeoutMs: REQUEST_MS });
       return hasResponse(outcome) ? undefined : `${name} does not respond after it was added`;
@@ -115,7 +121,7 @@ export class Membership {
   async expectRoles(except?: number): Promise<void> {
     const { scene, members } = this;
     const expected = members.roles.map((role, i) => `${scene.names[i]}: ${role}`).join(', ');
-    const failure = { kind: kinds.members, symptom: 'member list', expected };
+    const failure = { kind: kinds.members, symptom: 'wrong-members', expected } as const;
     const problemOf = async (): Promise<string | undefined> => {
       const asked = members
         .withRole('voter')
@@ -169,7 +175,7 @@ export class Membership {
       throw new Undecided(`could not ${text}: ${problem}`);
     throw new CaseFailure({
       kind: kinds.uneven,
-      symptom: `uneven change from ${members.roles[member]} to ${role}`,
+      symptom: `uneven-change:from-${members.roles[member]!}-to-${role}`,
       expected: 'the same decision at both members',
       actual: `${scene.names[first!]} kept failing (${problem}); ${scene.names[other]}: served`,
       needsRepeat: true,

@@ -79,7 +79,7 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
   ],
   [
     'a write that a read misses',
-    'kvs of range',
+    'wrong-kvs:range',
     [
       [put, served(2)],
       [get, read(2)],
@@ -96,7 +96,7 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
   ],
   [
     'such a write that appears twice',
-    'counting',
+    'wrong-revision',
     [
       [put, lost],
       [get, read(3, pair('1', 3, 2, 2))],
@@ -104,7 +104,7 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
   ],
   [
     'a rejected write that appears',
-    'counting',
+    'wrong-revision',
     [
       [op.put('a', '1', { lease: '1' }), rejected()],
       [get, read(2, pair('1', 2))],
@@ -113,22 +113,22 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
   ['concurrent writes in either order', 'none', [twoPuts, [get, read(3, pair('1', 3, 2, 2))]]],
   [
     'writes in an order that their times exclude',
-    'counting',
+    'wrong-revision',
     [[twoPuts[0]!, [twoPuts[1]![0], twoPuts[1]![1], { startMs: 5, endMs: 6 }]]],
   ],
   ['too many writes without a response', 'gave up', Array.from({ length: 5 }, () => [put, lost])],
   ['a lease that expires after its TTL', 'none', [...shortLease, [get, read(3), { endMs: 1_001 }]]],
-  ['a lease that expires early', 'counting', [...shortLease, [get, read(3), { endMs: 999 }]]],
+  ['a lease that expires early', 'wrong-revision', [...shortLease, [get, read(3), { endMs: 999 }]]],
   ['a denied read', 'none', [...enable, [get, rejected('denied'), { user: 'u' }]]],
   [
     'a read without a permission',
-    'served despite permissions of range',
+    'ignored-permissions:range',
     [...enable, [get, read(1), { user: 'u' }]],
   ],
-  ['root being denied', 'denied of range', [...enable, [get, rejected('denied')]]],
+  ['root being denied', 'denied:range', [...enable, [get, rejected('denied')]]],
   ['a put that an alarm stops', 'none', [noSpace, [put, full]]],
-  ['a put despite an alarm', 'served despite NOSPACE of put', [noSpace, [put, served(2)]]],
-  ['no space without a cause', 'rejected for lack of space of put', [[put, full]]],
+  ['a put despite an alarm', 'ignored-NOSPACE:put', [noSpace, [put, served(2)]]],
+  ['no space without a cause', 'no-space:put', [[put, full]]],
   [
     'the write that exceeds a quota',
     'none',
@@ -138,9 +138,9 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
     ],
     quota,
   ],
-  ['a read that a quota stops', 'rejected for lack of space of range', [[get, full]], quota],
+  ['a read that a quota stops', 'no-space:range', [[get, full]], quota],
   ['a transaction that is too wide', 'none', [[wide, rejected()]], ['--max-txn-ops=4']],
-  ['a transaction that just fits', 'rejected of txn', [[wide, rejected()]], ['--max-txn-ops=5']],
+  ['a transaction that just fits', 'rejected:txn', [[wide, rejected()]], ['--max-txn-ops=5']],
 ])('the model of explore, on %s: %s', (_, symptom, rows, flags = []) => {
   expect(modelAfter(rows, flags).symptom).toBe(symptom);
 });
@@ -149,7 +149,7 @@ it('with other writers, the model accepts gaps in revisions but no step back', (
   const first: Row = [put, served(7)];
   const { model, symptom } = modelAfter([first, [get, read(9, pair('1', 7))]], [], true);
   expect([symptom, model.revisionFor(-1), model.revisionFor(-2)]).toEqual(['none', 7, 1]);
-  expect(modelAfter([first, [put, served(7)]], [], true).symptom).toBe('counting');
+  expect(modelAfter([first, [put, served(7)]], [], true).symptom).toBe('wrong-revision');
 });
 
 const [one, two] = [pair('1', 2), pair('1', 3, 2, 2)].map((kv) => ({ type: 'put', kv }) as const);
@@ -158,14 +158,14 @@ const second = { ...two!, prevKv: one!.kv };
 it.each<[string | undefined, Partial<Watch>]>([
   [undefined, { events: [one!, second], marks: [{ revision: 2, count: 1 }] }],
   [undefined, { events: [one!], stream: { hasEnded: true } as never }],
-  ['watch stalled', { events: [one!] }],
-  ['watch missed', { events: [second] }],
-  ['watch duplicates', { events: [one!, one!] }],
-  ['watch wrongStart', { events: [one!, second], start: 3 }],
-  ['watch previous', { events: [one!, two!] }],
-  ['watch progress', { events: [one!, second], marks: [{ revision: 3, count: 1 }] }],
-  ['watch regress', { events: [one!, second], marks: [{ revision: 2, count: 2 }] }],
-  ['watch cancelled', { cancellation: { reason: '', isCompacted: true } }],
+  ['watch:stalled', { events: [one!] }],
+  ['watch:missed', { events: [second] }],
+  ['watch:duplicates', { events: [one!, one!] }],
+  ['watch:wrongStart', { events: [one!, second], start: 3 }],
+  ['watch:previous', { events: [one!, two!] }],
+  ['watch:progress', { events: [one!, second], marks: [{ revision: 3, count: 1 }] }],
+  ['watch:regress', { events: [one!, second], marks: [{ revision: 2, count: 2 }] }],
+  ['watch-cancelled', { cancellation: { reason: '', isCompacted: true } }],
 ])('a watch is judged as %s', (symptom, changes) => {
   const { model } = modelAfter([
     [put, served(2)],
@@ -180,7 +180,7 @@ it('a transaction may be rejected for its size only if that is near the limit', 
   const txn = op.txn({ success: [put, ...Array.from({ length: 120 }, () => get)] });
   const symptomAt = (bytes: number) =>
     modelAfter([[txn, rejected()]], [`--max-request-bytes=${bytes}`]).symptom;
-  expect([symptomAt(1_000), symptomAt(65_536)]).toEqual(['none', 'rejected of txn']);
+  expect([symptomAt(1_000), symptomAt(65_536)]).toEqual(['none', 'rejected:txn']);
 });
 
 it('a write that an alarm forbids is blamed, and not the read beside it that shows it', () => {
@@ -188,7 +188,7 @@ it('a write that an alarm forbids is blamed, and not the read beside it that sho
     [get, read(2, pair('1', 2))],
     [put, served(2)],
   ];
-  expect(modelAfter([noSpace, together]).symptom).toBe('served despite NOSPACE of put');
+  expect(modelAfter([noSpace, together]).symptom).toBe('ignored-NOSPACE:put');
 });
 
 describe('a store that ignores a rule, which a write without a response may have lifted', () => {
@@ -213,7 +213,9 @@ describe('a store that ignores a rule, which a write without a response may have
     ['permissions of put', [...enable, [put, lost, asUser], [get, read(2, pair('1', 2))]]],
   ])('is suspected of it: served despite %s', (symptom, rows) => {
     const { model, suspicion } = modelAfter(rows);
-    expect(failureOfMismatch(suspicion!.breach, model).symptom).toBe(`served despite ${symptom}`);
+    expect(failureOfMismatch(suspicion!.breach, model).symptom).toBe(
+      `ignored-${symptom.replace(' of ', ':')}`,
+    );
   });
 
   it('is cleared by a read of a state that the suspicion does not predict', () => {
@@ -234,6 +236,6 @@ describe('a store that ignores a rule, which a write without a response may have
     const lostEnable: Row = [access({ change: 'enable' }), lost];
     const rows: Row[] = [...enable.slice(0, -1), lostEnable, denied, [compact, served(1), asUser]];
     const { symptom, suspicion } = modelAfter(rows);
-    expect([symptom, suspicion]).toEqual(['served despite permissions of compact', undefined]);
+    expect([symptom, suspicion]).toEqual(['ignored-permissions:compact', undefined]);
   });
 });

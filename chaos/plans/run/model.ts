@@ -15,11 +15,12 @@ import { crc32 } from 'node:zlib';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { groupBy } from '../../../src/basics/lists';
 import { mapFields } from '../../../src/history';
-import { isEtcdRequest, isOpaque, requestOf, SHORT_LEASE, SHORT_TTL_SECONDS } from '../format/plan';
+import { isOpaque, requestOf, SHORT_LEASE, SHORT_TTL_SECONDS } from '../format/plan';
 import type { Request, RequestStep } from '../format/plan';
+import { isEtcdRequest } from '../format/requestShapes';
 import { addsData, emptyState, hasShortLease, mayWrite, outcomesOf } from './expected';
 import type { Call, Outcome, State } from './expected';
-import { differenceOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
+import { symptomOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
 import { isAnswer } from './sender';
 
 interface Candidate {
@@ -248,7 +249,7 @@ export class Model {
     // The write that exceeds the quota gets this error too, although it takes effect.
     if (reply.type === 'full' && addsData(request) && this.options.limits.hasSmallQuota)
       return [candidate, { ...candidate, state: expected.state }];
-    const explains = (outcome: Outcome): boolean => !differenceOf(exchange, outcome, this);
+    const explains = (outcome: Outcome): boolean => !symptomOf(exchange, outcome, this);
     if (reply.type === 'served' && expected.ifIgnored && explains(expected.ifIgnored))
       return [withBreach(candidate, { exchange, expected }) ?? []].flat();
     return outcomes.filter(explains).map(({ state }) => ({ ...candidate, state }));

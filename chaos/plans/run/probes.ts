@@ -5,10 +5,10 @@
 import { findingKinds } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { op, type OutputOf } from '../../../src/history';
+import { kinds } from '../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
 import { createRequest } from '../draw/requests';
 import { describePlanned } from '../format/traits';
-import { kinds } from './failure';
 import type { Members } from './members';
 import { describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
@@ -59,7 +59,7 @@ export class Probes {
 
   private async disarm(): Promise<void> {
     const { scene } = this;
-    const failure = { kind: kinds.broken, symptom: 'no disarming', expected: 'no alarm' };
+    const failure = { kind: kinds.broken, symptom: 'no-disarming', expected: 'no alarm' } as const;
     await scene.expect(failure, async () => {
       const list = await scene.ask(this.members.serving[0]!, (options) =>
         disarm(scene.sender.client, options),
@@ -83,9 +83,9 @@ export class Probes {
     if (!leasedKey) return;
     const failure = {
       kind: findingKinds.noExpiry,
-      symptom: 'no expiry',
+      symptom: 'no-expiry',
       expected: 'the key is deleted',
-    };
+    } as const;
     const problemOf = async (): Promise<string | undefined> => {
       const read = await this.send<'range'>(op.range(leasedKey.key), members.serving[0]!);
       return read?.kvs.length
@@ -117,7 +117,11 @@ export class Probes {
     const { scene, watches } = this;
     const read = await this.send<'range'>(op.range(key), member);
     const request = { f: 'watch', key, value: { revision: read?.kvs[0]?.mod ?? 1 } } as const;
-    const failure = { kind: findingKinds.stalled, symptom: 'no new watch', expected: 'an event' };
+    const failure = {
+      kind: findingKinds.stalled,
+      symptom: 'no-new-watch',
+      expected: 'an event',
+    } as const;
     await scene.expect(failure, async () => {
       const own = watches.all.filter((watch) => watch.request === request);
       if (own.some(({ events }) => events.length > 0)) return undefined;
@@ -147,7 +151,11 @@ export class Probes {
   ): Promise<OutputOf<F> | undefined> {
     const { scene } = this;
     let output: OutputOf<F> | undefined;
-    const failure = { kind: kinds.broken, symptom: `no ${request.f}`, expected: 'a response' };
+    const failure = {
+      kind: kinds.broken,
+      symptom: `no-response:${request.f}`,
+      expected: 'a response',
+    } as const;
     await scene.expect(failure, async () => {
       const reply = await scene.sendPlanned(member, request);
       this.lines.add(

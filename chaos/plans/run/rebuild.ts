@@ -26,7 +26,7 @@ export async function rebuild(scene: Scene, members: Members, step: RebuildStep)
   const wasLearner = members.roles[source] === 'learner';
   await flush(scene, members.serving[0]!, source);
   const file = step.f === 'restore' ? await save(scene, source) : undefined;
-  await members.inject('kill', members.withRole('voter', 'learner'));
+  await members.inject({ f: 'kill' }, members.withRole('voter', 'learner'));
   scene.sender.forgetTokens();
   members.faults.clear();
   members.recovered.clear();
@@ -90,6 +90,11 @@ async function awaitLearner(scene: Scene, endpoint: number): Promise<void> {
   const { line, reason: actual = line! } = panicOf(endOfLog(cluster.log(name)!));
   if (line === undefined) throw new Declined();
   const expected = 'a cluster of one member, or an error message';
-  const failure = { kind: findingKinds.crash, symptom: 'learner panics', actual, expected };
+  const failure = {
+    kind: findingKinds.crash,
+    symptom: 'learner-panics',
+    actual,
+    expected,
+  } as const;
   throw new CaseFailure({ ...failure, logText: actual });
 }

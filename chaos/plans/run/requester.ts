@@ -3,18 +3,19 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
 import { op, type RangeOutput } from '../../../src/history';
 import { Undecided } from '../../stage';
+import { kinds } from '../format/kinds';
 import { FILLED_KEY, isOpaque, requestOf } from '../format/plan';
 import type { Addressed, Request, RequestStep } from '../format/plan';
 import { preconditionsOf } from '../format/preconditions';
 import { describePlanned } from '../format/traits';
 import { Contention } from './contention';
 import { inspectionsOf, mayWrite } from './expected';
-import { CaseFailure, kinds, type Failure } from './failure';
+import { CaseFailure, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
 import { assertExpected, correctOf, describeReply, failureOfMismatch } from './responses';
 import type { Exchange } from './responses';
-import { REQUEST_MS, type Scene } from './scene';
+import { EXIT_DELAY_MS, REQUEST_MS, type Scene } from './scene';
 import { isAnswer, type Reply } from './sender';
 import type { Watches } from './watches';
 
@@ -84,7 +85,10 @@ export class Requester {
     const { step, member } = addressed;
     const { clients, times = 1, atOnce = 1 } = step;
     if (clients !== undefined) {
-      if (mayWrite(step)) [model.isOn, this.hasLostWrite] = [false, true];
+      if (mayWrite(step)) {
+        model.isOn = false;
+        this.hasLostWrite = true;
+      }
       const who = `${counted(clients, 'other client')}, ${counted(times, 'time')} each from now on`;
       scene.lines.push(`${this.where(addressed)}, ${who}: ${describePlanned(requestOf(step))}`);
       return this.contention.start(addressed);
@@ -126,11 +130,11 @@ export class Requester {
     if ((await this.sendAlone({ step, member: other })).type !== 'served') return;
     const failure = {
       kind: kinds.uneven,
-      symptom: `uneven ${step.f}`,
+      symptom: `uneven:${step.f}`,
       expected: 'the same decision at both members',
       actual: `${scene.names[member]}: ${describeReply(here)}; ${scene.names[other]}: served`,
       needsRepeat: true,
-    };
+    } as const;
     if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
   }
 
@@ -160,11 +164,18 @@ export class Requester {
       await this.check([sent], isQuiet && hasResult);
       if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
       if (hasResult) assertExpected(step, { ...sent, reply: actual });
+      // A request that has crashed its member must end the case, before the next one is blamed.
+      if (mayBlock && actual.type === 'lost' && !this.contention.isActive)
+        await scene.sleep(EXIT_DELAY_MS);
       if (hasResult) return actual;
       scene.assertAlive();
     }
     await this.settle();
-    const failure = { kind: kinds.broken, symptom: `no ${step.f}`, expected: 'a response' };
+    const failure = {
+      kind: kinds.broken,
+      symptom: `no-response:${step.f}`,
+      expected: 'a response',
+    } as const;
     const cause = { step, sent: this.model.requestFor(step), dependsOnRequest: true };
     const actual = `${attemptsMs.length} attempts in a row got no result`;
     throw new CaseFailure({ ...failure, ...cause, actual, needsRepeat: true }, sinceMs, {
@@ -175,7 +186,8 @@ export class Requester {
   /** Sends requests that overlap each other, or `beside`, which is any other work. */
   async sendTogether(all: readonly Addressed[], beside: () => Promise<void>): Promise<void> {
     const { lines } = this.scene;
-    const [startMs, firstLine] = [performance.now(), lines.length];
+    const startMs = performance.now();
+    const firstLine = lines.length;
     const sending = all.map(async (addressed) => {
       if (addressed.step.afterMs) await this.scene.sleep(addressed.step.afterMs);
       return this.send(addressed, REQUEST_MS / 2, false);
@@ -229,7 +241,11 @@ export class Requester {
       const exists = (reply.value as RangeOutput).kvs.length > 0;
       return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
     };
-    const failure = { kind: kinds.lingering, symptom: 'lingering key', expected: 'no such key' };
+    const failure = {
+      kind: kinds.lingering,
+      symptom: 'lingering-key',
+      expected: 'no such key',
+    } as const;
     if (isGone)
       return scene.expect(failure, problemOf, scene.patienceMs / 4, {
         type: 'response',
@@ -250,8 +266,11 @@ export class Requester {
     let request = this.model.requestFor(step);
     const isServing = members.serving.includes(member);
     const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
+    const isQuiet = isAlone && !this.hasLostWrite && this.model.isSettled;
     const startMs = performance.now();
-    const actual = await this.watches.send({ request, user }, member, timeoutMs);
+    const actual = this.withoutDenial(
+      await this.watches.send({ request, user }, member, timeoutMs),
+    );
     const isCalm = isServing && isAlone;
     const isDenial = actual.type === 'rejected' && actual.isDenial;
     let reply = actual;
@@ -270,7 +289,22 @@ export class Requester {
     if (isDenial) this.counts.denied += 1;
     this.hasUnsettledWrite ||= mayWrite(request);
     this.hasLostWrite ||= mayWrite(request) && reply.type === 'lost';
-    return { ...addressed, request, user, reply, actual, startMs, endMs: performance.now() };
+    return {
+      ...addressed,
+      request,
+      user,
+      reply,
+      actual,
+      isAlone: isQuiet,
+      startMs,
+      endMs: performance.now(),
+    };
+  }
+
+  /** The user of a live cluster may lack permissions, which says nothing about the store. */
+  private withoutDenial(reply: Reply): Reply {
+    const isDenial = this.model.options.isLive && reply.type === 'rejected' && reply.isDenial;
+    return isDenial ? { type: 'void', error: reply.error, isUnsupported: true } : reply;
   }
 
   private async check(
@@ -285,9 +319,17 @@ export class Requester {
     const { suspicion } = latest;
     const mismatch = suspicion && (await this.isConfirmed(suspicion)) ? suspicion.breach : latest;
     const blamed = mismatch.exchange as Sent;
-    const { step, request, startMs } = blamed;
+    const { step, request, reply, startMs } = blamed;
+    const member = { index: blamed.member, name: this.scene.names[blamed.member]! };
     const line = this.lineOf.get(blamed) ?? this.print(blamed);
-    const failure = { ...failureOfMismatch(mismatch, model), step, sent: request, line };
+    const failure = {
+      ...failureOfMismatch(mismatch, model),
+      step,
+      sent: request,
+      member,
+      reply,
+      line,
+    };
     // The model has followed the wrong states since the breach, so they must not be compared again.
     if (mismatch !== latest) model.isOn = false;
     // The lack of a response is no evidence that a script could compare.

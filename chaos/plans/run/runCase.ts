@@ -3,48 +3,43 @@
  * model's state at every member, the watches, the agreement of the members, the history rules, and
  * that every feature still works.
  */
-import { findingKinds, judgeRules } from '../../../models';
-import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { canonicalJson } from '../../../models/oracle/canonicalJson';
+import { judgeRules } from '../../../models';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
-import type { Script } from '../../../reports/runReport';
 import { isInternalError } from '../../../src/basics/internalError';
 import { sum } from '../../../src/basics/lists';
-import { HistoryRecorder, op, type RangeOutput, type RequestOf } from '../../../src/history';
+import { HistoryRecorder, op, type RequestOf } from '../../../src/history';
 import { counterexampleOf } from '../../checks/ruleCheckResult';
-import { correctOutput } from '../../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../../reproduce/script';
+import { Undecided } from '../../stage';
 import { scriptRules } from '../../stage/recordings';
 import { RequestLog } from '../../stage/requestLog';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';
-import { nameOfFlag } from '../format/flags';
 import { isFault, isOpaque, isRequest, membershipChanges } from '../format/plan';
-import type { Addressed, ClusterStep, FaultName, Plan, RebuildStep } from '../format/plan';
-import type { Step, StepOf } from '../format/plan';
+import type { Addressed, ClusterStep, Plan, RebuildStep } from '../format/plan';
+import type { Step } from '../format/plan';
 import { objectList } from '../draw/requests';
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
 import { Background } from './background';
+import type { CaseResult, Phase } from './caseResult';
 import { ContentsReader } from './contents';
-import { outcomesOf } from './expected';
+import { mayWrite } from './expected';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
+import { FaultSteps } from './faultSteps';
 import { finalReads } from './finalReads';
 import { Members } from './members';
 import { Membership } from './membership';
+import { assertNoWriteMissing, kindOfMissedWrites } from './missedWrites';
 import { Model } from './model';
 import { Probes } from './probes';
 import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
-import { describeReply, objectOf, type ModelOptions } from './responses';
-import type { Scene } from './scene';
+import { type ModelOptions } from './responses';
+import { EXIT_DELAY_MS, type Scene } from './scene';
 import { checkWatches } from './watchEvents';
 import { Watches } from './watches';
 
-export type Phase = 'steps' | 'checks' | 'probes';
-
 export interface CaseOptions extends ModelOptions {
-  /** Whether other clients use the store. Only the model can then check it. */
-  readonly isLive: boolean;
   /** Whether a failure is a known defect. The case then goes on, if it can. */
   readonly isKnown: (failure: Failure, used: ReadonlySet<FeatureName>) => boolean;
   /** The phase of the failure that is sought. Later ones are left out. Default: none is. */
@@ -55,34 +50,8 @@ export interface CaseOptions extends ModelOptions {
   readonly needsEveryStep?: boolean;
 }
 
-export interface CaseResult {
-  readonly failure?: Failure;
-  readonly script?: Script;
-  /** Why the case ended without a verdict. */
-  readonly doubt?: string;
-  /** The first step whose request the store does not support. */
-  readonly unsupported?: string | undefined;
-  /** Why the case proves less than its plan means to. A search does not mind that. */
-  readonly shortfall?: string | undefined;
-  /** How many steps were begun. */
-  readonly stepCount: number;
-  /** The phase in which the case ended. */
-  readonly phase: Phase;
-  readonly lines: readonly string[];
-  readonly used: ReadonlySet<FeatureName>;
-  readonly counts: {
-    readonly answered: number;
-    readonly compared: number;
-    readonly denied: number;
-    readonly events?: number;
-    readonly notifications?: number;
-  };
-}
-
 type Ending = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
 
-/** A member may respond just before it exits. */
-const EXIT_DELAY_MS = 150;
 const GROUP_STEPS_MAX = 4;
 
 export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
@@ -97,6 +66,7 @@ class Case {
   private readonly requester: Requester;
   private readonly contents: ContentsReader;
   private readonly background: Background;
+  private readonly faultSteps: FaultSteps;
   private readonly recorder = new HistoryRecorder({
     clock: () => performance.now() * 1e6,
     meta: { judge: { rules: scriptRules } },
@@ -104,6 +74,7 @@ class Case {
   private readonly allKeys: RequestOf<'range'>;
   private stepCount = 0;
   private phase: Phase = 'steps';
+  private lastChangeMs = 0;
 
   constructor(
     private readonly plan: Plan,
@@ -111,15 +82,24 @@ class Case {
     private readonly watches: Watches,
     private readonly options: CaseOptions,
   ) {
-    const { isKubernetes, isLive } = options;
-    this.allKeys = isKubernetes ? objectList : isLive ? readOwnKeys : rangeOfAllKeys;
-    this.model = new Model(options);
+    const { isKubernetes, hasGaps, ignores = [] } = options;
+    this.allKeys = isKubernetes
+      ? objectList
+      : scene.sender.prefix === ''
+        ? rangeOfAllKeys
+        : readOwnKeys;
+    const ignored = [...ignores, ...(plan.ignores ?? [])];
+    const skipsRevisions = hasGaps || ignored.includes('wrong-revision');
+    this.model = new Model({ ...options, ignores: ignored, hasGaps: skipsRevisions });
     this.members = new Members(scene);
     this.membership = new Membership(scene, this.members);
     const { members, model, allKeys, isKnown } = this;
     this.requester = new Requester(scene, members, model, watches, allKeys, isKnown);
     this.contents = new ContentsReader(scene, this.allKeys, isKubernetes);
     this.background = new Background(scene);
+    const { membership, requester, contents, background } = this;
+    const parts = { members, membership, model, requester, contents, background };
+    this.faultSteps = new FaultSteps(scene, plan, parts);
   }
 
   async run(): Promise<CaseResult> {
@@ -131,7 +111,7 @@ class Case {
       await using contention = this.requester.contention;
       await this.begin();
       while (this.stepCount < plan.steps.length) await this.runGroup();
-      await this.members.recover();
+      await this.faultSteps.recover({ f: 'recover' });
       await contention.finish();
       await this.checkAll();
     } catch (error) {
@@ -141,6 +121,8 @@ class Case {
     const counts = {
       ...requester.counts,
       compared: model.comparedCount,
+      keys: model.isOn && phase !== 'steps' ? model.states[0]!.kv.current.length : 0,
+      keptKeys: this.contents.keptKeyCount,
       events: sum(watches.all.map(({ events }) => events.length)),
       notifications: sum(watches.all.map(({ marks }) => marks.length)),
     };
@@ -148,7 +130,10 @@ class Case {
     const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
       requester;
     const { lines, used } = scene;
-    return { ...ending, stepCount, phase, lines, used, counts, unsupported, shortfall };
+    const { resolved, unsynced } = this.faultSteps;
+    const steps = plan.steps.map((step) => resolved.get(step) ?? step);
+    const progress = { stepCount, steps, unsynced, phase };
+    return { ...ending, ...progress, lines, used, counts, unsupported, shortfall };
   }
 
   private readonly isKnown = (failure: Failure): boolean =>
@@ -181,19 +166,29 @@ class Case {
         if (other !== undefined)
           await scene.sleep(other.afterMs ?? 0).then(() => this.act(other, false));
       });
-    } else if (other === undefined) await requester.run(requests[0]!);
+    } else if (other === undefined) await this.request(requests[0]!);
     else await this.act(other, true);
+    if (group.some((step) => !isRequest(step) || mayWrite(step)))
+      this.lastChangeMs = performance.now();
     scene.assertAlive();
     if (this.options.needsEveryStep && requester.unsupported)
       throw new Error(requester.unsupported);
   }
 
+  private request(addressed: Addressed): Promise<void> {
+    const { step, member } = addressed;
+    return this.faultSteps.during(step, [member], () => this.requester.run(addressed));
+  }
+
   private async act(step: ClusterStep, isAlone: boolean): Promise<void> {
     const { members, scene, watches } = this;
-    if (isFault(step)) return this.inject(step, isAlone);
+    const next = this.plan.steps[this.stepCount] ?? { f: 'recover' };
+    if (isFault(step)) return this.faultSteps.inject(step, next, isAlone);
     switch (step.f) {
       case 'recover':
-        return this.recover(step);
+        return this.faultSteps.recover(step);
+      case 'damage':
+        return this.faultSteps.damage(step);
       case 'lead':
         return members.lead(await members.chosen(step.member));
       case 'upgrade':
@@ -217,6 +212,11 @@ class Case {
         return this.requester.until(step.key, step.isGone === true);
       case 'section':
         return;
+      case 'activity':
+      case 'traffic':
+      case 'diverge':
+      case 'elect':
+        throw new Undecided(`${step.f} needs a cluster with a ledger`);
       case 'force':
       case 'restore':
         return this.rebuild(step);
@@ -234,37 +234,8 @@ class Case {
     await rebuild(this.scene, members, step);
     if (step.bump) this.model.bump(step.bump);
     await this.membership.expectRoles();
-    for (const member of members.serving) await contents.assertUnchanged({ parts }, member);
-  }
-
-  /** Injects a fault. If the next step heals it, the members must come back with the same state. */
-  private async inject(step: StepOf<FaultName>, isAlone: boolean): Promise<void> {
-    const { members, model, contents } = this;
-    const targets =
-      step.member === 'all'
-        ? members.withRole('voter', 'learner')
-        : [await members.present(step.member)];
-    const next = this.plan.steps[this.stepCount] ?? { f: 'recover' };
-    const isQuiet = isAlone && !step.isUnderLoad && !this.requester.hasLostWrite && !model.hasGaps;
-    const witness = targets.find((member) => members.serving.includes(member));
-    const isRestart = next.f === 'recover' && isQuiet && witness !== undefined;
-    const before = isRestart ? await contents.read(witness) : undefined;
-    if (step.isUnderLoad && members.serving.length > 0) {
-      model.beginGaps();
-      await this.background.underLoad(members.serving, () => members.inject(step.f, targets));
-    } else await members.inject(step.f, targets);
-    if (before === undefined) return next.f === 'recover' ? undefined : members.settle();
-    this.stepCount = Math.min(this.stepCount + 1, this.plan.steps.length);
-    await this.recover(next as { readonly f: 'recover' });
-    await contents.assertUnchanged(before, witness!);
-  }
-
-  private async recover({ bySnapshot }: StepOf<'recover'>): Promise<void> {
-    const hasShortLog = (this.plan.cluster.flags ?? [])
-      .map(nameOfFlag)
-      .includes('--snapshot-catchup-entries');
-    if (bySnapshot) await this.members.settle();
-    await this.members.recover(bySnapshot ? { hasShortLog } : undefined);
+    for (const member of members.serving)
+      await contents.assertUnchanged({ parts }, member, members.serving);
   }
 
   private async checkAll(): Promise<void> {
@@ -282,7 +253,8 @@ class Case {
     await this.contents.assertAgreement(members.serving);
     await this.background.assertKept(members.serving[0]!);
     if (!options.isKubernetes) this.checkRules();
-    if (options.lastPhase === 'checks') return scene.sleep(EXIT_DELAY_MS);
+    if (options.lastPhase === 'checks')
+      return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
     await new Probes(scene, members, this.watches, options.limits.hasSmallQuota).run();
     scene.assertAlive();
@@ -298,7 +270,7 @@ class Case {
     for (const { check, rule, violation } of results) {
       if (violation === undefined) continue;
       const { kind = check, message: actual, expected = check.title } = violation;
-      const failure = { kind, symptom: `rule ${rule}`, actual, expected };
+      const failure = { kind, symptom: `rule:${rule}`, actual, expected } as const;
       if (this.isKnown(failure)) continue;
       this.scene.lines.push(...counterexampleOf(violation, '').lines);
       throw new CaseFailure(failure);
@@ -322,7 +294,11 @@ class Case {
       if (first?.crash === undefined) await scene.sleep(EXIT_DELAY_MS);
       if (isFromModel && !this.options.isLive && this.model.isOn) {
         await this.contents.assertAgreement(members.serving);
-        await this.assertNoWriteMissing();
+        await assertNoWriteMissing(scene, members, this.model, this.allKeys);
+      }
+      if (isFromModel && this.model.isOn && error instanceof CaseFailure) {
+        const kind = await kindOfMissedWrites(scene, this.model, error.failure);
+        if (kind) return this.failedBy({ ...error, failure: { ...error.failure, kind } });
       }
     } catch (cause) {
       if (cause instanceof CaseFailure) {
@@ -334,43 +310,12 @@ class Case {
     return error instanceof CaseFailure ? this.failedBy(error) : { doubt: error.message };
   }
 
-  private failedBy({ failure, sinceMs, untilMs, correct }: CaseFailure): Ending {
+  private failedBy({ failure, sinceMs, untilMs, correct }: Omit<CaseFailure, keyof Error>): Ending {
     const { transcript } = this.scene.cluster;
     const offence = failure.crash
       ? offenceOfCrash(failure.crash)
       : { sinceMs, logText: failure.logText, correct };
     return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
-  }
-
-  /** Ends the case if a fault has taken the store back to one of its earlier states. */
-  private async assertNoWriteMissing(): Promise<void> {
-    const { scene, members, model, allKeys } = this;
-    const [member] = members.serving;
-    if (member === undefined || members.recovered.size === 0) return;
-    const sinceMs = performance.now();
-    const reply = await scene.sendPlanned(member, allKeys);
-    if (reply.type !== 'served') return;
-    const textOf = (kvs: RangeOutput['kvs']): string => canonicalJson(kvs.map(objectOf));
-    const actual = textOf((reply.value as RangeOutput).kvs);
-    const isBehind = model.states.every(({ kv }) => {
-      const states = [...new Set(kv.states)].map(textOf);
-      const hasNoNewerWrite = reply.revision < kv.revision || model.hasGaps;
-      return hasNoNewerWrite && actual !== textOf(kv.current) && states.includes(actual);
-    });
-    if (!isBehind) return;
-    const [{ limits }, { toStore }] = [model.options, scene.sender.namespace];
-    const failure = {
-      kind: findingKinds.missing,
-      symptom: 'missing writes',
-      expected: `the keys at revision ${model.states[0]!.kv.revision}`,
-      actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
-    };
-    const { value } = outcomesOf(
-      model.states[0]!,
-      { request: allKeys, user: ROOT_ROLE },
-      limits,
-    )[0]!;
-    throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore));
   }
 }
 
@@ -386,6 +331,6 @@ function firstGroupOf(steps: readonly Step[]): readonly Step[] {
 }
 
 function canOverlap(step: Step): boolean {
-  if (isRequest(step)) return step.times === undefined && step.clients === undefined;
+  if (isRequest(step)) return !step.times && !step.clients && !step.fault;
   return (isFault(step) && !step.isUnderLoad) || step.f === 'lead';
 }

@@ -15,6 +15,8 @@ import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
 import type { Reply, Send, Sender } from './sender';
 
 export const REQUEST_MS = 2_000;
+/** A member may respond just before it exits. */
+export const EXIT_DELAY_MS = 150;
 const POLL_MS = 25;
 const LAP_MS = 250;
 /** The disk is probed only once in this many laps, so that a healthy store is not slowed down. */

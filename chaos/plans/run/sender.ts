@@ -53,7 +53,7 @@ export class Sender {
 
   constructor(
     readonly client: EtcdClient,
-    prefix: string,
+    readonly prefix: string,
     leaseOffset: bigint,
   ) {
     this.namespace = {

@@ -7,6 +7,7 @@ import { covers } from '../../../src/history';
 import { reasonIn } from '../../../src/client';
 import { correctEvents, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
+import type { Symptom } from '../format/symptoms';
 import { SETTLE_MS } from './watchAudit';
 import { describePlanned, withoutPadding } from '../format/traits';
 import { CaseFailure, type Failure } from './failure';
@@ -61,7 +62,7 @@ export function failureOfWatch(watch: Watch, model: Model): Failure | undefined 
 function failureOfCalmWatch(watch: Watch): Failure | undefined {
   const { request, stream, start, id, marks, cancellation } = watch;
   const failed = (
-    symptom: string,
+    symptom: Symptom,
     actual: string,
     expected: string,
     kind = findingKinds.stalled,
@@ -70,22 +71,23 @@ function failureOfCalmWatch(watch: Watch): Failure | undefined {
   const error = stream.end?.error ?? cancellation?.reason;
   if (stream.end?.code === 'unavailable' || reasonIn(error ?? '').reason === 'noLeader')
     throw new Undecided(`a watch ended: ${error}`);
-  if (stream.end) return failed('stream ended', `its stream ended (${error})`, 'it stays open');
+  if (stream.end) return failed('stream-ended', `its stream ended (${error})`, 'it stays open');
   const excess = stream.audit.failureOf(id);
   if (excess !== undefined) {
     const { actual, expected, kind, traits = [] } = excess;
-    return { ...failed(`watch ${kind!.kind}`, actual, expected, kind), traits };
+    return { ...failed(`watch:${kind!.kind}`, actual, expected, kind), traits };
   }
   const early = request.value.revision && marks.find(({ revision }) => revision < start - 1);
   if (early) {
     const actual = `progress up to revision ${early.revision}`;
-    return failed('early progress', actual, `at least ${start - 1}`, findingKinds.wrongStart);
+    return failed('early-progress', actual, `at least ${start - 1}`, findingKinds.wrongStart);
   }
   const awaited = watch.isUnwatched
     ? !stream.audit.isCanceled(id) && 'cancellation'
     : watch.isIncomplete && 'last fragment';
   if (!awaited || stream.hasEnded) return undefined;
-  return { ...failed(`no ${awaited}`, 'no further response', `the ${awaited}`), isTimeout: true };
+  const symptom = watch.isUnwatched ? 'no-cancellation' : 'no-last-fragment';
+  return { ...failed(symptom, 'no further response', `the ${awaited}`), isTimeout: true };
 }
 
 class Comparison {
@@ -178,7 +180,7 @@ class Comparison {
       if (cancellation.isCompacted && mayBeCompacted) return undefined;
       if (this.watch.request.value.mayEnd) return undefined;
       const failure = this.failed('stalled', `cancelled (${cancellation.reason})`, 'it stays open');
-      return { ...failure, symptom: 'watch cancelled', needsRepeat: true };
+      return { ...failure, symptom: 'watch-cancelled', needsRepeat: true };
     }
     if (stream.hasEnded || isUnwatched === true || got.length >= due.length) return undefined;
     return {
@@ -189,7 +191,8 @@ class Comparison {
   }
 
   private list(events: readonly OracleEvent[]): string {
-    const { isKubernetes, ignoresVersions } = this.model.options;
+    const { isKubernetes, ignores } = this.model.options;
+    const ignoresVersions = ignores?.includes('wrong-versions');
     const texts = events
       .slice(-LISTED_MAX)
       .map(({ type, kv }) =>
@@ -202,7 +205,7 @@ class Comparison {
   }
 
   private failed(kind: keyof typeof findingKinds, actual: string, expected: string): Failure {
-    const symptom = `watch ${kind}`;
+    const symptom = `watch:${kind}` as const;
     const text = `${describePlanned(this.watch.request)}: ${actual}`;
     return { kind: findingKinds[kind], symptom, actual: text, expected };
   }

@@ -36,7 +36,7 @@ function controlsOf(
   const shows = {
     signature: '',
     title: '',
-    symptom: 'wrong',
+    symptom: 'rule:wrong',
     phase: 'steps',
     runs: 3,
     failures,

@@ -13,12 +13,14 @@ import { op } from '../../../src/history';
 import { unlessAborted } from '../../wait';
 import type { Scope } from '../draw/drawPlan';
 import { fittedOrReason } from '../format/fit';
-import { isFault, isRequest, requestOf, type Plan, type Step } from '../format/plan';
+import { hasFault, isRequest, requestOf, restart, type Plan, type Step } from '../format/plan';
 import type { Shown } from '../format/planFile';
 import { access } from '../draw/requests';
+import { without } from '../format/shapes';
 import { describePlanned } from '../format/traits';
+import type { CaseResult } from '../run/caseResult';
 import type { Ground } from '../run/ground';
-import { runCase, type CaseOptions, type CaseResult } from '../run/runCase';
+import { runCase, type CaseOptions } from '../run/runCase';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/sender';
 import { observeOutage } from './outage';
@@ -40,7 +42,6 @@ export interface Subject {
 
 const CONTROL_USER = 'control';
 const CLUSTER_SIZE = 3;
-const restart: readonly Step[] = [{ f: 'kill', member: 'all' }, { f: 'recover' }];
 /** These steps are no requests, but need no permission either. */
 const clientSteps: readonly Step['f'][] = [
   'wait',
@@ -56,6 +57,8 @@ const ladder: readonly Sender[] = ['writer', 'reader', 'user', 'anonymous'];
 export async function runControls(subject: Subject, options: ControlOptions): Promise<Controls> {
   // A live cluster must keep its members and users, and a plan that never recurred shows nothing.
   if (options.scope.isLive || subject.shows.failures === 0) return {};
+  // The ledger has neither users nor steps without a fault.
+  if (subject.plan.cluster.ledger !== undefined) return {};
   return new ControlRuns(subject, options).run();
 }
 
@@ -104,13 +107,13 @@ class ControlRuns {
       this.shows = { ...shows, phase: 'steps' };
       if (!(await this.recurs(this.plan))) this.shows = shows;
     }
-    const steps = this.plan.steps.filter((step) => !isFault(step) && step.f !== 'recover');
-    const hasFaults = this.plan.steps.some(isFault);
+    const steps = this.plan.steps.flatMap(withoutFault);
+    const hasFaults = this.plan.steps.some(hasFault);
     const withoutFaults = hasFaults ? await this.recurs({ ...this.plan, steps }) : undefined;
     if (isTimeout) return { withoutFaults };
     if (withoutFaults) this.plan = { ...this.plan, steps };
     const effect = shows.crash ? await this.effectOfCrash() : await this.effectOfFailure();
-    if (this.plan.steps.some(isFault)) return { withoutFaults, ...effect };
+    if (this.plan.steps.some(hasFault)) return { withoutFaults, ...effect };
     const crashRequest = shows.crash && (await this.crashRequest());
     return { withoutFaults, ...effect, crashRequest, ...(await this.senders()) };
   }
@@ -134,9 +137,9 @@ class ControlRuns {
 
   /** The plan on a larger cluster, if its own has a single member. */
   private get enlarged(): Plan | undefined {
-    const { cluster, steps } = this.plan;
+    const { cluster } = this.plan;
     if (cluster.members >= CLUSTER_SIZE) return undefined;
-    return { cluster: { ...cluster, members: CLUSTER_SIZE }, steps };
+    return { ...this.plan, cluster: { ...cluster, members: CLUSTER_SIZE } };
   }
 
   private async effectOfCrash(): Promise<Controls> {
@@ -159,20 +162,20 @@ class ControlRuns {
     // A restart needs earlier steps whose effect may outlast it. It would end a stream or a race.
     const at = this.shows.phase === 'steps' ? steps.length - 1 : steps.length;
     const isInterruptible = (step: Step): boolean =>
-      !isFault(step) && step.f !== 'watch' && step.afterMs === undefined && !('clients' in step);
+      !hasFault(step) && step.f !== 'watch' && step.afterMs === undefined && !('clients' in step);
     if (at < 1 || !steps.every(isInterruptible)) return { onThreeMembers };
     const restarted = { ...plan, steps: steps.toSpliced(at, 0, ...restart) };
     return { onThreeMembers, afterRestart: await this.recurs(restarted) };
   }
 
   private async crashRequest(): Promise<string | undefined> {
-    const { cluster, steps } = this.plan;
+    const { steps } = this.plan;
     const last = steps.at(-1);
     if (last === undefined || !isRequest(last) || last.afterMs !== undefined) return undefined;
     const { isMinimal, phase = 'steps' } = this.shows;
     if (phase !== 'steps') return undefined;
     const isNeeded =
-      isMinimal || (await this.recurs({ cluster, steps: steps.slice(0, -1) })) === false;
+      isMinimal || (await this.recurs({ ...this.plan, steps: steps.slice(0, -1) })) === false;
     return isNeeded ? describePlanned(requestOf(last)) : undefined;
   }
 
@@ -220,13 +223,19 @@ async function runToRest(plan: Plan, scene: Scene, options: CaseOptions): Promis
   return replies.every(isAnswer) ? result : { ...result, doubt: 'a member did not respond' };
 }
 
+function withoutFault(step: Step): readonly Step[] {
+  if (!isRequest(step)) return hasFault(step) || step.f === 'recover' ? [] : [step];
+  return [without(step, 'fault')];
+}
+
 function switchesAuthentication(step: Step): boolean {
   if (step.f === 'call') return step.rpc === 'authEnable' || step.rpc === 'authDisable';
   return step.f === 'access' && (step.value.change === 'enable' || step.value.change === 'disable');
 }
 
 /** Turns authentication on, and has one sender make the requests from this index on. */
-function sentBy(sender: Sender, { cluster, steps }: Plan, from: number): Plan {
+function sentBy(sender: Sender, plan: Plan, from: number): Plan {
+  const { steps } = plan;
   const user = sender === 'anonymous' ? '' : sender === 'root' ? ROOT_ROLE : CONTROL_USER;
   const setup: Step[] = [];
   if (sender === 'writer' || sender === 'reader') {
@@ -236,5 +245,5 @@ function sentBy(sender: Sender, { cluster, steps }: Plan, from: number): Plan {
   }
   if (!steps.some(switchesAuthentication)) setup.push(access({ change: 'enable' }));
   const sent = steps.map((step, i) => (i >= from && isRequest(step) ? { ...step, user } : step));
-  return { cluster, steps: [...setup, ...sent] };
+  return { ...plan, steps: [...setup, ...sent] };
 }

@@ -2,14 +2,19 @@
  * The defects that a search has found. They decide whether another failure is worth shrinking, and
  * which steps later cases leave out, so that a frequent defect does not hide the rare ones.
  */
+import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import type { Script } from '../../../reports/runReport';
+import type { Unsynced } from '../../crashState';
 import { featuresOf } from '../format/requestFeatures';
 import type { FeatureName } from '../draw/features';
-import { isEtcdRequest, requestOf, type Plan, type Step } from '../format/plan';
+import { requestOf, type Plan, type Step } from '../format/plan';
 import type { Shown } from '../format/planFile';
+import { isEtcdRequest } from '../format/requestShapes';
+import { isUsual } from '../format/requestTraits';
+import type { Symptom } from '../format/symptoms';
 import { featuresOfStep, traitsOfCluster, traitsOfStep } from '../format/traits';
+import type { Phase } from '../run/caseResult';
 import type { Failure } from '../run/failure';
-import type { Phase } from '../run/runCase';
 
 /** A failure with the features that its case had used. */
 export type Sighting = Pick<Counterexample, 'failure' | 'used'>;
@@ -22,6 +27,7 @@ export interface Counterexample {
   readonly script?: Script;
   readonly lines: readonly string[];
   readonly phase: Phase;
+  readonly unsynced?: Unsynced | undefined;
 }
 
 export interface Defect extends Counterexample {
@@ -67,6 +73,15 @@ const incidental: readonly FeatureName[] = [
   'transactions',
 ];
 
+/** These symptoms would recur in many requests, whose other fields must still be compared. */
+const commonSymptoms: readonly Symptom[] = [
+  'wrong-versions',
+  'wrong-revision',
+  'no-revision',
+  'keys-only-lease:range',
+  'keys-only-lease:txn',
+  'wrong-response:leaseGrant',
+];
 const states: readonly FeatureName[] = ['alarms', 'quota', 'kill', 'stop', 'snapshot'];
 
 /** Returns the features that a defect needs. A stop and a kill are both a restart. */
@@ -83,7 +98,7 @@ export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[
   if (step === undefined || dependsOnRequest !== true) return [];
   if (step.f === 'watch') return traitsOfStep(step).filter((trait) => trait.startsWith('watch '));
   const isKeyRequest = isEtcdRequest(step) && ['range', 'put', 'delete', 'txn'].includes(step.f);
-  const options = isKeyRequest ? featuresOf([requestOf({ ...step, padding: 0 }) as never])[0]! : [];
+  const options = isKeyRequest ? featuresOf([requestOf({ ...step, padding: 0 })])[0]! : [];
   return options.filter((option) => option !== 'txn' && option !== 'nested txn');
 }
 
@@ -103,6 +118,7 @@ export function explains(defect: Sighting, { failure, used }: Sighting): boolean
     ignored === failure.ignored &&
     states.some((name) => defect.used.has(name) && !ofRequest.includes(name));
   if (symptom !== failure.symptom && !isOfState) return false;
+  if (failure.proven !== undefined) return issuesOf(failure) === issuesOf(defect.failure);
   if (failure.crash !== undefined) return true;
   const traits = failure.step === undefined ? [] : traitsOfStep(failure.step);
   const present = [
@@ -121,11 +137,36 @@ export function explains(defect: Sighting, { failure, used }: Sighting): boolean
   );
 }
 
-/** Removes the steps that would complete the plan of a defect which always recurs. */
-export function avoiding(defects: readonly Pick<Defect, 'plan' | 'replays'>[], plan: Plan): Plan {
+/** One signature of a ledger can stand for several upstream issues, which its traits tell apart. */
+function issuesOf({ proven }: Failure): string {
+  return String(proven && candidateIssues(proven.check.id, proven.finding).map(({ id }) => id));
+}
+
+/** Whether a wrong response leaves the state right, and is too common to be avoided. */
+function isIgnorable({ plan, failure: { symptom, step, reply, ignored } }: Defect): boolean {
+  if (step === undefined || reply?.type !== 'served' || ignored !== undefined) return false;
+  if (commonSymptoms.includes(symptom)) return true;
+  const isWrite = step.f === 'put' || step.f === 'delete';
+  return isWrite && plan.steps.every((one) => isUsual(new Set(traitsOfStep(one))));
+}
+
+/**
+ * Keeps a plan away from the defects that always recur. It ignores their symptom if that is
+ * enough, and otherwise loses the steps that would complete their plans.
+ */
+export function avoiding(defects: readonly Defect[], plan: Plan): Plan {
+  const certain = defects.filter(
+    ({ replays }) => replays.runs > 0 && replays.failures === replays.runs,
+  );
+  const ignores = [...new Set(certain.filter(isIgnorable).map(({ failure }) => failure.symptom))];
+  const avoided = certain.filter((defect) => !isIgnorable(defect));
+  return { ...withoutPlansOf(avoided, plan), ...(ignores.length > 0 && { ignores }) };
+}
+
+/** Removes the steps that would complete the plan of one of these defects. */
+export function withoutPlansOf(defects: readonly Pick<Defect, 'plan'>[], plan: Plan): Plan {
   const clusterTraits = traitsOfCluster(plan.cluster);
   const patterns = defects
-    .filter(({ replays }) => replays.runs > 0 && replays.failures === replays.runs)
     .filter((defect) =>
       traitsOfCluster(defect.plan.cluster).every((one) => clusterTraits.includes(one)),
     )

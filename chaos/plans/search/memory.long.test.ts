@@ -14,7 +14,7 @@ import { planText } from '../format/planFile';
 import type { Counterexample } from './defects';
 import { Memory } from './memory';
 import { resultsOf } from './results';
-import { Search } from './search';
+import { drawing, Search } from './search';
 import { after, stubGround, type StubDefect } from './testing';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-memory-'));
@@ -41,8 +41,15 @@ async function night(
   });
   const stored = plansOfRun({ properties: earlier });
   const memory = new Memory({ stored, crashes: [], ground, scope, directory, signal: stop.signal });
-  const options = { ground, memory, plans: plansOf(scope), sizes: [1], cases: 150, directory };
-  const search = new Search({ ...options, random: new Random(seed), signal: stop.signal });
+  const options = {
+    ground,
+    memory,
+    choose: drawing(plansOf(scope), new Random(seed)),
+    sizes: [1],
+    cases: 150,
+    directory,
+  };
+  const search = new Search({ ...options, signal: stop.signal });
   await search.run();
   const results = resultsOf(search, scope, 150);
   const fresh = results.flatMap(({ finding }) =>
@@ -169,7 +176,13 @@ it.each([
 ])('after the steps %j, a stored defect explains another symptom: %s', async (faults, expected) => {
   const damage = after('kill', 'stop');
   const plan = { cluster: { members: 1 }, steps: [{ f: 'kill' }, { f: 'stop' }] } as const;
-  const shows = { signature: 'a', title: '', symptom: 'stop after kill', runs: 3, failures: 3 };
+  const shows = {
+    signature: 'a',
+    title: '',
+    symptom: 'rule:stop after kill' as const,
+    runs: 3,
+    failures: 3,
+  };
   const stored = [
     { names: [], text: planText(plan, { ...shows, phase: 'checks', isMinimal: true }) },
   ];
@@ -184,7 +197,7 @@ it.each([
     signal,
   });
   const steps = [...faults.map((f) => ({ f }) as Step), op.range('a')];
-  const failure = { symptom: 'wrong read', step: steps.at(-1) };
+  const failure = { symptom: 'rule:wrong read', step: steps.at(-1) };
   const found = { plan: { ...plan, steps }, failure } as unknown as Counterexample;
   expect(await memory.explains(found)).toBe(expected);
 });

@@ -13,7 +13,7 @@ import type { Plan } from '../format/plan';
 import { parsePlan, writePlan, type Shown } from '../format/planFile';
 import type { Failure } from '../run/failure';
 import type { Ground } from '../run/ground';
-import { avoiding, needsOf, type Counterexample, type Defect, type Stored } from './defects';
+import { needsOf, withoutPlansOf, type Counterexample, type Defect, type Stored } from './defects';
 import { replayOnce } from './replay';
 import { actionsOf, isSubset, isVariant, narrowedTo, otherForms, type Profile } from './variants';
 
@@ -93,8 +93,10 @@ export class Memory {
     const { failure, plan } = sighting;
     for (const entry of await this.withSymptomOf(failure)) {
       if (entry.defect === undefined) continue;
-      const hasItsSteps = avoiding([entry.defect], plan).steps.length < plan.steps.length;
-      if (failure.crash !== undefined || hasItsSteps) return true;
+      const { runs, failures } = entry.defect.replays;
+      const rest = withoutPlansOf(runs > 0 && failures === runs ? [entry.defect] : [], plan);
+      const hasItsSteps = rest.steps.length < plan.steps.length;
+      if (failure.crash ?? failure.proven ?? hasItsSteps) return true;
       // A plan that is not minimal has too many kinds of step to narrow a case down.
       if (!entry.defect.isMinimal) continue;
       const shows = { ...entry.shows, symptom: failure.symptom, phase: 'probes' } as const;

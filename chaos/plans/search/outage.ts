@@ -1,9 +1,10 @@
 /** Observes a cluster after a crash: how many members it takes, and whether they come back. */
 import type { Outage } from '../../../models/controls';
 import { op } from '../../../src/history';
+import { healCompanions, inOrder, startStopped } from '../../faults/healing';
 import { TargetError } from '../../target';
 import { hasLostPort } from '../../targets/exitReason';
-import { pause, settleAll, waitUntil, WaitTimeout } from '../../wait';
+import { pause, waitUntil, WaitTimeout } from '../../wait';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/sender';
 
@@ -13,10 +14,7 @@ const LIMIT_MS = 10_000;
 const EXIT_DELAY_MS = 300;
 
 /** Restarts the crashed members, so the case must be over. @throws if the run is stopped. */
-export async function observeOutage(
-  scene: Scene,
-  signal: AbortSignal,
-): Promise<Outage | undefined> {
+export async function observeOutage(scene: Scene, signal: AbortSignal): Promise<Outage> {
   const { cluster, names } = scene;
   const { client } = scene.sender;
   const exitCount = (): number => cluster.unexpectedExits().length;
@@ -45,21 +43,23 @@ export async function observeOutage(
     return true;
   };
 
-  const isSettled = await reaches(() => !hasQuorum() || allServe(survivors()));
+  const isCompanionDown = cluster.unexpectedExits().some(({ isCompanion }) => isCompanion);
+  const isSettled =
+    !isCompanionDown && (await reaches(() => !hasQuorum() || allServe(survivors())));
   const crashed = names.filter(hasCrashed);
-  // Only a companion of the members has crashed, such as their database.
-  if (crashed.length === 0) return undefined;
   const othersServe = isSettled ? hasQuorum() : undefined;
   const outage = { members: names.length, crashed: crashed.length, othersServe };
   if (!cluster.capabilities.has('kill')) return outage;
   const countBefore = exitCount();
-  await settleAll(crashed.map((name) => cluster.start(name))).catch((error: unknown) => {
+  // A companion of the members may have crashed too, such as their database.
+  const restarted = crashed.length > 0 ? crashed : names;
+  await inOrder(healCompanions, startStopped)(cluster, restarted).catch((error: unknown) => {
     if (!(error instanceof TargetError)) throw error;
   });
-  const isKnown = await reaches(() => exitCount() > countBefore || allServe(crashed));
+  const isKnown = await reaches(() => exitCount() > countBefore || allServe(restarted));
   if (!isKnown || cluster.unexpectedExits().some(hasLostPort)) return outage;
   const again = cluster.unexpectedExits().slice(countBefore);
-  if (again.some(({ member }) => crashed.includes(member)))
+  if (again.some(({ member, isCompanion }) => isCompanion ?? crashed.includes(member)))
     return { ...outage, afterRestart: 'crashes' };
   // The restart has restored a quorum, and a survivor has then applied the fatal entry.
   const total = names.filter(hasCrashed).length;

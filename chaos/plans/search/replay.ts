@@ -10,6 +10,7 @@ import type { Counterexample } from './defects';
 export interface Replayed {
   readonly found?: Counterexample;
   readonly doubt?: string;
+  readonly isReused?: boolean | undefined;
 }
 
 export async function replayOnce(

@@ -1,6 +1,7 @@
 /** Turns the defects and counts of a search into check results and notes. */
 import { defineCheck, findingOf, type Finding, type FindingDetails } from '../../../models';
 import type { Check, Trigger } from '../../../models/check';
+import type { Controls } from '../../../models/controls';
 import {
   comparisonLines,
   failed,
@@ -16,16 +17,17 @@ import type { CheckResult, Evidence } from '../../../reports';
 import { INCIDENTAL } from '../../../reports/diagnosis/upstreamIssue';
 import { counted, listed } from '../../../src/basics/words';
 import { crashFinding, panicFields } from '../../checks/crash';
-import { numbered } from '../run/checks';
-import { triggerOfStep } from '../format/requestFeatures';
 import type { Scope } from '../draw/drawPlan';
 import { featureNames } from '../draw/features';
-import { isEtcdRequest, isFault, type Step } from '../format/plan';
+import { hasFault, type Step } from '../format/plan';
 import { planText, type Shown } from '../format/planFile';
+import { needsRoot } from '../format/requestFeatures';
+import { isEtcdRequest } from '../format/requestShapes';
+import { phraseOf } from '../format/symptoms';
 import { causesOfServing, describePlanned, featuresOfStep } from '../format/traits';
 import { traitsOfCluster, traitsOfSteps } from '../format/traits';
 import { nameOfRequest } from '../run/responses';
-import { withControls } from './controls';
+import { runControls, withControls, type ControlOptions } from './controls';
 import { describeUnconfirmed, needsOf, type Defect } from './defects';
 import type { Search } from './search';
 
@@ -44,11 +46,11 @@ export const workCheck = defineCheck({
   title: 'The search completed its generated cases',
 });
 
-function triggerOf(steps: readonly Step[]): Trigger {
-  if (steps.some(isFault)) return 'fault';
+export function triggerOf(steps: readonly Step[]): Trigger {
+  if (steps.some(hasFault)) return 'fault';
   const isOrdinary = (step: Step): boolean =>
     step.f === 'call'
-      ? triggerOfStep(step) === 'client'
+      ? !needsRoot(step)
       : isEtcdRequest(step) ||
         ['watch', 'scan', 'wait', 'fill', 'progress', 'unwatch'].includes(step.f);
   // Without a step, the failure comes from the cluster's settings.
@@ -58,8 +60,18 @@ function triggerOf(steps: readonly Step[]): Trigger {
 /** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
 export function storyOf(defect: Defect): readonly TraceLine[] {
   const { lines, failure } = defect;
-  const shown = offendingAt(lines, failure.line ?? -1);
-  return [describeReplays(defect), ...shown, ...comparisonLines(failure.actual, failure.expected)];
+  const { proven, line = -1, actual, expected } = failure;
+  const trace = proven?.lines ?? [
+    ...offendingAt(lines, line),
+    ...comparisonLines(actual, expected),
+  ];
+  return [describeReplays(defect), ...unfinishedNote(defect), ...trace];
+}
+
+export function unfinishedNote({ plan }: Defect): readonly string[] {
+  return plan.isUnfinished
+    ? ['Its shrinking was cut short. To continue that, run it with --plan.']
+    : [];
 }
 
 function describeReplays({ replays: { runs, failures }, earlier }: Defect): string {
@@ -93,7 +105,7 @@ export function detailsOf(defect: Defect): FindingDetails {
     expected,
     traits: [
       ...new Set([
-        symptom,
+        phraseOf(symptom),
         ...(hasTraits ? traitsOf(defect) : []),
         ...(defect.distinction ? [INCIDENTAL] : []),
       ]),
@@ -118,6 +130,18 @@ export function shownBy(defect: Defect, { signature, title }: Finding): Shown {
   return { ...shows, ...(crash && { crash: panicFields(crash) }) };
 }
 
+export function controlsOf(
+  defect: Defect,
+  finding: Finding,
+  options: ControlOptions,
+): Promise<Controls> {
+  const { plan, failure } = defect;
+  return runControls(
+    { plan, shows: shownBy(defect, finding), isTimeout: failure.isTimeout },
+    options,
+  );
+}
+
 /** Adds the plan from which a later run replays the defect, and the names that it had before. */
 export function withPlan(finding: Finding, defect: Defect): Finding {
   const { plan, failure, replays, earlier } = defect;
@@ -134,7 +158,12 @@ export function withPlan(finding: Finding, defect: Defect): Finding {
 
 export function findingOfDefect(defect: Defect): Finding {
   const { failure, replays, distinction, earlier } = defect;
-  const { kind, symptom, sent, crash } = failure;
+  const { kind, symptom, sent, crash, proven } = failure;
+  if (proven !== undefined) {
+    const { finding } = proven;
+    const repeats = replays.runs > 0 && { replays: replays.runs, reproduced: replays.failures };
+    return { ...finding, planFile: defect.planFile, counts: { ...finding.counts, ...repeats } };
+  }
   const details = detailsOf(defect);
   // The faults of a plan that was not shrunk may be irrelevant. Only lost data is blamed on them.
   const { trigger, ...untriggered } = details;
@@ -148,7 +177,7 @@ export function findingOfDefect(defect: Defect): Finding {
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
   return findingOf(kind, {
     ...(isUnproven ? untriggered : details),
-    signature: ['explore', symptom, needs.join('+'), distinction]
+    signature: ['explore', phraseOf(symptom), needs.join('+'), distinction]
       .filter(Boolean)
       .join(':')
       .replaceAll(/:? /g, '-'),
@@ -194,7 +223,7 @@ export function workResult(
 ): CheckResult {
   const { totals, doubts } = search;
   const evidence = evidenceOf(search, scope);
-  const [unconfirmed] = search.unconfirmed;
+  const [unconfirmed] = search.register.unconfirmed;
   if (unconfirmed) return inconclusive(check, evidence, describeUnconfirmed(unconfirmed));
   if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
   const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
@@ -209,7 +238,7 @@ export function resultsOf(
   casesMin: number,
   stopReason?: string,
 ): readonly CheckResult[] {
-  const { allDefects, sightings } = search;
+  const { allDefects, sightings } = search.register;
   if (allDefects.length === 0) return [workResult(casesCheck, search, scope, casesMin, stopReason)];
   const evidence = evidenceOf(search, scope);
   return allDefects.map((defect, i) => {
@@ -224,11 +253,16 @@ export function resultsOf(
       ...evidence.counts,
       ...(failedCases && { 'first failed case': caseNumber, 'failed cases': failedCases }),
     };
-    return failed(numbered(casesCheck, i + 1), { ...evidence, seconds, counts }, finding, {
-      title: finding.title,
-      ...withSteps(storyOf(defect)),
-      script: defect.script,
-    });
+    return failed(
+      numbered(defect.failure.proven?.check ?? casesCheck, i + 1),
+      { ...evidence, seconds, counts },
+      finding,
+      {
+        title: finding.title,
+        ...withSteps(storyOf(defect)),
+        script: defect.script,
+      },
+    );
   });
 }
 
@@ -264,4 +298,9 @@ export function doubtsText({ doubts }: Search): string {
   return doubts
     .map(({ reason, lines }) => [...lines, `no verdict: ${reason}`, ''].join('\n'))
     .join('\n');
+}
+
+/** Names the result for a defect of a check. The second and later ones get a number. */
+export function numbered({ id, title }: Check, number: number): Pick<Check, 'id' | 'title'> {
+  return number === 1 ? { id, title } : { id: `${id}-${number}`, title: `${title} (${number})` };
 }

@@ -12,9 +12,10 @@ import type { Plan, Step } from '../format/plan';
 import { readPlan } from '../format/planFile';
 import type { Failure } from '../run/failure';
 import type { Ground } from '../run/ground';
-import { explains } from './defects';
+import { explains, type Defect as Found } from './defects';
+import type { Budget } from './investigation';
 import { resultsOf } from './results';
-import { Search } from './search';
+import { drawing, Search } from './search';
 import { shrinkPlan } from '../shrink/shrinkPlan';
 import { after, stubGround, type StubDefect as Defect } from './testing';
 
@@ -39,9 +40,8 @@ async function searchWith(
   const ground = stubGround(defect, changes, doubt);
   const search: Search = new Search({
     ground,
-    plans: plans(scope),
+    choose: drawing(plans(scope), new Random('1')),
     sizes: [1, 3],
-    random: new Random('1'),
     cases: 60,
     hasTime: () => search.totals.cases < spareCases,
     directory,
@@ -70,7 +70,7 @@ it('a failure shrinks to the members, flags and steps that it needs', async () =
     plan.cluster.flags?.includes('--b') ? after('kill', 'compact')(step, before, plan) : undefined,
   );
   expect(results).toMatchObject([
-    { finding: { signature: 'explore:compact-after-kill:compaction+restart' } },
+    { finding: { signature: 'explore:rule-compact-after-kill:compaction+restart' } },
   ]);
   expect(results[0]!.counterexample!.lines[0]).toBe('This plan failed again in 3 of 3 replays.');
   expect(readPlan(search.defects[0]!.planFile)).toMatchObject({
@@ -84,8 +84,8 @@ it('a frequent defect is shrunk once, and hides no other', async () => {
     (...given) => after('put', 'put')(...given) ?? after('pause', 'watch')(...given),
   );
   expect(search.defects.map(({ failure }) => failure.symptom).sort()).toEqual([
-    'put after put',
-    'watch after pause',
+    'rule:put after put',
+    'rule:watch after pause',
   ]);
   expect(search.totals.attempts).toBeLessThan(80);
 });
@@ -141,7 +141,7 @@ it.each([
 ])('an unchecked permission for %s may explain those of other requests', (_, step, expected) => {
   const used = new Set(['auth', 'alarms'] as const);
   const unchecked = (one: Step) =>
-    ({ symptom: one.f, step: one, ignored: 'permissions' }) as Failure;
+    ({ symptom: `rule:${one.f}`, step: one, ignored: 'permissions' }) as unknown as Failure;
   expect(
     explains({ failure: unchecked(step), used }, { failure: unchecked(op.delete('a')), used }),
   ).toBe(expected);
@@ -156,7 +156,7 @@ it('attempts that start early change nothing in the shrunk plan', async () => {
   };
   for (const plan of fc.sample(plans(scope), { seed: 1, numRuns: 10 })) {
     const shrunk = (lookahead: number) =>
-      shrinkPlan(plan, attempt, { sizes: [1, 3] }, () => lookahead);
+      shrinkPlan(plan, attempt, { sizes: [1, 3], lookaheadOf: () => lookahead });
     expect(await shrunk(2)).toEqual(await shrunk(0));
   }
 });
@@ -177,10 +177,9 @@ describe('a failure whose retries do not finish', () => {
       return Promise.reject(new Error('stopped'));
     };
     return new Search({
-      ground: { run } as Ground,
-      plans: fc.constant(plan),
+      ground: { run },
+      choose: () => ({ plan }),
       sizes: [1],
-      random: new Random('1'),
       cases: 1,
       directory,
       signal: stop.signal,
@@ -193,7 +192,7 @@ describe('a failure whose retries do not finish', () => {
     const [result] = resultsOf(search, scope, 0);
     expect(result).toMatchObject({ verdict: 'unknown' });
     expect(result!.reason).toMatch(/^a failure could not be confirmed.*: x; expected: y/);
-    expect(readPlan(search.unconfirmed[0]!.planFile)).toEqual(plan);
+    expect(readPlan(search.register.unconfirmed[0]!.planFile)).toEqual(plan);
     expect(search.doubts.map(({ reason }) => reason).join()).not.toContain('did not recur');
   });
 
@@ -207,5 +206,47 @@ describe('a failure whose retries do not finish', () => {
     const search = failingOnce(false, 'stop');
     await expect(search.replay(plan, 'plan.json')).rejects.toThrow('stopped');
     expect(resultsOf(search, scope, 1)).toMatchObject([{ verdict: 'fail' }]);
+  });
+});
+
+describe('a failure whose budget is spent', () => {
+  const steps: readonly Step[] = [
+    { f: 'kill' },
+    ...Array.from({ length: 40 }, () => op.put('a', '1')),
+    { f: 'compact', value: { revision: -1 } },
+  ];
+  const plan: Plan = { cluster: { members: 1 }, steps };
+  const searchWithin = (budget: Partial<Budget>, onRun?: () => void) =>
+    new Search({
+      ground: stubGround(after('kill', 'compact'), {}, undefined, onRun),
+      choose: () => ({ plan }),
+      sizes: [1],
+      cases: 1,
+      budget,
+      directory,
+      signal: new AbortController().signal,
+    });
+
+  it('says so, and a replay of its file continues the shrinking', async () => {
+    const first = searchWithin({ members: 1 });
+    await first.run();
+    const [{ planFile, isMinimal }] = first.defects as [Found];
+    expect(isMinimal).toBe(false);
+    expect(resultsOf(first, scope, 1)[0]!.counterexample!.lines[1]).toContain('cut short');
+
+    const second = searchWithin({});
+    await second.replay(readPlan(planFile), planFile);
+    expect(second.defects).toMatchObject([{ isMinimal: true, plan: { steps: { length: 2 } } }]);
+    expect(readPlan(second.defects[0]!.planFile)).not.toHaveProperty('isUnfinished');
+  });
+
+  it('is charged for the waiting of each run, replays included', async () => {
+    let nowMs = 0;
+    const clock = jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
+    const search = searchWithin({ ms: 50_000 }, () => (nowMs += 20_000));
+    await search.run().finally(() => clock.mockRestore());
+    // Three runs use up the time, and one replay decides that the failure counts.
+    expect(search.totals.attempts).toBe(4);
+    expect(search.defects).toMatchObject([{ replays: { runs: 1, failures: 1 } }]);
   });
 });

@@ -1,111 +1,93 @@
 /**
- * Runs generated cases side by side, shrinks each new failure, and goes on.
- *
- * Invariant: case number n has the same plan for a seed on any machine, except for steps that are
- * left out because of a defect that was found before.
+ * The loop of every search. It runs the plans that its caller chooses, shrinks each new failure,
+ * and goes on.
  */
-import { join } from 'node:path';
-
 import fc from 'fast-check';
 import type { Controls } from '../../../models/controls';
-import { sum } from '../../../src/basics/lists';
 import type { Random } from '../../random';
 import { SAMPLE_MS } from '../../schedule/admission';
 import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
-import { writePlan } from '../format/planFile';
-import { featuresOfStep } from '../format/traits';
-import type { Failure } from '../run/failure';
-import type { Ground, RunOptions } from '../run/ground';
-import type { CaseResult } from '../run/runCase';
-import { avoiding, describeUnconfirmed, explains } from './defects';
-import type { Counterexample, Defect, Sighting, Unconfirmed } from './defects';
-import type { Entry, Memory } from './memory';
-import type { Replayed } from './replay';
-import { shrinkPlan, type ShrinkLimits } from '../shrink/shrinkPlan';
+import { planAsRun, type CaseResult } from '../run/caseResult';
 
-export interface SearchOptions extends ShrinkLimits {
-  readonly ground: Ground;
-  /** The defects that are known from the start. Their plans run before any case. Default none. */
-  readonly memory?: Memory;
-  readonly plans: fc.Arbitrary<Plan>;
-  readonly random: Random;
-  /** How many cases must reach a verdict. */
-  readonly cases: number;
+import type { Failure } from '../run/failure';
+import type { Ground } from '../run/ground';
+import { type RunOptions } from '../run/ground';
+import type { ShrinkLimits } from '../shrink/shrinkPlan';
+import { avoiding, type Counterexample, type Defect, type Sighting } from './defects';
+import { Investigation, replayCounts, type Budget } from './investigation';
+import type { Entry } from './memory';
+import { Register, type RegisterOptions, type Source } from './register';
+import type { Replayed } from './replay';
+
+/** One case to run. */
+export interface Choice {
+  readonly plan: Plan;
+  /** Gets the result, before any failure in it is investigated. */
+  readonly onResult?: (result: CaseResult) => void;
+}
+
+/** Chooses the case with this number, from 1. It may steer clear of the `known` defects. */
+export type Choose = (number: number, known: readonly Defect[]) => Choice;
+
+export interface SearchOptions extends ShrinkLimits, RegisterOptions {
+  readonly ground: Pick<Ground, 'run'>;
+  readonly choose: Choose;
+  /** How many cases must reach a verdict, or a function that says whether one more is needed. */
+  readonly cases: number | (() => boolean);
   /** Whether there is time for more cases than that. Default: there is none. */
   readonly hasTime?: () => boolean;
   /** Whether another case may start beside the running ones. Default: they run one at a time. */
   readonly hasRoom?: (runningCount: number) => boolean;
   /** If set, the search ignores all other failures, and ends at the first of these. */
   readonly isSought?: (failure: Failure) => boolean;
-  /** How many members the shrinking of one failure may start in all. Default 300. */
-  readonly shrinkMembersMax?: number;
-  /** Where the plans and logs of defects are kept. */
-  readonly directory: string;
+  /** What one failure may cost. Default: 300 members and four minutes. */
+  readonly budget?: Partial<Budget>;
+  /** Whether plans share clusters where they can. Replays never do. Default false. */
+  readonly mayReuse?: boolean;
   readonly signal: AbortSignal;
   readonly onProgress?: () => void;
-  readonly onDefect?: (defect: Defect) => void;
   /** Makes the control runs of a defect, once it is recorded. Default: there are none. */
   readonly measure?: (defect: Defect) => Promise<Controls>;
 }
 
-const SHRINK_MEMBERS_MAX = 300;
-/** Attempts that wait for elections or timeouts overlap, or one failure would take many minutes. */
-const SLOW_LOOKAHEAD = 2;
-/** A failure that a busy machine can cause must recur this often. */
-const REPEATS_MIN = 2;
-/** While a plan is shrunk, a wait fails sooner. The result is confirmed with the whole time. */
-const SHRINK_PATIENCE_MS = 6_000;
-/** A failure is given up as a rare race if it does not recur in this many runs. */
-const FIRST_TRIES = 5;
-/** A shrunk plan is replayed this often, and more often if it does not always fail. */
-const replayCounts = { usual: 3, race: 10, expensive: 2 };
+const usualBudget: Budget = { members: 300, ms: 240_000 };
 const noReplays = { runs: 0, failures: 0 };
 /** One case in this many keeps the steps of known defects, which may hide other ones. */
 const UNFILTERED_EVERY = 8;
 /** The search gives up once this many cases, and half of all, have had no verdict. */
 const DOUBTS_MAX = 12;
-
 /** A failure that looks like a known defect is shrunk all the same at these sightings of it. */
 const recheckedSightings = [2, 6, 18, 54, 162];
-const racyFeatures: readonly FeatureName[] = ['concurrency', 'contention', 'cancellation', 'load'];
 
-/** Where a failure comes from. Only a plan that the user gave has a `planFile` already. */
-interface Source extends Pick<Defect, 'caseNumber' | 'earlier'> {
-  readonly planFile?: string;
-  /** Whether its shrinking came to an end. Default false. */
-  readonly isShrunk?: boolean;
+/** Draws each case from its number and the seed, whatever the machine and the earlier cases. */
+export function drawing(plans: fc.Arbitrary<Plan>, random: Random): Choose {
+  return (number, known) => {
+    const seed = random.stream(String(number)).integer(2 ** 31);
+    const plan = fc.sample(plans, { seed, numRuns: 1 })[0]!;
+    return { plan: number % UNFILTERED_EVERY === 0 ? plan : avoiding(known, plan) };
+  };
 }
 
 export class Search {
-  readonly defects: Defect[] = [];
+  readonly register: Register;
   /** The cases that ended without a verdict. */
   readonly doubts: { readonly reason: string; readonly lines: readonly string[] }[] = [];
   readonly totals = { cases: 0, answered: 0, compared: 0, denied: 0, attempts: 0 };
   /** The features of each case that reached a verdict. */
   readonly coverage: ReadonlySet<FeatureName>[] = [];
-  /** How many cases showed each defect. */
-  readonly sightings = new Map<Defect, number>();
-  private readonly unsettled: Unconfirmed[] = [];
   readonly controls = new Map<Defect, Controls>();
-  private readonly startMs = performance.now();
   /** The failures that are being shrunk. */
   private readonly suspects = new Set<Counterexample>();
   private startedCount = 0;
-  private fileCount = 0;
 
-  constructor(private readonly options: SearchOptions) {}
-
-  /** The new defects, and then the stored ones that this build still has. */
-  get allDefects(): readonly Defect[] {
-    return [...this.defects, ...(this.options.memory?.defects ?? [])];
+  constructor(private readonly options: SearchOptions) {
+    this.register = new Register(options);
   }
 
-  /** The failures that were neither confirmed nor ruled out. They prevent a pass. */
-  get unconfirmed(): readonly Unconfirmed[] {
-    const symptoms = this.allDefects.map(({ failure }) => failure.symptom);
-    return this.unsettled.filter(({ failure }) => !symptoms.includes(failure.symptom));
+  get defects(): readonly Defect[] {
+    return this.register.defects;
   }
 
   /** Searches until the work is done. After an abort, the results so far remain. */
@@ -113,21 +95,24 @@ export class Search {
     const { hasRoom, signal, memory } = this.options;
     const stored = [...(memory?.entries ?? [])];
     const running = new Set<Promise<unknown>>();
+    // The control runs of a defect decide nothing about later cases, so those do not wait for them.
+    let measuring: Promise<unknown> = Promise.resolve();
     let error: Error | undefined;
+    const keepError = (cause: Error): void => void (error ??= cause);
     for (;;) {
       const isWanted = error === undefined && (stored.length > 0 || this.needsCase);
       if (isWanted && (running.size === 0 || hasRoom?.(running.size))) {
         const entry = stored.shift();
-        const work: Promise<unknown> = (
-          entry ? this.runStored(entry) : this.runCase(++this.startedCount)
-        )
-          .then(() => this.measureNew())
-          .catch((cause: Error) => (error ??= cause))
-          .finally(() => running.delete(work));
-        running.add(work);
+        const work = entry ? this.runStored(entry) : this.runCase(++this.startedCount);
+        const ended = work.catch(keepError).then(() => {
+          running.delete(ended);
+          measuring = measuring.then(() => this.measureNew()).catch(keepError);
+        });
+        running.add(ended);
       } else if (running.size === 0) break;
       else await Promise.race([...running, ...(hasRoom ? [pause(SAMPLE_MS)] : [])]);
     }
+    await measuring;
     if (error !== undefined && !signal.aborted) throw error;
   }
 
@@ -135,39 +120,44 @@ export class Search {
   async replay(plan: Plan, planFile: string): Promise<void> {
     const { ground, memory, signal } = this.options;
     const source = { caseNumber: 1, planFile };
-    const run = () => ground.run(plan, { isKnown: () => false });
-    for (let count = 0; count < replayCounts.race && this.allDefects.length === 0; count++) {
-      const result = await run();
+    for (
+      let count = 0;
+      count < replayCounts.race && this.register.allDefects.length === 0;
+      count++
+    ) {
+      const result = await ground.run(plan, { isKnown: () => false });
       this.count(result);
       const { failure } = result;
       if (failure === undefined) continue;
       const found = { ...result, failure, plan };
       // Only a shrunk plan can be compared with a stored defect that has the same symptom.
-      if (memory?.resembles(failure)) await this.examine(found, 1);
+      if (plan.isUnfinished || memory?.resembles(failure))
+        await this.examine({ ...found, plan: planAsRun(plan, result) }, 1);
       else
-        await this.confirm(found, source).catch(async (error: unknown) => {
-          if (signal.aborted) await this.record(found, noReplays, source);
-          throw error;
-        });
+        await this.confirm(this.investigationOf(found), found, source).catch(
+          async (error: unknown) => {
+            if (signal.aborted) await this.record(found, noReplays, source);
+            throw error;
+          },
+        );
     }
     await this.measureNew();
   }
 
   private async measureNew(): Promise<void> {
     const { measure } = this.options;
-    for (const defect of this.allDefects) {
-      if (measure === undefined || this.controls.has(defect)) continue;
-      // Another case may end meanwhile, and must not measure the same defect.
-      this.controls.set(defect, {});
-      this.controls.set(defect, await measure(defect));
+    for (const defect of this.register.allDefects) {
+      if (measure !== undefined && !this.controls.has(defect))
+        this.controls.set(defect, await measure(defect));
     }
   }
 
   private get needsCase(): boolean {
     const { cases, hasTime, signal, isSought } = this.options;
-    const isHopeless =
-      this.doubts.length >= Math.max(Math.min(DOUBTS_MAX, cases), this.totals.cases);
-    if (signal.aborted || isHopeless || (isSought && this.defects.length > 0)) return false;
+    if (signal.aborted || (isSought && this.defects.length > 0)) return false;
+    if (typeof cases === 'function') return cases();
+    if (this.doubts.length >= Math.max(Math.min(DOUBTS_MAX, cases), this.totals.cases))
+      return false;
     return this.startedCount - this.doubts.length < cases || hasTime?.() === true;
   }
 
@@ -181,11 +171,8 @@ export class Search {
   }
 
   private async runCase(number: number): Promise<void> {
-    const { plans, random, ground, memory } = this.options;
-    const seed = random.stream(String(number)).integer(2 ** 31);
-    const drawn = fc.sample(plans, { seed, numRuns: 1 })[0]!;
-    const avoided = [...this.defects, ...(memory?.patterns ?? [])];
-    const plan = number % UNFILTERED_EVERY === 0 ? drawn : avoiding(avoided, drawn);
+    const { choose, ground, memory, mayReuse = false } = this.options;
+    const { plan, onResult } = choose(number, [...this.defects, ...(memory?.patterns ?? [])]);
     // The case goes on after a failure that looks like a stored defect, and that is checked later.
     const sightings = new Map<string, Sighting>();
     const isKnown: RunOptions['isKnown'] = (failure, used) => {
@@ -194,10 +181,11 @@ export class Search {
       sightings.set(failure.symptom, { failure, used: new Set(used) });
       return true;
     };
-    const result = await ground.run(plan, { isKnown });
-    const { failure, used, stepCount, lines, phase } = result;
+    const result = await ground.run(plan, { isKnown, mayReuse });
+    const { failure, used, lines, phase } = result;
+    onResult?.(result);
     this.count(result);
-    const ran = { plan: { ...plan, steps: plan.steps.slice(0, stepCount) }, lines, phase };
+    const ran = { plan: planAsRun(plan, result), lines, phase };
     if (failure !== undefined && !isKnown(failure, used))
       await this.examine({ ...result, ...ran, failure }, number);
     for (const sighting of sightings.values())
@@ -231,15 +219,15 @@ export class Search {
   private isKnown(failure: Failure, used: ReadonlySet<FeatureName>): boolean {
     const isSuspected = [...this.suspects].some((one) => one.failure.symptom === failure.symptom);
     if (this.options.isSought?.(failure) === false) return true;
-    const defect = this.defectOf({ failure, used });
+    const defect = this.register.defectOf({ failure, used });
     if (defect === undefined) return isSuspected;
     // A symptom other than a panic may have a second cause, and a rare race may recur this time.
     const isRechecked =
       (failure.crash === undefined || defect.replays.failures === 0) &&
       this.options.hasTime?.() === true &&
-      recheckedSightings.includes(this.sightings.get(defect)!);
+      recheckedSightings.includes(this.register.sightings.get(defect)!);
     if (isRechecked && !isSuspected) return false;
-    this.countSighting(defect);
+    this.register.countSighting(defect);
     return true;
   }
 
@@ -257,139 +245,57 @@ export class Search {
     this.totals.attempts += 1;
     this.options.onProgress?.();
     const result = await this.options.ground.run(plan, { ...options, isKnown });
-    const { failure, stepCount, doubt = failure?.kind.failureTitle } = result;
-    if (failure?.symptom !== symptom) return doubt === undefined ? {} : { doubt };
-    const ran = { ...plan, steps: plan.steps.slice(0, stepCount) };
-    return { found: { ...result, failure, plan: ran } };
+    const { failure, isReused, doubt = failure?.kind.failureTitle } = result;
+    if (failure?.symptom !== symptom) return { isReused, ...(doubt !== undefined && { doubt }) };
+    return { isReused, found: { ...result, failure, plan: planAsRun(plan, result) } };
+  }
+
+  private investigationOf(first: Counterexample): Investigation {
+    const { budget, hasRoom, mayReuse = false } = this.options;
+    return new Investigation(first, {
+      ...this.options,
+      run: (plan, options) => this.recurrence(plan, first.failure.symptom, options),
+      budget: { ...usualBudget, ...budget },
+      hasLookahead: hasRoom !== undefined && first.failure.proven === undefined,
+      mayReuse,
+    });
   }
 
   /** Shrinks and replays a failure. If the run is stopped meanwhile, it is recorded as it is. */
   private async investigate(first: Counterexample, caseNumber: number): Promise<void> {
-    const { signal, hasRoom } = this.options;
-    const { symptom, isTimeout } = first.failure;
-    const lastPhase = first.phase;
-    const recurred: Counterexample[] = [];
-    let passCount = 0;
-    let budget = this.options.shrinkMembersMax ?? SHRINK_MEMBERS_MAX;
-    /** Returns the plan up to its failure, and the number of the run that had it. */
-    const failingRun = async (plan: Plan, tries: number, patience = {}) => {
-      for (let run = 1; run <= tries && budget > 0; run++) {
-        budget -= plan.cluster.members;
-        const { found, doubt } = await this.recurrence(plan, symptom, { lastPhase, ...patience });
-        if (found !== undefined) {
-          recurred.push(found);
-          return { plan: found.plan, run };
-        }
-        if (doubt === undefined) passCount += 1;
-      }
-      return undefined;
-    };
-    this.countSighting(this.defectOf(first));
+    const investigation = this.investigationOf(first);
+    this.register.countSighting(this.register.defectOf(first));
     this.suspects.add(first);
     try {
-      const again = await failingRun(first.plan, FIRST_TRIES);
-      if (again === undefined)
-        return await this.record(first, { runs: passCount, failures: 0 }, { caseNumber });
-      const attempt = async (plan: Plan): Promise<Plan | undefined> => {
-        const isRacy = plan.steps.flatMap(featuresOfStep).some((one) => racyFeatures.includes(one));
-        const tries = again.run > 1 ? 3 : isRacy && plan.steps.length <= 4 ? 2 : 1;
-        return (await failingRun(plan, tries, { patienceMs: SHRINK_PATIENCE_MS }))?.plan;
-      };
-      const lookaheadOf = ({ cluster }: Plan): number =>
-        hasRoom && (isTimeout || cluster.members > 1) ? SLOW_LOOKAHEAD : 0;
-      const shrunk = await shrinkPlan(again.plan, attempt, this.options, lookaheadOf);
-      await this.confirm(
-        recurred.find(({ plan }) => plan === shrunk)!,
-        { caseNumber, isShrunk: budget > 0 },
-      );
+      const shrunk = await investigation.shrink();
+      if (shrunk !== undefined)
+        await this.confirm(investigation, shrunk, { caseNumber, isShrunk: true });
+      else await this.record(first, { runs: investigation.passCount, failures: 0 }, { caseNumber });
     } catch (error) {
-      const [best = first] = recurred
-        .toReversed()
-        .sort((a, b) => a.plan.steps.length - b.plan.steps.length);
-      const needsRepeat = best.failure.needsRepeat === true && recurred.length < REPEATS_MIN;
-      const found = { ...best, failure: { ...best.failure, needsRepeat } };
-      if (signal.aborted) await this.record(found, noReplays, { caseNumber });
+      if (this.options.signal.aborted)
+        await this.record(investigation.best, noReplays, { caseNumber });
       throw error;
     } finally {
       this.suspects.delete(first);
     }
   }
 
-  /** Replays a plan with all checks and the whole time limits, and records how often it fails. */
-  private async confirm(found: Counterexample, source: Source): Promise<void> {
-    const { plan, failure } = found;
-    if (this.defectOf(found)?.replays.failures) return;
-    const number = ++this.fileCount;
-    const logDirectory = join(this.options.directory, `plan-${number}-logs`);
-    const replays = { runs: 0, failures: 0 };
-    const usual = failure.isTimeout ? replayCounts.expensive : replayCounts.usual;
-    let latest = found;
-    for (let tries = 0; tries < replayCounts.race; tries++) {
-      const again = await this.recurrence(plan, failure.symptom, { logDirectory });
-      replays.runs += Number(again.doubt === undefined);
-      replays.failures += Number(again.found !== undefined);
-      latest = again.found ?? latest;
-      if (replays.runs === usual && replays.failures === usual) break;
-    }
-    await this.record({ ...latest, plan }, replays, source, number);
-  }
-
-  private defectOf(sighting: Sighting): Defect | undefined {
-    return this.defects.find((one) => explains(one, sighting));
-  }
-
-  /** Whether the search has the defect already, with a plan that is at least as good. */
-  private isRecorded(found: Sighting, { failures }: Defect['replays']): boolean {
-    const known = this.defectOf(found);
-    return known !== undefined && (known.replays.failures > 0 || failures === 0);
-  }
-
-  private countSighting(defect: Defect | undefined): void {
-    if (defect !== undefined) this.sightings.set(defect, this.sightings.get(defect)! + 1);
-  }
-
-  private async record(
+  private async confirm(
+    investigation: Investigation,
     found: Counterexample,
-    replays: Defect['replays'],
-    { planFile: savedFile, isShrunk = false, ...source }: Source,
-    number = ++this.fileCount,
+    source: Source,
   ): Promise<void> {
-    const { directory, memory } = this.options;
-    const { failure } = found;
-    const planFile = savedFile ?? join(directory, `plan-${number}.json`);
-    if (failure.needsRepeat && replays.failures < REPEATS_MIN) {
-      // Only a retry that ran to its end without the failure is evidence against it.
-      const hasPassed = replays.runs > replays.failures;
-      const reason = `a failure did not recur: ${failure.actual}; expected: ${failure.expected}`;
-      this.totals.cases -= 1;
-      this.doubts.push({
-        reason: hasPassed ? reason : describeUnconfirmed({ failure, planFile }),
-        lines: found.lines,
-      });
-      if (hasPassed) return;
-      this.unsettled.push({ failure, planFile });
-      return savedFile === undefined ? writePlan(planFile, found.plan) : undefined;
-    }
-    if (this.isRecorded(found, replays)) return;
-    const seconds = (performance.now() - this.startMs) / 1_000;
-    const isMinimal = isShrunk && replays.runs > 0 && replays.failures === replays.runs;
-    const shrunk = { ...found, ...source, replays, isMinimal, seconds, planFile };
-    if (savedFile === undefined) await writePlan(planFile, found.plan);
-    const defect = memory ? await memory.withoutVariant(shrunk) : shrunk;
-    if (defect !== undefined) this.add(defect);
+    if (this.register.defectOf(found)?.replays.failures) return;
+    const place = this.register.nextPlace();
+    const { replays, ...latest } = await investigation.confirm(found, `${place}-logs`);
+    await this.record(latest, replays, source, place);
   }
 
-  private add(defect: Defect): void {
-    const { failure } = defect;
-    // Another case may have shown the same defect while this one was compared with stored plans.
-    if (this.isRecorded(defect, defect.replays)) return;
-    // A defect that needs fewer features replaces the special cases of itself.
-    const special = this.defects.filter(
-      (one) => one.failure.symptom === failure.symptom && explains(defect, one),
-    );
-    for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
-    this.defects.push(defect);
-    this.sightings.set(defect, 1 + sum(special.map((one) => this.sightings.get(one)!)));
-    if (defect.earlier === undefined) this.options.onDefect?.(defect);
+  /** A case whose failure does not count has no verdict after all. */
+  private async record(...given: Parameters<Register['record']>): Promise<void> {
+    const reason = await this.register.record(...given);
+    if (reason === undefined) return;
+    this.totals.cases -= 1;
+    this.doubts.push({ reason, lines: given[0].lines });
   }
 }

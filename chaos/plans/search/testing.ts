@@ -1,11 +1,12 @@
 /** A stub of a store for tests of the search. It fails for some kinds of plan. */
+import { kinds } from '../format/kinds';
 import type { Plan, Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
-import { kinds, type Failure } from '../run/failure';
+import type { CaseResult } from '../run/caseResult';
+import { type Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
-import type { CaseResult } from '../run/runCase';
 
-/** Returns the symptom of the last step, given those before it. */
+/** Returns the name of the rule that the last step breaks, given those before it. */
 export type StubDefect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;
 
 export const after =
@@ -32,11 +33,11 @@ export function stubGround(
     };
     for (const [i, step] of plan.steps.entries()) {
       for (const name of featuresOfStep(step)) used.add(name);
-      const symptom = defect(step, plan.steps.slice(0, i), plan);
-      if (symptom === undefined) continue;
+      const name = defect(step, plan.steps.slice(0, i), plan);
+      if (name === undefined) continue;
       const failure = {
         kind: kinds.broken,
-        symptom,
+        symptom: `rule:${name}` as const,
         step,
         actual: 'x',
         expected: 'y',

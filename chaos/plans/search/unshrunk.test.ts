@@ -2,10 +2,12 @@
 import { findingKinds } from '../../../models';
 import { candidateIssues, upstreamOf } from '../../../reports/diagnosis/upstream';
 import { op } from '../../../src/history';
+import { kinds } from '../format/kinds';
 import type { Step } from '../format/plan';
 import { access } from '../draw/requests';
+import type { Symptom } from '../format/symptoms';
 import { featuresOfStep } from '../format/traits';
-import { failureOfCrash, kinds, type Failure } from '../run/failure';
+import { failureOfCrash, type Failure } from '../run/failure';
 import type { Defect } from './defects';
 import { findingOfDefect } from './results';
 
@@ -42,7 +44,7 @@ it.each<[string, string, readonly Step[], readonly string[]]>([
 it('a key that is missing after its rewrite, a compaction and a restart suggests #22376', () => {
   const failure = {
     kind: findingKinds.missing,
-    symptom: 'missing writes',
+    symptom: 'missing-writes' as const,
     actual: '',
     expected: '',
   };
@@ -70,7 +72,7 @@ describe('a request that was served in spite of permissions', () => {
     ['3.7.5', replacing('u1'), compact, []],
   ])('is matched by its own options and roles: case %#', (version, before, request, ids) => {
     const step = { ...request, user: 'u1' };
-    const symptom = `served despite permissions of ${step.f}`;
+    const symptom = `ignored-permissions:${step.f}` as Symptom;
     const failure = { kind: kinds.unauthorized, symptom, actual: '', expected: '', step };
     expect(issuesOf(version, [...before, step], { ...failure, ignored: 'permissions' })).toEqual(
       ids,

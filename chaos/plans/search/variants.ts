@@ -1,6 +1,5 @@
 /** Decides whether two plans with one symptom show the same defect, from what each needs. */
 import { op } from '../../../src/history';
-import { isTxnOperation } from '../shrink/shrinker';
 import {
   deliveryFields,
   isFault,
@@ -9,6 +8,7 @@ import {
   type Plan,
   type Step,
 } from '../format/plan';
+import { isTxnOperation } from '../format/requestShapes';
 import { featuresOfStep } from '../format/traits';
 import { mayWrite } from '../run/expected';
 import { ingredientsOf, type Counterexample } from './defects';
@@ -31,7 +31,7 @@ function actionsOfStep(step: Step): readonly string[] {
   const ingredients = ingredientsOf(new Set(featuresOfStep(step)));
   if (step.f === 'access') return [step.value.change];
   if (step.f === 'call') return [step.rpc];
-  if (step.f === 'recover') return step.bySnapshot ? ['snapshot'] : [];
+  if (step.f === 'recover') return [...(step.bySnapshot ? ['snapshot'] : []), ...ingredients];
   if (step.f === 'wait' || isFault(step) || isTxnOperation(step)) return ingredients;
   // The last reads of every case inspect the store, so such a step adds nothing.
   return isRequest(step) && !mayWrite(step) ? ingredients : [step.f];
@@ -43,10 +43,8 @@ export function actionsOf({ steps }: Plan): readonly string[] {
 
 /** A minimal plan needs all that it has, so it is another defect if it needs more, or less. */
 export function isVariant(found: Profile, stored: Profile): boolean {
-  const [hasAll, hasNoMore] = [
-    isSubset(stored.needs, found.needs),
-    isSubset(found.needs, stored.needs),
-  ];
+  const hasAll = isSubset(stored.needs, found.needs);
+  const hasNoMore = isSubset(found.needs, stored.needs);
   if (!found.isMinimal) return hasAll || (hasNoMore && !stored.isMinimal);
   if (stored.isUnrepeated || !hasNoMore) return false;
   if (!isSubset(actionsOf(found.plan), actionsOf(stored.plan))) return false;
@@ -57,7 +55,7 @@ export function isVariant(found: Profile, stored: Profile): boolean {
 export function narrowedTo(stored: Plan, { steps }: Plan): Plan {
   const actions = actionsOf(stored);
   const kept = steps.filter((step) => isSubset(actionsOfStep(step), actions));
-  return { cluster: stored.cluster, steps: kept };
+  return { ...stored, steps: kept };
 }
 
 /** Returns the plan with its failing operation sent in other ways: alone, or in a transaction. */

@@ -3,24 +3,31 @@
  * cluster, so the candidates that remove the most come first. fast-check's own shrinker reaches the
  * same lengths in up to three times as many attempts.
  */
-import { simplerMessages } from '../calls/text';
-import { Shrinker, simplerRequests, type Edit } from './shrinker';
+import type { Unsynced } from '../../crashState';
+import { featuresOf } from '../format/requestFeatures';
+import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from './plainerSteps';
+import { Shrinker, type Edit } from './shrinker';
 import { encode } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
-import { deliveryFields, isFault, isRequest, membershipChanges } from '../format/plan';
+import { hasFault, isFault, isRequest, membershipChanges } from '../format/plan';
 import type { Plan, Step } from '../format/plan';
+import { simplerSteps, withoutOneOf, type StepLimits } from './simplerSteps';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
 
-const optionalFields = [...deliveryFields, 'isUnderLoad', 'bySnapshot', 'atFollower'];
-const needsPeers: readonly Step['f'][] = ['partition', 'lead', ...membershipChanges];
+const needsPeers: readonly Step['f'][] = ['partition', 'lead', 'damage', ...membershipChanges];
 
-export interface ShrinkLimits {
+export interface ShrinkLimits extends Pick<StepLimits, 'keepsRequests'> {
   /** The numbers of members that the target allows. */
   readonly sizes: readonly number[];
-  /** Whether the store need not serve any simpler form of a request. Default false. */
-  readonly keepsRequests?: boolean;
+}
+
+export interface ShrinkOptions extends ShrinkLimits {
+  /** How many attempts may run beside the one whose result is needed next. Default none. */
+  readonly lookaheadOf?: (plan: Plan) => number;
+  /** What was unsynced at the last power failure of a plan that has failed. */
+  readonly unsyncedIn?: (plan: Plan) => Unsynced | undefined;
 }
 
 /** Runs each plan only once, so that an attempt can start before its result is needed. */
@@ -38,13 +45,14 @@ function memoized(attempt: Attempt): Attempt & AsyncDisposable {
   return Object.assign(start, { [Symbol.asyncDispose]: finish });
 }
 
-/** `lookaheadOf` says how many attempts may run beside the one whose result is needed next. */
 export async function shrinkPlan(
   failing: Plan,
   attempt: Attempt,
-  { sizes, keepsRequests = false }: ShrinkLimits,
-  lookaheadOf: (plan: Plan) => number,
+  options: ShrinkOptions,
 ): Promise<Plan> {
+  const { keepsRequests = false, lookaheadOf, unsyncedIn } = options;
+  // The size of its cluster is part of what a ledger's finding says.
+  const sizes = failing.cluster.ledger === undefined ? options.sizes : [];
   await using once = memoized(attempt);
   const shrinker = new Shrinker(failing, once, lookaheadOf);
   await shrinker.tryEach([keeping((_, isLast) => isLast)]);
@@ -60,6 +68,7 @@ export async function shrinkPlan(
     await shrinker.tryParts(
       ({ steps }) => steps,
       (plan, steps) => ({ ...plan, steps }),
+      shiftRevisions,
     );
     await shrinker.tryAny((plan) => simplerClusters(plan, sizes));
     await shrinker.tryParts(
@@ -67,16 +76,27 @@ export async function shrinkPlan(
       (plan, flags) =>
         flags.length > 0 ? { ...plan, cluster: { ...plan.cluster, flags } } : undefined,
     );
+    if (!keepsRequests)
+      await shrinker.tryEach([withPlainSetup, withUsualKeys, withUsualValues].map(ifPlainer));
     for (const at of [...shrinker.best.steps.keys()].reverse()) {
-      await shrinker.tryAny(({ cluster, steps }) =>
-        (steps[at] ? simplerSteps(steps[at], keepsRequests) : []).map((step) => ({
-          cluster,
-          steps: steps.with(at, step),
-        })),
-      );
+      await shrinker.tryAny((plan) => {
+        const limits = { keepsRequests, unsynced: unsyncedIn?.(plan) };
+        const simpler = plan.steps[at] ? simplerSteps(plan.steps[at], limits) : [];
+        return simpler.map((step) => ({ ...plan, steps: plan.steps.with(at, step) }));
+      });
     }
   }
+  await shrinker.tryAny((plan) => withoutOneOf(plan, ['ignores']));
   return shrinker.best;
+}
+
+/** Applies an edit only if that leaves fewer unusual options. */
+function ifPlainer(edit: (steps: readonly Step[]) => readonly Step[]): Edit<Plan> {
+  const optionCount = (steps: readonly Step[]): number => featuresOf(steps).flat().length;
+  return (plan) => {
+    const steps = edit(plan.steps);
+    return optionCount(steps) < optionCount(plan.steps) ? { ...plan, steps } : undefined;
+  };
 }
 
 function keeping(isKept: (step: Step, isLast: boolean) => boolean, removedMin = 1): Edit<Plan> {
@@ -87,7 +107,7 @@ function keeping(isKept: (step: Step, isLast: boolean) => boolean, removedMin = 
 }
 
 function changesState(step: Step): boolean {
-  return !isRequest(step) || step.f === 'access' || step.f === 'alarmRaise';
+  return !isRequest(step) || hasFault(step) || step.f === 'access' || step.f === 'alarmRaise';
 }
 
 /** Returns the kinds of step in a plan, the slowest first. */
@@ -105,48 +125,20 @@ function kindOf(step: Step): string {
 }
 
 /** Returns the plan on fewer members, and on a cluster without any option. */
-function smallerClusters({ cluster, steps }: Plan, sizes: readonly number[]): readonly Plan[] {
+function smallerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
+  const { cluster, steps } = plan;
   const smaller = sizes
     .filter((members) => members < cluster.members)
     .map((members) => ({
+      ...plan,
       cluster: { ...cluster, members },
       steps: steps.filter(({ f }) => members > 1 || !needsPeers.includes(f)),
     }));
-  const isPlain = Object.keys(cluster).length === 1;
-  return [...smaller, ...(isPlain ? [] : [{ cluster: { members: cluster.members }, steps }])];
+  const isPlain = Object.keys(cluster).length === 1 || cluster.ledger !== undefined;
+  return [...smaller, ...(isPlain ? [] : [{ ...plan, cluster: { members: cluster.members } }])];
 }
 
 function simplerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
-  const { cluster, steps } = plan;
-  const clusters = withoutOneOf(cluster, ['tls', 'keys', 'flags']);
-  return [
-    ...smallerClusters(plan, sizes),
-    ...clusters.map((simpler) => ({ cluster: simpler, steps })),
-  ];
-}
-
-function simplerSteps(step: Step, keepsRequests: boolean): readonly Step[] {
-  const plainer = withoutOneOf(step, optionalFields);
-  if (step.f === 'stop' || step.f === 'power') return [...plainer, { ...step, f: 'kill' }];
-  if (keepsRequests || !isRequest(step)) return plainer;
-  if (step.f === 'call')
-    return [...plainer, ...simplerMessages(step.request).map((request) => ({ ...step, request }))];
-  if (step.f === 'watch' || step.f === 'leaseTimeToLive') {
-    const options = Object.keys(step.value).filter((name) => name !== 'lease');
-    return [
-      ...plainer,
-      ...withoutOneOf(step.value, options).map((value) => ({ ...step, value }) as Step),
-    ];
-  }
-  const delivery = Object.fromEntries(
-    Object.entries(step).filter(([name]) => optionalFields.includes(name)),
-  );
-  return [...plainer, ...simplerRequests(step).map((request) => ({ ...request, ...delivery }))];
-}
-
-function withoutOneOf<T extends object>(object: T, fields: readonly string[]): readonly T[] {
-  const entries = Object.entries(object);
-  return fields
-    .filter((field) => field in object)
-    .map((field) => Object.fromEntries(entries.filter(([name]) => name !== field)) as T);
+  const clusters = withoutOneOf(plan.cluster, ['tls', 'keys', 'flags']);
+  return [...smallerClusters(plan, sizes), ...clusters.map((cluster) => ({ ...plan, cluster }))];
 }

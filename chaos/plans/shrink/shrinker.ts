@@ -2,7 +2,6 @@
  * Shrinks a failing list of requests: first removes halves, quarters and so on, then simplifies
  * items. fast-check uses the opposite order, which takes ten times as long on a real store.
  */
-import { op, type TxnInput, type TxnOperation } from '../../../src/history';
 
 /** Returns a smaller form of a case; undefined if it has nothing to remove. */
 export type Edit<Case> = (best: Case) => Case | undefined;
@@ -63,52 +62,4 @@ export class Shrinker<Case extends object> {
       await this.tryEach(edits);
     }
   }
-}
-
-/** Whether the request is a key operation that can appear in a transaction. */
-export function isTxnOperation(request: { readonly f: string }): request is TxnOperation {
-  return ['range', 'put', 'delete', 'txn'].includes(request.f);
-}
-
-/** Returns variants of a request, each with one option or operation removed. */
-export function simplerRequests(request: { readonly f: string }): readonly TxnOperation[] {
-  if (!isTxnOperation(request)) return [];
-  return simplerOperations(request).filter((txn) => txn.f !== 'txn' || hasOperations(txn.value));
-}
-
-/** Whether a transaction is not empty. An empty one may be served from stale state. */
-export function hasOperations({ success, failure }: TxnInput): boolean {
-  return success.length + failure.length > 0;
-}
-
-function simplerOperations(request: TxnOperation): readonly TxnOperation[] {
-  if (request.f === 'txn') {
-    const { compare, success, failure } = request.value;
-    const changes = [
-      ...simplerLists(compare, () => []).map((fewer) => ({ compare: fewer })),
-      ...simplerLists(success, simplerOperations).map((ops) => ({ success: ops })),
-      ...simplerLists(failure, simplerOperations).map((ops) => ({ failure: ops })),
-    ];
-    return [...success, ...failure, ...changes.map((one) => op.txn({ ...request.value, ...one }))];
-  }
-  const fields = Object.entries(request.value);
-  const inputs = fields.flatMap(([name, value], index) => {
-    if (name !== 'value') return [Object.fromEntries(fields.toSpliced(index, 1))];
-    // An empty value is not simpler: some stores treat it as a deletion.
-    return value === '1' ? [] : [{ ...request.value, value: '1' }];
-  });
-  // Also try the key `a`: if the failure remains, the key does not matter.
-  const withKeyA = request.key === 'a' ? [] : [{ ...request, key: 'a' }];
-  return [...withKeyA, ...inputs.map((value) => ({ ...request, value }) as TxnOperation)];
-}
-
-/** Returns variants of the list with one item removed, then with one item simplified. */
-export function simplerLists<T>(
-  list: readonly T[],
-  simpler: (item: T) => readonly T[],
-): readonly (readonly T[])[] {
-  return [
-    ...list.map((_, index) => list.toSpliced(index, 1)),
-    ...list.flatMap((item, index) => simpler(item).map((other) => list.with(index, other))),
-  ];
 }

@@ -2,10 +2,17 @@
  * The changes that a store leaves unsynced for a while, in the order in which power failures visit
  * them. The order depends only on the kind and size of a change, never on its file.
  */
-import { changeOf, drawLoss, lossOf, type DiskModel, type Unsynced } from '../../crashState';
+import {
+  changeOf,
+  drawLoss,
+  lossOf,
+  nameOfState,
+  type DiskModel,
+  type Unsynced,
+} from '../../crashState';
+import type { ActivityName } from '../../plans/format/ledgerSteps';
 import type { Random } from '../../random';
-import type { ActivityName } from './activities';
-import type { CrashPlan } from './crashPlan';
+import type { Attempt } from '../../plans/ledger/points';
 
 /** From most to least at stake. A rename replaces a whole file, and a small write a few records. */
 export const riskKinds = [
@@ -59,14 +66,17 @@ export class Risks {
   }
 
   /** The first visit loses a whole change, and later ones may tear it. */
-  next(): { readonly risk: Risk; readonly plan: CrashPlan } {
+  next(): { readonly risk: Risk; readonly attempt: Attempt } {
     const risk = this.all.reduce((best, one) => (one.order < best.order ? one : best));
     const { activity, label, count, isVisited } = risk;
     risk.order += 1 + risk.rank / 2;
     const losses = [isVisited ? drawLoss(label, count, this.random) : lossOf(label)];
     return {
       risk,
-      plan: { activity, first: { fault: 'power', state: { model: this.model, losses } } },
+      attempt: {
+        activity,
+        first: { f: 'power', state: nameOfState({ model: this.model, losses }) },
+      },
     };
   }
 

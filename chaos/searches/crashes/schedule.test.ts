@@ -1,9 +1,7 @@
-import { everything } from '../../crashState';
+import type { ActivityName } from '../../plans/format/ledgerSteps';
 import { Random } from '../../random';
-import type { ActivityName } from './activities';
-import { nameOfPlan, planNamed, type CrashPlan } from './crashPlan';
+import { attemptNamed, nameOfAttempt, stateOf, type Attempt } from '../../plans/ledger/points';
 import { Schedule } from './schedule';
-import { Shrinker } from './shrinker';
 
 const methods = ['kill', 'power', 'hold', 'error', 'random', 'twice'] as const;
 const WAL = 'sync:wal/N.wal:write';
@@ -20,13 +18,13 @@ const unsyncedByActivity: Partial<Record<ActivityName, Record<string, number>>> 
 const recovery = Array.from({ length: 14 }, (_, i) => `sync:file${i}:none`);
 
 /** Runs a sweep in which `isReached` decides on each point. */
-function sweep(attempts: number, isReached: (plan: CrashPlan) => boolean = () => true) {
+function sweep(attempts: number, isReached: (plan: Attempt) => boolean = () => true) {
   const names = [...Object.keys(pointsByActivity), 'backup'] as ActivityName[];
   const schedule = new Schedule(
     { activities: names, methods, model: 'journal' },
     new Random('schedule'),
   );
-  const plans: CrashPlan[] = [];
+  const plans: Attempt[] = [];
   while (plans.length < attempts) {
     const activity = schedule.nextTrace();
     if (activity !== undefined) {
@@ -37,9 +35,9 @@ function sweep(attempts: number, isReached: (plan: CrashPlan) => boolean = () =>
       schedule.addTrace(activity, { durationMs: 100, points, unsynced, rejection });
       continue;
     }
-    const { plan, done } = schedule.next();
+    const { attempt: plan, done } = schedule.next();
     plans.push(plan);
-    done({ injected: isReached(plan) ? plan : undefined, recovery });
+    done({ ...(isReached(plan) && { injected: plan }), recovery });
   }
   return { schedule, plans };
 }
@@ -53,10 +51,10 @@ it('a long sweep visits every point with every fault, and every point of each re
     missed: 0,
     untried: 0,
   });
-  const names = plans.map(nameOfPlan);
+  const names = plans.map(nameOfAttempt);
   expect(names).toContain('defragmentation:error:rename:db:sync');
   expect(names).toContain('catch-up:kill');
-  expect(plans.some(({ second }) => second?.fault === 'power')).toBe(true);
+  expect(plans.some(({ second }) => second?.f === 'power')).toBe(true);
   expect([...schedule.rejected.keys()]).toEqual(['backup']);
   expect(plans.filter(({ activity }) => activity === 'backup')).toEqual([]);
 });
@@ -79,7 +77,7 @@ it('a short sweep says how much it has left', () => {
 
 it('power failures visit renames, new files, large writes and small ones, in that order', () => {
   const { schedule, plans } = sweep(100);
-  const labels = plans.flatMap(({ first }) => first.state?.losses[0]!.label ?? []);
+  const labels = plans.flatMap(({ first }) => stateOf(first)?.losses[0]!.label ?? []);
   expect([...new Set(labels)]).toEqual(['rename:db', 'create:new', 'append:large', 'append:small']);
   expect(schedule.describeRisks()).toContain('1 of 1 other unsynced changes');
   expect(sweep(2).schedule.describeRisks().slice(0, 2)).toEqual([
@@ -88,32 +86,8 @@ it('power failures visit renames, new files, large writes and small ones, in tha
   ]);
 });
 
-it('a crash state shrinks to the one page that matters', () => {
-  const unsynced = new Map([
-    ['rename:db', 1],
-    ['append:log', 4],
-    ['write:db', 9],
-  ]);
-  const built = {
-    model: 'journal',
-    losses: everything(unsynced),
-    unsynced,
-    description: '',
-  } as const;
-  const shrinker = new Shrinker('lost', planNamed('writes:power')!, built);
-  let smallest = '';
-  for (let plan = shrinker.next(); plan; plan = shrinker.next()) {
-    const { losses } = plan.first.state!;
-    if (!losses.some(({ label, first, last }) => label === 'append:log' && first <= 2 && last >= 2))
-      continue;
-    shrinker.accept({ ...built, losses });
-    smallest = nameOfPlan(plan);
-  }
-  expect(smallest).toBe('writes:power@append:log=2-2');
-});
-
 it('the name of every plan leads back to it', () => {
-  for (const plan of sweep(100).plans) expect(planNamed(nameOfPlan(plan))).toEqual(plan);
+  for (const plan of sweep(100).plans) expect(attemptNamed(nameOfAttempt(plan))).toEqual(plan);
 });
 
 it.each([
@@ -126,4 +100,4 @@ it.each([
   'toString:kill',
   'writes:kill@none',
   'writes:power@append:log=3-2',
-])('the name "%s" is rejected', (name) => expect(planNamed(name)).toBeUndefined());
+])('the name "%s" is rejected', (name) => expect(attemptNamed(name)).toBeUndefined());

@@ -8,10 +8,12 @@
 import { sum } from '../../../src/basics/lists';
 import type { DiskModel } from '../../crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
+import type { FaultAtCall } from '../../plans/faults/shapes';
+import type { ActivityName } from '../../plans/format/ledgerSteps';
+import type { StepOutcome, Trace } from '../../plans/ledger/outcome';
 import type { Random } from '../../random';
-import { activities, type ActivityName } from './activities';
-import type { Trace, Visit } from './crashAttempt';
-import type { CrashPlan, PlannedFault } from './crashPlan';
+import { activities } from '../../plans/ledger/activities';
+import { stateOf, type Attempt } from '../../plans/ledger/points';
 import { riskKinds, Risks } from './risks';
 
 /** A fault at each point, or `random` for a crash at any moment, or `twice` for two in a row. */
@@ -60,14 +62,14 @@ interface Combination {
   readonly method: Method;
   readonly share: number;
   /** For `twice`: each point of a recovery, and a first fault that has led to it. */
-  readonly firstFaults: Map<string, PlannedFault>;
+  readonly firstFaults: Map<string, FaultAtCall>;
   spentMs: number;
 }
 
 /** An attempt to make. `done` must be called after it. */
 export interface Turn {
-  readonly plan: CrashPlan;
-  readonly done: (visit: Pick<Visit, 'injected' | 'recovery'>) => void;
+  readonly attempt: Attempt;
+  readonly done: (visit: Partial<Pick<StepOutcome, 'injected' | 'recovery'>>) => void;
 }
 
 export interface Coverage {
@@ -165,13 +167,13 @@ export class Schedule {
       return risks.all.length > 0 && spentMs + ATTEMPT_MS <= share * this.combinationsMs;
     });
     if (lane === undefined) return this.nextCombination();
-    const { risk, plan } = lane.risks.next();
-    lane.spentMs += costMsOf(plan.activity);
+    const { risk, attempt } = lane.risks.next();
+    lane.spentMs += costMsOf(attempt.activity);
     const done: Turn['done'] = (visit) => {
-      risk.isVisited ||= Boolean(visit.injected?.first.state?.losses.length);
+      risk.isVisited ||= Boolean(stateOf(visit.injected?.first)?.losses.length);
       if (lane === this.lanes[0]) this.addRecovery(visit);
     };
-    return { plan, done };
+    return { attempt, done };
   }
 
   /** Whether a change of the first kind has not had its turn yet. */
@@ -226,11 +228,11 @@ export class Schedule {
       misses.set(unvisited, (misses.get(unvisited) ?? 0) + 1);
       if (misses.get(unvisited)! < MISSES_MAX) queue.push(unvisited);
     };
-    return { plan: this.planOf(chosen, unvisited), done };
+    return { attempt: this.attemptOf(chosen, unvisited), done };
   }
 
   /** Queues the new points of a recovery. Those that no other recovery had come first. */
-  private addRecovery({ injected, recovery }: Parameters<Turn['done']>[0]): void {
+  private addRecovery({ injected, recovery = [] }: Parameters<Turn['done']>[0]): void {
     const pairs = this.combinations.filter(({ method }) => method === 'twice');
     const own = pairs.find(({ activity }) => activity === injected?.activity);
     if (injected === undefined || own === undefined) return;
@@ -263,17 +265,20 @@ export class Schedule {
       .reduce((best, one) => (this.load(one) < this.load(best) ? one : best));
   }
 
-  private planOf({ activity, method, firstFaults }: Combination, point?: string): CrashPlan {
+  private attemptOf({ activity, method, firstFaults }: Combination, point?: string): Attempt {
     const { random, options } = this;
     const { points } = this.traces.get(activity)!;
     const anyOf = (all: ReadonlyMap<string, unknown>): string | undefined =>
       all.size > 0 ? random.pick([...all.keys()]) : undefined;
-    if (method === 'random') return { activity, first: { fault: 'kill' } };
-    if (method !== 'twice')
-      return { activity, first: { fault: method, point: point ?? anyOf(points) } };
+    const at = (f: CallFault, chosen: string | undefined): FaultAtCall => ({
+      f,
+      ...(chosen && { point: chosen }),
+    });
+    if (method === 'random') return { activity, first: { f: 'kill' } };
+    if (method !== 'twice') return { activity, first: at(method, point ?? anyOf(points)) };
     // After a kill, recovery reads unsynced data, which a second fault can still take away.
-    const first = firstFaults.get(point ?? '') ?? { fault: 'kill', point: anyOf(points) };
-    const fault = options.methods.includes('power') && random.chance(0.5) ? 'power' : 'kill';
-    return { activity, first, second: { fault, point: point ?? anyOf(firstFaults) } };
+    const first = firstFaults.get(point ?? '') ?? at('kill', anyOf(points));
+    const f = options.methods.includes('power') && random.chance(0.5) ? 'power' : 'kill';
+    return { activity, first, second: at(f, point ?? anyOf(firstFaults)) };
   }
 }

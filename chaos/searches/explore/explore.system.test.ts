@@ -102,44 +102,44 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     applying("if (command.kind === 'compact') process.exit(2);"),
   ],
   [
-    /^mod of range$/,
+    /^wrong-mod:range$/,
     1,
     [put, put],
     { ...applying('given[0] = { ...given[0], revision: 0 };'), method: 'startRange' },
   ],
   [
-    /^diverged users and roles$/,
+    /^diverged:users-and-roles$/,
     3,
     [access({ change: 'grantPermission', role: 'u1', permission })],
     applying(`if (${flag('--name')} === 'm2' && command.request?.change === 'grantPermission')
       command.request.permission.key = 'b';`),
   ],
   [
-    /^changed leases$/,
+    /^changed:leases$/,
     1,
     [grant, { f: 'kill' }],
     ofBackend('leaseBackend', `${ifRestarted} return { ...right.call(this), all: () => [] };`),
   ],
   [
-    /^no reads$/,
+    /^no-reads$/,
     1,
     [{ f: 'kill' }],
     ofBackend('linearizableRead', `${ifRestarted} return new Promise(() => {});`),
   ],
   [
-    /^no expiry$/,
+    /^no-expiry$/,
     1,
     [{ f: 'kill' }],
     { module: 'member/leases/leases', className: 'Leases', method: 'tick', first: 'return;' },
   ],
   [
-    /^served despite permissions of put$/,
+    /^ignored-permissions:put$/,
     1,
     [access({ change: 'enable' }), { ...put, user: 'u1' }],
     applying("if (given[0].kind === 'as') given[0].login.user = 'root';"),
   ],
   [
-    /^unrepeatable read$/,
+    /^unrepeatable-read$/,
     1,
     [put, { ...op.range('a'), clients: 2, times: 5 }],
     {
@@ -169,7 +169,7 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     ofBackend('leaseBackend', "console.error('panic: runtime error: nil'); process.exit(2);"),
   ],
   [
-    /^uneven defragment$/,
+    /^uneven:defragment$/,
     3,
     [
       { f: 'alarmRaise', value: { alarm: 'CORRUPT' } },
@@ -178,7 +178,7 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     ofBackend('defragment', `if (${flag('--name')} === 'm2') throw new Error('not here');`),
   ],
   [
-    /^uneven change from voter to removed$/,
+    /^uneven-change:from-voter-to-removed$/,
     3,
     [{ f: 'remove', member: 1, atFollower: true }],
     ofBackend(

@@ -1,14 +1,11 @@
 /**
  * The scenario `explore`: a stateful fast-check test on real clusters. Each case combines a few
  * features and faults, is judged only by general checks, and shrinks if it fails.
- *
- * `plan` generates and stores plans, `run` runs one, and `search` runs many and shrinks them.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { Controls } from '../../../models/controls';
 import { groupDigits, type CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
@@ -20,18 +17,18 @@ import { plans } from '../../plans/draw/drawPlan';
 import { fitted } from '../../plans/format/fit';
 import { readPlan } from '../../plans/format/planFile';
 import { Ground } from '../../plans/run/ground';
-import { isAccepted, runControls, type ControlOptions } from '../../plans/search/controls';
-import type { Defect } from '../../plans/search/defects';
+import { isAccepted } from '../../plans/search/controls';
 import { Memory } from '../../plans/search/memory';
 import {
+  controlsOf,
   coverageTable,
   doubtsText,
   findingOfDefect,
   notesOf,
   resultsOf,
 } from '../../plans/search/results';
-import { casesCheck, shownBy, withPlan, workCheck, workResult } from '../../plans/search/results';
-import { Search } from '../../plans/search/search';
+import { casesCheck, withPlan, workCheck, workResult } from '../../plans/search/results';
+import { drawing, Search } from '../../plans/search/search';
 import { survey } from '../../plans/draw/survey';
 
 export const EXPLORE = 'explore';
@@ -77,7 +74,8 @@ async function explore(
   const stop = AbortSignal.any([signal, ...(live?.part ? [live.part.spent] : [])]);
   const { makeCluster, planFile } = context;
   const admission = new Admission(thisMachine());
-  const ground = new Ground({ ...store, ...scope, makeCluster, live, directory, signal: stop });
+  const place = { makeCluster, live, directory, seed: context.seed, signal: stop };
+  const ground = new Ground({ ...store, ...scope, ...place });
   const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
@@ -85,17 +83,20 @@ async function explore(
   const search: Search = new Search({
     ground,
     memory,
-    plans: plans(scope),
+    choose: drawing(plans(scope), stage.random),
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
-    random: stage.random,
     cases,
     hasTime,
     ...(live === undefined && { hasRoom: (count: number) => admission.admitsCase(count) }),
     directory,
     signal: stop,
     onProgress: () => stage.progress(describeProgress(search)),
-    measure: (defect) => controlsOf(defect, { ground, scope, signal: stop }, accepted),
+    measure: (defect) => {
+      const finding = withPlan(findingOfDefect(defect), defect);
+      if (isAccepted(finding, casesCheck.id, accepted)) return Promise.resolve({});
+      return controlsOf(defect, finding, { ground, scope, signal: stop });
+    },
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');
       onNotice?.(`case ${defect.caseNumber}, shrunk to ${size}: ${findingOfDefect(defect).title}`);
@@ -125,20 +126,6 @@ async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
-}
-
-async function controlsOf(
-  defect: Defect,
-  options: ControlOptions,
-  accepted: readonly string[] | undefined,
-): Promise<Controls> {
-  const finding = withPlan(findingOfDefect(defect), defect);
-  if (isAccepted(finding, casesCheck.id, accepted)) return {};
-  const { plan, failure } = defect;
-  return runControls(
-    { plan, shows: shownBy(defect, finding), isTimeout: failure.isTimeout },
-    options,
-  );
 }
 
 function describeProgress({ totals, defects }: Search): string {

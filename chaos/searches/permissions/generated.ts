@@ -2,15 +2,16 @@
 import type fc from 'fast-check';
 import { findingOf, type Finding } from '../../../models';
 import { AuthService } from '../../../src/api';
+import { kinds } from '../../plans/format/kinds';
 import { noVerdict, pass, unconfirmedVerdict } from '../../stage';
 import type { Stage, TestContext, TestVerdict } from '../../stage';
 import { checkOf, type Situation } from '../../runners/situation';
 import type { Plan } from '../../plans/format/plan';
-import { isAboutPermissions, kinds } from '../../plans/run/failure';
+import { isAboutPermissions } from '../../plans/run/failure';
 import { Ground } from '../../plans/run/ground';
 import { describeUnconfirmed } from '../../plans/search/defects';
 import { detailsOf, findingOfDefect, storyOf, withPlan } from '../../plans/search/results';
-import { Search } from '../../plans/search/search';
+import { drawing, Search } from '../../plans/search/search';
 
 interface Focus {
   readonly plans: fc.Arbitrary<Plan>;
@@ -36,7 +37,8 @@ export function generated({
   return situation;
 }
 
-function verdictWithoutDefect({ doubts, totals, unconfirmed }: Search, cases: number): TestVerdict {
+function verdictWithoutDefect({ doubts, totals, register }: Search, cases: number): TestVerdict {
+  const { unconfirmed } = register;
   if (unconfirmed[0]) return unconfirmedVerdict(describeUnconfirmed(unconfirmed[0]));
   if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
   if (totals.compared < totals.answered / 2)
@@ -67,15 +69,14 @@ async function searchOn(
   const { random, names } = stage;
   const search = new Search({
     ground,
-    plans,
+    choose: drawing(plans, random),
     sizes: [names.length],
-    random,
     cases,
     directory,
     signal,
     // Another test reports every other failure, under a better name.
     isSought: (failure) => isAboutPermissions(failure) || failure.crash !== undefined,
-    ...(names.length > 1 && { shrinkMembersMax: SHRINK_MEMBERS_WITH_FAULTS }),
+    ...(names.length > 1 && { budget: { members: SHRINK_MEMBERS_WITH_FAULTS } }),
   });
   await search.run();
   const [defect] = search.defects;

@@ -2,8 +2,9 @@
 import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { op, type TxnOperation } from '../../../src/history';
-import { inspections, LONG_TTL_SECONDS, type Plan, type Step } from '../../plans/format/plan';
+import { LONG_TTL_SECONDS, type Plan, type Step } from '../../plans/format/plan';
 import * as drawn from '../../plans/draw/requests';
+import { inspections } from '../../plans/format/requestShapes';
 
 type Requests = fc.Arbitrary<Step>;
 

@@ -1,6 +1,6 @@
 /** The fixed edge-case calls cover every RPC, every enum value and every unusual field. */
-import { describeStep } from '../../plans/draw/sequences';
 import { enumSizes, messageTraits } from '../../plans/calls/text';
+import { describePlanned } from '../../plans/format/traits';
 import { edgeCaseCalls } from './edgeCases';
 import { rpcs } from '../../plans/calls/rpcs';
 
@@ -58,7 +58,7 @@ it.each(['success', 'failure'])('a range in the %s branch has every edge case', 
 });
 
 it('the description of a request abbreviates a huge string to its length', () => {
-  expect(calls.map(describeStep)).toContainEqual(
+  expect(calls.map(describePlanned)).toContainEqual(
     expect.stringMatching(/^put .{0,20}"<70000 times a>".{0,20}$/),
   );
 });

@@ -5,11 +5,13 @@
  */
 import fc from 'fast-check';
 import { plainMessage } from '../../../src/client';
-import type { Sequence, SequenceStep } from '../../plans/draw/sequences';
+import type { Sequence } from '../../plans/draw/sequences';
 import { rpcs } from '../../plans/calls/rpcs';
 import { extremeMessages, messageTraits, simplerMessages } from '../../plans/calls/text';
+import { restart, type Step } from '../../plans/format/plan';
+import { alarmNames } from '../../plans/format/requestShapes';
 
-type Call = Extract<SequenceStep, { readonly f: 'call' }>;
+type Call = Extract<Step, { readonly f: 'call' }>;
 
 const BATCH_SIZE = 150;
 /** Maximum nesting depth of the fields to vary; deeper levels only repeat the structure. */
@@ -69,8 +71,12 @@ export function edgeCaseCalls(): readonly Sequence[] {
   return [allCalls.filter(isRisky), allCalls.filter((call) => !isRisky(call))].map((calls) => [
     ...setup,
     ...calls,
+    // An alarm that a call has raised would reject the later requests.
+    ...alarmNames.map((alarm): Step => ({ f: 'alarmDisarm', value: { alarm } })),
+    // A call without a response may still take effect. After a first restart, it no longer can.
+    ...restart,
     // Put the key again: the calls have deleted it, and the restart needs data to preserve.
     setup[0]!,
-    { f: 'restart' },
+    ...restart,
   ]);
 }

@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import type { PropertyResult } from '../../../reports';
 import { RangeRequest_SortTarget, type TxnRequest } from '../../../src/api';
+import { op } from '../../../src/history';
 import { ProgressLine } from '../../../src/runtime/command/progress';
+import { Ground } from '../../plans/run/ground';
 import {
   FaultyStore,
   type ResponseWithHeader,
@@ -13,18 +15,10 @@ import {
 } from '../../testing/faultyStores/faultyStore';
 import { withRevision } from '../../testing/faultyStores/namedDefect';
 import { EtcdClient } from '../../../src/client';
-import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { findOnPath } from '../../targets/etcdProcess';
-import { runAgreement } from './agreement';
-import { responsesCheck } from '../../plans/run/checks';
-import type { ResponseDiff } from './difference';
+import { planOf } from './plans';
 import { checkRequests } from './requests';
-import { searchResults } from './results';
-import { anySequences } from '../../plans/draw/sequences';
-import { SearchedStore } from './store';
-import { searchOf } from './testing/soloCluster';
-import type { RunSequence } from './trial';
 
 /** Most tests stop at their first finding, long before this many sequences. */
 const SEQUENCES_MAX = 3_000;
@@ -33,18 +27,13 @@ const { signal } = new AbortController();
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 
-async function runSearch(
-  urls: readonly string[],
-  count: number,
-  { seed = 'requests', shrinkTries = Infinity } = {},
-) {
+async function runSearch(urls: readonly string[], count: number, seed = 'requests') {
   const properties = await checkRequests({
     target: { kind: 'endpoints', urls },
     amount: { count },
     seed,
     directory: mkdtempSync(join(SCRATCH, 'run-')),
     findingsMax: 1,
-    shrinkTries,
     progress: new ProgressLine({ isTTY: false, write: () => undefined }),
     signal,
   });
@@ -121,12 +110,12 @@ describe('the random request test', () => {
   });
 
   it.each(faultyStores)(
-    'reports the same failure signature with shrinking disabled, for a store that %s',
+    'reports the same signature with other seeds, for a store that %s',
     async (_, signature, defect) => {
       const store = await FaultyStore.start(defect);
       try {
         for (const seed of ['a', 'b', 'c']) {
-          const resultOf = await runSearch(store.urls, SEQUENCES_MAX, { seed, shrinkTries: 3 });
+          const resultOf = await runSearch(store.urls, SEQUENCES_MAX, seed);
           expect(resultOf('requests').finding!.signature).toBe(signature);
         }
       } finally {
@@ -257,7 +246,6 @@ if (findOnPath('etcd') === undefined) {
         directory,
         signal,
         findingsMax: 1,
-        shrinkTries: Infinity,
         progress: new ProgressLine({ isTTY: false, write: () => undefined }),
       });
       const alive = properties.find(({ id }) => id === 'requests-alive')!;
@@ -269,28 +257,6 @@ if (findOnPath('etcd') === undefined) {
     }
   }, 200_000);
 }
-
-it('a wrong response that does not reproduce in an empty store is inconclusive', async () => {
-  const server = await FaultyStore.start({});
-  const openStage = () => Stage.open(stubCluster(server.urls[0]!), { name: 'once', seed: '' });
-  try {
-    await using store = new SearchedStore(await openStage(), openStage);
-    const differences: ResponseDiff[] = [{ expected: 'ok', actual: 'nothing', wrong: 'lease' }];
-    const failOnce: RunSequence = (trial) => {
-      trial.record({ f: 'leaseTimeToLive', value: { lease: '1' } }, trial.nextMember());
-      return Promise.resolve(differences.pop());
-    };
-    const search = searchOf(store, { signal, runner: failOnce, findingsMax: 1 });
-    await search.find(anySequences, { sequences: SEQUENCES_MAX });
-    const [result] = searchResults([{ check: responsesCheck, search }]);
-    expect(result).toMatchObject({
-      verdict: 'unknown',
-      reason: expect.stringContaining('not reproduced in an empty store') as string,
-    });
-  } finally {
-    await server.close();
-  }
-});
 
 it("the random request test shows each member's data if the members diverge", async () => {
   const store = await FaultyStore.start(
@@ -310,15 +276,18 @@ it("the random request test shows each member's data if the members diverge", as
       state: 'running' as const,
     }));
   try {
-    const stage = await Stage.open(stubCluster('', { members }), { name: 'agreement', seed: '' });
-    await using searched = new SearchedStore(stage);
-    const search = searchOf(searched, { signal, runner: runAgreement, findingsMax: 1 });
-    await search.find(anySequences, { sequences: SEQUENCES_MAX });
-    const [divergence] = search.discoveries;
-    expect(divergence!.actual).toMatch(
-      /^m1 has 1 new revision, the keys .*; m2 has 1 new revision, no keys$/,
-    );
-    expect(divergence!.lines.length).toBeLessThanOrEqual(2);
+    const makeCluster = () => Promise.resolve(stubCluster('', { members }));
+    const place = { directory: mkdtempSync(join(SCRATCH, 'run-')), signal };
+    const ground = new Ground({
+      ...place,
+      makeCluster,
+      live: undefined,
+      hasOwnKeys: false,
+      fixedFlags: [],
+      isKubernetes: false,
+    });
+    const { failure } = await ground.run(planOf([op.put('a', '1')], 2), { isKnown: () => false });
+    expect(failure!.actual).toMatch(/^m1 has "a" = "1".*; m2 has no keys$/);
   } finally {
     await store.close();
   }

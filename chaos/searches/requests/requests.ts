@@ -7,41 +7,44 @@
  * fixed sequences with compactions, restarts and requests that could crash a member.
  */
 import { join } from 'node:path';
-import { findingKinds, findingOf, type Check, type Finding } from '../../../models';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
+import type { Scope } from '../../plans/draw/drawPlan';
+import { survey } from '../../plans/draw/survey';
+import { kinds } from '../../plans/format/kinds';
+
+import { Ground } from '../../plans/run/ground';
+import { controlsOf } from '../../plans/search/results';
+import { Search } from '../../plans/search/search';
 import { Random } from '../../random';
-import { hasResponse, runTest, stopReasonOf, type Stage } from '../../stage';
+import { runTest, stopReasonOf, type MakeCluster, type Stage } from '../../stage';
 import type { EarlierDefects, TestContext } from '../../stage/test';
-import { describeHang, findHangs, type Probe } from '../../stage/hangs';
-import { makeTarget, type TargetOptions, type TargetChoice } from '../../targets/makeTarget';
+import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
 import type { Amount } from '../../verify/amounts';
 import { isAccepted } from '../../plans/search/controls';
-import { runAgreement } from './agreement';
 import { edgeCaseCalls } from './edgeCases';
-import { runCalls } from './runCalls';
-import {
-  agreementCheck,
-  responsesCheck,
-  durabilityCheck,
-  rawCallsCheck,
-} from '../../plans/run/checks';
-import { measure } from './controls';
-import { KnownFailures } from './known';
-import { savedSequences, writePlans } from './plans';
-import { distinctDefects, searchResults, type CheckSearch } from './results';
-import { RequestSearch, type SearchOptions } from './search';
-import { runSequence } from './sequence';
+import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
+import { Part } from './part';
+import { savedSequences } from './plans';
 import { anySequences, sequences } from '../../plans/draw/sequences';
-import { SearchedStore } from './store';
-import type { RunSequence } from './trial';
+import {
+  hangsWithoutFaults,
+  inconclusiveResults,
+  reportedAs,
+  reportedDefects,
+  requestsResults,
+  type Found,
+} from './results';
 
-export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'shrinkTries'> {
-  readonly target: TargetChoice;
+export interface RequestsOptions {
+  /** The search stops after this many findings. Default 12, since nobody reads a longer list. */
+  readonly findingsMax?: number;
   /** How many random sequences are compared with the model, or the time for all searches. */
   readonly amount: Amount;
   /** Whether to leave out the searches other than that comparison. Default false. */
   readonly comparesOnly?: boolean;
+  /** How long a member may be silent. Default: that of every plan, or 2,000 ms if live. */
+  readonly patienceMs?: number;
   readonly seed: string;
   readonly earlier?: EarlierDefects | undefined;
   /** Directory for the cluster's data. */
@@ -58,152 +61,173 @@ export interface RequestsOptions extends Pick<SearchOptions, 'findingsMax' | 'sh
   readonly onResults?: (results: readonly CheckResult[]) => void;
 }
 
-const TIMEOUT_MS = 1_000;
+const FINDINGS_MAX = 12;
 /** Even a run whose time the user chose compares this many sequences with the model. */
 const TIMED_SEQUENCES = 10;
+const SHRINK_MS = 60_000;
+/** Others may keep a live cluster busy, so its silence is no finding, and is not waited for. */
+const LIVE_PATIENCE_MS = 2_000;
 
-interface SearchPlan {
-  readonly check: Check;
-  readonly runner: RunSequence;
-  /** Default: the search has only fixed sequences, as `explore` generates such steps. */
-  readonly drawn?: typeof sequences;
-  /** Its part of a time, and its random sequences for each one that is compared with the model. */
-  readonly shares?: readonly [time: number, count: number];
+/** The shares are a part of the time, and the sequences for each that `requests` compares. */
+const parts = [
+  { check: durabilityCheck, timeShare: 0, countShare: 0 },
+  { check: rawCallsCheck, timeShare: 0, countShare: 0 },
+  { check: responsesCheck, drawn: sequences, timeShare: 0.85, countShare: 1 },
+  { check: agreementCheck, drawn: anySequences, timeShare: 0.15, countShare: 0.3 },
+];
+
+export function checkRequests(
+  options: RequestsOptions & { readonly target: TargetChoice },
+): Promise<readonly CheckResult[]> {
+  const { target, signal } = options;
+  return checkRequestsOn(
+    (directory, cluster) => makeTarget(target, directory, cluster, signal),
+    options,
+  );
 }
 
-const restartingPlans: readonly SearchPlan[] = [
-  { check: durabilityCheck, runner: runSequence },
-  { check: rawCallsCheck, runner: runCalls },
-];
-const randomPlans: readonly SearchPlan[] = [
-  { check: responsesCheck, runner: runSequence, drawn: sequences, shares: [0.85, 1] },
-  { check: agreementCheck, runner: runAgreement, drawn: anySequences, shares: [0.15, 0.3] },
-];
-
-export async function checkRequests(options: RequestsOptions): Promise<readonly CheckResult[]> {
-  const { progress, directory, comparesOnly } = options;
+export async function checkRequestsOn(
+  makeCluster: MakeCluster,
+  options: RequestsOptions,
+): Promise<readonly CheckResult[]> {
+  const { seed, signal, onTarget, progress } = options;
   progress.update('requests: starting');
-  const run = new SearchRun(options);
-  // Constant restarts need a short election timeout.
-  if (run.isOwn && !comparesOnly)
-    await run.onCluster(restartingPlans, { memberCount: 1, electionMs: 100, cheapHashes: true });
-  await run.onCluster(comparesOnly ? randomPlans.slice(0, 1) : randomPlans, { partitions: false });
-  const discoveries = run.searched.flatMap(({ search }) => search?.discoveries ?? []);
-  await writePlans(discoveries, join(directory, 'requests'));
-  const unaccepted = distinctDefects(run.searched)
-    .filter(({ finding, check }) => !isAccepted(finding, check.id, options.earlier?.accepted))
-    .map(({ discovery }) => discovery);
-  const scratch = join(directory, 'requests', 'controls');
-  if (run.isOwn) await measure(unaccepted, { ...options, directory: scratch });
-  const results = searchResults(run.searched, run.isOwn);
-  progress.line(`${run.describe()}, compared`);
-  options.onResults?.(results);
-  return results;
+  const run = await runTest(
+    {
+      name: responsesCheck.id,
+      promise: responsesCheck.title,
+      needs: [],
+      seconds: 0,
+      clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
+      run: (stage, context) => searchRequests(stage, context, options),
+    },
+    {
+      makeCluster,
+      directory: join(options.directory, 'requests'),
+      onTarget,
+      seed,
+      signal,
+    },
+  );
+  if (run.stop !== undefined) {
+    if (signal.aborted) return inconclusiveResults(run.stop.reason);
+    throw run.stop.error;
+  }
+  options.onResults?.(run.result);
+  return run.result;
 }
 
-/** Runs all random request tests of one run. Each avoids the defects that earlier ones found. */
-class SearchRun {
-  readonly searched: CheckSearch[] = [];
-  /** Whether the run starts its clusters. One that is already running must not be harmed. */
-  readonly isOwn: boolean;
-  private readonly known = new KnownFailures();
-  private readonly random: Random;
-  private readonly startedMs = performance.now();
-
-  constructor(private readonly options: RequestsOptions) {
-    this.isOwn = options.target.kind !== 'endpoints';
-    this.random = new Random(`${options.seed}/requests`);
-  }
-
-  describe(): string {
-    const trials = this.searched.flatMap(({ search }) => search?.trials ?? []);
-    const total = (name: 'answered' | 'sequences'): string =>
-      groupDigits(sum(trials.map((one) => one[name])));
-    return `requests: ${total('answered')} in ${total('sequences')} sequences`;
-  }
-
-  /** Runs searches that share a cluster, which is replaced whenever a request breaks it. */
-  async onCluster(plans: readonly SearchPlan[], clusterOptions: TargetOptions): Promise<void> {
-    const { searched, isOwn } = this;
-    const { target, directory, seed, signal, onTarget } = this.options;
-    const { id, title } = plans[0]!.check;
-    const countBefore = searched.length;
-    const run = async (stage: Stage, { startCluster }: TestContext): Promise<void> => {
-      let renewals = 0;
-      const renew = (): Promise<Stage> => startCluster(`renewed-${++renewals}`);
-      const store = new SearchedStore(stage, isOwn ? renew : undefined);
-      for (const plan of plans) await this.search(plan, store);
-    };
-    const { stop } = await runTest(
-      { name: id, promise: title, needs: [], seconds: 0, clusterOptions, run },
-      {
-        makeCluster: (dir, wishes) => makeTarget(target, dir, wishes, signal),
-        directory: join(directory, 'requests', id),
-        onTarget,
-        seed,
-        signal,
-        timeoutMs: TIMEOUT_MS,
-      },
-    );
-    // Once a store of our own has started, keep the findings so far.
-    if (stop && (!isOwn || (!signal.aborted && searched.length === 0))) throw stop.error;
-    const problem = isOwn && signal.aborted ? stopReasonOf(signal) : stop?.reason;
-    if (problem === undefined) return;
-    const startedCount = searched.length - countBefore;
-    if (startedCount > 0) searched.push({ ...searched.pop()!, problem });
-    searched.push(...plans.slice(startedCount).map(({ check }) => ({ check, problem })));
-  }
-
-  private skipReasonOf(check: Check, { members }: SearchedStore): string | undefined {
-    if (this.searched.some(({ hang }) => hang)) return 'the store hangs even without a fault';
-    if (check !== agreementCheck) return undefined;
-    if (!this.isOwn) return 'the replicas of a live cluster could diverge permanently';
-    return members.length > 1 ? undefined : 'there is only one member';
-  }
-
-  private async search(plan: SearchPlan, store: SearchedStore): Promise<void> {
-    const { check, runner, drawn = sequences, shares: [timeShare, countShare] = [0, 0] } = plan;
-    const { random, known, startedMs, searched, isOwn } = this;
-    const { signal, progress, amount, onResults } = this.options;
-    if (isOwn) signal.throwIfAborted();
-    const skippedBecause = this.skipReasonOf(check, store);
-    if (skippedBecause !== undefined) return void searched.push({ check, skippedBecause });
-    const { part } = store.stage.cluster;
-    const search = new RequestSearch({
-      ...this.options,
-      store,
-      runner,
+function partsOf(
+  { amount, comparesOnly, seed }: RequestsOptions,
+  { features, isLive }: Pick<Scope, 'features' | 'isLive'>,
+): readonly Part[] {
+  const sizes = [...features.keys()];
+  const random = new Random(`${seed}/requests`);
+  const count = 'count' in amount ? amount.count : TIMED_SEQUENCES;
+  const isChosen = ({ check, drawn }: (typeof parts)[number]): boolean =>
+    comparesOnly ? check === responsesCheck : drawn !== undefined || !isLive;
+  return parts.filter(isChosen).map(({ check, drawn, timeShare, countShare }) => {
+    // Restarts are quickest on a single member.
+    const members = drawn !== undefined && sizes.includes(3) ? 3 : sizes[0]!;
+    return new Part({
+      check,
+      members,
+      fixed: [...savedSequences(check), ...(check === rawCallsCheck ? edgeCaseCalls() : [])],
+      drawn,
+      count: Math.ceil(count * countShare),
+      seconds: 'seconds' in amount ? amount.seconds * timeShare : 0,
+      skipReason: check === agreementCheck ? agreementSkipReason(members, isLive) : undefined,
+      isLive,
       random,
-      known,
-      startedMs,
-      // Each search gets a numbered key prefix, so that its keys sort after those of earlier ones.
-      root: `${part ? `${part.keyPrefix}requests/` : ''}${searched.length}/`,
-      onProgress: () => progress.update(this.describe()),
-      onDiscovery: () => onResults?.(searchResults(searched, true)),
     });
-    searched.push({ check, search });
-    const count = 'count' in amount ? amount.count : TIMED_SEQUENCES;
-    const seconds = 'seconds' in amount ? amount.seconds * timeShare : 0;
-    const first = [...savedSequences(check), ...(check === rawCallsCheck ? edgeCaseCalls() : [])];
-    await search.find(drawn, { sequences: Math.ceil(count * countShare), seconds }, first);
-    if (!isOwn || !search.trials.isUnanswered) return;
-    const hang = await hangIn(store.stage);
-    searched.push({ ...searched.pop()!, hang });
-    if (hang === undefined) await store.renew();
-    else onResults?.(searchResults(searched));
-  }
+  });
 }
 
-/** Returns a finding if a member serves no writes or no reads, although the machine is fine. */
-async function hangIn(stage: Stage): Promise<Finding | undefined> {
-  const key = '!probe';
-  const probe: Probe = async (client, options) => {
-    const write = await client.put({ key, value: '' }, options);
-    return hasResponse(write) ? client.range({ key }, options) : write;
+function agreementSkipReason(members: number, isLive: boolean): string | undefined {
+  if (isLive) return 'the replicas of a live cluster could diverge permanently';
+  return members > 1 ? undefined : 'there is only one member';
+}
+
+/** Other tests apply the probes and the history rules, and a live cluster may be slow by chance. */
+function runnerOf(
+  ground: Ground,
+  isLive: boolean,
+  patienceMs = isLive ? LIVE_PATIENCE_MS : undefined,
+): Pick<Ground, 'run'> {
+  return {
+    run: async (plan, options) => {
+      const { failure, ...result } = await ground.run(plan, {
+        lastPhase: 'checks',
+        ...options,
+        isKnown: (one, used) => one.symptom.startsWith('rule:') || options.isKnown(one, used),
+        ...(patienceMs !== undefined && { patienceMs }),
+      });
+      if (failure === undefined) return result;
+      const isSilence = failure.isTimeout === true || failure.kind === kinds.broken;
+      return isLive && isSilence ? { ...result, doubt: failure.actual } : { ...result, failure };
+    },
   };
-  const [hang] = stage.unexpectedExits.length > 0 ? [] : await findHangs(stage, { probe });
-  const observed = hang && `${describeHang(hang)} and no fault is active`;
-  return observed === undefined
-    ? undefined
-    : findingOf(findingKinds.hang, { observed, trigger: 'client' });
+}
+
+async function searchRequests(
+  stage: Stage,
+  context: TestContext,
+  options: RequestsOptions,
+): Promise<readonly CheckResult[]> {
+  const { progress, onResults, findingsMax = FINDINGS_MAX } = options;
+  const directory = stage.options.directory!;
+  const { scope, ...store } = await survey(stage, context);
+  const live = scope.isLive ? stage.cluster : undefined;
+  if (live === undefined) await stage.close();
+  const signal = AbortSignal.any([options.signal, ...(live?.part ? [live.part.spent] : [])]);
+  await using ground = new Ground({
+    ...context,
+    ...store,
+    ...scope,
+    live,
+    search: 'requests',
+    directory,
+    signal,
+  });
+  const all = partsOf(options, scope);
+  const found: Found = { parts: all, partOfCase: new Map(), isLive: scope.isLive };
+  const describe = (): string => {
+    const total = (countOf: (part: Part) => number): string => groupDigits(sum(all.map(countOf)));
+    return `requests: ${total(({ answered }) => answered)} in ${total(({ counts }) => counts.sequences)} sequences`;
+  };
+  const current = (): Part | undefined => all.find(({ isOver }) => !isOver);
+  const search: Search = new Search({
+    ground: runnerOf(ground, scope.isLive, options.patienceMs),
+    choose: (number, known) => {
+      const part = current() ?? all.findLast(({ options: own }) => !own.skipReason)!;
+      found.partOfCase.set(number, part);
+      return part.choose(known);
+    },
+    cases: () =>
+      current() !== undefined &&
+      !hangsWithoutFaults(search) &&
+      reportedDefects(search, found).length < findingsMax,
+    sizes: [...scope.features.keys()],
+    mayReuse: true,
+    budget: { ms: SHRINK_MS },
+    directory,
+    signal,
+    onProgress: () => progress.update(describe()),
+    onDefect: () => onResults?.(requestsResults(search, found)),
+    measure: (defect) => {
+      const { check, finding } = reportedAs(defect, search, found);
+      const accepted = isAccepted(finding, check.id, options.earlier?.accepted);
+      return accepted
+        ? Promise.resolve({})
+        : controlsOf(defect, finding, { ground, scope, signal });
+    },
+  });
+  await search.run();
+  progress.line(`${describe()}, compared`);
+  const stopReason = options.signal.aborted
+    ? stopReasonOf(options.signal)
+    : signal.aborted
+      ? (signal.reason as Error).message
+      : undefined;
+  return requestsResults(search, found, stopReason);
 }

@@ -1,205 +1,218 @@
-/** Converts the failures found by random request sequences into one check result per defect. */
-import type { Check, Finding } from '../../../models';
+/** Converts what `requests` has found into check results, one for each distinct defect. */
+import { findingKinds, type Finding } from '../../../models';
+import type { Check } from '../../../models/check';
 import {
-  comparisonLines,
   failed,
   inconclusive,
   needing,
   passed,
-  skipped,
   requireEvidence,
-  type CheckResult,
-  type PropertyResult,
-  offendingAt,
+  skipped,
   withSteps,
+  type CheckResult,
+  type Evidence,
 } from '../../../reports';
+import { groupBy, sum } from '../../../src/basics/lists';
+import { kinds } from '../../plans/format/kinds';
+import { hasFault, isFault, isRequest } from '../../plans/format/plan';
+import { isUsual } from '../../plans/format/requestTraits';
+import { traitsOfStep } from '../../plans/format/traits';
+import type { Failure } from '../../plans/run/failure';
 import { withControls } from '../../plans/search/controls';
-import {
-  agreementCheck,
-  noCrashCheck,
-  numbered,
-  responsesCheck,
-  durabilityCheck,
-} from '../../plans/run/checks';
-import { sequenceFinding, furtherEvidence } from './findings';
-import type { Discovery, RequestSearch } from './search';
-import type { Trials } from './trials';
+import { describeUnconfirmed, type Defect } from '../../plans/search/defects';
+import { numbered, storyOf, withPlan } from '../../plans/search/results';
+import type { Search } from '../../plans/search/search';
+import { agreementCheck, durabilityCheck, noCrashCheck, responsesCheck } from './checks';
+import { requestsFinding } from './findings';
+import type { Part } from './part';
+import { RANDOM_SEQUENCES } from './part';
 
-type Evidence = PropertyResult['evidence'];
-
-const keyCountNames = ['keys read', 'keys after compactions', 'keys after restarts'];
-const LINES_MAX = 40;
-export const RANDOM_SEQUENCES = 'random sequences';
-
-export interface CheckSearch {
-  readonly check: Check;
-  /** The outcome of this check's random requests; absent if no store was started. */
-  readonly search?: RequestSearch | undefined;
-  /** The error that ended the search early. */
-  readonly problem?: string | undefined;
-  /** The failure of a member that stopped responding during the search. */
-  readonly hang?: Finding | undefined;
-  /** Why the search was skipped. */
-  readonly skippedBecause?: string | undefined;
+export interface Found {
+  readonly parts: readonly Part[];
+  readonly partOfCase: Map<number, Part>;
+  readonly isLive: boolean;
 }
 
-interface ReportedDefect {
-  /** The check's id and title, with a number appended for its second and later defects. */
-  readonly named: Pick<Check, 'id' | 'title'>;
+/** This defect explains every wrong response that follows a compaction. */
+const IGNORED = findingKinds.compactionIgnored.kind;
+
+interface Reported {
   readonly check: Check;
-  readonly discovery: Discovery;
+  readonly defect: Defect;
   readonly finding: Finding;
 }
 
-/** Returns the check results. `checksCrashes` adds a result for the "no crash" check. */
-export function searchResults(
-  searches: readonly CheckSearch[],
-  checksCrashes = false,
-): readonly CheckResult[] {
-  const reported = distinctDefects(searches);
-  const failuresOf = (check: Check, evidence: Evidence): readonly CheckResult[] =>
-    reported.filter((entry) => entry.check === check).map((entry) => failure(entry, evidence));
-  const results = searches.flatMap((entry) => {
-    const evidence = evidenceOf(entry);
-    const ownFailures = failuresOf(entry.check, evidence);
-    const failures = [...ownFailures, ...hangOf(entry, evidence, ownFailures.length)];
-    return failures.length > 0 ? failures : [summarize(entry, evidence, reported)];
-  });
-  if (!checksCrashes) return results;
-  const trials = searches.flatMap(({ search }) => search?.trials ?? []);
-  const sequences = trials.reduce((sum, entry) => sum + entry.sequences, 0);
-  const operations = trials.reduce((sum, entry) => sum + entry.answered, 0);
-  const evidence = { operations, counts: { sequences } };
-  const crashes = failuresOf(noCrashCheck, evidence);
-  if (crashes.length > 0) return [...results, ...crashes];
-  const unfinished = searches.find(({ problem }) => problem !== undefined);
-  const doubt = operations === 0 ? 'no request got a response' : unfinished?.problem;
-  if (doubt !== undefined) return [...results, inconclusive(noCrashCheck, evidence, doubt)];
-  return [...results, passed(noCrashCheck, evidence)];
+/** Whether a failure counts as a defect: any crash does, and anything else must recur. */
+function isProven({ replays, failure }: Defect): boolean {
+  return replays.failures > 0 || replays.runs === 0 || failure.crash !== undefined;
 }
 
-function hangOf(
-  { check, hang, search }: CheckSearch,
-  evidence: Evidence,
-  earlierCount: number,
-): readonly CheckResult[] {
-  if (hang === undefined) return [];
-  const lines = [...lastLines(search?.trials.firstUnanswered?.lines ?? []), hang.observed];
-  return [failed(numbered(check, earlierCount + 1), evidence, hang, { title: hang.title, lines })];
-}
-
-/** Whether a failure counts as a defect: any crash does, anything else must be reproducible. */
-function isProven({ isUnrepeated, crash }: Discovery): boolean {
-  return !isUnrepeated || crash !== undefined;
-}
-
-export function distinctDefects(searches: readonly CheckSearch[]): readonly ReportedDefect[] {
-  const defects = searches
-    .flatMap(({ check, search }) =>
-      (search?.discoveries ?? []).map((discovery) => ({
-        check: checkFor(discovery, check),
-        discovery,
-        finding: withControls(sequenceFinding(discovery), discovery.controls),
-      })),
-    )
-    .sort((a, b) => Number(isProven(b.discovery)) - Number(isProven(a.discovery)));
-  // A defect found with basic requests recurs with request options; report only the basic case.
-  const signatures = new Set(
-    defects.filter((entry) => isProven(entry.discovery)).map((entry) => entry.finding.signature),
+export function hangsWithoutFaults({ defects }: Search): boolean {
+  const isHang = ({ kind }: Failure): boolean =>
+    kind === findingKinds.hang || kind === kinds.broken;
+  return defects.some(
+    ({ failure, plan }) =>
+      isHang(failure) &&
+      plan.steps.every((step) => isRequest(step) && isUsual(new Set(traitsOfStep(step)))),
   );
-  const distinct = defects
-    .filter(({ finding: { kind, signature } }) => signature === kind || !signatures.has(kind))
-    .filter(({ finding }, i, entries) => {
-      return entries.findIndex((entry) => entry.finding.signature === finding.signature) === i;
-    });
-  return distinct.map((entry) => {
-    const number = distinct.filter(({ check }) => check === entry.check).indexOf(entry) + 1;
-    return { ...entry, named: numbered(entry.check, number) };
-  });
 }
 
 /** Chooses the check to report a failure under, from the requests needed to reproduce it. */
-function checkFor({ crash, sent }: Discovery, searchedFor: Check): Check {
-  if (crash !== undefined) return noCrashCheck;
-  if (searchedFor !== durabilityCheck) return searchedFor;
-  return sent.some(({ f }) => f === 'compact' || f === 'restart')
-    ? durabilityCheck
-    : responsesCheck;
+function checkFor({ failure, plan, caseNumber }: Defect, { partOfCase }: Found): Check {
+  const { check } = partOfCase.get(caseNumber)!.options;
+  if (failure.crash !== undefined) return noCrashCheck;
+  if (check === agreementCheck) return failure.reply === undefined ? check : responsesCheck;
+  const isLasting = plan.steps.some((step) => step.f === 'compact' || isFault(step));
+  return check === durabilityCheck && !isLasting ? responsesCheck : check;
 }
 
-function failure({ named, discovery, finding }: ReportedDefect, counted: Evidence): CheckResult {
-  const { lines, actual, expected, seconds, script } = discovery;
-  const evidence = { ...counted, seconds };
+export function reportedAs(defect: Defect, search: Search, found: Found): Reported {
+  const controls = search.controls.get(defect);
+  const finding = withControls(withPlan(requestsFinding(defect, controls), defect), controls);
+  return { check: checkFor(defect, found), defect, finding };
+}
+
+export function reportedDefects(search: Search, found: Found): readonly Reported[] {
+  const all = search.defects
+    .map((defect) => reportedAs(defect, search, found))
+    .sort((a, b) => Number(isProven(b.defect)) - Number(isProven(a.defect)));
+  const signatures = new Set(
+    all.filter(({ defect }) => isProven(defect)).map(({ finding }) => finding.signature),
+  );
+  // A defect found with basic requests recurs with request options; report only the basic case.
+  const isSpecialCase = ({ finding: { kind, signature, crash }, defect }: Reported): boolean =>
+    (signature !== kind && signatures.has(kind)) ||
+    (signatures.has(IGNORED) &&
+      kind !== IGNORED &&
+      !crash &&
+      defect.plan.steps.some(({ f }) => f === 'compact'));
+  const distinct = groupBy(
+    all.filter((one) => !isSpecialCase(one)),
+    ({ finding }) => finding.signature,
+  );
+  return [...distinct.values()].map(([first]) => first!);
+}
+
+/** `stopReason` says why the search was stopped, if it was. */
+export function requestsResults(
+  search: Search,
+  found: Found,
+  stopReason?: string,
+): readonly CheckResult[] {
+  const { parts, isLive } = found;
+  const reported = reportedDefects(search, found);
+  const failuresOf = (check: Check, evidence: Evidence): readonly CheckResult[] =>
+    reported.filter((one) => one.check === check).map((one, i) => failureOf(one, i + 1, evidence));
+  const results = parts.flatMap((part) => {
+    const failures = failuresOf(part.options.check, evidenceOf(part));
+    return failures.length > 0 ? failures : [summaryOf(part, search, reported, stopReason)];
+  });
+  if (isLive) return results;
+  const operations = sum(parts.map(({ answered }) => answered));
+  const evidence = {
+    operations,
+    counts: { sequences: sum(parts.map(({ counts }) => counts.sequences)) },
+  };
+  const crashes = failuresOf(noCrashCheck, evidence);
+  if (crashes.length > 0) return [...results, ...crashes];
+  const isUnfinished = parts.some(({ isOver }) => !isOver);
+  const doubt = operations === 0 ? 'no request got a response' : isUnfinished && stopReason;
+  return [
+    ...results,
+    doubt ? inconclusive(noCrashCheck, evidence, doubt) : passed(noCrashCheck, evidence),
+  ];
+}
+
+function failureOf(
+  { check, defect, finding }: Reported,
+  number: number,
+  counted: Evidence,
+): CheckResult {
+  const named = numbered(check, number);
+  const evidence = { ...counted, seconds: defect.seconds };
+  // The first line of a story counts its replays.
   const counterexample = {
     title: finding.title,
-    ...withSteps([
-      ...offendingAt(lines, lines.length - 1),
-      ...comparisonLines(actual, expected),
-      ...furtherEvidence(discovery),
-    ]),
-    script,
+    ...withSteps(storyOf(defect).slice(1)),
+    script: defect.script,
   };
-  if (isProven(discovery)) return failed(named, evidence, finding, counterexample);
+  if (isProven(defect)) return failed(named, evidence, finding, counterexample);
   const reason = `observed once, but not reproduced in an empty store: ${finding.observed}`;
   return { ...inconclusive(named, evidence, reason), counterexample };
 }
 
-function evidenceOf({ search, check }: CheckSearch): Evidence {
-  if (search === undefined) return {};
-  const { answered, sequences, unsupported, seen } = search.trials;
-  const counts: Record<string, number> = { sequences, [RANDOM_SEQUENCES]: search.compared.count };
-  if (unsupported.length > 0) counts['unsupported'] = unsupported.length;
-  for (const name of keyCountNames)
-    if (name in Object(check.evidence)) counts[name] = seen[name] ?? 0;
+function evidenceOf({ answered, counts: all, options: { check } }: Part): Evidence {
+  const { sequences, unsupported, [RANDOM_SEQUENCES]: drawn, ...keys } = all;
+  const own = Object.entries(keys).filter(([name]) => name in Object(check.evidence));
+  const counts = {
+    sequences,
+    [RANDOM_SEQUENCES]: drawn,
+    ...(unsupported > 0 && { unsupported }),
+    ...Object.fromEntries(own),
+  };
   return { operations: answered, counts };
 }
 
-/** Returns the result of a check for which the random requests found no failure. */
-function summarize(
-  searched: CheckSearch,
-  evidence: Evidence,
-  reported: readonly ReportedDefect[],
+/** Returns the result of a check for which no defect was found. */
+function summaryOf(
+  part: Part,
+  search: Search,
+  reported: readonly Reported[],
+  stopReason: string | undefined,
 ): CheckResult {
-  const { check, search, problem, skippedBecause } = searched;
-  if (skippedBecause !== undefined) return skipped(check, skippedBecause);
-  if (problem !== undefined) return inconclusive(check, evidence, problem);
-  if (search === undefined) return skipped(check, 'this search was not requested');
-  const { trials } = search;
-  const noResponseReason = explainNoResponses(trials);
-  if (noResponseReason !== undefined) return inconclusive(check, evidence, noResponseReason);
-  const pass = passed(needing(check, { [RANDOM_SEQUENCES]: search.compared.min }), evidence);
+  const { check, skipReason, count } = part.options;
+  const evidence = evidenceOf(part);
+  if (skipReason !== undefined) return skipped(check, skipReason);
+  if (part.counts.sequences === 0 && hangsWithoutFaults(search))
+    return skipped(check, 'the store hangs even without a fault');
+  const [unconfirmed] = search.register.unconfirmed;
+  const doubt =
+    (!part.isOver && stopReason) ||
+    silenceIn(part) ||
+    (unconfirmed && describeUnconfirmed(unconfirmed));
+  if (doubt) return inconclusive(check, evidence, doubt);
+  // Fixed sequences that were left out must prevent a pass, even if no random one is needed.
+  const pass = passed(
+    needing(check, { [RANDOM_SEQUENCES]: Math.max(count, Number(!part.isComplete)) }),
+    evidence,
+  );
   const { verdict, reason } = requireEvidence([pass])[0]!;
   if (verdict === 'ok') return pass;
-  const blockingFinding = trials.blockedBy && sequenceFinding(trials.blockedBy);
+  // Known defects end plans early, take steps from them, or end the whole search.
   const cause =
-    reported.find(({ finding }) => finding.signature === blockingFinding?.signature) ??
-    reported.find(({ finding }) => finding.signature === blockingFinding?.kind) ??
-    // A search also ends early when the same crashes keep recurring.
-    reported.find(({ discovery }) => trials.crashes.has(discovery.wrong));
+    reported.find(({ defect }) => defect.failure.symptom === part.lastFailure?.symptom) ??
+    reported.find(
+      ({ defect }) => isProven(defect) && (!part.isOver || defect.plan.steps.some(hasFault)),
+    );
   if (cause === undefined) {
-    const [unsupported] = trials.unsupported;
-    return inconclusive(check, evidence, unsupported ? `${reason} (${unsupported})` : reason!);
+    const { firstUnsupported } = part;
+    return inconclusive(
+      check,
+      evidence,
+      firstUnsupported ? `${reason} (${firstUnsupported})` : reason!,
+    );
   }
   // Mark the result as a symptom, so that listing its cause as known also clears the exit code.
-  const symptomOf = cause.named.id;
+  const number = reported.filter((one) => one.check === cause.check).indexOf(cause) + 1;
+  const symptomOf = numbered(cause.check, number).id;
   const explanation = `${reason} (request sequences ended early because ${symptomOf} failed)`;
   return { ...inconclusive(check, evidence, explanation), symptomOf };
 }
 
 /** Explains why there were too few responses for a verdict; undefined if there were enough. */
-function explainNoResponses(trials: Trials): string | undefined {
-  const { answered, sequences, unsupported, firstUnanswered, isUnanswered, unanswered } = trials;
-  if (answered === 0 && trials.blockedBy === undefined) {
-    const explanation = unsupported[0] ?? firstUnanswered?.message ?? 'no request was sent';
-    return `no request got a response: ${explanation}`;
-  }
-  if (isUnanswered) return `a request got no response: ${firstUnanswered?.message}`;
-  if (unanswered <= sequences / 2) return undefined;
-  return `${unanswered} of ${sequences} sequences had a request without a response`;
-}
-
-function lastLines(lines: readonly string[]): readonly string[] {
-  return lines.length > LINES_MAX ? ['...', ...lines.slice(-LINES_MAX)] : lines;
+function silenceIn({
+  answered,
+  counts,
+  doubts,
+  isSilent,
+  firstUnsupported,
+  lastFailure,
+}: Part): string | undefined {
+  if (answered === 0 && counts.sequences > 0 && lastFailure === undefined)
+    return `no request got a response: ${firstUnsupported ?? doubts[0]}`;
+  if (isSilent) return `a request got no response: ${doubts.at(-1)}`;
+  if (doubts.length <= counts.sequences / 2) return undefined;
+  return `${doubts.length} of ${counts.sequences} sequences had no verdict: ${doubts[0]}`;
 }
 
 /** Returns inconclusive results, for when no request could be sent. */

@@ -1,189 +1,152 @@
 /** Tests what random requests report for a faulty store, and that one defect hides no other. */
-import type { PropertyResult } from '../../../reports';
-import { edgeCaseCalls } from './edgeCases';
-import { runCalls } from './runCalls';
-import { responsesCheck, durabilityCheck, rawCallsCheck } from '../../plans/run/checks';
-import { KnownFailures } from './known';
-import { savedSequences } from './plans';
-import { searchResults } from './results';
-import { runSequence } from './sequence';
-import { sequences } from '../../plans/draw/sequences';
-import { NoResponse } from './store';
-import { searchOf, soloStore, type SoloDefects } from './testing/soloCluster';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
-const { signal } = new AbortController();
-const basicSequences = savedSequences(durabilityCheck).slice(0, 2);
-const riskyCalls = edgeCaseCalls()[0]!;
-const work = { sequences: 12 };
+import type { CheckResult } from '../../../reports';
+import type { MakeCluster } from '../../stage';
+import { checkRequestsOn, type RequestsOptions } from './requests';
+import { soloClusters, type SoloDefects } from './testing/soloCluster';
 
-/** Runs the durability search and then the raw-call search on a store with these defects. */
-async function searchForLosses(faults: SoloDefects): Promise<readonly PropertyResult[]> {
-  await using store = await soloStore(faults, signal);
-  const known = new KnownFailures();
-  const first = searchOf(store, { signal, known, root: '1/' });
-  await first.find(sequences, work, basicSequences);
-  const second = searchOf(store, { signal, known, root: '2/', runner: runCalls });
-  await second.find(sequences, { sequences: 0 }, [riskyCalls]);
-  const found = [
-    { check: durabilityCheck, search: first },
-    { check: rawCallsCheck, search: second },
-    // This check has no search: it reports failures that need no compaction or restart.
-    { check: responsesCheck },
-  ];
-  return searchResults(found, true);
+const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-solo-'));
+afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
+jest.setTimeout(300_000);
+
+function searchOn(makeCluster: MakeCluster, options: Partial<RequestsOptions> = {}) {
+  return checkRequestsOn(makeCluster, {
+    amount: { count: 12 },
+    seed: 'solo',
+    directory: mkdtempSync(join(SCRATCH, 'run-')),
+    progress: { update: () => undefined, line: () => undefined },
+    signal: new AbortController().signal,
+    ...options,
+  });
 }
 
-function verdicts(results: readonly PropertyResult[]): readonly string[] {
-  return results.map(({ id, verdict }) => `${id} ${verdict}`);
-}
+const search = (faults: SoloDefects, options: Partial<RequestsOptions> = {}) =>
+  searchOn(soloClusters(faults), options);
+const verdicts = (results: readonly CheckResult[]) =>
+  results.map(({ id, verdict }) => `${id} ${verdict}`);
+const signatures = (results: readonly CheckResult[]) =>
+  results.flatMap(({ finding }) => finding?.signature ?? []).sort();
 
-function signatures(results: readonly PropertyResult[]): readonly string[] {
-  return results.flatMap(({ finding }) => finding?.signature ?? []).sort();
-}
-
-const lossLines = [
-  'm1: put "a" = "1" -> ok',
-  'all members: killed and restarted',
-  'm1: get everything  <-- offending step',
-  'actual:   no keys; count 0',
-  'expected: "a" = "1" (created 2, changed 2, version 1); count 1',
-  'Every member still lacked this data after applying a later write',
-];
-
-it('RequestSearch reports a store that loses all data at a restart as one finding', async () => {
-  const results = await searchForLosses({ losesDataOnRestart: true });
-  expect(verdicts(results)).toEqual([
-    'requests-lasting fail',
-    'requests-calls unknown',
-    'requests skipped',
-    'requests-alive ok',
-  ]);
-  expect(results[0]!.counterexample!.lines).toEqual(lossLines);
-  expect(results[0]!.finding).toMatchObject({
-    signature: 'lost',
-    trigger: 'fault',
-    step: { text: 'get everything', member: 'm1' },
+describe('the random request test', () => {
+  it.concurrent('passes on a correct store, whose drawn sequences share one cluster', async () => {
+    let startCount = 0;
+    const counting: MakeCluster = async (...given) => {
+      const target = await soloClusters({})(...given);
+      return { ...target, start: () => (startCount++, target.start()) };
+    };
+    const results = await searchOn(counting, { comparesOnly: true });
+    expect(verdicts(results)).toEqual(['requests ok', 'requests-alive ok']);
+    expect(results[0]!.evidence.counts!['random sequences']).toBe(12);
+    // The first cluster only shows what the store supports.
+    expect(startCount).toBe(2);
   });
-  expect(results[1]!.symptomOf).toBe('requests-lasting');
-});
 
-it("RequestSearch reports a lagging member's reads as stale, not as data loss", async () => {
-  expect(signatures(await searchForLosses({ catchUpMs: 1_500 }))).toEqual(['stale']);
-});
-
-it('RequestSearch reports always-incomplete range reads as wrong, not as data loss', async () => {
-  const found = signatures(await searchForLosses({ returnsEmptyRanges: true }));
-  expect(found).toContain('wrong-response:kvs-of-range');
-  expect(found.filter((signature) => /^(?:stale|lost|missing)/.test(signature))).toEqual([]);
-});
-
-it('RequestSearch finds both data loss at a restart and a wrong historical read', async () => {
-  const results = await searchForLosses({ losesDataOnRestart: true, ignoresReadRevision: true });
-  expect(signatures(results)).toEqual(
-    expect.arrayContaining(['lost', 'wrong-response:range-with-revision']),
-  );
-});
-
-it('RequestSearch reports all symptoms of an ignored compaction as one finding', async () => {
-  const results = await searchForLosses({ ignoresCompaction: true });
-  expect(signatures(results)).toEqual(['compactionIgnored']);
-});
-
-const panicAtGrant: SoloDefects['panicsAt'] = ({ kind }) => (kind === 'leaseGrant' ? 7 : undefined);
-
-it('RequestSearch blames a crash loop on its request, even if that got a response', async () => {
-  const results = await searchForLosses({ panicsAt: panicAtGrant, answersFirst: true });
-  const { counterexample, finding } = results.find(({ id }) => id === 'requests-alive')!;
-  expect(counterexample!.lines).toEqual([
-    expect.stringMatching(/^m1: grant lease \d+ for \d+ s +<-- offending step$/),
-    'actual:   m1 crashed (exit code 2) and crashes again on every restart: ' +
-      'panic: it broke, in main.apply',
-    'expected: a response',
-  ]);
-  expect(finding).toMatchObject({ title: 'A member crashed in main.apply', trigger: 'client' });
-});
-
-it('RequestSearch reports one finding per panic location, whatever the requests', async () => {
-  const lines: Readonly<Record<string, number>> = { delete: 1, deleteRange: 1, txn: 1, compact: 2 };
-  const results = await searchForLosses({ panicsAt: ({ kind }) => lines[kind] });
-  expect(signatures(results)).toEqual([
-    'crash:main.apply@apply.go:1',
-    'crash:main.apply@apply.go:2',
-  ]);
-});
-
-it('RequestSearch reports a hang on restart separately unless a crash caused it', async () => {
-  const panicsAt: SoloDefects['panicsAt'] = ({ kind }) => (kind === 'compact' ? 7 : undefined);
-  const crash = 'crash:main.apply@apply.go:7';
-  const hangAndCrash = await searchForLosses({ panicsAt, hangs: 'always' });
-  expect(signatures(hangAndCrash)).toEqual([crash, 'hang']);
-  const crashOnly = await searchForLosses({ panicsAt, hangs: 'after a crash' });
-  expect(signatures(crashOnly)).toEqual([crash]);
-  expect(crashOnly.at(-1)!.finding!.crash!.afterRestart).toBe('hangs');
-});
-
-it('RequestSearch is inconclusive if the store stops responding partway through', async () => {
-  await using store = await soloStore({ writesMax: 30 }, signal);
-  const search = searchOf(store, { signal });
-  await search.find(sequences, { sequences: 100 });
-  const [result] = searchResults([{ check: responsesCheck, search }]);
-  expect(result!.evidence.operations).toBeGreaterThan(0);
-  expect(result).toMatchObject({
-    verdict: 'unknown',
-    reason: expect.stringContaining('a request got no response') as string,
-  });
-});
-
-it('RequestSearch continues if the store responds again after a stall', async () => {
-  await using store = await soloStore({}, signal);
-  const search = searchOf(store, { signal });
-  await search.find(sequences, { sequences: 0 }, basicSequences.slice(0, 1));
-  const range = jest.spyOn(store.client, 'range');
-  const timeout = { type: 'info', code: 'deadlineExceeded', error: 'timeout' };
-  // The stall outlasts every sequence that the search tries before it assumes an outage.
-  range.mockImplementation(async (request, options) => {
-    if (!search.trials.isSilent) return timeout as never;
-    range.mockRestore();
-    return store.client.range(request, options);
-  });
-  await search.find(sequences, { sequences: 0 }, Array(8).fill(basicSequences[0]));
-  expect(search.trials.unanswered).toBeGreaterThan(1);
-  expect(search.trials.isUnanswered).toBe(false);
-});
-
-it('RequestSearch compares its number of sequences, and repeats those that time out', async () => {
-  await using store = await soloStore({}, signal);
-  let playCount = 0;
-  const timesOutOften: typeof runSequence = (...given) =>
-    ++playCount % 3 === 0 ? Promise.reject(new NoResponse('timeout')) : runSequence(...given);
-  const search = searchOf(store, { signal, runner: timesOutOften });
-  await search.find(sequences, { sequences: 6 });
-  expect([search.compared.count, playCount]).toEqual([6, 8]);
-});
-
-it.each(['call', 'range'] as const)(
-  'RequestSearch compares the data after raw calls although one %s timed out',
-  async (method) => {
-    await using store = await soloStore({}, signal);
-    const timeout = { type: 'info', code: 'deadlineExceeded', error: 'timeout' };
-    jest.spyOn(store.client, method).mockResolvedValueOnce(timeout as never);
-    const put = riskyCalls[0]!;
-    const search = searchOf(store, { signal, runner: runCalls });
-    await search.find(sequences, { sequences: 0 }, [[put, put, { f: 'restart' }]]);
-    expect(verdicts(searchResults([{ check: rawCallsCheck, search }]))).toEqual([
-      'requests-calls ok',
+  it.concurrent('reports a store that loses all data at a restart as one finding', async () => {
+    const results = await search({ losesDataOnRestart: true });
+    expect(verdicts(results)).toEqual([
+      'requests-lasting fail',
+      'requests-calls unknown',
+      'requests ok',
+      'requests-agreement skipped',
+      'requests-alive ok',
     ]);
-  },
-);
-
-it('RequestSearch keeps a failure if the run is stopped while the store is replaced', async () => {
-  const stop = new AbortController();
-  await using store = await soloStore({ losesDataOnRestart: true }, signal);
-  jest.spyOn(store, 'renew').mockImplementation(() => {
-    stop.abort();
-    return Promise.reject(new Error('stopped'));
+    expect(results[0]!.finding).toMatchObject({
+      signature: 'lost',
+      trigger: 'fault',
+      counts: { steps: 2 },
+    });
+    expect(results[1]!.symptomOf).toBe('requests-lasting');
   });
-  const search = searchOf(store, { signal: stop.signal });
-  await search.find(sequences, work, basicSequences);
-  expect(search.discoveries).toMatchObject([{ isUnrepeated: false }]);
+
+  it.concurrent("reports a lagging member's reads as stale, not as data loss", async () => {
+    expect(signatures(await search({ catchUpMs: 1_200 }))).toEqual(['stale']);
+  });
+
+  it.concurrent('reports range reads that are always incomplete as wrong, not as data loss', async () => {
+    const found = signatures(await search({ returnsEmptyRanges: true }));
+    expect(found).toContain('wrong-response:kvs-of-range');
+    expect(found.filter((signature) => /^(?:stale|lost|missing)/.test(signature))).toEqual([]);
+  });
+
+  it.concurrent('finds both data loss at a restart and a wrong historical read', async () => {
+    const results = await search({ losesDataOnRestart: true, ignoresReadRevision: true });
+    expect(signatures(results)).toEqual(
+      expect.arrayContaining(['lost', 'wrong-response:range-with-revision']),
+    );
+  });
+
+  it.concurrent('reports all symptoms of an ignored compaction as one finding', async () => {
+    expect(signatures(await search({ ignoresCompaction: true }))).toEqual(['compactionIgnored']);
+  });
+
+  it.concurrent('blames a crash loop on its request, even if that got a response', async () => {
+    const panicsAt: SoloDefects['panicsAt'] = ({ kind }) => (kind === 'leaseGrant' ? 7 : undefined);
+    const results = await search({ panicsAt, answersFirst: true });
+    expect(results.find(({ id }) => id === 'requests-alive')!.finding).toMatchObject({
+      title: 'A member crashed in main.apply',
+      step: { text: expect.stringMatching(/grant/i) as string },
+      counts: { steps: 1 },
+      crash: { afterRestart: 'crashes' },
+    });
+  });
+
+  it.concurrent('reports one finding for each panic location, whatever the requests', async () => {
+    const lines: Readonly<Record<string, number>> = {
+      delete: 1,
+      deleteRange: 1,
+      txn: 1,
+      compact: 2,
+    };
+    const results = await search({ panicsAt: ({ kind }) => lines[kind] });
+    expect(signatures(results)).toEqual([
+      'crash:main.apply@apply.go:1',
+      'crash:main.apply@apply.go:2',
+    ]);
+  });
+
+  it.concurrent('reports a hang after a restart beside a crash', async () => {
+    const panicsAt: SoloDefects['panicsAt'] = ({ kind }) =>
+      kind === 'leaseRevoke' ? 7 : undefined;
+    const results = await search({ panicsAt, hangs: 'always' }, { patienceMs: 2_000 });
+    expect(signatures(results)).toEqual(['crash:main.apply@apply.go:7', 'hang']);
+  });
+
+  it.concurrent('does not pass if the store stops responding partway through', async () => {
+    const [result] = await search(
+      { writesMax: 30 },
+      { comparesOnly: true, amount: { count: 100 }, patienceMs: 2_000 },
+    );
+    expect(result!.evidence.operations).toBeGreaterThan(0);
+    expect(result!.verdict).not.toBe('ok');
+  });
+
+  it.concurrent('is inconclusive for a wrong response that a new store does not give', async () => {
+    let startCount = 0;
+    const onceWrong: MakeCluster = async (...given) => {
+      const [right, wrong] = await Promise.all(
+        [{}, { ignoresReadRevision: true }].map((one) => soloClusters(one)(...given)),
+      );
+      return { ...right!, start: () => (++startCount === 2 ? wrong! : right!).start() };
+    };
+    const [result] = await searchOn(onceWrong, { comparesOnly: true, findingsMax: 1 });
+    expect(result).toMatchObject({
+      verdict: 'unknown',
+      reason: expect.stringContaining('not reproduced in an empty store') as string,
+    });
+  });
+
+  it.concurrent('keeps a failure if the run is stopped while it is shrunk', async () => {
+    const stop = new AbortController();
+    let startCount = 0;
+    const stopping: MakeCluster = async (...given) => {
+      const target = await soloClusters({ ignoresReadRevision: true })(...given);
+      // The third start is that of the first replay.
+      return { ...target, start: () => (++startCount === 3 && stop.abort(), target.start()) };
+    };
+    const [result] = await searchOn(stopping, { comparesOnly: true, signal: stop.signal });
+    expect(result!.verdict).toBe('fail');
+  });
 });

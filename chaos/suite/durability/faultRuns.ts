@@ -10,7 +10,7 @@ import { unsupportedReason } from '../../target';
 import { loopDiskSkipReason } from '../../targets/loopDisk';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { kubernetesWorkload, registerWorkload, txnWorkload, type Workload } from '../../workloads';
-import { shrunkPowerFailures } from '../../searches/crashes/sweep';
+import { shrunkPowerFailures } from '../../searches/crashes/crashes';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { underFaults } from '../../runners/underFaults';
 

@@ -6,10 +6,10 @@
 import { findingKinds } from '../../../models';
 import type { RequestOutcome } from '../../../src/client';
 import { noVerdict, type TestVerdict, type Stage } from '../../stage';
-import type { TargetOptions } from '../../targets/makeTarget';
+import { shortLog, type TargetOptions } from '../../targets/makeTarget';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';
-import { leaveBehind, nonLeaders, shortLog, untilServes } from '../snapshots/leftBehind';
+import { leaveBehind, nonLeaders, untilServes } from '../snapshots/leftBehind';
 import { checkReplicasAgree } from './replicasAgree';
 
 interface Action extends Pick<Situation, 'needs'> {

@@ -4,11 +4,8 @@
  * the entries since its newest snapshot, so the other members are restarted, and a few hundred
  * entries are enough.
  */
+import { faults } from '../../faults/faults';
 import { Undecided, type Stage } from '../../stage';
-import type { TargetOptions } from '../../targets/makeTarget';
-
-/** Cluster options with which a member retains fewer than a few hundred log entries. */
-export const shortLog: TargetOptions = { snapshotCount: 50, catchUpEntries: 60 };
 
 const ENTRIES_MISSED = 160;
 const LIMIT_MS = 20_000;
@@ -19,14 +16,8 @@ export async function nonLeaders(stage: Stage): Promise<readonly number[]> {
   return hasLeader ? (await stage.roles()).followers : [...stage.names.keys()];
 }
 
-export async function cutOff(stage: Stage, endpoint: number): Promise<void> {
-  const name = stage.names[endpoint]!;
-  const others = stage.names.filter((other) => other !== name);
-  const cuts = others.flatMap((other) => [
-    stage.cluster.cut(name, other),
-    stage.cluster.cut(other, name),
-  ]);
-  await Promise.all(cuts);
+export function cutOff(stage: Stage, endpoint: number): Promise<void> {
+  return faults.isolate().inject(stage.cluster, [stage.names[endpoint]!]);
 }
 
 /** Cuts a member off while the others write and compact entries. Returns their revision. */

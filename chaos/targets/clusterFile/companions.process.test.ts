@@ -3,8 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { faults } from '../../faults/faults';
+import { Scene } from '../../plans/run/scene';
+import { Sender } from '../../plans/run/sender';
+import { observeOutage } from '../../plans/search/outage';
 import { Stage } from '../../stage';
-import { SearchedStore } from '../../searches/requests/store';
 import type { RunningCluster } from '../../target';
 import { describeWithEtcd } from '../../testing';
 import { waitFor } from '../../wait';
@@ -70,13 +72,19 @@ describeWithEtcd('a companion process that the members depend on', () => {
   }, 60_000);
 
   it('is restarted after a process crash, to find out whether the store recovers', async () => {
-    const store = new SearchedStore(stage, () => Promise.reject(new Error('not renewed')));
+    const scene = new Scene(
+      stage.cluster,
+      new Sender(stage.connect(), '', 0n),
+      stage.signal,
+      20_000,
+    );
+    const afterRestart = async () => (await observeOutage(scene, stage.signal)).afterRestart;
     await crashCompanion(stage.cluster);
-    expect(await store.restartCrashed()).toBe('serves');
+    expect(await afterRestart()).toBe('serves');
 
     writeFileSync(join(directory, 'broken'), '');
     await crashCompanion(stage.cluster);
-    expect(await store.restartCrashed()).toBe('crashes');
+    expect(await afterRestart()).toBe('crashes');
     expect(stage.cluster.unexpectedExits().at(-1)!.logTail).toContain('panic: bad data');
   }, 60_000);
 });

@@ -53,7 +53,7 @@ it('the request fuzzer does not crash on randomly corrupted responses', () =>
     const results = await checkRequests({
       target: { kind: 'endpoints', urls, isOwn: true },
       amount: { count: 10 },
-      shrinkTries: 3,
+      findingsMax: 3,
       seed,
       directory,
       progress: new ProgressLine({ isTTY: false, write: () => undefined }),

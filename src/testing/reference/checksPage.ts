@@ -59,15 +59,14 @@ function memberChecks(): readonly TitledCheck[] {
 }
 
 function requestChecks(): readonly TitledCheck[] {
-  return checksDeclaredIn('chaos/plans/run/checks.ts');
+  return checksDeclaredIn('chaos/searches/requests/checks.ts');
 }
 
 /** Returns the ids of the checks of `crucible verify` and of the searches of `crucible chaos`. */
 export function builtInCheckIds(): readonly string[] {
   const searches = checksDeclaredIn(
     'chaos/plans/search/results.ts',
-    'chaos/searches/messages/messages.ts',
-    'chaos/searches/corruption/corruption.ts',
+    'chaos/plans/ledger/sweeps.ts',
   );
   const checks = [...historyChecks(), ...memberChecks(), ...requestChecks(), ...searches];
   return [...checks.map(({ id }) => id), ...situations.map(({ name }) => name)];

@@ -7,14 +7,9 @@ import {
   type RunningGrpcServer,
 } from '../../../../src/reference/server/services';
 import { SoloBackend } from '../../../../src/reference/server/services/testing/soloBackend';
-import { Random } from '../../../random';
-import { Stage } from '../../../stage';
+import type { MakeCluster } from '../../../stage';
 import { stubCluster, stubStatus } from '../../../stage/testing';
-import type { RunningCluster, UnexpectedExit } from '../../../target';
-import { KnownFailures } from '../known';
-import { RequestSearch, type SearchOptions } from '../search';
-import { runSequence } from '../sequence';
-import { SearchedStore } from '../store';
+import type { Capability, RunningCluster, UnexpectedExit } from '../../../target';
 
 export interface SoloDefects {
   /** Whether the member loses its data at a restart. */
@@ -37,7 +32,7 @@ export interface SoloDefects {
 }
 
 const NAME = 'm1';
-const HANG_MS = 1_000;
+const capabilities = new Set<Capability>(['kill', 'compaction']);
 
 class SoloMember extends SoloBackend {
   caughtUpAtMs = 0;
@@ -82,6 +77,8 @@ class SoloMember extends SoloBackend {
 
 class SoloCluster {
   readonly access = {};
+  readonly capabilities = capabilities;
+  readonly description = stubCluster('').description;
   readonly exits: UnexpectedExit[] = [];
   private server: RunningGrpcServer | undefined;
   private backend: SoloMember | undefined;
@@ -141,35 +138,12 @@ class SoloCluster {
   }
 }
 
-/** Opens a store with these defects, which is replaced by a new in-process one on `renew`. */
-export async function soloStore(faults: SoloDefects, signal: AbortSignal): Promise<SearchedStore> {
+/** Describes in-process clusters with these defects. */
+export function soloClusters(faults: SoloDefects): MakeCluster {
   const start = async (): Promise<RunningCluster> => {
     const cluster = new SoloCluster(faults);
     await cluster.start();
     return cluster as unknown as RunningCluster;
   };
-  // Only a member that stops responding may cause a timeout, however slow the machine is.
-  const timeoutMs = faults.hangs || faults.writesMax !== undefined ? HANG_MS : 60_000;
-  const openStage = () =>
-    Stage.open({ ...stubCluster(''), start }, { name: NAME, seed: '', signal, timeoutMs });
-  return new SearchedStore(await openStage(), openStage, faults.hangs && HANG_MS);
-}
-
-export function searchOf(
-  store: SearchedStore,
-  options: Partial<SearchOptions> & Pick<SearchOptions, 'signal'>,
-): RequestSearch {
-  const random = new Random('solo');
-  return new RequestSearch({
-    store,
-    root: '',
-    random,
-    runner: runSequence,
-    known: new KnownFailures(),
-    startedMs: performance.now(),
-    // Tests expect the fully shrunk sequence.
-    shrinkTries: Infinity,
-    onProgress: () => undefined,
-    ...options,
-  });
+  return () => Promise.resolve({ ...stubCluster(''), capabilities, start });
 }

@@ -1,0 +1,81 @@
+/** The kinds of finding that only plans have. `models/findingKinds.ts` has the general ones. */
+import type { FindingKind } from '../../../models';
+
+export const kinds = {
+  unauthorized: {
+    kind: 'unauthorized',
+    failureTitle: 'A request was served although the roles of its user do not permit it',
+    category: 'access',
+  },
+  denied: {
+    kind: 'wrongly-denied',
+    failureTitle: 'A request was denied although the roles of its user permit it',
+    category: 'api',
+    effect: 'Clients cannot use permissions that they were granted.',
+  },
+  broken: {
+    kind: 'broken-feature',
+    failureTitle: 'A request kept failing although its member served reads',
+    category: 'outage',
+    effect: 'Clients of that member cannot use this part of the API.',
+  },
+  hashes: {
+    kind: 'different-hashes',
+    failureTitle: 'Members have the same keys, but different hashes of their history',
+    category: 'other',
+    effect: 'A corruption check can raise its alarm, and reads of old revisions may differ.',
+  },
+  tokens: {
+    kind: 'rejected-tokens',
+    failureTitle: 'A member rejects the token of every new login',
+    category: 'outage',
+    effect: 'No client can use that member.',
+  },
+  uneven: {
+    kind: 'uneven-members',
+    failureTitle: 'One member rejected a request that another one served',
+    category: 'api',
+    effect: 'The result of a request depends on the member that a client is connected to.',
+  },
+  unrepeatable: {
+    kind: 'unrepeatable-read',
+    failureTitle: 'The same read gave two results at one revision',
+    category: 'api',
+  },
+  lingering: {
+    kind: 'lingering-key',
+    failureTitle: 'A key that should be gone still existed',
+    category: 'api',
+  },
+  members: {
+    kind: 'wrong-members',
+    failureTitle: 'The member list does not match the changes that were acknowledged',
+    category: 'outage',
+  },
+  wrongResponse: {
+    kind: 'wrong-response',
+    failureTitle: 'A response differed from that of etcd',
+    category: 'api',
+  },
+  accepted: {
+    kind: 'wrongly-accepted',
+    failureTitle: 'The store accepted a request that etcd rejects',
+    category: 'api',
+  },
+  rejected: {
+    kind: 'wrongly-rejected',
+    failureTitle: 'The store rejected a request that etcd accepts',
+    category: 'api',
+  },
+  changedByRestart: {
+    kind: 'changed-by-restart',
+    failureTitle: 'The data after a restart differed from the data before it',
+    category: 'data',
+  },
+  servesDamage: {
+    kind: 'serves-damaged-data',
+    failureTitle: 'A member with a damaged file served wrong data instead of refusing to serve',
+    category: 'data',
+    effect: 'After a disk error, clients of that member get wrong data without any warning.',
+  },
+} as const satisfies Readonly<Record<string, FindingKind>>;

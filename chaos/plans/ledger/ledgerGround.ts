@@ -1,0 +1,228 @@
+/**
+ * Runs the plans that have a ledger. They are short, so a cluster runs many of them, and is
+ * replaced only after a finding or when it has too much data.
+ *
+ * Invariant: a run has a verdict only if its cluster was checked after the last step.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { findingKinds, type Finding } from '../../../models';
+import { isInternalError } from '../../../src/basics/internalError';
+import { counted } from '../../../src/basics/words';
+import type { DiskModel } from '../../crashState';
+import { scriptOf } from '../../reproduce/script';
+import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../stage';
+import { isNotCapable } from '../../target';
+import type { TargetOptions } from '../../targets/makeTarget';
+import type { Plan, Step } from '../format/plan';
+import { keepLogs, type CaseResult } from '../run/caseResult';
+import type { Failure } from '../run/failure';
+import { Pool } from '../run/pool';
+import { runMessages } from './messages/runMessages';
+import type { StepOutcome } from './outcome';
+import { attemptIn, stateOf, stepsOfAttempt } from './points';
+import { runAttempt, traceActivity } from './runActivity';
+import { runDamage } from './runDamage';
+import { sweepChecks, sweepOf, sweepOfStep, sweepOptions } from './sweeps';
+import { Testbed } from './testbed';
+
+interface Bed extends AsyncDisposable {
+  readonly stage: Stage;
+  testbed?: Testbed;
+  /** Whether its logs are kept. */
+  hasFailed?: boolean;
+}
+
+export interface LedgerOptions {
+  readonly makeCluster: MakeCluster;
+  readonly isKubernetes: boolean;
+  /** The seed of what the clients do. Default: the empty one. */
+  readonly seed?: string;
+  /** Where the members keep their data and logs. */
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+export interface ClusterUse {
+  /** Whether the plan may share a cluster with others, if its steps allow it. Default false. */
+  readonly mayReuse?: boolean;
+  /** Where to keep the logs of the members if the case fails. Default: they are removed. */
+  readonly logDirectory?: string;
+}
+
+const noCounts = { answered: 0, compared: 0, denied: 0 };
+
+export class LedgerGround implements AsyncDisposable {
+  private readonly pool = new Pool<Bed>();
+  private clusterCount = 1;
+
+  constructor(private readonly options: LedgerOptions) {}
+
+  /** Takes over a cluster that was started with these options. */
+  adopt(stage: Stage, options: TargetOptions): Promise<void> {
+    return this.pool.give(options, { stage, [Symbol.asyncDispose]: () => stage.close() });
+  }
+
+  async run(plan: Plan, { mayReuse, logDirectory }: ClusterUse): Promise<CaseResult> {
+    const { signal, isKubernetes } = this.options;
+    const key = sweepOptions(sweepOf(plan), plan.cluster);
+    const used = mayReuse ? this.pool.take(key) : undefined;
+    const basics = {
+      phase: 'checks',
+      lines: [],
+      used: new Set<never>(),
+      isReused: used !== undefined,
+    } as const;
+    let bed = used;
+    let isFit = false;
+    try {
+      bed ??= await this.start(key);
+      const testbed = (bed.testbed ??= await Testbed.open(bed.stage, isKubernetes));
+      const result = await runOn(testbed, plan);
+      // A stop ends waits early, so a verdict that comes after it proves nothing.
+      signal.throwIfAborted();
+      bed.hasFailed = result.failure !== undefined;
+      if (bed.hasFailed && logDirectory) await keepLogs(bed.stage.cluster, logDirectory);
+      isFit = mayReuse === true && !bed.hasFailed && !testbed.isWornOut;
+      return { ...basics, ...result };
+    } catch (error) {
+      if (signal.aborted || isInternalError(error)) throw error;
+      const doubt = (error as Error).message.split('\n', 1)[0]!;
+      const unsupported = error instanceof Unsupported || isNotCapable(error) ? doubt : undefined;
+      return { ...basics, doubt, unsupported, stepCount: 0, counts: noCounts };
+    } finally {
+      if (bed) await (isFit ? this.pool.give(key, bed) : bed[Symbol.asyncDispose]());
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.pool[Symbol.asyncDispose]();
+  }
+
+  private async start(options: TargetOptions): Promise<Bed> {
+    const { makeCluster, signal, seed = '' } = this.options;
+    const name = `cluster-${++this.clusterCount}`;
+    const directory = join(this.options.directory, name);
+    const stage = await Stage.open(await makeCluster(directory, options), { name, seed, signal });
+    const remove = async (): Promise<void> => {
+      await stage.close();
+      if (!bed.hasFailed) await rm(directory, { recursive: true, force: true });
+    };
+    const bed: Bed = { stage, [Symbol.asyncDispose]: remove };
+    return bed;
+  }
+}
+
+/** Runs the first of these steps, and those that belong to it. Returns them as they were run. */
+async function runNext(
+  testbed: Testbed,
+  steps: readonly Step[],
+  model: DiskModel,
+): Promise<readonly [StepOutcome, readonly Step[]]> {
+  const step = steps[0]!;
+  const attempt = attemptIn(steps);
+  if (attempt !== undefined) {
+    const outcome = await runAttempt(testbed, attempt, model);
+    const { first, second = attempt.second } = outcome.injected ?? attempt;
+    return [outcome, stepsOfAttempt({ ...attempt, first, second })];
+  }
+  if (step.f === 'activity') return [await traceActivity(testbed, step.name), [step]];
+  if (step.f === 'damage') return [await runDamage(testbed, step), [step]];
+  if (step.f === 'recover') return [{ defect: await testbed.check() }, [step]];
+  const end = steps.findIndex((one) => sweepOfStep(one) !== 'messages');
+  const atMessages = end < 0 ? steps : steps.slice(0, end);
+  return [await runMessages(testbed, atMessages), atMessages];
+}
+
+async function runOn(
+  testbed: Testbed,
+  plan: Plan,
+): Promise<Omit<CaseResult, 'phase' | 'lines' | 'used'>> {
+  const { stage, ledger } = testbed;
+  const { disk, hasChurn: wantsChurn } = plan.cluster.ledger!;
+  const model = disk === 'posix' ? 'posix' : 'journal';
+  ledger.beginRound();
+  stage.restartTrace();
+  // A defect may need the state that an earlier plan has left.
+  if (ledger.rounds.length > 2)
+    stage.note(`the cluster has passed ${counted(ledger.rounds.length - 2, 'other plan')}`);
+  const countBefore = ledger.acknowledgedCount;
+  const hasChurn = wantsChurn && !testbed.isForKubernetes ? await testbed.enableChurn() : undefined;
+  const steps: Step[] = [];
+  let outcome: StepOutcome = { defect: undefined };
+  while (steps.length < plan.steps.length && outcome.defect === undefined) {
+    const [next, ran] = await runNext(testbed, plan.steps.slice(steps.length), model);
+    outcome = next;
+    steps.push(...ran);
+  }
+  const isExcused =
+    model !== 'posix' &&
+    steps.some((step) => 'fault' in step && stateOf(step.fault)?.model === 'posix');
+  if (isExcused) {
+    // Damage may show only after a later fault, which must not be blamed for it.
+    testbed.retire();
+    stage.excuseExits();
+  }
+  const { defect, unsynced } = outcome;
+  const answered = ledger.acknowledgedCount - countBefore;
+  const warning = isExcused ? defect?.finding : undefined;
+  return {
+    ...(defect &&
+      !isExcused && {
+        failure: failureOf(defect, outcome, { ...plan, steps }, stage),
+        script: scriptOf(stage.cluster.transcript, {}),
+      }),
+    steps,
+    stepCount: steps.length,
+    unsynced,
+    counts: { ...noCounts, answered, compared: answered },
+    ledger: { ...outcome, ...observationsOf(stage), warning, hasChurn },
+  };
+}
+
+function observationsOf({ cluster, names, options }: Stage) {
+  const gates = names.flatMap((name) => cluster.gateOf?.(name) ?? []);
+  return {
+    clusterName: options.name,
+    blindReason: gates.map((gate) => gate.blindReason ?? gate.log?.blindReason).find(Boolean),
+    mappedFiles: gates.flatMap((gate) => gate.log?.mappedFiles ?? []),
+  };
+}
+
+/** Adds to a finding what caused it, and the trace of its run. */
+function failureOf(
+  { finding, lines }: ProvenFinding,
+  { fault, lostPower }: StepOutcome,
+  plan: Plan,
+  stage: Stage,
+): Failure {
+  const own = `${sweepOf(plan)}:${finding.signature}${lostPower ? ':power' : ''}`;
+  const activity = plan.steps.findLast((step) => step.f === 'activity');
+  const clusterSize = stage.names.length;
+  const located: Finding = {
+    ...finding,
+    ...(fault !== undefined && { fault: { name: fault, isActive: false } }),
+    signature: finding.crash ? finding.signature : own,
+    traits: [
+      ...(finding.traits ?? []),
+      ...(activity && fault ? [activity.name] : []),
+      lostPower ? 'power' : 'no-power-failure',
+    ],
+    trigger: 'fault',
+    counts: { ...finding.counts, clusterSize },
+  };
+  const cluster = `${stage.options.name}, with ${counted(clusterSize, 'member')}:`;
+  return {
+    kind: { kind: finding.kind, category: finding.category, failureTitle: finding.title },
+    symptom: `ledger:${located.signature}`,
+    expected: 'every acknowledged write, once, at every member',
+    actual: finding.observed,
+    isTimeout: finding.kind === findingKinds.hang.kind,
+    ...(finding.crash && { crash: finding.crash }),
+    proven: {
+      finding: located,
+      lines: [cluster, ...stage.trace(), ...lines],
+      check: sweepChecks[sweepOf(plan)],
+    },
+  };
+}

@@ -1,0 +1,107 @@
+/** The simpler forms of one step, the simplest first. */
+import { op, type TxnOperation } from '../../../src/history';
+import { nameOfState, smallerStates, stateNamed, type Unsynced } from '../../crashState';
+import { simplerMessages } from '../calls/text';
+import { hasOperations } from '../draw/transactions';
+import type { LastingFault, StepFault } from '../faults/shapes';
+import { deliveryFields, isRequest, type Step } from '../format/plan';
+import { isTxnOperation } from '../format/requestShapes';
+import { without } from '../format/shapes';
+import { simplerLists } from './simplerLists';
+
+export interface StepLimits {
+  /** Whether the store need not serve any simpler form of a request. Default false. */
+  readonly keepsRequests?: boolean;
+  /** What was unsynced at the plan's last power failure. */
+  readonly unsynced?: Unsynced | undefined;
+}
+
+const optionalFields = [
+  ...deliveryFields,
+  'isUnderLoad',
+  'bySnapshot',
+  'atFollower',
+  'direction',
+  'trigger',
+  'oldLeader',
+  'shuffles',
+];
+/** A transaction with at most this many operations is also replaced by each of them. */
+const ALONE_MAX = 6;
+
+export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits): readonly Step[] {
+  const fault =
+    'fault' in step && step.fault !== undefined ? simplerFaults(step.fault, unsynced) : [];
+  const plainer = [
+    ...withoutOneOf(step, optionalFields),
+    ...fault.map((one) => ({ ...step, fault: one }) as Step),
+  ];
+  if (step.f === 'stop' || step.f === 'power')
+    return [...plainer, ...simplerFaults(step, unsynced)];
+  if (step.f === 'diverge')
+    return simplerLists(step.valueSizes, () => []).map((valueSizes) => ({ ...step, valueSizes }));
+  if (keepsRequests || !isRequest(step)) return plainer;
+  if (step.f === 'call')
+    return [...plainer, ...simplerMessages(step.request).map((request) => ({ ...step, request }))];
+  if (step.f === 'watch' || step.f === 'leaseTimeToLive') {
+    const options = Object.keys(step.value).filter((name) => name !== 'lease');
+    return [
+      ...plainer,
+      ...withoutOneOf(step.value, options).map((value) => ({ ...step, value }) as Step),
+    ];
+  }
+  const delivery = Object.fromEntries(
+    Object.entries(step).filter(([name]) => optionalFields.includes(name)),
+  );
+  return [...plainer, ...simplerRequests(step).map((request) => ({ ...request, ...delivery }))];
+}
+
+export function withoutOneOf<T extends object>(object: T, fields: readonly string[]): readonly T[] {
+  return fields.filter((field) => field in object).map((field) => without(object, field));
+}
+
+/** Returns a fault as a kill, without its call, with fewer messages, or with a smaller loss. */
+function simplerFaults<Fault extends StepFault | LastingFault>(
+  fault: Fault,
+  unsynced: Unsynced | undefined,
+): readonly Fault[] {
+  if ('kinds' in fault)
+    return simplerLists(fault.kinds, () => []).map((kinds) => ({ ...fault, kinds }));
+  const state = 'state' in fault ? stateNamed(fault.state) : undefined;
+  const smaller = state && unsynced ? smallerStates({ ...state, unsynced }) : [];
+  return [
+    ...(fault.f === 'kill' ? [] : [{ ...without(fault, 'state', 'seed'), f: 'kill' }]),
+    ...withoutOneOf(fault, ['call', 'skip']),
+    ...smaller.map((one) => ({ ...fault, state: nameOfState(one) })),
+  ];
+}
+
+/** Returns variants of a request, each with one option or operation removed. */
+export function simplerRequests(request: { readonly f: string }): readonly TxnOperation[] {
+  if (!isTxnOperation(request)) return [];
+  return simplerOperations(request).filter((txn) => txn.f !== 'txn' || hasOperations(txn.value));
+}
+
+function simplerOperations(request: TxnOperation): readonly TxnOperation[] {
+  if (request.f === 'txn') {
+    const { compare, success, failure } = request.value;
+    const changes = [
+      ...simplerLists(compare, () => []).map((fewer) => ({ compare: fewer })),
+      ...simplerLists(success, simplerOperations).map((ops) => ({ success: ops })),
+      ...simplerLists(failure, simplerOperations).map((ops) => ({ failure: ops })),
+    ];
+    const smaller = changes.map((one) => op.txn({ ...request.value, ...one }));
+    // Trying each operation of a long transaction alone would take as many runs as it is long.
+    const alone = [...success, ...failure];
+    return alone.length <= ALONE_MAX ? [...alone, ...smaller] : smaller;
+  }
+  const fields = Object.entries(request.value);
+  const inputs = fields.flatMap(([name, value], index) => {
+    if (name !== 'value') return [Object.fromEntries(fields.toSpliced(index, 1))];
+    // An empty value is not simpler: some stores treat it as a deletion.
+    return value === '1' ? [] : [{ ...request.value, value: '1' }];
+  });
+  // Also try the key `a`: if the failure remains, the key does not matter.
+  const withKeyA = request.key === 'a' ? [] : [{ ...request, key: 'a' }];
+  return [...withKeyA, ...inputs.map((value) => ({ ...request, value }) as TxnOperation)];
+}

@@ -1,0 +1,265 @@
+/**
+ * What the searches `crashes`, `messages` and `corruption` share. Each chooses short plans with a
+ * ledger for a few lanes, which run side by side and reuse their clusters.
+ */
+import { tmpdir } from 'node:os';
+import { failed, inconclusive, needing, passed, withSteps, type CheckResult } from '../../reports';
+import { sum } from '../../src/basics/lists';
+import { counted } from '../../src/basics/words';
+import type { FaultRecord } from '../../src/history';
+import type { ClusterPlan } from '../plans/format/plan';
+import { sweepChecks, sweepOptions, type SweepName } from '../plans/ledger/sweeps';
+import type { CaseResult } from '../plans/run/caseResult';
+
+import { Ground } from '../plans/run/ground';
+import type { Defect } from '../plans/search/defects';
+import { findingOfDefect, numbered, storyOf, withPlan } from '../plans/search/results';
+import { Search, type Choice } from '../plans/search/search';
+import { scenarioOf, type LongTest, type Scenario } from '../runners/scenario';
+import { needsThreeMembers } from '../runners/situation';
+import type { Stage } from '../stage';
+import { Unsupported, type ProvenFinding, type TestContext } from '../stage';
+import type { Cluster } from '../target';
+
+export interface SweepOptions {
+  readonly name: SweepName;
+  /** The name under which reports count the plans that injected a fault. */
+  readonly faultName: string;
+  /** The cluster of each lane. The first is that of the given stage. */
+  readonly clusters: readonly ClusterPlan[];
+  /** How many faults are injected, even if the test's time is up. */
+  readonly faultCount: number;
+  /** How long the shrinking of one failure may take. Default 60,000 ms. */
+  readonly shrinkMs?: number;
+  readonly choose: (cluster: ClusterPlan, number: number) => Choice;
+  /** Returns the value of `--point` that repeats the plan of a defect. */
+  readonly pointOf: (defect: Defect) => string;
+}
+
+/** A lane is given up after this many plans in a row without a verdict. */
+const DOUBTS_IN_A_ROW_MAX = 3;
+/** A lane gets at most this many plans for each fault, since some miss their point. */
+const PLANS_PER_FAULT = 10;
+const SHRINK_MS = 60_000;
+
+interface Lane {
+  readonly cluster: ClusterPlan;
+  readonly faultCount: number;
+  plans: number;
+  faults: number;
+  doubtsInARow: number;
+  isBusy: boolean;
+  /** Whether a member hung. Every further hang would cost its whole time limit again. */
+  hasHung: boolean;
+}
+
+/** A single member gets twice the faults of a cluster, because its plans are cheaper. */
+function weightOf({ members }: ClusterPlan): number {
+  return members === 1 ? 2 : 1;
+}
+
+/** Returns why a sweep cannot run on a target, whatever its capabilities. */
+export function sweepSkipReason({ description }: Cluster): string | undefined {
+  return description.target === 'endpoints' ? 'the test must start its own clusters' : undefined;
+}
+
+export class Sweep {
+  /** Why plans ended without a check of the cluster. */
+  readonly errors: string[] = [];
+  readonly counts: Record<string, number> = {};
+  faults = 0;
+  operations = 0;
+  private readonly lanes: readonly Lane[];
+  private readonly ground: Ground;
+  private readonly search: Search;
+  private readonly startMs = performance.now();
+  private readonly timeline: FaultRecord[] = [];
+  private hasFailed = false;
+
+  constructor(
+    private readonly stage: Stage,
+    private readonly context: TestContext,
+    private readonly options: SweepOptions,
+  ) {
+    const { clusters, faultCount, shrinkMs = SHRINK_MS } = options;
+    // The stage's own signal would not do, because it aborts when its cluster is replaced.
+    const { directory = tmpdir(), signal = new AbortController().signal, onNotice } = stage.options;
+    const share = faultCount / sum(clusters.map(weightOf));
+    const idle = { plans: 0, faults: 0, doubtsInARow: 0, isBusy: false, hasHung: false };
+    this.lanes = clusters.map((cluster) => ({
+      ...idle,
+      cluster,
+      faultCount: share * weightOf(cluster),
+    }));
+    const store = {
+      live: undefined,
+      hasOwnKeys: true,
+      fixedFlags: [],
+      isKubernetes: context.profile === 'kubernetes',
+    };
+    this.ground = new Ground({ ...context, ...store, directory, signal });
+    this.search = new Search({
+      ground: this.ground,
+      choose: (number) => this.choose(number),
+      cases: () => this.lanes.some((lane) => !this.isOver(lane)),
+      hasRoom: () => this.freeLane !== undefined,
+      sizes: [],
+      mayReuse: true,
+      // The user has chosen one point, and expects to see just that again.
+      budget: context.point === undefined ? { ms: shrinkMs } : { members: 0 },
+      directory,
+      signal,
+      onProgress: () => stage.progress(counted(this.faults, 'fault')),
+      onDefect: (defect) => {
+        const { title, fault } = findingOfDefect(defect);
+        onNotice?.(
+          `at ${defect.seconds.toFixed(0)} s: ${title}${fault ? `, after ${fault.name}` : ''}`,
+        );
+      },
+    });
+  }
+
+  async run(): Promise<this> {
+    const { stage, search, options } = this;
+    await using ground = this.ground;
+    await ground.ledgers.adopt(stage, sweepOptions(options.name, options.clusters[0]!));
+    await search.run().catch((error: Error) => {
+      if (search.defects.length === 0) throw error;
+      stage.notes.push(`part of the search ended early: ${error.message}`);
+    });
+    stage.faults.countUnrecorded(options.faultName, this.faults);
+    stage.attempts = this.timeline.toSorted((a, b) => a.time - b.time);
+    return this;
+  }
+
+  /** One example of each distinct defect, with the number of plans that showed it. */
+  get findings(): readonly (ProvenFinding & { readonly count: number })[] {
+    const { name, pointOf } = this.options;
+    return this.search.defects.map((defect) => {
+      const attempt = {
+        scenario: name,
+        point: pointOf(defect),
+        memberCount: defect.plan.cluster.members,
+      };
+      const finding = { ...withPlan(findingOfDefect(defect), defect), attempt };
+      const count = this.search.register.sightings.get(defect)!;
+      return { finding, lines: storyOf(defect), script: defect.script, count };
+    });
+  }
+
+  /** Whether so many plans ended without a check that the others are no evidence. */
+  get hasManyErrors(): boolean {
+    return this.errors.length >= Math.max(1, this.faults / 4);
+  }
+
+  /** Returns one result for each of these findings or, without any, a pass. */
+  results(findings = this.findings): readonly CheckResult[] {
+    const { faults, operations, errors } = this;
+    const check = sweepChecks[this.options.name];
+    const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
+    const evidence = { operations, faults, counts: { ...this.counts, ...unchecked } };
+    if (findings.length === 0) {
+      if (this.hasManyErrors) return [inconclusive(check, evidence, errors[0]!)];
+      return [passed(needing(check, { faults: this.options.faultCount }), evidence)];
+    }
+    return findings.map(({ finding, lines, script, count }, i) => {
+      const tally = { ...evidence, counts: { ...evidence.counts, 'failed attempts': count } };
+      return failed(numbered(check, i + 1), tally, finding, {
+        title: finding.observed,
+        ...withSteps(lines),
+        script,
+      });
+    });
+  }
+
+  private get freeLane(): Lane | undefined {
+    return this.lanes.find((lane) => !lane.isBusy && !this.isOver(lane));
+  }
+
+  private isOver({ faultCount, plans, faults, hasHung, doubtsInARow }: Lane): boolean {
+    const { seconds, point } = this.context;
+    if (doubtsInARow >= DOUBTS_IN_A_ROW_MAX || (point !== undefined && this.hasFailed)) return true;
+    const isWorkDone = faults >= faultCount || plans >= PLANS_PER_FAULT * faultCount || hasHung;
+    return isWorkDone && performance.now() - this.startMs >= 1_000 * seconds;
+  }
+
+  private choose(number: number): Choice {
+    // The time may have run out since the loop asked for a lane.
+    const lane = this.freeLane ?? this.lanes.find(({ isBusy }) => !isBusy)!;
+    const { plan, onResult } = this.options.choose(lane.cluster, number);
+    const startTime = this.stage.recordings.clock();
+    lane.isBusy = true;
+    lane.plans += 1;
+    return {
+      plan,
+      onResult: (result) => {
+        lane.isBusy = false;
+        if (result.unsupported !== undefined) throw new Unsupported(result.unsupported);
+        onResult?.(result);
+        this.count(result, lane, startTime);
+      },
+    };
+  }
+
+  private count(
+    { doubt, failure, counts, ledger }: CaseResult,
+    lane: Lane,
+    startTime: number,
+  ): void {
+    lane.doubtsInARow = ledger === undefined ? lane.doubtsInARow + 1 : 0;
+    if (ledger === undefined) {
+      this.errors.push(doubt!);
+      return this.stage.options.onNotice?.(`an attempt was inconclusive: ${doubt}`);
+    }
+    this.operations += counts.answered;
+    this.hasFailed ||= failure !== undefined;
+    lane.hasHung ||= failure?.isTimeout === true;
+    for (const [name, count] of Object.entries(ledger.counts ?? {}))
+      this.counts[name] = (this.counts[name] ?? 0) + count;
+    if (ledger.fault === undefined) return;
+    this.faults += 1;
+    lane.faults += 1;
+    const record = {
+      fault: ledger.fault,
+      targets: [ledger.clusterName],
+      time: this.stage.recordings.clock(),
+    };
+    this.timeline.push({ ...record, phase: 'inject', time: startTime });
+    if (failure)
+      this.timeline.push({ ...record, phase: 'failed', detail: failure.kind.failureTitle });
+    this.timeline.push({ ...record, phase: 'healed' });
+  }
+}
+
+interface PeerSweep extends Pick<LongTest, 'promise' | 'needs' | 'seconds'> {
+  readonly name: SweepName;
+  readonly faultName: string;
+  readonly pointName: RegExp;
+  /** Returns the choices of one run. */
+  readonly begin: (
+    stage: Stage,
+    context: TestContext,
+  ) => Promise<Pick<SweepOptions, 'choose' | 'pointOf'>>;
+  readonly skippedChecks?: (target: Cluster) => readonly CheckResult[];
+}
+
+/** Returns a sweep that needs a quorum. Its plans mostly wait, so it has three lanes. */
+export function peerSweep(sweep: PeerSweep): Scenario {
+  const clusterOf = (members = 3): ClusterPlan => ({ members, ledger: {} });
+  const scenario = scenarioOf({
+    ...sweep,
+    skipReason: (target) => sweepSkipReason(target) ?? needsThreeMembers(target),
+    clusterOptions: ({ memberCount }) => sweepOptions(sweep.name, clusterOf(memberCount)),
+    tags: ['timed', 'kubernetes', 'anySize'],
+    run: async (stage, context) => {
+      const ended = await new Sweep(stage, context, {
+        ...sweep,
+        ...(await sweep.begin(stage, context)),
+        faultCount: context.point === undefined ? 4 : 1,
+        clusters: Array.from({ length: 3 }, () => clusterOf(stage.names.length)),
+      }).run();
+      return [...ended.results(), ...(sweep.skippedChecks?.(stage.target) ?? [])];
+    },
+  });
+  return { ...scenario, isPoint: (name) => sweep.pointName.test(name) };
+}
