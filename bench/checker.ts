@@ -23,8 +23,8 @@ import {
   hardRegisterHistories,
   generalSearchHistories,
   storedHistories,
+  type CorpusEntry,
 } from './checkerCorpus';
-import type { CorpusEntry } from './checkerCorpus';
 import { buildGoModule } from './goModule';
 import { cpuMsOf, loadAverages, median, rounded, printJson, flagValue } from './measure';
 

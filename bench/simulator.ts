@@ -17,8 +17,14 @@ import { heapRoomFlags } from '../src/runtime/heapRoom';
 import { cpuMs, flagValue } from './measure';
 import { memoryLatencyNs } from './memoryLatency';
 import { SpeedComparison, serveTurns } from './simulatorAgainst';
-import { loadBuild, loadNamed, loadNames, MAIN_LOAD } from './simulatorLoads';
-import type { SimulatorBuild, Load } from './simulatorLoads';
+import {
+  loadBuild,
+  loadNamed,
+  loadNames,
+  MAIN_LOAD,
+  type SimulatorBuild,
+  type Load,
+} from './simulatorLoads';
 
 const ROOT = join(__dirname, '..');
 /** Warm-up in CPU seconds. A process keeps getting faster until all hot code is compiled. */

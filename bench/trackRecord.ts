@@ -20,8 +20,15 @@ import { needsMinutes, situations } from '../chaos';
 import { describeEnvironment } from '../chaos/report';
 import type { PropertyResult } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
-import { etcdSightings, formatRecord, kineSightings, readRecord } from './trackRecord/record';
-import { RECORD_FILE, withMeasured, type ReleaseRecord } from './trackRecord/record';
+import {
+  etcdSightings,
+  formatRecord,
+  kineSightings,
+  readRecord,
+  RECORD_FILE,
+  withMeasured,
+  type ReleaseRecord,
+} from './trackRecord/record';
 import { newestReleases, pathWith, releaseOf, type Release } from './trackRecord/releases';
 
 const ROOT = join(__dirname, '..');

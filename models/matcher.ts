@@ -6,8 +6,13 @@
  */
 
 import { counted } from '../src/basics/words';
-import { requireHistory, requireModel, withNormalizedOutputs } from '../src/history';
-import type { History, Operation } from '../src/history';
+import {
+  requireHistory,
+  requireModel,
+  withNormalizedOutputs,
+  type History,
+  type Operation,
+} from '../src/history';
 import type { CheckOptions, Verdict } from './checker/linearizability';
 import { explainFailure } from './explain/counterexample';
 import { vacuousReason } from './judge/uncheckedResponses';

@@ -7,14 +7,22 @@
 
 import { isFields, sameValue, type History, type Operation } from '../src/history';
 import type { Check } from './check';
-import { checkLinearizable, splitCheck } from './checker/linearizability';
-import type { CheckOptions, SplitCheck, Verdict } from './checker/linearizability';
+import {
+  checkLinearizable,
+  splitCheck,
+  type CheckOptions,
+  type SplitCheck,
+  type Verdict,
+} from './checker/linearizability';
 import { describeOperation } from './checker/explain';
 import { isListAppendWorkload, listAppend } from './listAppend/listAppend';
 import { answeringCounter, addsReturnSums, isCounterOperation } from './objects/answeringCounter';
 import { etcd } from './etcd/etcd';
-import { counterexamples } from './explain/counterexample';
-import type { Counterexample, CounterexampleOptions } from './explain/counterexample';
+import {
+  counterexamples,
+  type Counterexample,
+  type CounterexampleOptions,
+} from './explain/counterexample';
 import { pictureOf, type Picture, type PictureOptions } from './explain/picture';
 import { etcdRegister } from './etcd/etcdRegister';
 import { bank } from './jepsen/bank';

@@ -1,8 +1,22 @@
 /** Renders the output of `advise` (verdict, tables and recommendations) as text and as HTML. */
-import { amountText, bytesText, countText, keyText, partNames } from '../src/advice';
-import { isAboutMemory, largestFirst, remedyText, sharedAdvice } from '../src/advice';
-import type { Estimate, MemberAdvice, MemoryParts, SharedAdvice } from '../src/advice';
-import type { KeyWrites, StoreAdvice, WriteSummary } from '../src/advice';
+import {
+  amountText,
+  bytesText,
+  countText,
+  keyText,
+  partNames,
+  isAboutMemory,
+  largestFirst,
+  remedyText,
+  sharedAdvice,
+  type Estimate,
+  type MemberAdvice,
+  type MemoryParts,
+  type SharedAdvice,
+  type KeyWrites,
+  type StoreAdvice,
+  type WriteSummary,
+} from '../src/advice';
 import { escapeChat } from '../src/basics/escapes';
 import { COLUMNS_DEFAULT, fitLines, hanging } from '../src/basics/wrap';
 import { adviceHeadline } from './adviceVerdict';

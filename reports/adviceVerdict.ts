@@ -2,7 +2,7 @@
 import { bytesText, durationText, ruleNames, sharedAdvice, type StoreAdvice } from '../src/advice';
 import { counted } from '../src/basics/words';
 import { targetText } from './checkNames';
-import { type PropertyResult, type RunReport, type TargetReport } from './runReport';
+import type { PropertyResult, RunReport, TargetReport } from './runReport';
 
 export type AdviceVerdict = Pick<RunReport, 'target' | 'properties' | 'notes'>;
 

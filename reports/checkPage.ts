@@ -23,8 +23,17 @@ import {
   contradictionTitle,
   operationRow,
 } from './writers/contradictionCard';
-import { html, htmlDocument, tag, tags, section, pill, withScript } from './writers/markup';
-import type { Markup, Content } from './writers/markup';
+import {
+  html,
+  htmlDocument,
+  tag,
+  tags,
+  section,
+  pill,
+  withScript,
+  type Markup,
+  type Content,
+} from './writers/markup';
 import { table } from './writers/table';
 import { zoomButtons, barLegend } from './writers/pictureControls';
 

@@ -5,8 +5,14 @@ import { join } from 'node:path';
 
 import { explainFailure, register } from '../models';
 import type { Operation } from '../src/history';
-import { contradictionLines, contradictionOf, mergeRuns, readRun, writeReports } from '.';
-import type { RunReport } from '.';
+import {
+  contradictionLines,
+  contradictionOf,
+  mergeRuns,
+  readRun,
+  writeReports,
+  type RunReport,
+} from '.';
 import { sampleContradiction, sampleReport } from './testing';
 import { writeHtml } from './writers/html';
 import { writeMarkdown } from './writers/markdown';

@@ -2,8 +2,13 @@
 import { groupBy } from '../src/basics/lists';
 import { worstOf } from './checkNames';
 import { withSteps } from './checkResults';
-import { faultCountOf } from './runReport';
-import type { Evidence, FaultKind, PropertyResult, RunReport } from './runReport';
+import {
+  faultCountOf,
+  type Evidence,
+  type FaultKind,
+  type PropertyResult,
+  type RunReport,
+} from './runReport';
 
 type CombinedRun = Pick<
   RunReport,

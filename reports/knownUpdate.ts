@@ -19,9 +19,10 @@ import {
   targetNameIn,
   withoutKnownMarks,
   withKnown,
+  parseKnownFailures,
   type MarkableReport,
+  type KnownFailure,
 } from './knownFailures';
-import { parseKnownFailures, type KnownFailure } from './knownFailures';
 import { readKnownFile, type ParsedEntry } from './knownFile';
 import { knownLine, expiryDateFrom, yamlScalar } from './knownLines';
 import { checkIdOf } from './checkNames';

@@ -12,8 +12,13 @@ import { counted } from '../src/basics/words';
 import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
 import { foldRuns, type NamedRun } from './foldRuns';
 import { placeOf, plainTitle, checkNameOf, slugOf, targetLabels, targetNameOf } from './checkNames';
-import { hasNoVerdict } from './runReport';
-import type { MissingRun, PropertyResult, RunReport, TargetReport } from './runReport';
+import {
+  hasNoVerdict,
+  type MissingRun,
+  type PropertyResult,
+  type RunReport,
+  type TargetReport,
+} from './runReport';
 import { missingShards, missingRun } from './shards';
 import { readRun } from './writeReports';
 

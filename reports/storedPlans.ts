@@ -13,8 +13,9 @@ import {
   namesOf,
   targetNameIn,
   withoutKnownMarks,
+  type KnownFailure,
+  type MarkableReport,
 } from './knownFailures';
-import type { KnownFailure, MarkableReport } from './knownFailures';
 import type { StoredRun } from './nights/storedRuns';
 
 const SLUG_LENGTH_MAX = 120;

@@ -8,17 +8,48 @@
  * ```
  */
 
-import { checkLinearizable as check, etcd, etcdRegister, kv, register } from '../models';
-import { lease, lock, multiRegister, queue, reentrantLock, revisionedKv, set } from '../models';
-import { versionedKv, versionedRegister } from '../models';
-import { answeringCounter, map } from '../models';
-import { bank, counter, listAppend, longFork, mutex, setFull, totalQueue } from '../models';
-import { monotonicReads, readYourWrites, sequential } from '../models';
-import { explainFailure as explain, guardedModel } from '../models';
-import type { CheckOptions, Counterexample, CounterexampleOptions } from '../models';
-import type { Model, Verdict } from '../models';
-import { requireHistory, requireModel, withNormalizedOutputs } from './history';
-import type { History, Operation } from './history';
+import {
+  checkLinearizable as check,
+  etcd,
+  etcdRegister,
+  kv,
+  register,
+  lease,
+  lock,
+  multiRegister,
+  queue,
+  reentrantLock,
+  revisionedKv,
+  set,
+  versionedKv,
+  versionedRegister,
+  answeringCounter,
+  map,
+  bank,
+  counter,
+  listAppend,
+  longFork,
+  mutex,
+  setFull,
+  totalQueue,
+  monotonicReads,
+  readYourWrites,
+  sequential,
+  explainFailure as explain,
+  guardedModel,
+  type CheckOptions,
+  type Counterexample,
+  type CounterexampleOptions,
+  type Model,
+  type Verdict,
+} from '../models';
+import {
+  requireHistory,
+  requireModel,
+  withNormalizedOutputs,
+  type History,
+  type Operation,
+} from './history';
 import { processDefaults } from './processDefaults';
 
 /** Factories for the built-in models. Each call returns a new model with the given options. */

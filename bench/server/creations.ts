@@ -3,8 +3,13 @@
  * the key to be absent, sent to the members in turn. Two watches with `prevKv` follow the changes.
  */
 import { randomBytes } from 'node:crypto';
-import { Compare_CompareTarget, KVService, TxnRequest, WatchRequest } from '../../src/api';
-import { WatchService } from '../../src/api';
+import {
+  Compare_CompareTarget,
+  KVService,
+  TxnRequest,
+  WatchRequest,
+  WatchService,
+} from '../../src/api';
 import { inParallel } from '../memory/store';
 import { frame, GrpcConnection } from './grpcConnection';
 import { readWatchResponse } from './watchLoad';

@@ -6,8 +6,12 @@
  */
 import { kineIssues } from '../../reports/diagnosis/kineIssues';
 import { describeIssue } from '../../reports/diagnosis/upstream';
-import { affects, compareVersions, newestReleases } from '../../reports/diagnosis/upstreamIssue';
-import type { UpstreamIssue } from '../../reports/diagnosis/upstreamIssue';
+import {
+  affects,
+  compareVersions,
+  newestReleases,
+  type UpstreamIssue,
+} from '../../reports/diagnosis/upstreamIssue';
 import { upstreamIssues } from '../../reports/diagnosis/upstreamIssues';
 import { listed } from '../../src/basics/words';
 import { code, codeList, page, table } from '../../src/testing/reference/markdown';

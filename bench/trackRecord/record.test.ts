@@ -1,8 +1,14 @@
 import { readFileSync } from 'node:fs';
 
 import type { PropertyResult } from '../../reports';
-import { etcdSightings, formatRecord, kineSightings, readRecord } from './record';
-import { RECORD_FILE, withMeasured } from './record';
+import {
+  etcdSightings,
+  formatRecord,
+  kineSightings,
+  readRecord,
+  RECORD_FILE,
+  withMeasured,
+} from './record';
 
 function failedCheck(name: string): PropertyResult {
   const [id, evidence] = [`situations/${name}`, { seconds: 2.5 }];

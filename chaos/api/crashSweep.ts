@@ -1,13 +1,25 @@
 /** A crash sweep over the work of a user's test. The test's own checks decide on the result. */
 import { posix } from 'node:path';
 
-import { diskModels, everything, nameOfState, typicalLosses } from '../crashState';
-import type { DiskModel, UnsyncedLog } from '../crashState';
+import {
+  diskModels,
+  everything,
+  nameOfState,
+  typicalLosses,
+  type DiskModel,
+  type UnsyncedLog,
+} from '../crashState';
 import { resolveAim } from '../faults/aim';
 import { atFileCall, type FileCallOptions } from '../faults/aimedFaults';
 import type { Aim } from '../faults/fault';
-import { callFaults, crashMember, traceCalls, wipeAll } from '../faults/fileCallTrap';
-import type { CallFault, CallTrace } from '../faults/fileCallTrap';
+import {
+  callFaults,
+  crashMember,
+  traceCalls,
+  wipeAll,
+  type CallFault,
+  type CallTrace,
+} from '../faults/fileCallTrap';
 import { startStopped } from '../faults/healing';
 import type { Stage } from '../stage';
 import { allNames, TestMistake } from '../target';

@@ -5,8 +5,15 @@ import { checkerRuntime, modelCheckResult } from '../checks/linearizable';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
 import { chaosDefaults } from '../options';
 import type { Stage } from '../stage';
-import { builtInModelLike, guardedModel, judge, modelNamed, registerModel } from '../../models';
-import type { Model, RegisteredModel } from '../../models';
+import {
+  builtInModelLike,
+  guardedModel,
+  judge,
+  modelNamed,
+  registerModel,
+  type Model,
+  type RegisteredModel,
+} from '../../models';
 import type { CheckResult } from '../../reports';
 import { shellWord } from '../../src/basics/shell';
 import type { History, HistoryMeta } from '../../src/history';

@@ -6,8 +6,14 @@ import { join } from 'node:path';
 import { freePorts } from '../targets/freePorts';
 import { loopDiskSkipReason } from '../targets/loopDisk';
 import { canIdentifySockets } from '../targets/socketTable';
-import { faults, withCluster } from '.';
-import type { Address, ClusterOptions, MemberSetup, TestCluster } from '.';
+import {
+  faults,
+  withCluster,
+  type Address,
+  type ClusterOptions,
+  type MemberSetup,
+  type TestCluster,
+} from '.';
 
 const out = mkdtempSync(join(tmpdir(), 'crucible-setup-'));
 afterAll(() => rmSync(out, { recursive: true, force: true }));

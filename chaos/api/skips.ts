@@ -4,8 +4,14 @@
  * would otherwise be skipped on every machine and never be noticed.
  */
 import { Unsupported } from '../stage';
-import { isNotCapable, MachineLimit, TestMistake, unsupportedReason } from '../target';
-import type { Capability, Cluster } from '../target';
+import {
+  isNotCapable,
+  MachineLimit,
+  TestMistake,
+  unsupportedReason,
+  type Capability,
+  type Cluster,
+} from '../target';
 
 /** Thrown by `cluster.require()`, with which a test asks to be skipped. */
 export class RequestedSkip extends Error {}

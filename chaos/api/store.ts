@@ -15,8 +15,13 @@ import type { CustomApi, HelperOptions } from '../targets/customStore';
 import type { MemberCommand, MemberFiles } from '../targets/memberSetup';
 import { ProcessCluster } from '../targets/processCluster';
 import { referenceProcess } from '../targets/referenceProcess';
-import { layoutNames, layoutOf, processCount, setupSchema } from '../targets/setupSchema';
-import type { PortLayout } from '../targets/setupSchema';
+import {
+  layoutNames,
+  layoutOf,
+  processCount,
+  setupSchema,
+  type PortLayout,
+} from '../targets/setupSchema';
 import { withUsers, type UserAccess } from '../targets/users';
 import { checkOptions, type Schema } from '../checkOptions';
 import {

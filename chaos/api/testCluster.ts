@@ -10,15 +10,26 @@ import type { Fault } from '../faults/fault';
 import { healEverything, healLinks } from '../faults/healing';
 import type { Random } from '../random';
 import type { MemoryOptions, Stage, WriteOptions } from '../stage';
-import { capabilities, MachineLimit, unsupportedReason } from '../target';
-import type { Capability, Member, MemberState, RunningCluster } from '../target';
+import {
+  capabilities,
+  MachineLimit,
+  unsupportedReason,
+  type Capability,
+  type Member,
+  type MemberState,
+  type RunningCluster,
+} from '../target';
 import { workloads, type Workload } from '../workloads';
 import { requireEvidence } from '../../reports';
 import type { EtcdClient } from '../../src/client';
 import type { History, HistoryRecorder } from '../../src/history';
 import { BULK_KEY, checkBulkWrites } from './bulkWrites';
-import { checkSweepArguments, sweepCrashPoints } from './crashSweep';
-import type { SweepOptions, SweepResult } from './crashSweep';
+import {
+  checkSweepArguments,
+  sweepCrashPoints,
+  type SweepOptions,
+  type SweepResult,
+} from './crashSweep';
 import { assertHolds, registerSubject } from './matcher';
 import { checkOptions, type Schema } from '../checkOptions';
 import { CustomClients, type ClientsOptions, type OwnWorkload } from './customClients';

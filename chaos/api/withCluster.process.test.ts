@@ -6,8 +6,17 @@ import { join } from 'node:path';
 import * as fileGate from '../targets/fileCalls/fileGate';
 import { commandLine } from '../targets/processTable';
 import { ILLEGAL, register, type Model } from '../../models';
-import { faults, makeFault, Refused, withCluster } from '.';
-import type { ClusterOptions, Fault, OwnWorkload, TestClients, TestCluster } from '.';
+import {
+  faults,
+  makeFault,
+  Refused,
+  withCluster,
+  type ClusterOptions,
+  type Fault,
+  type OwnWorkload,
+  type TestClients,
+  type TestCluster,
+} from '.';
 
 let out: string;
 let pids: readonly number[];

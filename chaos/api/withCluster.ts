@@ -22,8 +22,13 @@ import { TestMistake } from '../target';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { asError, describeCluster, withParagraphs, writeReport } from './failure';
 import { checkOptions, type Schema } from '../checkOptions';
-import { failUnlessFinished } from './runners';
-import { takeOverJestTimeout, exitWithParent, runnerOf, type TestRunner } from './runners';
+import {
+  failUnlessFinished,
+  takeOverJestTimeout,
+  exitWithParent,
+  runnerOf,
+  type TestRunner,
+} from './runners';
 import { explainMistake, isSkip } from './skips';
 import { validateStoreOptions, storeSchema, buildTestTarget, type StoreOptions } from './store';
 import { TestCluster } from './testCluster';

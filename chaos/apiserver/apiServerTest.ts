@@ -1,7 +1,12 @@
 /** Runs two real Kubernetes API servers on the store, first without faults and then with them. */
 import { judgeRules } from '../../models';
-import { countDuringFaults, faultWindows, asInconclusive, requireEvidence } from '../../reports';
-import type { CheckResult } from '../../reports';
+import {
+  countDuringFaults,
+  faultWindows,
+  asInconclusive,
+  requireEvidence,
+  type CheckResult,
+} from '../../reports';
 import type { HistoryRecorder } from '../../src/history';
 import { skippedFaults } from '../checks/checkChaosRun';
 import { checkExercised } from '../checks/exercised';

@@ -28,10 +28,12 @@ export function differencesOf(recordings: Pair<readonly Recording[]>): readonly 
   for (const key of recordings.baseline[0]?.observations.keys() ?? []) {
     const at = (all: readonly Recording[]) =>
       all.flatMap(({ observations }) => observations.get(key) ?? []);
-    const [baseline, target] = [at(recordings.baseline), at(recordings.target)];
+    const baseline = at(recordings.baseline);
+    const target = at(recordings.target);
     if (baseline.length < recordings.baseline.length || target.length < recordings.target.length)
       continue;
-    const [old, now] = [baseline[0]!, target[0]!];
+    const old = baseline[0]!;
+    const now = target[0]!;
     if (
       isDifferent(
         baseline.map(({ outcome }) => outcome),

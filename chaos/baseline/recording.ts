@@ -11,8 +11,14 @@ import { isInternalError } from '../../src/basics/internalError';
 import { plainMessage, type Failure } from '../../src/client';
 import type { WireTap } from '../../src/client/wireTap';
 import { mapFields, op } from '../../src/history';
-import { isOpaque, isRequest, requestOf } from '../plans/format/plan';
-import type { Plan, RequestStep, Step } from '../plans/format/plan';
+import {
+  isOpaque,
+  isRequest,
+  requestOf,
+  type Plan,
+  type RequestStep,
+  type Step,
+} from '../plans/format/plan';
 import { preconditionsOf } from '../plans/format/preconditions';
 import { isEtcdRequest } from '../plans/format/requestShapes';
 import { describeCluster, describePlanned } from '../plans/format/traits';

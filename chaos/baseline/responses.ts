@@ -172,7 +172,8 @@ class Comparison {
   private async scan(plan: Plan): Promise<readonly Difference[]> {
     const { counts, options } = this;
     const { runs, differences } = await this.repeat(plan, repetitions.scan);
-    const [old, now] = [runs.baseline[0]!, runs.target[0]!];
+    const old = runs.baseline[0]!;
+    const now = runs.target[0]!;
     const shared = [...old.observations.keys()].filter((key) => now.observations.has(key));
     // A crash at the start is a finding of the search, and leaves nothing to compare.
     if (shared.length > 0 || old.crash || now.crash) counts.plans += 1;

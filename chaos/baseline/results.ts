@@ -1,7 +1,14 @@
 /** Turns a comparison with a baseline into the checks that decide the exit code. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
-import { failed, inconclusive, needing, passed, withSteps } from '../../reports';
-import type { CheckResult, PropertyResult } from '../../reports';
+import {
+  failed,
+  inconclusive,
+  needing,
+  passed,
+  withSteps,
+  type CheckResult,
+  type PropertyResult,
+} from '../../reports';
 import type { ResponseChange, Trial } from '../../reports/changes';
 import { describeTrial } from '../../reports/changeText';
 import { counted } from '../../src/basics/words';

@@ -77,7 +77,8 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
 
 /** Compares a row that is wrong on either build, or that is worse on one than on the other. */
 function trialOf({ what, title }: ApiTableRow, runs: Pair<readonly ApiTable[]>): Trial | undefined {
-  const [now, old] = [rankIn(runs.target[0]!, what), rankIn(runs.baseline[0]!, what)];
+  const now = rankIn(runs.target[0]!, what);
+  const old = rankIn(runs.baseline[0]!, what);
   if (now === undefined || ((old ?? now) === now && ranks[now] !== 'other')) return undefined;
   const worst = Math.max(now, old ?? 0);
   const tallyOf = (side: Side) =>

@@ -9,8 +9,13 @@ import type { History } from '../../src/history';
 import { checkMembersAgree, checkReplay, divergedMembers } from './agreement';
 import { checkExercised } from './exercised';
 import { modelCheckResult, checkerRuntime } from './linearizable';
-import { checkAlive, checkAvailable, checkHealed } from './recovery';
-import { isExplainedByCrashes, markOutageSymptoms } from './recovery';
+import {
+  checkAlive,
+  checkAvailable,
+  checkHealed,
+  isExplainedByCrashes,
+  markOutageSymptoms,
+} from './recovery';
 import { checkRejections } from './rejected';
 import { missingCapabilities, type Fault } from '../faults/fault';
 import type { NemesisResult } from '../faults/nemesis';

@@ -1,8 +1,13 @@
 /** Turns a crash into a finding whose signature is the panic's location, whatever triggered it. */
 import { crc32 } from 'node:zlib';
 
-import { findingKinds, findingOf, type Crash, type Finding } from '../../models';
-import type { FindingDetails } from '../../models';
+import {
+  findingKinds,
+  findingOf,
+  type Crash,
+  type Finding,
+  type FindingDetails,
+} from '../../models';
 import type { UnexpectedExit } from '../target';
 import { lastLine, panicOf } from '../targets/exitReason';
 

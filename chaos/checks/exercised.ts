@@ -3,8 +3,14 @@
  * faults. Otherwise the result is inconclusive, not failed, as the store did nothing wrong.
  */
 import type { Operation } from '../../src/history';
-import { hasResponse, responseEvidence, inconclusive, passed, skipped } from '../../reports';
-import type { CheckResult } from '../../reports';
+import {
+  hasResponse,
+  responseEvidence,
+  inconclusive,
+  passed,
+  skipped,
+  type CheckResult,
+} from '../../reports';
 
 /** This check cannot fail, so it needs no failure title or category. */
 const exercisedCheck = {

@@ -2,8 +2,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { EXPLAIN_MS_DEFAULT, linearizable, violationOfModel } from '../../models';
-import type { ModelResult, Violation } from '../../models';
+import {
+  EXPLAIN_MS_DEFAULT,
+  linearizable,
+  violationOfModel,
+  type ModelResult,
+  type Violation,
+} from '../../models';
 import type { History } from '../../src/history';
 import {
   responseEvidence,

@@ -2,8 +2,15 @@
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { groupBy, sum } from '../../src/basics/lists';
 import type { History } from '../../src/history';
-import { failed, formatSeconds, inconclusive, hasResponse, passed, skipped } from '../../reports';
-import type { CheckResult } from '../../reports';
+import {
+  failed,
+  formatSeconds,
+  inconclusive,
+  hasResponse,
+  passed,
+  skipped,
+  type CheckResult,
+} from '../../reports';
 import type { NemesisResult } from '../faults/nemesis';
 import type { RunningCluster, UnexpectedExit } from '../target';
 import { crashExcerpt } from '../targets/exitReason';

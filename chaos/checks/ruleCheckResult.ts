@@ -1,6 +1,12 @@
 /** Turns the result of a rule, or any violation in a history, into a check result. */
-import { findingOf } from '../../models';
-import type { Check, Finding, OffendingStep, RuleResult, Violation } from '../../models';
+import {
+  findingOf,
+  type Check,
+  type Finding,
+  type OffendingStep,
+  type RuleResult,
+  type Violation,
+} from '../../models';
 import type { History, Operation } from '../../src/history';
 import {
   describeCompletion,

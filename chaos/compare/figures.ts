@@ -81,7 +81,8 @@ function compareMetric(
     evidence: { rounds: 1 },
   });
   const samples = pairs.flatMap(([left, other]) => {
-    const [first, second] = [left[name], other[name]];
+    const first = left[name];
+    const second = other[name];
     return first !== undefined && second !== undefined ? [[first, second] as const] : [];
   });
   if (samples.length < PAIRS_MIN) {

@@ -4,8 +4,14 @@ import { join } from 'node:path';
 
 import { checkOptions } from '../checkOptions';
 import { diskModels, everything, failedPages, stateNamed, type DiskModel } from '../crashState';
-import { fileCallKinds, isRepeatable, messageKinds } from '../intercepted';
-import type { FileCall, FileCallKind, MessageKind } from '../intercepted';
+import {
+  fileCallKinds,
+  isRepeatable,
+  messageKinds,
+  type FileCall,
+  type FileCallKind,
+  type MessageKind,
+} from '../intercepted';
 import { Random } from '../random';
 import { TargetError, type RunningCluster } from '../target';
 import { pause, waitFor } from '../wait';

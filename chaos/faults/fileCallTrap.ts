@@ -2,8 +2,14 @@
 import { mkdir, open } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 
-import { diskModels } from '../crashState';
-import type { BuiltState, CrashState, DiskModel, Loss, Unsynced } from '../crashState';
+import {
+  diskModels,
+  type BuiltState,
+  type CrashState,
+  type DiskModel,
+  type Loss,
+  type Unsynced,
+} from '../crashState';
 import type { FileCall } from '../intercepted';
 import { allNames, TargetError, type Capability, type RunningCluster } from '../target';
 import { pause } from '../wait';

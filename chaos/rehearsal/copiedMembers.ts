@@ -150,7 +150,8 @@ export class CopiedMembers {
   ): Promise<void> {
     const { command, directory, quotaBytes } = this.options;
     const { id, name, peerUrls } = member;
-    const [clientUrl, httpUrl] = [this.nextUrl(this.tls ? 'https' : 'http'), this.nextUrl('http')];
+    const clientUrl = this.nextUrl(this.tls ? 'https' : 'http');
+    const httpUrl = this.nextUrl('http');
     const { caFile, certFile, keyFile } = this.tls?.paths ?? {};
     const files = { 'cert-file': certFile, 'key-file': keyFile, 'trusted-ca-file': caFile };
     const argvExtra = [

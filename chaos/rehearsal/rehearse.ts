@@ -9,8 +9,14 @@ import { etcdProcess } from '../targets/etcdProcess';
 import { restoreFailure } from './startFailure';
 import { planFor, type PlannedUpgrade, type RehearsalPlan } from './plan';
 import { restore } from './restore';
-import { quotaFor, READY_LIMIT_MS, secondsSince, upgradeMembers } from './upgradeMembers';
-import type { RehearsalStep, RehearsalReporter } from './upgradeMembers';
+import {
+  quotaFor,
+  READY_LIMIT_MS,
+  secondsSince,
+  upgradeMembers,
+  type RehearsalStep,
+  type RehearsalReporter,
+} from './upgradeMembers';
 
 export interface RehearseOptions extends RehearsalReporter {
   readonly snapshot: string;

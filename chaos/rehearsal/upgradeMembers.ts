@@ -5,8 +5,14 @@ import type { EtcdClient } from '../../src/client';
 import { SteadyWriter } from '../workloads/clients/steadyWriter';
 import { clientOf } from '../storeClient';
 import type { MemberVersions, RunningCluster } from '../target';
-import { contentsOf, differences, leaseEnds, votersAmong } from './contents';
-import type { ScanOptions, Baseline } from './contents';
+import {
+  contentsOf,
+  differences,
+  leaseEnds,
+  votersAmong,
+  type ScanOptions,
+  type Baseline,
+} from './contents';
 import { StartError, untilBack, type StartFailure } from './startFailure';
 
 export interface RehearsalStep {

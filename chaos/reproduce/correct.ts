@@ -1,8 +1,14 @@
 /** Describes the correct behaviour, which a script must observe to report a defect as absent. */
 import type { OracleEvent } from '../../models/oracle/naiveModel';
 import { toBuffer, type Namespace } from '../../src/client';
-import { mapFields, type EtcdKeyValue, type EtcdOutput } from '../../src/history';
-import type { DeleteOutput, PutOutput, RangeOutput } from '../../src/history';
+import {
+  mapFields,
+  type EtcdKeyValue,
+  type EtcdOutput,
+  type DeleteOutput,
+  type PutOutput,
+  type RangeOutput,
+} from '../../src/history';
 import type { Message } from './transcript';
 
 export type Correct =

@@ -26,7 +26,8 @@ const PROBE_LIMIT_MS = 5_000;
 export async function servesGateway(clientUrl: string): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(PROBE_LIMIT_MS);
-    const [headers, body] = [{ connection: 'close' }, '{"key":"eA=="}'];
+    const headers = { connection: 'close' };
+    const body = '{"key":"eA=="}';
     const request = { method: 'POST', headers, body, redirect: 'error', signal } as const;
     const response = await fetch(new URL('/v3/kv/range', clientUrl), request);
     return 'header' in ((await response.json()) as object);

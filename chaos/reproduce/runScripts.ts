@@ -27,7 +27,8 @@ export async function runScript(
   using ports = new PortReservation();
   const directory = mkdtempSync(join(tmpdir(), 'crucible-script-'));
   rememberDirectory(directory);
-  const [file, logFile] = [join(directory, 'reproduce.sh'), join(directory, 'output')];
+  const file = join(directory, 'reproduce.sh');
+  const logFile = join(directory, 'output');
   try {
     writeFileSync(file, text);
     // A companion may run as another user, who must reach its directory.

@@ -19,8 +19,16 @@ import { storeVariables, withoutNamedVariables } from '../targets/programEnviron
 import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
 import { gatewayPath, gatewayValue } from './gateway';
 import { binaryOf, companionLines, programWords } from './programs';
-import { isRead, isServed, isUnanswered, stepsOf } from './steps';
-import type { Exchange, Offence, ScriptStep, StreamWrite } from './steps';
+import {
+  isRead,
+  isServed,
+  isUnanswered,
+  stepsOf,
+  type Exchange,
+  type Offence,
+  type ScriptStep,
+  type StreamWrite,
+} from './steps';
 import type { Message, Program, Transcript } from './transcript';
 import { identifier, Variables } from './variables';
 import { comment, expectationOf, verdictLines } from './verdict';

@@ -112,7 +112,8 @@ export class Transcript {
       onRequest: (message) => this.add(call.requests, message),
       onResponse: (message) => this.add(call.responses, message),
       onEnd: (error, isSent) => {
-        [call.endMs, call.error] = [performance.now(), error];
+        call.endMs = performance.now();
+        call.error = error;
         if (!isSent) this.calls.delete(call);
       },
     };

@@ -8,7 +8,8 @@ import { withoutSecrets } from '../../src/runtime/secrets';
 /** Filler in a long value. Base64 turns a repeated byte into a repeated group of four. */
 const FILLER = String.raw`(?<group>[\w+/.]{4})\k<group>{30,20000}`;
 /** No command and no JSON contains these. They enclose an expression, and separate words. */
-const [EXPRESSION, SEPARATOR] = ['\u0000', '\u0001'];
+const EXPRESSION = '\u0000';
+const SEPARATOR = '\u0001';
 /** The script and its own programs use these variables, and many that are not in upper case. */
 const OWN_NAME = /^(?:BINARY|CLIENT|CONTENTS|CRASH|DIR|NEEDS|PORTS|PATH|TMPDIR|SECONDS)$/;
 const UNSAFE_NAME = /^(?:LD_|BASH|\d)|[^A-Z\d_]/;

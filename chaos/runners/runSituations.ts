@@ -12,8 +12,13 @@ import { Scheduler, type Budget, type Job, type Slot } from '../schedule/schedul
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../target';
 import { checkOf, needsMinutes, type Situation } from './situation';
-import { hasFailed, hasPassed, isInconclusive, isSuspicious } from './situationResults';
-import { situationResults } from './situationResults';
+import {
+  hasFailed,
+  hasPassed,
+  isInconclusive,
+  isSuspicious,
+  situationResults,
+} from './situationResults';
 import { HANG_SIGNATURE, runSituation, type SituationRun } from './situationRun';
 
 export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onProgress'> {

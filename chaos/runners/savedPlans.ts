@@ -14,8 +14,18 @@ import { crashFinding } from '../checks/crash';
 import type { CaseResult } from '../plans/run/caseResult';
 import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';
 import { profiles } from '../profile';
-import { hasTag, noVerdict, pass, unconfirmedVerdict, Unsupported, violation } from '../stage';
-import type { ProvenFinding, Stage, TestContext, TestVerdict } from '../stage';
+import {
+  hasTag,
+  noVerdict,
+  pass,
+  unconfirmedVerdict,
+  Unsupported,
+  violation,
+  type ProvenFinding,
+  type Stage,
+  type TestContext,
+  type TestVerdict,
+} from '../stage';
 import type { Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
 import { unlessAborted } from '../wait';
@@ -120,7 +130,8 @@ async function runSections(
     all.map((step) => [step, step.f === 'section' ? (section = step) : section]),
   );
   let steps = all.filter((step) => !isKubernetes || !sectionOf.get(step)?.needsFullApi);
-  let [stage, runCount] = [first, 0];
+  let stage = first;
+  let runCount = 0;
   const { signal } = first.options;
   /** Returns nothing if the run is stopped first, so that the failures so far are kept. */
   const run = async (): Promise<SavedRun | undefined> => {

@@ -39,7 +39,8 @@ export function situationResults(
 ): readonly CheckResult[] {
   if (runs.some(hasFailed)) return failuresOf(situation, runs);
   const check = checkOf(situation);
-  const [unknowns, passes] = [runs.filter(isInconclusive), runs.filter(hasPassed)];
+  const unknowns = runs.filter(isInconclusive);
+  const passes = runs.filter(hasPassed);
   const isPattern = unknowns.length >= INCONCLUSIVE_RUNS_MIN && unknowns.length > passes.length;
   const { judgement } =
     runs.find(isSuspicious) ?? (isPattern ? undefined : passes[0]) ?? unknowns[0] ?? runs[0]!;

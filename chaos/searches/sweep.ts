@@ -17,8 +17,7 @@ import { findingOfDefect, numbered, storyOf, withPlan } from '../plans/search/re
 import { Search, type Choice } from '../plans/search/search';
 import { scenarioOf, type LongTest, type Scenario } from '../runners/scenario';
 import { needsThreeMembers } from '../runners/situation';
-import type { Stage } from '../stage';
-import { Unsupported, type ProvenFinding, type TestContext } from '../stage';
+import { Unsupported, type Stage, type ProvenFinding, type TestContext } from '../stage';
 import type { Cluster } from '../target';
 
 export interface SweepOptions {

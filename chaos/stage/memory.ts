@@ -1,7 +1,12 @@
 /** Checks of member memory: an absolute cap, and growth with the bytes written. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
-import { BUDGET_BYTES_DEFAULT, BUDGET_BYTES_MAX, etcdWindow, formatMib } from '../../models/memory';
-import type { EntryWindow } from '../../models/memory';
+import {
+  BUDGET_BYTES_DEFAULT,
+  BUDGET_BYTES_MAX,
+  etcdWindow,
+  formatMib,
+  type EntryWindow,
+} from '../../models/memory';
 import { failed, passed, skipped, type CheckResult, type Series } from '../../reports';
 import { MIB } from '../../src/basics/sizes';
 import { checkMemberMemory } from '../checks/memory';

@@ -6,8 +6,12 @@
  * file, whatever the script did or threw.
  */
 import { judgeRules } from '../../models';
-import { requireEvidence } from '../../reports';
-import type { NamedHistory, CheckResult, TargetReport } from '../../reports';
+import {
+  requireEvidence,
+  type NamedHistory,
+  type CheckResult,
+  type TargetReport,
+} from '../../reports';
 import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
 import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/history';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
@@ -23,8 +27,14 @@ import { Absences } from './absences';
 import { loggedStream } from './actions';
 import { Clients, type ClientsOptions } from './clients';
 import { MemorySampler } from './gauges/memorySampler';
-import { boundedMemory, memoryAmounts, memoryBytesMax, memoryCap, memoryGrowth } from './memory';
-import type { MemoryOptions } from './memory';
+import {
+  boundedMemory,
+  memoryAmounts,
+  memoryBytesMax,
+  memoryCap,
+  memoryGrowth,
+  type MemoryOptions,
+} from './memory';
 import { checkSameState } from './sameState';
 import { Session, type StageOptions } from './session';
 import { StageFaults } from './stageFaults';

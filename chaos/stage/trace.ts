@@ -173,7 +173,8 @@ function dependenciesOf(
   if (offending === undefined) return new Set();
   const { f, key, input } = offending;
   const { end = '' } = Object(input) as { readonly end?: string };
-  const [keys, leases] = [valuesOf('key', offending), valuesOf('lease', offending).map(String)];
+  const keys = valuesOf('key', offending);
+  const leases = valuesOf('lease', offending).map(String);
   const revisions = [...valuesOf('mod', offending), ...valuesOf('revision', input)];
   const isCovered = (one: unknown): boolean =>
     keys.includes(one) || (key !== undefined && covers({ key, end }, String(one)));

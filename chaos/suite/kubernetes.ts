@@ -83,7 +83,8 @@ export const watchAfterRaces: Situation = {
     using listener = new Listener(stage);
     const { revision } = await stage.done(client.range(everyPod));
     listener.stream.create({ ...everyPod, revision: revision + 1 });
-    let [refused, isIndeterminate] = [0, false];
+    let refused = 0;
+    let isIndeterminate = false;
     for (let i = 0; i < RACE_COUNT; i += 1) {
       const key = `${PREFIX}contest-${i}`;
       const attempts = Array.from({ length: LANES }, (_, lane) =>

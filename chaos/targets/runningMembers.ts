@@ -22,8 +22,13 @@ import type { RunningCompanions } from './clusterFile/companions';
 import { exitReason, lastLine } from './exitReason';
 import { fileTail } from './memberProcess';
 import { UnitGroup, type MemberUnit, type UnitAction } from './memberUnit';
-import { LeaderClaims, memberAddressOf, statusProbeOf } from './customStore';
-import type { CustomApi, StatusProbe } from './customStore';
+import {
+  LeaderClaims,
+  memberAddressOf,
+  statusProbeOf,
+  type CustomApi,
+  type StatusProbe,
+} from './customStore';
 import type { MemberSetup } from './memberSetup';
 
 /** A member with its addresses, and its process or container. */

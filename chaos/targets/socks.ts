@@ -1,9 +1,13 @@
 /** The server's side of a SOCKS5 handshake (RFC 1928), for ports of this machine only. */
 import type { Socket } from 'node:net';
 
-const [VERSION, CONNECT, IPV4, HOST_NAME] = [5, 1, 1, 3];
+const VERSION = 5;
+const CONNECT = 1;
+const IPV4 = 1;
+const HOST_NAME = 3;
 const NO_AUTHENTICATION = Buffer.of(VERSION, 0);
-const [SUCCEEDED, NOT_ALLOWED] = [0, 2];
+const SUCCEEDED = 0;
+const NOT_ALLOWED = 2;
 
 /** Returns the length of the request at the start of `bytes`, as far as they reveal it. */
 function requestLength(bytes: Buffer): number {

@@ -24,7 +24,8 @@ export const kvProbes = {
     return differs([kv?.create, kv?.mod, kv?.version], [...revisions, 2]);
   },
   'one revision for each change': async (ctx) => {
-    const [first, second] = [await ctx.write('=x'), await ctx.write('=y')];
+    const first = await ctx.write('=x');
+    const second = await ctx.write('=y');
     return unless(second > first, `the revision is ${second} after ${first}`);
   },
   'put: the previous value': modelProbe('', op.put('', 'x'), op.put('', 'y', { prevKv: true })),

@@ -1,8 +1,15 @@
 /** Builds probes from requests for an empty store. The model computes the expected responses. */
 import { NaiveModel, OracleRejection } from '../../models/oracle/naiveModel';
 import { FROM_KEY } from '../../src/client';
-import { mapFields, op, type EtcdOutput, type OutputOf } from '../../src/history';
-import type { RangeInput, RequestOf, TxnOperation } from '../../src/history';
+import {
+  mapFields,
+  op,
+  type EtcdOutput,
+  type OutputOf,
+  type RangeInput,
+  type RequestOf,
+  type TxnOperation,
+} from '../../src/history';
 import { differs, type Probe, type ProbeContext } from './probeContext';
 
 type Request = TxnOperation | RequestOf<'compact'>;

@@ -13,8 +13,13 @@ import {
   isUnsupported,
 } from '../../src/client';
 import { etcdErrors } from '../../src/client/etcdErrors';
-import { op } from '../../src/history';
-import type { EtcdKeyValue, EtcdRequest, OutputOf, RequestOf } from '../../src/history';
+import {
+  op,
+  type EtcdKeyValue,
+  type EtcdRequest,
+  type OutputOf,
+  type RequestOf,
+} from '../../src/history';
 import { noResponseCodes } from '../stage/session';
 import type { Capability, StorePart } from '../target';
 

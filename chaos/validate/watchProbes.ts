@@ -4,8 +4,13 @@ import { fromWire, type WatchEnd, type WatchInit, type WatchStream } from '../..
 import { op } from '../../src/history';
 import { untilIdle } from '../stage/untilIdle';
 import { pause, WaitTimeout } from '../wait';
-import { differs, RequestFailed } from './probeContext';
-import type { ProbeContext, ProbeResult, Probes } from './probeContext';
+import {
+  differs,
+  RequestFailed,
+  type ProbeContext,
+  type ProbeResult,
+  type Probes,
+} from './probeContext';
 
 /** Time limit for responses from a busy member; an idle member gets only 2.5 s. */
 const LIMIT_MS = 15_000;
@@ -175,7 +180,8 @@ export const watchProbes: Probes = {
   'from a compacted revision: canceled, with that revision': {
     needs: 'compaction',
     run: watching(async (ctx, watcher) => {
-      const [start, revision] = [await ctx.write('a=1'), await ctx.write('a=2 a=3')];
+      const start = await ctx.write('a=1');
+      const revision = await ctx.write('a=2 a=3');
       await ctx.send({ f: 'compact', value: { revision } });
       await watcher.create({ revision: start });
       await watcher.until('the cancellation', () => watcher.cancellations.length > 0);

@@ -2,9 +2,15 @@
  * `verify --quick`: the four core tests in about a minute, on any target. Each step has a fixed
  * amount of work, and is skipped with its reason if the target does not allow it.
  */
-import { diagnose, groupDigits, overallVerdict, requireEvidence } from '../../reports';
-import { verdictLabels } from '../../reports';
-import type { PropertyResult, RunReport } from '../../reports';
+import {
+  diagnose,
+  groupDigits,
+  overallVerdict,
+  requireEvidence,
+  verdictLabels,
+  type PropertyResult,
+  type RunReport,
+} from '../../reports';
 import { counted, listed } from '../../src/basics/words';
 import { faults } from '../faults/faults';
 import { OPERATIONS_MIN, type ChaosResult } from '../options';

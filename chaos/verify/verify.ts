@@ -5,8 +5,13 @@
 import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { requireEvidence, skipped } from '../../reports';
-import type { CheckResult, PropertyResult, RunReport } from '../../reports';
+import {
+  requireEvidence,
+  skipped,
+  type CheckResult,
+  type PropertyResult,
+  type RunReport,
+} from '../../reports';
 import { emptyReport, reportOf } from '../report';
 import { EarlyScripts } from '../reproduce/runScripts';
 import { announcer } from '../schedule/announcer';

@@ -7,16 +7,20 @@
  * is not modeled. Histories with revisions are decided in one sweep, others by search.
  */
 
-import { executedBy, jsonOf, leavesOf, requestedRevisionOf } from '../../src/history';
-import type { DeleteInput, PutInput } from '../../src/history';
-import type {
-  DeleteOutput,
-  History,
-  LeaseInput,
-  Operation,
-  RangeInput,
-  TxnOperation,
-  WatchedChange,
+import {
+  executedBy,
+  jsonOf,
+  leavesOf,
+  requestedRevisionOf,
+  type DeleteInput,
+  type PutInput,
+  type DeleteOutput,
+  type History,
+  type LeaseInput,
+  type Operation,
+  type RangeInput,
+  type TxnOperation,
+  type WatchedChange,
 } from '../../src/history';
 import { decideBySearch } from '../checker/searchDecider';
 import { getOrInsert } from '../lookups';

@@ -3,8 +3,13 @@
  * compaction, the store is at least at that revision and older ones cannot be read or compacted.
  */
 
-import { requestedRevisionOf } from '../../src/history';
-import type { Operation, RangeInput, TxnInput, TxnOutput } from '../../src/history';
+import {
+  requestedRevisionOf,
+  type Operation,
+  type RangeInput,
+  type TxnInput,
+  type TxnOutput,
+} from '../../src/history';
 import type { Conflict } from '../checker/conflict';
 import type { Partition } from '../checker/decider';
 import { highestBefore } from '../lookups';

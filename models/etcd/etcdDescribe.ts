@@ -1,14 +1,14 @@
 /** Formats etcd requests and responses for HTML reports, the terminal and counterexamples. */
-import { formatValue } from '../../src/history';
-import type {
-  Compare,
-  EtcdKeyValue,
-  EtcdRequest,
-  LeaseInput,
-  Operation,
-  OutputOf,
-  RangeInput,
-  TxnInput,
+import {
+  formatValue,
+  type Compare,
+  type EtcdKeyValue,
+  type EtcdRequest,
+  type LeaseInput,
+  type Operation,
+  type OutputOf,
+  type RangeInput,
+  type TxnInput,
 } from '../../src/history';
 
 /** An `EtcdRequest`, a `watch`, or any other RPC with its fields. */

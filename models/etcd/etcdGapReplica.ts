@@ -1,7 +1,16 @@
 /** An etcd replica that also says which keys each response depends on, for a backjumping search. */
 
-import type { Compare, EtcdKeyValue, Operation, PutInput, RangeInput } from '../../src/history';
-import { valueText, type RangeOutput, type TxnOperation, type TxnOutput } from '../../src/history';
+import {
+  valueText,
+  type Compare,
+  type EtcdKeyValue,
+  type Operation,
+  type PutInput,
+  type RangeInput,
+  type RangeOutput,
+  type TxnOperation,
+  type TxnOutput,
+} from '../../src/history';
 import type { GapReplica } from '../revisions/revisionedStore';
 import type { EtcdInitialContents } from './etcdInitialContents';
 import { EtcdReplica } from './etcdReplica';

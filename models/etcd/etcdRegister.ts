@@ -11,8 +11,12 @@ import { ModelError } from '../modelError';
 import { labelByResponse, type Effect, type Model } from '../model';
 import { decideBySearch } from '../checker/searchDecider';
 import { describeRegisterOperation, isObservedFailure } from '../objects/register';
-import { casOf, registerOperations, registerValue } from '../registers/registerValue';
-import type { RegisterValue } from '../registers/registerValue';
+import {
+  casOf,
+  registerOperations,
+  registerValue,
+  type RegisterValue,
+} from '../registers/registerValue';
 import { revisionsDecider } from '../revisions/revisions';
 import type {
   KeyChange,

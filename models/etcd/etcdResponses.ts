@@ -1,9 +1,15 @@
 /** Compares etcd responses with the expected ones and describes the difference. */
 
 import { counted, shortened } from '../../src/basics/words';
-import { formatValue } from '../../src/history';
-import type { EtcdKeyValue, EtcdOutput, RangeOutput, TxnOutput } from '../../src/history';
-import type { TxnInput, TxnOperation } from '../../src/history';
+import {
+  formatValue,
+  type EtcdKeyValue,
+  type EtcdOutput,
+  type RangeOutput,
+  type TxnOutput,
+  type TxnInput,
+  type TxnOperation,
+} from '../../src/history';
 import { describeKv, describeOutput } from './etcdDescribe';
 
 const DISPLAY_LENGTH_MAX = 120;

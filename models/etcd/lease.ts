@@ -6,8 +6,12 @@
  * a response has reported a lease missing, it stays missing until a new grant.
  */
 
-import type { LeaseInput, LeaseTimeToLiveOutput, Operation } from '../../src/history';
-import type { LeaseGrantInput } from '../../src/history';
+import type {
+  LeaseInput,
+  LeaseTimeToLiveOutput,
+  Operation,
+  LeaseGrantInput,
+} from '../../src/history';
 import { ModelError } from '../modelError';
 import type { Model } from '../model';
 

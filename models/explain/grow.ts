@@ -7,8 +7,13 @@
 
 import { NEVER, type Partition } from '../checker/decider';
 import type { Model } from '../model';
-import { canChange, CONSTRAINED_MAX, withoutResponse, RelaxedSearch } from './relaxedSearch';
-import type { OrderEntry } from './relaxedSearch';
+import {
+  canChange,
+  CONSTRAINED_MAX,
+  withoutResponse,
+  RelaxedSearch,
+  type OrderEntry,
+} from './relaxedSearch';
 
 const OBSERVERS_ADDED_PER_ROUND = 3;
 

@@ -59,7 +59,10 @@ function checkSet(part: Partition, isStrict: boolean): Conflict | InconclusiveRe
         const why = `it shows ${formatValue(element)}, which no client tried to add`;
         return { culprit: read, involved: [], why };
       }
-      if (ret[read]! < known.since) [known.since, known.by] = [ret[read]!, read];
+      if (ret[read]! < known.since) {
+        known.since = ret[read]!;
+        known.by = read;
+      }
     }
   }
   const lastRead = reads.reduce((a, b) => (call[b]! > call[a]! ? b : a));

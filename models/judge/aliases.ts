@@ -1,8 +1,13 @@
 /** Maps operation aliases (`incr`, `push`, `getset`) to the names that the models use. */
 
 import { modelNamed, registeredModels, type RegisteredModel } from '../registry';
-import { lettersIn, normalizeOutputs, synonyms } from '../../src/history';
-import type { History, Operation } from '../../src/history';
+import {
+  lettersIn,
+  normalizeOutputs,
+  synonyms,
+  type History,
+  type Operation,
+} from '../../src/history';
 
 type Aliases = Readonly<Record<string, string>>;
 

@@ -13,8 +13,16 @@ import type { Decision, Partition } from '../checker/decider';
 import { stateless } from '../jepsen/criterion';
 import type { Model } from '../model';
 import { DependencyGraph, type Edge } from './graph';
-import { isAppend, isTransaction, listsOf, shortValue } from './lists';
-import type { Anomaly, Append, List, MicroOperation } from './lists';
+import {
+  isAppend,
+  isTransaction,
+  listsOf,
+  shortValue,
+  type Anomaly,
+  type Append,
+  type List,
+  type MicroOperation,
+} from './lists';
 
 const NAME = 'list-append';
 const ELEMENTS_SHOWN_MAX = 6;

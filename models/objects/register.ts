@@ -10,8 +10,12 @@ import { formatValue, valueText, type Operation } from '../../src/history';
 import { ModelError } from '../modelError';
 import type { Effect, Model } from '../model';
 import { precheck } from '../registers/registerPrecheck';
-import { casOf, registerOperations, registerValue } from '../registers/registerValue';
-import type { RegisterValue } from '../registers/registerValue';
+import {
+  casOf,
+  registerOperations,
+  registerValue,
+  type RegisterValue,
+} from '../registers/registerValue';
 import { zones } from '../registers/registerZones';
 
 export interface RegisterOptions {

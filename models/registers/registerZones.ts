@@ -170,8 +170,14 @@ function chainBlocks(
     const isInitial = start.value === initial && start.writer === NONE;
     let [f, first, s, last] = [isInitial ? -1 : Infinity, NONE, -1, NONE];
     for (const i of order) {
-      if (ret[i]! < f) [f, first] = [ret[i]!, i];
-      if (call[i]! > s) [s, last] = [call[i]!, i];
+      if (ret[i]! < f) {
+        f = ret[i]!;
+        first = i;
+      }
+      if (call[i]! > s) {
+        s = call[i]!;
+        last = i;
+      }
     }
     // Copy to trim spare capacity: pushing to an empty array allocates 17 slots.
     blocks.push({ clusters: members.slice(), order: order.slice(), f, first, s, last });

@@ -15,11 +15,20 @@ import type { Partition } from '../checker/decider';
 import { getOrInsert } from '../lookups';
 import { Candidates, GapMatching } from './revisionMatching';
 import type { RevisionPlan } from './revisionPlan';
-import { NONE } from './revisionedStore';
-import type { KeyChange, RevisionConflict, RevisionedStore } from './revisionedStore';
+import {
+  NONE,
+  type KeyChange,
+  type RevisionConflict,
+  type RevisionedStore,
+} from './revisionedStore';
 import { isRuledOutByCas, OpenRangeIndex, OpenRanges } from './revisionRanges';
-import { TimelineReader } from './revisionTimelines';
-import type { Demand, GapRange, Timelines, ChosenWriter } from './revisionTimelines';
+import {
+  TimelineReader,
+  type Demand,
+  type GapRange,
+  type Timelines,
+  type ChosenWriter,
+} from './revisionTimelines';
 import {
   anyWriteOfKey,
   anyWriteOfValue,

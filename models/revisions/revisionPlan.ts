@@ -7,8 +7,13 @@ import { addTo } from '../../src/basics/lists';
 import { sameValue, type WatchedChange } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import { namesIn } from '../deciders';
-import { NONE } from './revisionedStore';
-import type { KeyChange, RevisionConflict, RevisionedStore, RevisionRole } from './revisionedStore';
+import {
+  NONE,
+  type KeyChange,
+  type RevisionConflict,
+  type RevisionedStore,
+  type RevisionRole,
+} from './revisionedStore';
 
 export interface RevisionPlan {
   /** The highest revision in any response. */
@@ -57,7 +62,10 @@ export function makePlan(
     if (!hasRevision(role)) continue;
     revs[i] = operation.rev!;
     mods[i] = store.readModRevision?.(operation) ?? NONE;
-    if (operation.rev! > last) [last, lastOperation] = [operation.rev!, i];
+    if (operation.rev! > last) {
+      last = operation.rev!;
+      lastOperation = i;
+    }
   }
   if (last - store.initialRevision > 4 * count + watch.length) {
     const why = `it carries revision ${last}, but ${count} operations cannot create that many`;

@@ -11,12 +11,12 @@ import { addTo } from '../../src/basics/lists';
 import { sameValue, formatValue } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { RevisionPlan } from './revisionPlan';
-import { NONE } from './revisionedStore';
-import type {
-  KeyChange,
-  RevisionConflict,
-  RevisionedStore,
-  KeyObservation,
+import {
+  NONE,
+  type KeyChange,
+  type RevisionConflict,
+  type RevisionedStore,
+  type KeyObservation,
 } from './revisionedStore';
 
 /** A failed cas, with the value that it expected and the number of earlier unreported revisions. */

@@ -19,10 +19,19 @@ import { failureOf } from '../deciders';
 import { GapAssignment } from './revisionAssignment';
 import { GapBacktracking } from './revisionBacktracking';
 import { GapFiller } from './revisionGaps';
-import { deadlinesOf, inRevisionOrder, makePlan, realTimeConflict } from './revisionPlan';
-import type { RevisionPlan } from './revisionPlan';
-import { NONE } from './revisionedStore';
-import type { KeyChange, RevisionConflict, RevisionedStore } from './revisionedStore';
+import {
+  deadlinesOf,
+  inRevisionOrder,
+  makePlan,
+  realTimeConflict,
+  type RevisionPlan,
+} from './revisionPlan';
+import {
+  NONE,
+  type KeyChange,
+  type RevisionConflict,
+  type RevisionedStore,
+} from './revisionedStore';
 
 const METHOD = 'revisions';
 const INVOLVED_MAX = 4;

@@ -9,14 +9,16 @@
  * gives a verdict when that check runs out of budget, and its counterexample is one line long.
  */
 import { addTo } from '../../src/basics/lists';
-import { executedBy, leavesOf, sameValue } from '../../src/history';
-import type {
-  DeleteInput,
-  Operation,
-  PutInput,
-  RangeInput,
-  RangeOutput,
-  TxnInput,
+import {
+  executedBy,
+  leavesOf,
+  sameValue,
+  type DeleteInput,
+  type Operation,
+  type PutInput,
+  type RangeInput,
+  type RangeOutput,
+  type TxnInput,
 } from '../../src/history';
 import { blame, defineRule, precedes, ruleResult, type RuleResult, type Violation } from './rule';
 import { findingKinds } from '../findingKinds';

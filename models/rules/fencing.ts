@@ -16,8 +16,15 @@
 import { groupBy, firstResult } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
 import { CLOCK_DRIFT } from '../etcd/lease';
-import { blame, defineRule, opName, precedes, ruleResult } from './rule';
-import type { RuleResult, Violation } from './rule';
+import {
+  blame,
+  defineRule,
+  opName,
+  precedes,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from './rule';
 import type { FindingKind } from '../check';
 import { seconds } from './watchLines';
 

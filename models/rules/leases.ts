@@ -15,14 +15,27 @@
  */
 
 import { firstResult, sum } from '../../src/basics/lists';
-import { executedBy } from '../../src/history';
-import type { EtcdKeyValue, LeaseInput, LeaseTimeToLiveOutput, Operation } from '../../src/history';
+import {
+  executedBy,
+  type EtcdKeyValue,
+  type LeaseInput,
+  type LeaseTimeToLiveOutput,
+  type Operation,
+} from '../../src/history';
 import { isSerializable } from '../etcd/etcdReplica';
 import { hasLease } from '../etcd/etcdStore';
 import { CLOCK_DRIFT, leaseIdOf } from '../etcd/lease';
 import { getOrInsert } from '../lookups';
-import { blame, defineRule, excusedIfLive, opName, precedes, ruleResult } from './rule';
-import type { RuleResult, Violation } from './rule';
+import {
+  blame,
+  defineRule,
+  excusedIfLive,
+  opName,
+  precedes,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from './rule';
 import { findingKinds } from '../findingKinds';
 
 export interface LeaseRuleOptions {

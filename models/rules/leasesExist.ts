@@ -5,8 +5,15 @@ import type { Operation, PutInput, TxnInput, TxnOutput } from '../../src/history
 import { branchOf } from '../etcd/etcdResponses';
 import { hasLease } from '../etcd/etcdStore';
 import { leaseIdOf } from '../etcd/lease';
-import { blame, checkEach, defineRule, opName, precedes } from './rule';
-import type { RuleResult, Violation } from './rule';
+import {
+  blame,
+  checkEach,
+  defineRule,
+  opName,
+  precedes,
+  type RuleResult,
+  type Violation,
+} from './rule';
 
 const rule = defineRule({
   id: 'lease-exists',

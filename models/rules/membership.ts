@@ -10,8 +10,16 @@
  */
 
 import type { ListedMember, MemberInput, MemberListOutput, Operation } from '../../src/history';
-import { blame, checkEach, defineRule, opName, precedes, ruleResult } from './rule';
-import type { RuleResult, Violation } from './rule';
+import {
+  blame,
+  checkEach,
+  defineRule,
+  opName,
+  precedes,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from './rule';
 
 const memberChangesRule = defineRule({
   id: 'membership-changes',

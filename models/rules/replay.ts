@@ -5,9 +5,14 @@
  * Rules about watches and past reads rely on it, so `problem` reports if it is inconsistent itself.
  */
 
-import { jsonOf } from '../../src/history';
-import type { EtcdKeyValue, History, WatchEvent } from '../../src/history';
-import type { WatchedChange, WatchLog } from '../../src/history';
+import {
+  jsonOf,
+  type EtcdKeyValue,
+  type History,
+  type WatchEvent,
+  type WatchedChange,
+  type WatchLog,
+} from '../../src/history';
 import { ExistingKeys } from '../etcd/sortedKeys';
 import { countWhile } from '../../src/basics/countWhile';
 import type { FindingKind } from '../check';

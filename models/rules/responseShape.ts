@@ -7,8 +7,14 @@
  * Wrong values, counts, orders and revisions are well-formed; other checks find those.
  */
 import { counted } from '../../src/basics/words';
-import { isFields } from '../../src/history';
-import type { Fields, History, Operation, RangeOutput, TxnOutput } from '../../src/history';
+import {
+  isFields,
+  type Fields,
+  type History,
+  type Operation,
+  type RangeOutput,
+  type TxnOutput,
+} from '../../src/history';
 import { describeSpan, quoted } from '../etcd/etcdDescribe';
 import { isInRange } from '../etcd/keyRanges';
 import { COMPACTION_KEY } from './kubernetes/requests';

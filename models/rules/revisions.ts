@@ -7,8 +7,15 @@
  */
 
 import type { FaultRecord, Operation, TxnInput, TxnOperation } from '../../src/history';
-import { blame, defineRule, excusedIfLive, opName, ruleResult } from './rule';
-import type { Rule, RuleResult } from './rule';
+import {
+  blame,
+  defineRule,
+  excusedIfLive,
+  opName,
+  ruleResult,
+  type Rule,
+  type RuleResult,
+} from './rule';
 import { findingKinds } from '../findingKinds';
 
 const CLUSTER = 'the cluster';

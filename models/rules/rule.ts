@@ -2,8 +2,13 @@
 
 import { firstResult } from '../../src/basics/lists';
 import type { Operation } from '../../src/history';
-import type { RequiredEvidence } from '../check';
-import type { Check, CheckDefinition, FindingDetails, FindingKind } from '../check';
+import type {
+  RequiredEvidence,
+  Check,
+  CheckDefinition,
+  FindingDetails,
+  FindingKind,
+} from '../check';
 
 /** A response of a watch, as the offending step of a violation. */
 export interface WatchStep {

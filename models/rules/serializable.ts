@@ -6,8 +6,14 @@
  */
 
 import { counted } from '../../src/basics/words';
-import { covers, requestedRevisionOf } from '../../src/history';
-import type { EtcdKeyValue, Operation, RangeInput, RangeOutput } from '../../src/history';
+import {
+  covers,
+  requestedRevisionOf,
+  type EtcdKeyValue,
+  type Operation,
+  type RangeInput,
+  type RangeOutput,
+} from '../../src/history';
 import { writerOf } from './durability';
 import type { Replay, ReplayedValue } from './replay';
 import { blame, defineRule, opName, ruleResult, type RuleResult, type Violation } from './rule';

@@ -12,8 +12,14 @@ import { countWhile } from '../../src/basics/countWhile';
 import { findingKinds } from '../findingKinds';
 import { writerOf } from './durability';
 import type { Replay } from './replay';
-import { defineRule, ruleResult, watchRuleOptions } from './rule';
-import type { Rule, RuleResult, Violation } from './rule';
+import {
+  defineRule,
+  ruleResult,
+  watchRuleOptions,
+  type Rule,
+  type RuleResult,
+  type Violation,
+} from './rule';
 import { eventsOf, eventName, startOf, matchesWatch } from './watchExpectations';
 import {
   findInEvents,
@@ -21,8 +27,11 @@ import {
   prevKvCheck,
   reliableCheck,
   resumableCheck,
+  type WatchCheck,
+  type WatchContext,
+  type WatchProblem,
+  type WatchRuleOptions,
 } from './watchHistory';
-import type { WatchCheck, WatchContext, WatchProblem, WatchRuleOptions } from './watchHistory';
 import { blameWatch, describeHistory, watchName } from './watchLines';
 
 interface WatchRule {

@@ -11,8 +11,13 @@
  */
 
 import { counted } from '../../src/basics/words';
-import { jsonOf } from '../../src/history';
-import type { CompactInput, FaultRecord, Operation, WatchLog } from '../../src/history';
+import {
+  jsonOf,
+  type CompactInput,
+  type FaultRecord,
+  type Operation,
+  type WatchLog,
+} from '../../src/history';
 import { attemptsOf } from './causes/observations';
 import { acknowledgedChangesOf, writerOf } from './durability';
 import type { Replay, ReplayedEvent } from './replay';
@@ -24,8 +29,8 @@ import {
   opName,
   ruleResult,
   watchRuleOptions,
+  type RuleResult,
 } from './rule';
-import type { RuleResult } from './rule';
 import type { RuleInput } from './subject';
 import { eventName, missedBy } from './watchExpectations';
 import {

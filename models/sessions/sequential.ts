@@ -8,8 +8,18 @@
  */
 import type { Budget } from '../checker/budget';
 import { getOrInsert } from '../lookups';
-import { INITIAL, NONE, sessionsOf, withSources, writeCountOf, writersOf } from './accesses';
-import type { Access, SessionCheck, Writer, Writers } from './accesses';
+import {
+  INITIAL,
+  NONE,
+  sessionsOf,
+  withSources,
+  writeCountOf,
+  writersOf,
+  type Access,
+  type SessionCheck,
+  type Writer,
+  type Writers,
+} from './accesses';
 import { checkBlockOrder } from './sequentialGraph';
 
 /** Counts, for one value, the accesses that are not in the order yet. */

@@ -8,8 +8,14 @@
 
 import { addTo } from '../../src/basics/lists';
 import { DependencyGraph } from '../listAppend/graph';
-import { INITIAL, NONE, sessionsOf, writesByValue, type Access } from './accesses';
-import type { SessionResult } from './accesses';
+import {
+  INITIAL,
+  NONE,
+  sessionsOf,
+  writesByValue,
+  type Access,
+  type SessionResult,
+} from './accesses';
 
 /** Stands for a write of the initial value before all accesses. */
 const start: Access = {

@@ -17,8 +17,8 @@ import {
   queueSubject,
   registerSubject,
   setSubject,
+  lockSubject,
 } from './sequentialObjects';
-import { lockSubject } from './sequentialObjects';
 import { plainQueue, plainRegister, plainSet } from './minimalModels';
 
 function expectNoMistakes<State>(

@@ -5,8 +5,15 @@ import { checkLinearizable, lock, queue, set, versionedKv } from '../../models';
 import type { Operation } from '../../src/history';
 import { expectAgreementOn } from './agreement';
 import { execute, plans } from './randomHistories';
-import { element, histories, lockRequests, queueRequests, setRequests } from './requests';
-import { versionedKvRequests, withFalseSuccess } from './requests';
+import {
+  element,
+  histories,
+  lockRequests,
+  queueRequests,
+  setRequests,
+  versionedKvRequests,
+  withFalseSuccess,
+} from './requests';
 import { lockSubject, queueSubject, setSubject, versionedSubject } from './sequentialObjects';
 
 /** Queue histories in which each element is enqueued once. */

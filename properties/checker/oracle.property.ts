@@ -10,8 +10,11 @@ import { checkLinearizable, kv, lock, queue, register, set, type Model } from '.
 import type { Operation } from '../../src/history';
 import { expectAgreement } from './agreement';
 import { execute, plans, type PlanOptions, type SequentialObject } from './randomHistories';
-import { casRequests, element, kvRequests, lockRequests } from './requests';
 import {
+  casRequests,
+  element,
+  kvRequests,
+  lockRequests,
   queueRequests,
   setRequests,
   smallValue,

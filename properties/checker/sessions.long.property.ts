@@ -1,7 +1,13 @@
 /** The checkers of the session guarantees agree with brute force, and shrink what they find. */
 import fc from 'fast-check';
-import { checkLinearizable, explainFailure, register } from '../../models';
-import { monotonicReads, readYourWrites, sequential } from '../../models';
+import {
+  checkLinearizable,
+  explainFailure,
+  register,
+  monotonicReads,
+  readYourWrites,
+  sequential,
+} from '../../models';
 import type { Operation } from '../../src/history';
 import { replicaHistory } from './replicaHistories';
 import { hasMonotonicReads, isSequential, readsItsWrites, relaxedTo } from './sessionOracle';

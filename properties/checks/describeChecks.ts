@@ -1,7 +1,11 @@
 /** Runs component checks on unmodified code, where a failure is a real bug or a false positive. */
 import fc from 'fast-check';
-import { ASYNC_LIMIT_MS } from './check';
-import type { AsyncComponentCheck, ComponentCheck, CheckProperty } from './check';
+import {
+  ASYNC_LIMIT_MS,
+  type AsyncComponentCheck,
+  type ComponentCheck,
+  type CheckProperty,
+} from './check';
 import { inOwnTurn } from './settle';
 
 /** After this time, shrinking stops and the smallest failing input so far is reported. */

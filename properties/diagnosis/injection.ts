@@ -2,9 +2,18 @@
  * Helpers for injecting defects into a recorded run. They derive the true state from the run's
  * acknowledged writes and watches, and use none of the diagnosis code.
  */
-import type { EtcdKeyValue, Operation, RangeInput, RangeOutput } from '../../src/history';
-import type { PutInput, TxnInput, TxnOutput } from '../../src/history';
-import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
+import type {
+  EtcdKeyValue,
+  Operation,
+  RangeInput,
+  RangeOutput,
+  PutInput,
+  TxnInput,
+  TxnOutput,
+  WatchEvent,
+  WatchLog,
+  WatchResponse,
+} from '../../src/history';
 import { checkerMetaOf, type RecordedRun } from './recordedRuns';
 
 /** Chooses one of the candidates. @throws NotApplicable if there is none. */

@@ -8,16 +8,15 @@ import {
   isPlainRead,
   keysIn,
   keyValueOfPut,
-} from './injection';
-import {
   inputOf,
   putsSeenBy,
   replaceOperations,
   revisionBefore,
   stateAt,
   withKeys,
+  type Injection,
+  type Chooser,
 } from './injection';
-import type { Injection, Chooser } from './injection';
 import type { RecordedRun } from './recordedRuns';
 
 const dataWorkloads = ['register', 'kv', 'txn', 'compaction', 'kubernetes'];

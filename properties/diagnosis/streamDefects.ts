@@ -7,9 +7,10 @@ import {
   isUntouched,
   replaceResponses,
   withOperations,
+  hasSucceeded,
+  type Delivery,
+  type Injection,
 } from './injection';
-import { hasSucceeded } from './injection';
-import type { Delivery, Injection } from './injection';
 import { checkerMetaOf, members, type RecordedRun } from './recordedRuns';
 
 const changeLogWorkloads = ['register', 'kv', 'txn', 'compaction', 'coordination'];

@@ -8,17 +8,16 @@ import {
   isUntouched,
   isPlainRead,
   keysIn,
-} from './injection';
-import { hasSucceeded, inputOf } from './injection';
-import {
+  hasSucceeded,
+  inputOf,
   buildPut,
   keyValueOfPut,
   replaceOperations,
   stateAt,
   withKeys,
   withOperations,
+  type Injection,
 } from './injection';
-import type { Injection } from './injection';
 import type { RecordedRun } from './recordedRuns';
 
 const loggedWorkloads = ['register', 'kv', 'txn', 'compaction'];

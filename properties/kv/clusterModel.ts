@@ -4,9 +4,18 @@
  */
 import fc from 'fast-check';
 import { emptyConf } from '../../src/reference/raft';
-import { MemoryTables, OverlayStore, KvError, StateMachine } from '../../src/reference/kv';
-import type { AlarmMember, ClusterCommand, KeyCommand } from '../../src/reference/kv';
-import type { MemberRecord, MembershipChange, PutRequest } from '../../src/reference/kv';
+import {
+  MemoryTables,
+  OverlayStore,
+  KvError,
+  StateMachine,
+  type AlarmMember,
+  type ClusterCommand,
+  type KeyCommand,
+  type MemberRecord,
+  type MembershipChange,
+  type PutRequest,
+} from '../../src/reference/kv';
 import { assertSame } from '../../models/oracle/assertions';
 
 export const conf = { ...emptyConf, voters: [1] };

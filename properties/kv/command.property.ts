@@ -1,8 +1,13 @@
 /** The command codec round-trips every command and handles corrupt input safely. */
 
 import fc from 'fast-check';
-import { CorruptData, decodeCommand, encodeCommand } from '../../src/reference/kv';
-import type { Envelope, TxnRequest } from '../../src/reference/kv';
+import {
+  CorruptData,
+  decodeCommand,
+  encodeCommand,
+  type Envelope,
+  type TxnRequest,
+} from '../../src/reference/kv';
 import { canonicalJson } from '../../models/oracle/canonicalJson';
 import { commands } from './commands';
 

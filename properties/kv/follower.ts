@@ -10,8 +10,10 @@ import {
   MemoryTables,
   OverlayStore,
   StateMachine,
+  type KeyCommand,
+  type RangeRequest,
+  type RangeResult,
 } from '../../src/reference/kv';
-import type { KeyCommand, RangeRequest, RangeResult } from '../../src/reference/kv';
 import { assertSame } from '../../models/oracle/assertions';
 import { commands, everything, putRequests, rangeRequests } from './commands';
 import { MachineModel } from './machineModel';

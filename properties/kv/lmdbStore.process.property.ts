@@ -7,8 +7,11 @@ import * as lmdb from 'lmdb';
 import { OverlayStore, type DurableTable, type OrderedStore } from '../../src/reference/kv';
 import { loadLmdb } from '../../src/reference/stateStore/loadLmdb';
 import { StateDirectory } from '../../src/reference/stateStore/stateDirectory';
-import { describeDurability, describeOrderedStore } from './orderedStoreSuite';
-import type { TestDataDirectory } from './orderedStoreSuite';
+import {
+  describeDurability,
+  describeOrderedStore,
+  type TestDataDirectory,
+} from './orderedStoreSuite';
 
 const FLUSH_BYTES = 1000;
 

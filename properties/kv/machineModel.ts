@@ -5,8 +5,13 @@
 import { NaiveModel, OracleRejection } from '../../models/oracle/naiveModel';
 import { noOperation } from '../../models/oracle/requests';
 import { toBuffer } from '../../src/client/keys';
-import { op } from '../../src/history';
-import type { EtcdKeyValue, EtcdOutput, TxnOperation, Write } from '../../src/history';
+import {
+  op,
+  type EtcdKeyValue,
+  type EtcdOutput,
+  type TxnOperation,
+  type Write,
+} from '../../src/history';
 import { KvError } from '../../src/reference/kv';
 import type * as kv from '../../src/reference/kv';
 import { toStoreKey, bytesToText, textOfKey } from '../../src/simulator/clients/commands';

@@ -3,8 +3,11 @@
  * whose transactions finish only when the test lets them.
  */
 import { MemoryStore, MemoryTables, OverlayStore, type OrderedStore } from '../../src/reference/kv';
-import { describeDurability, describeOrderedStore } from './orderedStoreSuite';
-import type { TestDataDirectory } from './orderedStoreSuite';
+import {
+  describeDurability,
+  describeOrderedStore,
+  type TestDataDirectory,
+} from './orderedStoreSuite';
 
 /** A small flush threshold, so that even a short test has transactions in progress. */
 const FLUSH_BYTES = 1000;

@@ -3,14 +3,16 @@
  * parts, keys are written and deleted, revisions are compacted, and a snapshot replaces the state.
  */
 import fc from 'fast-check';
-import { MemoryTables, OverlayStore, StateMachine } from '../../src/reference/kv';
-import type {
-  Command,
-  KeySink,
-  KeyValue,
-  RangeRequest,
-  RangeResult,
-  ScanBudget,
+import {
+  MemoryTables,
+  OverlayStore,
+  StateMachine,
+  type Command,
+  type KeySink,
+  type KeyValue,
+  type RangeRequest,
+  type RangeResult,
+  type ScanBudget,
 } from '../../src/reference/kv';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';
 import { listOf, weighted } from '../arbitraries/lists';

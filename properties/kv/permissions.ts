@@ -6,8 +6,12 @@ import { noPermission } from '../../src/reference/kv/access/accessState';
 import type { AccessChange, KeyPermission } from '../../src/reference/kv/access/accessChange';
 import type { UserCommand } from '../../src/reference/kv/types';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';
-import { checkPermission, requirementsOf, ROOT_ROLE } from '../../models/etcd/permissions';
-import type { UserPermissions } from '../../models/etcd/permissions';
+import {
+  checkPermission,
+  requirementsOf,
+  ROOT_ROLE,
+  type UserPermissions,
+} from '../../models/etcd/permissions';
 import { toCommand } from '../../src/simulator/clients/commands';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';

@@ -10,8 +10,8 @@ import {
   MemoryTables,
   OverlayStore,
   StateMachine,
+  type KeyCommand,
 } from '../../src/reference/kv';
-import type { KeyCommand } from '../../src/reference/kv';
 import type { DurableTable } from '../../src/reference/kv/store/durableTable';
 import { META_KEY } from '../../src/reference/kv/store/longKeys';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';

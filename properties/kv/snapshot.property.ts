@@ -1,8 +1,13 @@
 /** A snapshot restores the state at the time it was taken, and any corruption is detected. */
 
 import fc from 'fast-check';
-import { CorruptData, MemoryStore, StateMachine } from '../../src/reference/kv';
-import type { Command, SnapshotSource } from '../../src/reference/kv';
+import {
+  CorruptData,
+  MemoryStore,
+  StateMachine,
+  type Command,
+  type SnapshotSource,
+} from '../../src/reference/kv';
 import { canonicalJson } from '../../models/oracle/canonicalJson';
 import { commands, everything } from './commands';
 import { MachineModel } from './machineModel';

@@ -6,8 +6,12 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { OverlayStore, StateMachine } from '../../src/reference/kv';
-import type { DurableTable, KeyCommand } from '../../src/reference/kv';
+import {
+  OverlayStore,
+  StateMachine,
+  type DurableTable,
+  type KeyCommand,
+} from '../../src/reference/kv';
 import { fillState } from '../../src/reference/member/snapshots/recovery';
 import { StateDirectory } from '../../src/reference/stateStore/stateDirectory';
 import { listOf } from '../arbitraries/lists';

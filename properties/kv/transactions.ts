@@ -3,8 +3,12 @@
  * They must fail only if, at any depth, two writes overlap or a read's revision is compacted.
  */
 import fc from 'fast-check';
-import { StateMachine } from '../../src/reference/kv';
-import type { KeyCommand, RequestOp, TxnRequest } from '../../src/reference/kv';
+import {
+  StateMachine,
+  type KeyCommand,
+  type RequestOp,
+  type TxnRequest,
+} from '../../src/reference/kv';
 import { propertyCheck } from '../checks/check';
 import { everything } from './commands';
 import { MachineModel } from './machineModel';

@@ -6,12 +6,12 @@
  * Like a server, it reads a stream only after `onReady`, so a missing callback is detected.
  */
 import { covers } from '../../src/history';
-import { NO_WATCH } from '../../src/reference/kv';
-import type {
-  KvEvent,
-  KvWatchRequest,
-  KvWatchResponse,
-  KvWatchStream,
+import {
+  NO_WATCH,
+  type KvEvent,
+  type KvWatchRequest,
+  type KvWatchResponse,
+  type KvWatchStream,
 } from '../../src/reference/kv';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';
 import { canonicalJson } from '../../models/oracle/canonicalJson';

@@ -2,8 +2,13 @@
  * Compares the watches of a state machine with small limits against the naive model. Like a server,
  * it calls `WatchHub.pump` only after `onPumpDue`, so a missing callback is detected.
  */
-import { StateMachine, WatchHub } from '../../src/reference/kv';
-import type { Applied, KeyCommand, KvEvent } from '../../src/reference/kv';
+import {
+  StateMachine,
+  WatchHub,
+  type Applied,
+  type KeyCommand,
+  type KvEvent,
+} from '../../src/reference/kv';
 import { bytesOfEvent } from '../../src/reference/kv/history';
 import { assertTrue } from '../../models/oracle/assertions';
 import { MachineModel } from './machineModel';

@@ -10,8 +10,15 @@ import { ProgressLine } from '../../src/runtime/command/progress';
 import { UsageError } from '../../src/runtime/command/usageError';
 import { readMutants } from './catalogue';
 import type { Mutant } from './mutant';
-import { fileTable, scoreAll, scoreFiles, scoreTable, summarize } from './score';
-import type { Score, ScoreSummary } from './score';
+import {
+  fileTable,
+  scoreAll,
+  scoreFiles,
+  scoreTable,
+  summarize,
+  type Score,
+  type ScoreSummary,
+} from './score';
 import { ScoreStore } from './scoreStore';
 
 export async function runMutants(flags: MutantsFlags): Promise<number> {

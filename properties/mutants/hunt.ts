@@ -5,8 +5,15 @@
  */
 import { readFileSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
-import { companionKinds, companionSeed, simulate, swarmPlan } from '../../src/simulator';
-import type { SimPlan, SwarmOptions, SimViolation } from '../../src/simulator';
+import {
+  companionKinds,
+  companionSeed,
+  simulate,
+  swarmPlan,
+  type SimPlan,
+  type SwarmOptions,
+  type SimViolation,
+} from '../../src/simulator';
 import { minimize } from '../../src/simulator/sweep/failure';
 import { judgeHistory } from '../../src/simulator/sweep/judge';
 import { checkOnSockets, checkWithoutClients } from './checks';

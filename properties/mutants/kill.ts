@@ -6,8 +6,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { describeFault, describeRequests, describeSwarm } from '../../src/simulator';
-import type { SwarmOptions } from '../../src/simulator';
+import {
+  describeFault,
+  describeRequests,
+  describeSwarm,
+  type SwarmOptions,
+} from '../../src/simulator';
 import type { Kill, MutantWorkerMessage, MutantJob, MutantResult, Trial } from './hunt';
 import { bundle } from './loader';
 import type { Patch } from './mutant';

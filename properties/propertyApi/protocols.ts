@@ -3,14 +3,25 @@
 import fc from 'fast-check';
 
 import { kv, register } from '../../models';
-import { linearizable, raftInvariants } from '../../src/property';
-import type { Member, NodeStart, PropertyOptions, Request } from '../../src/property';
+import {
+  linearizable,
+  raftInvariants,
+  type Member,
+  type NodeStart,
+  type PropertyOptions,
+  type Request,
+} from '../../src/property';
 import { Chain, chainBugs } from './stores/chain';
 import { Journal, journalBugs } from './stores/journal';
 import { cacheBugs, LeasedCache } from './stores/leasedCache';
 import { Paxos, paxosBugs } from './stores/paxos';
-import { membershipBugs, raftBugs, ExampleRaftNode } from './stores/raft';
-import type { ExampleRaftOptions, SavedState } from './stores/raft';
+import {
+  membershipBugs,
+  raftBugs,
+  ExampleRaftNode,
+  type ExampleRaftOptions,
+  type SavedState,
+} from './stores/raft';
 
 export type SearchOptions = Pick<
   PropertyOptions<unknown, unknown>,

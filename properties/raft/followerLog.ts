@@ -4,8 +4,18 @@
  * machine lag, and the node crashes. Disks in the simulator are rarely this slow.
  */
 import fc from 'fast-check';
-import { emptyMessage, emptyConf, MemoryLog, RaftNode } from '../../src/reference/raft';
-import type { ApplyWork, Entry, Index, Message, PersistWork, Term } from '../../src/reference/raft';
+import {
+  emptyMessage,
+  emptyConf,
+  MemoryLog,
+  RaftNode,
+  type ApplyWork,
+  type Entry,
+  type Index,
+  type Message,
+  type PersistWork,
+  type Term,
+} from '../../src/reference/raft';
 import { assertTrue } from '../../models/oracle/assertions';
 import { choice, listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';

@@ -7,8 +7,10 @@ import { KvError, type Command } from '../../src/reference/kv';
 import { kvErrors } from '../../src/reference/kv/kvErrors';
 import { NotServed } from '../../src/reference/member/notServed';
 import type { CommandOutcome } from '../../src/reference/member/proposals';
-import { AutoCompactor } from '../../src/reference/server/maintenance/autoCompactor';
-import type { AutoCompaction } from '../../src/reference/server/maintenance/autoCompactor';
+import {
+  AutoCompactor,
+  type AutoCompaction,
+} from '../../src/reference/server/maintenance/autoCompactor';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
 import { assertTrue } from '../../models/oracle/assertions';
 import { listOf } from '../arbitraries/lists';

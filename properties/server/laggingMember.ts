@@ -4,8 +4,13 @@
  */
 import fc from 'fast-check';
 import { RangeRequest, TxnRequest } from '../../src/api';
-import { StateMachine, WatchHub } from '../../src/reference/kv';
-import type { KeyCommand, LeaseId, MembershipChange } from '../../src/reference/kv';
+import {
+  StateMachine,
+  WatchHub,
+  type KeyCommand,
+  type LeaseId,
+  type MembershipChange,
+} from '../../src/reference/kv';
 import type { Driver } from '../../src/reference/member/driver';
 import type {
   LeaseRequestKind,

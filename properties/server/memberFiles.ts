@@ -7,8 +7,8 @@ import { ConfigError } from '../../src/reference/server/config/clusterConfig';
 import {
   openDataDirectory,
   RemovedMemberError,
+  type Identity,
 } from '../../src/reference/server/config/dataDirectory';
-import type { Identity } from '../../src/reference/server/config/dataDirectory';
 import {
   SavedSnapshotError,
   SavedSnapshotFile,

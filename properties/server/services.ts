@@ -5,8 +5,16 @@
 import fc from 'fast-check';
 import type * as api from '../../src/api';
 import { fromWire, toWire } from '../../src/client/wire';
-import { decodeCommand, encodeCommand, KvError } from '../../src/reference/kv';
-import type { Applied, Command, KeyCommand, RangeRequest, RequestOp } from '../../src/reference/kv';
+import {
+  decodeCommand,
+  encodeCommand,
+  KvError,
+  type Applied,
+  type Command,
+  type KeyCommand,
+  type RangeRequest,
+  type RequestOp,
+} from '../../src/reference/kv';
 import { toGrpcStatus } from '../../src/reference/server/errors';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';

@@ -6,8 +6,15 @@
 import type { Scope } from '../../chaos/plans/draw/drawPlan';
 import { featureNames, features } from '../../chaos/plans/draw/features';
 import { offeredFlags } from '../../chaos/plans/format/flags';
-import { isFault, isRequest, requestOf } from '../../chaos/plans/format/plan';
-import type { ClusterStep, MemberChoice, Plan, Request } from '../../chaos/plans/format/plan';
+import {
+  isFault,
+  isRequest,
+  requestOf,
+  type ClusterStep,
+  type MemberChoice,
+  type Plan,
+  type Request,
+} from '../../chaos/plans/format/plan';
 import { preconditionsOf } from '../../chaos/plans/format/preconditions';
 import { isReadOnly, mapFields } from '../../src/history';
 import { noPermission } from '../../src/reference/kv/access/accessState';

@@ -5,8 +5,14 @@
 import { emptyConf } from '../../src/reference/raft';
 import { CorruptionError } from '../../src/reference/storage/errors';
 import { LogStore } from '../../src/reference/storage/logStore';
-import type { ModelLog } from './logModel';
-import { contentOf, describeLog, filledEntry, modelAppend, modelCompact } from './logModel';
+import {
+  contentOf,
+  describeLog,
+  filledEntry,
+  modelAppend,
+  modelCompact,
+  type ModelLog,
+} from './logModel';
 import { TestDisk } from './testDisk';
 
 const conf = { ...emptyConf, voters: [1, 2, 3], learners: [4] };

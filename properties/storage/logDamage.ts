@@ -10,8 +10,14 @@ import { RECORD_HEADER_BYTES } from '../../src/reference/storage/record';
 import { assertTrue } from '../../models/oracle/assertions';
 import { choice, listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
-import { contentOf, describeLog, filledEntry, modelAppend, modelLast } from './logModel';
-import type { ModelLog } from './logModel';
+import {
+  contentOf,
+  describeLog,
+  filledEntry,
+  modelAppend,
+  modelLast,
+  type ModelLog,
+} from './logModel';
 import { diskSeeds, TestDisk } from './testDisk';
 
 const claim = {

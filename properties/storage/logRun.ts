@@ -8,7 +8,6 @@ import type { ConfState, Entry, EntryType } from '../../src/reference/raft/types
 import { StorageError } from '../../src/reference/storage/errors';
 import { LogStore, type LogWork } from '../../src/reference/storage/logStore';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';
-import type { ModelLog } from './logModel';
 import {
   contentOf,
   describeEntries,
@@ -17,6 +16,7 @@ import {
   modelCompact,
   modelLast,
   modelTerm,
+  type ModelLog,
 } from './logModel';
 import { TestDisk } from './testDisk';
 

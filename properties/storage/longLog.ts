@@ -9,8 +9,17 @@ import { LogStore } from '../../src/reference/storage/logStore';
 import { assertTrue } from '../../models/oracle/assertions';
 import { choice, listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
-import { contentOf, describeEntries, describeLog, filledEntry } from './logModel';
-import { modelAppend, modelCompact, modelLast, modelTerm, type ModelLog } from './logModel';
+import {
+  contentOf,
+  describeEntries,
+  describeLog,
+  filledEntry,
+  modelAppend,
+  modelCompact,
+  modelLast,
+  modelTerm,
+  type ModelLog,
+} from './logModel';
 import { diskSeeds, seededRandom, TestDisk } from './testDisk';
 
 const claim = { check: 'longLog', sentence: 'A log returns every entry as it was written.' };

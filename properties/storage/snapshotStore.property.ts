@@ -5,8 +5,11 @@
 import fc from 'fast-check';
 import type { SnapshotMetadata } from '../../src/reference/raft/types';
 import { CorruptionError, StorageError } from '../../src/reference/storage/errors';
-import type { ResumableWriter, SnapshotWriter } from '../../src/reference/storage/snapshotStore';
-import { SnapshotStore } from '../../src/reference/storage/snapshotStore';
+import {
+  SnapshotStore,
+  type ResumableWriter,
+  type SnapshotWriter,
+} from '../../src/reference/storage/snapshotStore';
 
 import { TestDisk } from './testDisk';
 

@@ -1,7 +1,12 @@
 /** Says what a finding does and what causes it: as its control runs showed, or else "unknown". */
 import type { Finding } from '../../models/check';
-import { senders, weakestSender } from '../../models/controls';
-import type { BySender, Outage, Sender } from '../../models/controls';
+import {
+  senders,
+  weakestSender,
+  type BySender,
+  type Outage,
+  type Sender,
+} from '../../models/controls';
 
 const senderLabels: Readonly<Record<Sender, string>> = {
   root: 'root',

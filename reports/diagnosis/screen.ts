@@ -9,8 +9,14 @@ import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/ba
 import { changeSections } from '../changeText';
 import { pastable } from '../invocation';
 import { groupDigits, overallVerdict, type RunReport, faultCountOf } from '../runReport';
-import { closingLines, colourize, noteLines, printable, printableLines } from '../terminal';
-import type { TerminalOptions } from '../terminal';
+import {
+  closingLines,
+  colourize,
+  noteLines,
+  printable,
+  printableLines,
+  type TerminalOptions,
+} from '../terminal';
 import { changeLines } from '../writers/changeLists';
 import { diagnose, type RootCause } from './diagnose';
 import { causeTitle, findingDetails, upgradeLines, verdictSummary, scripted } from './findingText';

@@ -5,8 +5,14 @@
  */
 import type { Crash, Finding } from '../../models/check';
 import type { TargetReport } from '../runReport';
-import { affects, describeVersions, INCIDENTAL } from './upstreamIssue';
-import type { Panic, Symptom, UpstreamIssue } from './upstreamIssue';
+import {
+  affects,
+  describeVersions,
+  INCIDENTAL,
+  type Panic,
+  type Symptom,
+  type UpstreamIssue,
+} from './upstreamIssue';
 import { upstreamIssues } from './upstreamIssues';
 
 export interface Upstream {

@@ -4,8 +4,14 @@ import { groupBy } from '../../src/basics/lists';
 import { plainTitle, splitCheckName } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import type { PropertyResult } from '../runReport';
-import { isConclusive, isFailed, nightStates } from './nights';
-import type { CheckTrack, Nights, NightState } from './nights';
+import {
+  isConclusive,
+  isFailed,
+  nightStates,
+  type CheckTrack,
+  type Nights,
+  type NightState,
+} from './nights';
 import type { StoredRun } from './storedRuns';
 
 /** One problem on a target: a check that failed in some workloads, with its symptoms. */

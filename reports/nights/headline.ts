@@ -3,8 +3,15 @@ import { counted, listed } from '../../src/basics/words';
 import { splitCheckName } from '../checkNames';
 import { missingReasonsIn } from './missing';
 import { nightlyFindings } from './findings';
-import { countOf, isConclusive, nightStateOf, wasConclusive } from './nights';
-import type { Nights, TargetNights, Night } from './nights';
+import {
+  countOf,
+  isConclusive,
+  nightStateOf,
+  wasConclusive,
+  type Nights,
+  type TargetNights,
+  type Night,
+} from './nights';
 import { groupBy } from '../../src/basics/lists';
 
 export interface NightHeadline {

@@ -9,8 +9,9 @@ import {
   verdictLabels,
   stateOf,
   checkStates,
+  type PropertyResult,
+  type RunReport,
 } from '../runReport';
-import type { PropertyResult, RunReport } from '../runReport';
 import { anchorOf, linkTo } from './anchors';
 import { counterexampleBody } from './counterexampleBody';
 import { truncate } from './fit';

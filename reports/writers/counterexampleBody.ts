@@ -10,8 +10,8 @@ import {
   stepList,
   extentOf,
   operationRow,
+  type StepRow,
 } from './contradictionCard';
-import type { StepRow } from './contradictionCard';
 import { copyable } from './findingDetails';
 import { collapsible, html, type Markup, tag } from './markup';
 import { historyOf, placesOf, type TimelinePlace } from './timelinePlaces';

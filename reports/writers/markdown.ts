@@ -12,13 +12,22 @@ import {
   reportTitle,
   verdictSummary,
   upgradeLines,
+  type Detail,
 } from '../diagnosis/findingText';
-import type { Detail } from '../diagnosis/findingText';
 import { changeSections } from '../changeText';
 import { targetText } from '../checkNames';
 import { pastable } from '../invocation';
-import { evidencePhrases, formatSeconds, memberLines, overallVerdict, stateOf } from '../runReport';
-import type { NamedHistory, PropertyResult, RunReport, Verdict } from '../runReport';
+import {
+  evidencePhrases,
+  formatSeconds,
+  memberLines,
+  overallVerdict,
+  stateOf,
+  type NamedHistory,
+  type PropertyResult,
+  type RunReport,
+  type Verdict,
+} from '../runReport';
 import { changeMarkdown } from './changeLists';
 import { truncate, firstLines, fitToSize, type Piece } from './fit';
 import { summarizeHistory } from './json';

@@ -8,8 +8,16 @@ import { counted } from '../../src/basics/words';
 import { causeTitle } from '../diagnosis/findingText';
 import { environmentChanges, nightHeadline } from '../nights/headline';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
-import { countOf, nightStateOf, nightStates } from '../nights/nights';
-import type { NightState, Nights, TargetNights, CheckTrack, Night } from '../nights/nights';
+import {
+  countOf,
+  nightStateOf,
+  nightStates,
+  type NightState,
+  type Nights,
+  type TargetNights,
+  type CheckTrack,
+  type Night,
+} from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';
 import { pageFiles, pageStyle } from '../page/assets';
 import {
@@ -24,8 +32,17 @@ import { anchorOf } from './anchors';
 import { formatDay, formatWeekday, formatTime } from './dates';
 import { findingMarkup } from './findingDetails';
 import { truncate } from './fit';
-import { collapsible, html, htmlDocument, verbatim, tag, tags, section } from './markup';
-import type { Markup, Content } from './markup';
+import {
+  collapsible,
+  html,
+  htmlDocument,
+  verbatim,
+  tag,
+  tags,
+  section,
+  type Markup,
+  type Content,
+} from './markup';
 import { checkMatrix, type MatrixEntry } from './matrix';
 import { nightCharts } from './nightCharts';
 import { table, numeric } from './table';

@@ -10,8 +10,9 @@ import {
   overallVerdict,
   reportHeadline,
   faultCountOf,
+  type RunReport,
+  type Verdict,
 } from '../runReport';
-import type { RunReport, Verdict } from '../runReport';
 import { formatTime } from './dates';
 import { summarizeHistory } from './json';
 import { html, type Markup } from './markup';

@@ -3,8 +3,14 @@ import { MIB } from '../basics/sizes';
 import { autoCompaction, compactionCommands, defragmentation } from './maintenance';
 import { revisionsKept } from './memory';
 import { commandRemedy, smallerWrites, VIA_RESTART, type Remedy } from './remedies';
-import { culpritText, liveDataText, severityOf, share } from './ruleInput';
-import type { AdviceInput, Rule } from './ruleInput';
+import {
+  culpritText,
+  liveDataText,
+  severityOf,
+  share,
+  type AdviceInput,
+  type Rule,
+} from './ruleInput';
 import { numberIn } from './scrape';
 import { amountText, bytesText, countText, durationText } from './text';
 

@@ -1,6 +1,11 @@
 /** Warnings about disks, elections, proposals, certificates and database growth. */
-import { countsBetween, countsOf, type Counts } from './counters';
-import { SLOW_COMMIT_SECONDS, SLOW_SYNC_SECONDS } from './counters';
+import {
+  countsBetween,
+  countsOf,
+  SLOW_COMMIT_SECONDS,
+  SLOW_SYNC_SECONDS,
+  type Counts,
+} from './counters';
 import { recentCounts, type DatabaseUsage, type SampleHistory } from './sampleHistory';
 import { autoCompaction } from './maintenance';
 import { commandRemedy, VIA_RESTART } from './remedies';

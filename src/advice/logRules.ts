@@ -4,8 +4,15 @@ import { entriesInMemory } from './logWindow';
 import { fullLogOf } from './memory';
 import { twoRestarts, logRemedies, smallerWrites, type LogForecast } from './remedies';
 import { LARGE_ENTRY_BYTES, LARGE_VALUE_BYTES, RETAINED_BYTES_MIN } from './retention';
-import { culpritText, limitShareText, liveDataText, severityOf, warning } from './ruleInput';
-import type { AdviceInput, Rule } from './ruleInput';
+import {
+  culpritText,
+  limitShareText,
+  liveDataText,
+  severityOf,
+  warning,
+  type AdviceInput,
+  type Rule,
+} from './ruleInput';
 import { numberIn } from './scrape';
 import { amountText, bytesText, countText, durationText, keyText } from './text';
 import { WriteSample, type KeyWrites } from './writes';

@@ -5,8 +5,13 @@
  * mean size of the entries applied between the scrapes then predicts how large the log will grow.
  * The constants were measured on etcd 3.4.
  */
-import { entriesInMemory, isBefore, logWindow } from './logWindow';
-import type { LogWindow, WindowOptions } from './logWindow';
+import {
+  entriesInMemory,
+  isBefore,
+  logWindow,
+  type LogWindow,
+  type WindowOptions,
+} from './logWindow';
 import { numberIn, type Scrape } from './scrape';
 
 /** Heap of a member without keys, clients and other members. */

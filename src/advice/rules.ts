@@ -6,8 +6,14 @@ import { isBefore } from './logWindow';
 import { watchBytes } from './memory';
 import { smallerWrites, VIA_RESTART } from './remedies';
 import { REQUEST_BYTES_MAX } from './retention';
-import { limitShareText, severityOf, warning } from './ruleInput';
-import type { Advice, AdviceInput, Rule } from './ruleInput';
+import {
+  limitShareText,
+  severityOf,
+  warning,
+  type Advice,
+  type AdviceInput,
+  type Rule,
+} from './ruleInput';
 import { numberIn } from './scrape';
 import { amountText, bytesText, countText } from './text';
 

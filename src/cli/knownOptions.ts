@@ -1,9 +1,21 @@
 /** `--known` and `--update-known`: reads the file before a run, and updates it after one. */
-import { accessSync, chmodSync, constants, existsSync, mkdirSync } from 'node:fs';
-import { realpathSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  chmodSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
-import { parseKnownFailures, updateKnown, withKnown } from '../../reports';
-import type { KnownFailure, MarkableReport } from '../../reports';
+import {
+  parseKnownFailures,
+  updateKnown,
+  withKnown,
+  type KnownFailure,
+  type MarkableReport,
+} from '../../reports';
 import { unmatchableNotes } from '../../reports/knownFailures';
 import { KNOWN_BYTES_MAX } from '../../reports/knownLines';
 import { acceptedPlans } from '../../reports/storedPlans';

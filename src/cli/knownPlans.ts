@@ -3,8 +3,12 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join, parse } from 'node:path';
 
 import type { EarlierDefects } from '../../chaos/stage/test';
-import { added, assertWithinLimits, planLimits } from '../../chaos/plans/format/limits';
-import type { Amounts } from '../../chaos/plans/format/limits';
+import {
+  added,
+  assertWithinLimits,
+  planLimits,
+  type Amounts,
+} from '../../chaos/plans/format/limits';
 import { parsePlan } from '../../chaos/plans/format/planFile';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';

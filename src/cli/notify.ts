@@ -13,8 +13,8 @@ import {
   redactCause,
   reportHeadline,
   overallVerdict,
+  type RunReport,
 } from '../../reports';
-import type { RunReport } from '../../reports';
 import { writeAtomically } from '../../reports/writeAtomically';
 import { runProgram } from '../runtime/runProgram';
 import { postToWebhook } from './webhook';

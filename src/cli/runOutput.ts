@@ -7,8 +7,8 @@ import {
   renderDiagnosis,
   renderRows,
   upgradeAdviceFor,
+  type RunReport,
 } from '../../reports';
-import type { RunReport } from '../../reports';
 import { pastable, type CliInvocation } from '../../reports/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../runtime/command/exitCodes';

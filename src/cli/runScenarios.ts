@@ -1,6 +1,13 @@
 /** Runs the scenarios of `crucible chaos` on one build, and combines their results. */
-import { announcer, emptyReport, makeTarget, reportOf, runScenarioList } from '../../chaos';
-import type { ProfileName, Scenario } from '../../chaos';
+import {
+  announcer,
+  emptyReport,
+  makeTarget,
+  reportOf,
+  runScenarioList,
+  type ProfileName,
+  type Scenario,
+} from '../../chaos';
 import type { TestRun } from '../../chaos/baseline/baseline';
 import type { RunSettings } from '../../chaos/stage/test';
 import { overallVerdict, verdictLabels, type PropertyResult, type RunReport } from '../../reports';

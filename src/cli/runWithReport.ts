@@ -11,8 +11,15 @@ import { join } from 'node:path';
 import { emptyReport } from '../../chaos';
 import { withScriptRuns } from '../../chaos/reproduce/runScripts';
 import type { EarlierDefects } from '../../chaos/stage/test';
-import { commandLineOf, withOptions, writeReports, createRunDirectory } from '../../reports';
-import type { CliInvocation, RunReport, TargetReport } from '../../reports';
+import {
+  commandLineOf,
+  withOptions,
+  writeReports,
+  createRunDirectory,
+  type CliInvocation,
+  type RunReport,
+  type TargetReport,
+} from '../../reports';
 import type { Replay } from '../../reports/changes';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';

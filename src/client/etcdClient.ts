@@ -40,8 +40,13 @@ import {
   type Method,
 } from './connection';
 import { exchange, unary, type Rpc } from './exchange';
-import { openKeepAliveStream, streamSnapshot } from './streams';
-import type { KeepAliveHandlers, KeepAliveStream, SnapshotSize } from './streams';
+import {
+  openKeepAliveStream,
+  streamSnapshot,
+  type KeepAliveHandlers,
+  type KeepAliveStream,
+  type SnapshotSize,
+} from './streams';
 import type { Namespace } from './keys';
 import type { Latency } from './latency';
 import type { Login, LoginTarget, User } from './login';

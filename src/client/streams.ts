@@ -1,15 +1,17 @@
 /** The streaming calls other than watches: lease renewals, ranges and snapshots. */
 import { status as Status, type ServiceError } from '@grpc/grpc-js';
 
-import { LeaseService, KVService, MaintenanceService } from '../api';
-import type {
-  LeaseKeepAliveResponse,
-  KeyValue,
-  RangeRequest,
-  RangeResponse,
-  RangeStreamResponse,
-  ResponseHeader,
-  SnapshotResponse,
+import {
+  LeaseService,
+  KVService,
+  MaintenanceService,
+  type LeaseKeepAliveResponse,
+  type KeyValue,
+  type RangeRequest,
+  type RangeResponse,
+  type RangeStreamResponse,
+  type ResponseHeader,
+  type SnapshotResponse,
 } from '../api';
 import { ok, type CallSettings, type Connection } from './connection';
 import { failure, type RequestOutcome } from './outcome';

@@ -9,12 +9,20 @@ import {
   section,
   tags,
   pill,
+  type Markup,
 } from '../../reports/writers/markup';
-import type { Markup } from '../../reports/writers/markup';
 import { table, numeric } from '../../reports/writers/table';
 import type { FailureGroup } from './failures';
-import { deadWorkers, isRed, isSilent } from './summary';
-import type { Canary, Day, Summary, Trend, WorkerState } from './summary';
+import {
+  deadWorkers,
+  isRed,
+  isSilent,
+  type Canary,
+  type Day,
+  type Summary,
+  type Trend,
+  type WorkerState,
+} from './summary';
 import { counted } from '../basics/words';
 import { sparkline } from '../../reports/writers/nightCharts';
 

@@ -71,7 +71,10 @@ function withQuotedIntegers(text: string): string {
     NUMBER.test(text);
     const end = NUMBER.lastIndex;
     const digits = end - at > SAFE_DIGITS_MAX && INTEGER.exec(text.slice(at, end))?.[1];
-    if (digits) [quoted, copied] = [`${quoted}${text.slice(copied, at)}"${digits}"`, end];
+    if (digits) {
+      quoted += `${text.slice(copied, at)}"${digits}"`;
+      copied = end;
+    }
     at = end - 1;
   }
   return quoted + text.slice(copied);

@@ -17,15 +17,15 @@ import {
   encodeWatchLog,
 } from './jsonl/jsonlWriter';
 import { Pairing, type Invocation } from './pairing';
-import type {
-  FaultPhase,
-  FaultRecord,
-  History,
-  HistoryMeta,
-  RecordedCompletion,
-  WatchedChange,
+import {
+  LIVE_RECORDER,
+  type FaultPhase,
+  type FaultRecord,
+  type History,
+  type HistoryMeta,
+  type RecordedCompletion,
+  type WatchedChange,
 } from './types';
-import { LIVE_RECORDER } from './types';
 import type { WatchLog } from './watches';
 import { wrapClient, type WrappedMethods } from './wrapClient';
 

@@ -13,8 +13,15 @@ import {
 } from '../history';
 import { weighted, type Draw } from './draw';
 import { drawObject, eventKey, heartbeatKey, type DrawnObject } from './objects';
-import { txnOutputOf, create, get, remove, update } from './requests';
-import type { KubernetesClient, KubernetesRequest } from './requests';
+import {
+  txnOutputOf,
+  create,
+  get,
+  remove,
+  update,
+  type KubernetesClient,
+  type KubernetesRequest,
+} from './requests';
 import { valueName } from './values';
 
 export interface WriterOptions {

@@ -5,8 +5,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 
-import { sequenceDiagram } from '../../reports/sequenceDiagram';
-import type { DiagramArrow, DiagramNote } from '../../reports/sequenceDiagram';
+import {
+  sequenceDiagram,
+  type DiagramArrow,
+  type DiagramNote,
+} from '../../reports/sequenceDiagram';
 import { html, htmlDocument } from '../../reports/writers/markup';
 import { shortened } from '../basics/words';
 import type { TraceStep } from './runTrace';

@@ -3,8 +3,15 @@
 import fc from 'fast-check';
 
 import { kv } from '../../models';
-import { linearizable } from '.';
-import type { Environment, MemberChange, NodeStart, Self, WrittenFault, WrittenPlan } from '.';
+import {
+  linearizable,
+  type Environment,
+  type MemberChange,
+  type NodeStart,
+  type Self,
+  type WrittenFault,
+  type WrittenPlan,
+} from '.';
 import { propertyFailureOf } from './testing';
 
 const common = { model: kv(), operations: { get: fc.constant('x') }, seed: 1 };

@@ -1,8 +1,13 @@
 /** Compares two runs of one plan by what every run records: its deliveries and its history. */
 
 import type { Operation } from '../history';
-import { formatRequest, formatResponse, messageName } from './runTrace';
-import type { RunTrace, TraceStep } from './runTrace';
+import {
+  formatRequest,
+  formatResponse,
+  messageName,
+  type RunTrace,
+  type TraceStep,
+} from './runTrace';
 
 export interface RecordedRun {
   readonly trace: RunTrace;

@@ -13,8 +13,14 @@ import { InvariantMonitor, type Invariants, type RunView } from './invariants';
 import type { FaultTarget } from './memberViews';
 import { responseOfInProcessError, errorText } from './methods';
 import type { Plan, PlannedFault, PlannedOperation } from './plan';
-import { attemptsFor, isServed, RETRY_PAUSE_SHARE, stallText } from './progress';
-import type { LastAttempts, Progress } from './progress';
+import {
+  attemptsFor,
+  isServed,
+  RETRY_PAUSE_SHARE,
+  stallText,
+  type LastAttempts,
+  type Progress,
+} from './progress';
 import { RunLoop } from './runLoop';
 import { turnOfEventLoop } from './settled';
 import { formatResponse, formatRequest, type RunTrace } from './runTrace';

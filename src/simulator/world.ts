@@ -5,14 +5,23 @@
  */
 import { HistoryRecorder } from '../history';
 import { type Applied, SharedApplyCache } from '../reference/kv';
-import type { ConfState, Entry, Index, NodeId } from '../reference/raft/types';
-import type { SnapshotMetadata, Term } from '../reference/raft/types';
+import type {
+  ConfState,
+  Entry,
+  Index,
+  NodeId,
+  SnapshotMetadata,
+  Term,
+} from '../reference/raft/types';
 import type { LogWork } from '../reference/storage/logStore';
 import type { PeerMessage } from '../reference/transport/transport';
 import { RemovalNotices } from './cluster/removalNotices';
 import type { SimCluster } from './cluster/simCluster';
-import { isInjectedDamage, isInjectedDiskError } from './cluster/memberFailures';
-import { noFailureInvariant } from './cluster/memberFailures';
+import {
+  isInjectedDamage,
+  isInjectedDiskError,
+  noFailureInvariant,
+} from './cluster/memberFailures';
 import { ConfigAgreement, MemberRecords } from './invariants/membership';
 import { ExactlyOnce } from './invariants/logs';
 import { StateMachineSafety } from './invariants/stateMachineSafety';

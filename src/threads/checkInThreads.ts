@@ -10,12 +10,24 @@ import { createRequire } from 'node:module';
 import { availableParallelism } from 'node:os';
 import { extname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { Budget } from '../../models';
-import type { CheckOptions, SplitCheck, Partition, PartVerdict, Verdict } from '../../models';
-import type { RegisteredModel, SearchProgress } from '../../models';
+import {
+  Budget,
+  type CheckOptions,
+  type SplitCheck,
+  type Partition,
+  type PartVerdict,
+  type Verdict,
+  type RegisteredModel,
+  type SearchProgress,
+} from '../../models';
 import { withOriginals } from '../../models/deciders';
-import { requireHistory, requireRegistered, withNormalizedOutputs } from '../history';
-import type { History, Operation } from '../history';
+import {
+  requireHistory,
+  requireRegistered,
+  withNormalizedOutputs,
+  type History,
+  type Operation,
+} from '../history';
 import { heapUse } from '../runtime/heapUse';
 import type { PartitionReply, PartitionTask } from './partWorker';
 

@@ -3,8 +3,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { checkModel, guardedModel, ModelError, registerModel } from '../../models';
-import type { Model, RegisteredModel } from '../../models';
+import {
+  checkModel,
+  guardedModel,
+  ModelError,
+  registerModel,
+  type Model,
+  type RegisteredModel,
+} from '../../models';
 import type { Operation } from '../history';
 
 /** A model file cannot be used; the message names the file. */

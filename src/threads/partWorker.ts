@@ -1,7 +1,13 @@
 /** A worker thread that checks one partition at a time. */
 import { parentPort } from 'node:worker_threads';
-import { Budget, modelNamed, withOriginals } from '../../models';
-import type { Partition, PartVerdict, SearchProgress } from '../../models';
+import {
+  Budget,
+  modelNamed,
+  withOriginals,
+  type Partition,
+  type PartVerdict,
+  type SearchProgress,
+} from '../../models';
 import type { Operation } from '../history';
 import { heapUse } from '../runtime/heapUse';
 import { loadModel } from './modelModule';

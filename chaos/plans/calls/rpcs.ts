@@ -5,11 +5,23 @@
  */
 import fc from 'fast-check';
 import * as api from '../../../src/api';
-import type { EtcdClient, Method, RequestOutcome, RequestOptions } from '../../../src/client';
-import { toText } from '../../../src/client';
+import {
+  toText,
+  type EtcdClient,
+  type Method,
+  type RequestOutcome,
+  type RequestOptions,
+} from '../../../src/client';
 import { pause } from '../../wait';
-import { bytes, messagesLike, number, queueKey, txnFields, watchMessages } from './messages';
-import type { Fields } from './messages';
+import {
+  bytes,
+  messagesLike,
+  number,
+  queueKey,
+  txnFields,
+  watchMessages,
+  type Fields,
+} from './messages';
 
 /** An RPC and a generator for its requests. */
 export interface FuzzedRpc {

@@ -7,8 +7,7 @@ import { isEtcdRequest } from '../format/requestShapes';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
 import { featureNames, features, type Episode, type FeatureName, type Setting } from './features';
 import { limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
-import { isFault, isRequest } from '../format/plan';
-import type { ClusterPlan, Plan, Step } from '../format/plan';
+import { isFault, isRequest, type ClusterPlan, type Plan, type Step } from '../format/plan';
 import * as drawn from './requests';
 import { featuresOfFault, featuresOfStep } from '../format/traits';
 

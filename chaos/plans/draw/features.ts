@@ -10,8 +10,14 @@ import { op } from '../../../src/history';
 import type { Capability } from '../../target';
 import { damageSteps, losses } from '../faults/draw';
 import type { Limits, OfferedFlags } from '../format/flags';
-import { FILLED_KEY, LONG_TTL_SECONDS } from '../format/plan';
-import type { FaultName, MemberChoice, Request, Step } from '../format/plan';
+import {
+  FILLED_KEY,
+  LONG_TTL_SECONDS,
+  type FaultName,
+  type MemberChoice,
+  type Request,
+  type Step,
+} from '../format/plan';
 import * as drawn from './requests';
 
 export type FeatureName = keyof typeof features;

@@ -11,8 +11,14 @@ import { alarmNames, inspections } from '../format/requestShapes';
 import { withoutLeadBytes } from './sequences';
 import { hasOperations, newestRanges, withoutOverlaps } from './transactions';
 import type { Limits } from '../format/flags';
-import { passwords, LONG_TTL_SECONDS, SHORT_LEASE } from '../format/plan';
-import type { Request, RequestStep, Step } from '../format/plan';
+import {
+  passwords,
+  LONG_TTL_SECONDS,
+  SHORT_LEASE,
+  type Request,
+  type RequestStep,
+  type Step,
+} from '../format/plan';
 
 type Requests = fc.Arbitrary<Request>;
 

@@ -9,8 +9,14 @@ import {
   rangeRequests,
   withoutDefaults,
 } from '../../../models/oracle/requests';
-import { covers, leavesOf, op } from '../../../src/history';
-import type { RequestOf, TxnInput, TxnOperation } from '../../../src/history';
+import {
+  covers,
+  leavesOf,
+  op,
+  type RequestOf,
+  type TxnInput,
+  type TxnOperation,
+} from '../../../src/history';
 
 const DEPTH_MAX = 3;
 

@@ -1,6 +1,13 @@
 /** Injects the faults of a plan through `chaos/faults`. */
-import { drawLosses, everything, failedPages, nameOfState, stateNamed } from '../../crashState';
-import type { BuiltState, DiskModel } from '../../crashState';
+import {
+  drawLosses,
+  everything,
+  failedPages,
+  nameOfState,
+  stateNamed,
+  type BuiltState,
+  type DiskModel,
+} from '../../crashState';
 import { forEachMember } from '../../faults/fault';
 import { faults } from '../../faults/faults';
 import {
@@ -17,8 +24,15 @@ import { Undecided } from '../../stage';
 import type { RunningCluster } from '../../target';
 import { settleAll } from '../../wait';
 import { without } from '../format/shapes';
-import { isAtMessage, messageActions, selectsCall } from './shapes';
-import type { FaultAtCall, FaultAtMessage, LastingFault, StepFault } from './shapes';
+import {
+  isAtMessage,
+  messageActions,
+  selectsCall,
+  type FaultAtCall,
+  type FaultAtMessage,
+  type LastingFault,
+  type StepFault,
+} from './shapes';
 
 type Loss = { readonly f: string; readonly state?: string; readonly seed?: number };
 

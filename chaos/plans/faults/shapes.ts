@@ -16,8 +16,9 @@ import {
   record,
   shape,
   text,
+  type Shape,
+  type VariantOf,
 } from '../format/shapes';
-import type { Shape, VariantOf } from '../format/shapes';
 
 const member = memberOr('leader', 'recovered', 'all');
 

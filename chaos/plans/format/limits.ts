@@ -34,7 +34,8 @@ export function added(one: Amounts, other: Amounts): Amounts {
 
 /** Measures parsed JSON without recursion, so that any depth can be reported. */
 export function amountsOfJson(json: unknown): Amounts {
-  let [depth, values] = [0, 0];
+  let depth = 0;
+  let values = 0;
   for (let level = [json]; level.length > 0; depth++) {
     values += level.length;
     level = level.flatMap((value): unknown[] =>

@@ -20,9 +20,15 @@ import {
   listOf,
   memberOr,
   without,
+  oneOf,
+  record,
+  shape,
+  text,
+  within,
+  type OptionsOf,
+  type Shape,
+  type VariantOf,
 } from './shapes';
-import { oneOf, record, shape, text, within } from './shapes';
-import type { OptionsOf, Shape, VariantOf } from './shapes';
 import { requestShapes, type Request } from './requestShapes';
 import type { Symptom } from './symptoms';
 

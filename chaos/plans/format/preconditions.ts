@@ -1,7 +1,13 @@
 /** What a step presupposes. A case creates each user and lease when a step first names it. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { implicitLeases, LONG_TTL_SECONDS, SHORT_LEASE, SHORT_TTL_SECONDS } from './plan';
-import type { Request, RequestStep } from './plan';
+import {
+  implicitLeases,
+  LONG_TTL_SECONDS,
+  SHORT_LEASE,
+  SHORT_TTL_SECONDS,
+  type Request,
+  type RequestStep,
+} from './plan';
 import { access } from '../draw/requests';
 import { leasesIn } from './traits';
 

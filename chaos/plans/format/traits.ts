@@ -9,8 +9,10 @@ import { inspections, isEtcdRequest } from './requestShapes';
 import { traitsOfRequest } from './requestTraits';
 import type { FeatureName } from '../draw/features';
 import { nameOfFlag } from './flags';
-import { isFault, isRequest, membershipChanges } from './plan';
 import {
+  isFault,
+  isRequest,
+  membershipChanges,
   requestOf,
   SHORT_LEASE,
   type ClusterPlan,

@@ -8,8 +8,13 @@
 import { findingKinds, findingOf } from '../../../models';
 import { listed, shortened } from '../../../src/basics/words';
 import { prefixEnd, type EtcdClient } from '../../../src/client';
-import { leavesOf, op } from '../../../src/history';
-import type { EtcdKeyValue, EtcdRequest, OutputOf } from '../../../src/history';
+import {
+  leavesOf,
+  op,
+  type EtcdKeyValue,
+  type EtcdRequest,
+  type OutputOf,
+} from '../../../src/history';
 import type { Random } from '../../random';
 import type { ProvenFinding } from '../../stage';
 

@@ -15,8 +15,13 @@ import type { ActivityName } from '../format/ledgerSteps';
 import type { StepOutcome, Trace } from './outcome';
 import { describeAttempt, stateOf, type Attempt } from './points';
 import type { Testbed } from './testbed';
-import { activities, bringBack, isPossible, leaveFollowerBehind } from './activities';
-import type { Activity } from './activities';
+import {
+  activities,
+  bringBack,
+  isPossible,
+  leaveFollowerBehind,
+  type Activity,
+} from './activities';
 
 /** A fault as it was injected. */
 interface Hit {

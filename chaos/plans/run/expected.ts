@@ -3,15 +3,22 @@
  * permissions, and adds alarms and limits. Where etcd's versions differ on an undocumented case,
  * both a response and a rejection are allowed.
  */
-import { noRules, permissionsOf, rulesAfter } from '../../../models/etcd/accessRules';
-import type { AccessRules } from '../../../models/etcd/accessRules';
-import { checkPermission, requirementsOf, ROOT_ROLE } from '../../../models/etcd/permissions';
-import type { PermissionDecision } from '../../../models/etcd/permissions';
+import {
+  noRules,
+  permissionsOf,
+  rulesAfter,
+  type AccessRules,
+} from '../../../models/etcd/accessRules';
+import {
+  checkPermission,
+  requirementsOf,
+  ROOT_ROLE,
+  type PermissionDecision,
+} from '../../../models/etcd/permissions';
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import { isReadOnly, leavesOf, type TxnInput } from '../../../src/history';
 import type { Limits } from '../format/flags';
-import { isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE } from '../format/plan';
-import type { Request } from '../format/plan';
+import { isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE, type Request } from '../format/plan';
 import { isEtcdRequest, type AlarmName } from '../format/requestShapes';
 
 export interface State {

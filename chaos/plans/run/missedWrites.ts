@@ -2,8 +2,7 @@
 import { findingKinds, type FindingKind } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
-import type { NaiveModel } from '../../../models/oracle/naiveModel';
-import { keySpanOf } from '../../../models/oracle/naiveModel';
+import { keySpanOf, type NaiveModel } from '../../../models/oracle/naiveModel';
 import {
   covers,
   op,

@@ -15,11 +15,25 @@ import { crc32 } from 'node:zlib';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { groupBy } from '../../../src/basics/lists';
 import { mapFields } from '../../../src/history';
-import { isOpaque, requestOf, SHORT_LEASE, SHORT_TTL_SECONDS } from '../format/plan';
-import type { Request, RequestStep } from '../format/plan';
+import {
+  isOpaque,
+  requestOf,
+  SHORT_LEASE,
+  SHORT_TTL_SECONDS,
+  type Request,
+  type RequestStep,
+} from '../format/plan';
 import { isEtcdRequest } from '../format/requestShapes';
-import { addsData, emptyState, hasShortLease, mayWrite, outcomesOf } from './expected';
-import type { Call, Outcome, State } from './expected';
+import {
+  addsData,
+  emptyState,
+  hasShortLease,
+  mayWrite,
+  outcomesOf,
+  type Call,
+  type Outcome,
+  type State,
+} from './expected';
 import { symptomOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
 import { isAnswer } from './sender';
 

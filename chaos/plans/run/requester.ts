@@ -4,8 +4,14 @@ import { counted } from '../../../src/basics/words';
 import { op, type RangeOutput } from '../../../src/history';
 import { Undecided } from '../../stage';
 import { kinds } from '../format/kinds';
-import { FILLED_KEY, isOpaque, requestOf } from '../format/plan';
-import type { Addressed, Request, RequestStep } from '../format/plan';
+import {
+  FILLED_KEY,
+  isOpaque,
+  requestOf,
+  type Addressed,
+  type Request,
+  type RequestStep,
+} from '../format/plan';
 import { preconditionsOf } from '../format/preconditions';
 import { describePlanned } from '../format/traits';
 import { Contention } from './contention';
@@ -13,8 +19,13 @@ import { inspectionsOf, mayWrite } from './expected';
 import { CaseFailure, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
-import { assertExpected, correctOf, describeReply, failureOfMismatch } from './responses';
-import type { Exchange } from './responses';
+import {
+  assertExpected,
+  correctOf,
+  describeReply,
+  failureOfMismatch,
+  type Exchange,
+} from './responses';
 import { EXIT_DELAY_MS, REQUEST_MS, type Scene } from './scene';
 import { isAnswer, type Reply } from './sender';
 import type { Watches } from './watches';

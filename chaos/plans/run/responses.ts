@@ -8,7 +8,7 @@ import { correctOutput, denial, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
-import { type Request, type RequestStep } from '../format/plan';
+import type { Request, RequestStep } from '../format/plan';
 import { alarmNames } from '../format/requestShapes';
 import type { Difference, Symptom } from '../format/symptoms';
 import { withoutPadding } from '../format/traits';

@@ -15,9 +15,17 @@ import { scriptRules } from '../../stage/recordings';
 import { RequestLog } from '../../stage/requestLog';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';
-import { isFault, isOpaque, isRequest, membershipChanges } from '../format/plan';
-import type { Addressed, ClusterStep, Plan, RebuildStep } from '../format/plan';
-import type { Step } from '../format/plan';
+import {
+  isFault,
+  isOpaque,
+  isRequest,
+  membershipChanges,
+  type Addressed,
+  type ClusterStep,
+  type Plan,
+  type RebuildStep,
+  type Step,
+} from '../format/plan';
 import { objectList } from '../draw/requests';
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
 import { Background } from './background';
@@ -34,7 +42,7 @@ import { Model } from './model';
 import { Probes } from './probes';
 import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
-import { type ModelOptions } from './responses';
+import type { ModelOptions } from './responses';
 import { EXIT_DELAY_MS, type Scene } from './scene';
 import { checkWatches } from './watchEvents';
 import { Watches } from './watches';

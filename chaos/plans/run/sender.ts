@@ -1,10 +1,28 @@
 /** Sends the requests of a plan as their users, and sorts the outcomes by what they prove. */
-import { AlarmRequest_AlarmAction, AlarmType, AuthService } from '../../../src/api';
-import { ElectionService, LockService, MaintenanceService } from '../../../src/api';
-import type { AlarmMember, AlarmResponse, ResponseHeader } from '../../../src/api';
-import { denials, FROM_KEY, isUnsupported, toBuffer, toText } from '../../../src/client';
-import type { EtcdClient, Failure } from '../../../src/client';
-import type { Method, Namespace, RequestOptions, RequestOutcome } from '../../../src/client';
+import {
+  AlarmRequest_AlarmAction,
+  AlarmType,
+  AuthService,
+  ElectionService,
+  LockService,
+  MaintenanceService,
+  type AlarmMember,
+  type AlarmResponse,
+  type ResponseHeader,
+} from '../../../src/api';
+import {
+  denials,
+  FROM_KEY,
+  isUnsupported,
+  toBuffer,
+  toText,
+  type EtcdClient,
+  type Failure,
+  type Method,
+  type Namespace,
+  type RequestOptions,
+  type RequestOutcome,
+} from '../../../src/client';
 import { mapOutcome } from '../../../src/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { hasResponse } from '../../stage';

@@ -162,7 +162,8 @@ class Comparison {
 
   private wrongProgress(): Failure | undefined {
     for (const { revision, count } of this.watch.marks) {
-      const [last, next] = [this.got[count - 1], this.got[count] ?? this.due[count]];
+      const last = this.got[count - 1];
+      const next = this.got[count] ?? this.due[count];
       const notice = `progress up to revision ${revision}`;
       if (next && next.kv.mod <= revision)
         return this.failed('progress', notice, `first ${this.list([next])}`);

@@ -1,8 +1,15 @@
 /** The watches of a case. They stay open until its end, and record all that they get. */
 import type { OracleEvent } from '../../../models/oracle/naiveModel';
 import type { WatchResponse } from '../../../src/api';
-import { fromInt64, fromWire, reasonIn } from '../../../src/client';
-import type { RequestOptions, RequestOutcome, WatchEnd, WatchStream } from '../../../src/client';
+import {
+  fromInt64,
+  fromWire,
+  reasonIn,
+  type RequestOptions,
+  type RequestOutcome,
+  type WatchEnd,
+  type WatchStream,
+} from '../../../src/client';
 import { mapFields } from '../../../src/history';
 import { pause } from '../../wait';
 import { WatchAudit } from './watchAudit';

@@ -5,8 +5,14 @@
  * Invariant: a control that cannot run, has no verdict or is stopped gives no result.
  */
 import type { Finding, Trigger } from '../../../models/check';
-import { senders, weakestSender } from '../../../models/controls';
-import type { BySender, Controls, Outage, Sender } from '../../../models/controls';
+import {
+  senders,
+  weakestSender,
+  type BySender,
+  type Controls,
+  type Outage,
+  type Sender,
+} from '../../../models/controls';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import { op } from '../../../src/history';

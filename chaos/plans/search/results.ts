@@ -12,8 +12,9 @@ import {
   offendingAt,
   withSteps,
   type TraceLine,
+  type CheckResult,
+  type Evidence,
 } from '../../../reports';
-import type { CheckResult, Evidence } from '../../../reports';
 import { INCIDENTAL } from '../../../reports/diagnosis/upstreamIssue';
 import { counted, listed } from '../../../src/basics/words';
 import { crashFinding, panicFields } from '../../checks/crash';
@@ -24,8 +25,13 @@ import { planText, type Shown } from '../format/planFile';
 import { needsRoot } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
 import { phraseOf } from '../format/symptoms';
-import { causesOfServing, describePlanned, featuresOfStep } from '../format/traits';
-import { traitsOfCluster, traitsOfSteps } from '../format/traits';
+import {
+  causesOfServing,
+  describePlanned,
+  featuresOfStep,
+  traitsOfCluster,
+  traitsOfSteps,
+} from '../format/traits';
 import { nameOfRequest } from '../run/responses';
 import { runControls, withControls, type ControlOptions } from './controls';
 import { describeUnconfirmed, needsOf, type Defect } from './defects';

@@ -12,8 +12,7 @@ import type { Plan } from '../format/plan';
 import { planAsRun, type CaseResult } from '../run/caseResult';
 
 import type { Failure } from '../run/failure';
-import type { Ground } from '../run/ground';
-import { type RunOptions } from '../run/ground';
+import type { Ground, RunOptions } from '../run/ground';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { avoiding, type Counterexample, type Defect, type Sighting } from './defects';
 import { Investigation, replayCounts, type Budget } from './investigation';

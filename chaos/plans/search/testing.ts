@@ -3,7 +3,7 @@ import { kinds } from '../format/kinds';
 import type { Plan, Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
 import type { CaseResult } from '../run/caseResult';
-import { type Failure } from '../run/failure';
+import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 
 /** Returns the name of the rule that the last step breaks, given those before it. */

@@ -9,8 +9,14 @@ import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from '
 import { Shrinker, type Edit } from './shrinker';
 import { encode } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
-import { hasFault, isFault, isRequest, membershipChanges } from '../format/plan';
-import type { Plan, Step } from '../format/plan';
+import {
+  hasFault,
+  isFault,
+  isRequest,
+  membershipChanges,
+  type Plan,
+  type Step,
+} from '../format/plan';
 import { simplerSteps, withoutOneOf, type StepLimits } from './simplerSteps';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */

@@ -2,8 +2,7 @@
 import { skipped } from '../../../reports';
 import { damageKinds, dataFiles, type DamageKind } from '../../faults/fileDamage';
 import { Ledger } from '../../plans/ledger/ledger';
-import type { Stage } from '../../stage';
-import { inParallel, Undecided, type TestContext } from '../../stage';
+import { inParallel, Undecided, type Stage, type TestContext } from '../../stage';
 import { unsupportedReason } from '../../target';
 import { maskedName } from '../../targets/fileCalls/fileGate';
 import { shortLog } from '../../targets/makeTarget';

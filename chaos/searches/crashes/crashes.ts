@@ -12,8 +12,16 @@ import type { ClusterPlan } from '../../plans/format/plan';
 import { sweepChecks, sweepOptions } from '../../plans/ledger/sweeps';
 import type { Defect } from '../../plans/search/defects';
 import type { Choice } from '../../plans/search/search';
-import { noVerdict, pass, stopReasonOf, Unsupported, violation } from '../../stage';
-import type { RunSettings, Stage, TestContext } from '../../stage';
+import {
+  noVerdict,
+  pass,
+  stopReasonOf,
+  Unsupported,
+  violation,
+  type RunSettings,
+  type Stage,
+  type TestContext,
+} from '../../stage';
 import { unsupportedReason } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { scenarioOf, type Scenario } from '../../runners/scenario';

@@ -26,8 +26,11 @@ import {
   findingOfDefect,
   notesOf,
   resultsOf,
+  casesCheck,
+  withPlan,
+  workCheck,
+  workResult,
 } from '../../plans/search/results';
-import { casesCheck, withPlan, workCheck, workResult } from '../../plans/search/results';
 import { drawing, Search } from '../../plans/search/search';
 import { survey } from '../../plans/draw/survey';
 

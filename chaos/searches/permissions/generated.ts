@@ -3,8 +3,14 @@ import type fc from 'fast-check';
 import { findingOf, type Finding } from '../../../models';
 import { AuthService } from '../../../src/api';
 import { kinds } from '../../plans/format/kinds';
-import { noVerdict, pass, unconfirmedVerdict } from '../../stage';
-import type { Stage, TestContext, TestVerdict } from '../../stage';
+import {
+  noVerdict,
+  pass,
+  unconfirmedVerdict,
+  type Stage,
+  type TestContext,
+  type TestVerdict,
+} from '../../stage';
 import { checkOf, type Situation } from '../../runners/situation';
 import type { Plan } from '../../plans/format/plan';
 import { isAboutPermissions } from '../../plans/run/failure';

@@ -24,8 +24,7 @@ import { numbered, storyOf, withPlan } from '../../plans/search/results';
 import type { Search } from '../../plans/search/search';
 import { agreementCheck, durabilityCheck, noCrashCheck, responsesCheck } from './checks';
 import { requestsFinding } from './findings';
-import type { Part } from './part';
-import { RANDOM_SEQUENCES } from './part';
+import { RANDOM_SEQUENCES, type Part } from './part';
 
 export interface Found {
   readonly parts: readonly Part[];

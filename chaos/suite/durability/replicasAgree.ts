@@ -1,8 +1,14 @@
 /** Checks after overlapping faults that all members have the same, complete data. */
 import { findingKinds, type FindingKind } from '../../../models';
 import { prefixEnd } from '../../../src/client';
-import { violation, pass, suspiciousVerdict, noVerdict } from '../../stage';
-import type { TestVerdict, Stage } from '../../stage';
+import {
+  violation,
+  pass,
+  suspiciousVerdict,
+  noVerdict,
+  type TestVerdict,
+  type Stage,
+} from '../../stage';
 import { findDifference, type Difference } from '../../stage/sameState';
 import type { FillOptions } from '../filling';
 

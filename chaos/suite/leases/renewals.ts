@@ -1,6 +1,13 @@
 /** Scripted lease tests: paused leaders and leader changes. */
-import { violation, pass, suspiciousVerdict, noVerdict } from '../../stage';
-import type { FailVerdict, TestVerdict, Stage } from '../../stage';
+import {
+  violation,
+  pass,
+  suspiciousVerdict,
+  noVerdict,
+  type FailVerdict,
+  type TestVerdict,
+  type Stage,
+} from '../../stage';
 import { Background } from '../../stage/background';
 import type { Situation } from '../../runners/situation';
 import { cutOff } from '../snapshots/leftBehind';
@@ -83,7 +90,8 @@ const remainingTtlTest: Situation = {
     const ttlSeconds = 60 + random.integer(100);
     const { id } = await grant(stage, 'leased', { ttlSeconds });
     let failure: FailVerdict | undefined;
-    let [answers, moves] = [0, 0];
+    let answers = 0;
+    let moves = 0;
     await using pollers = new Background(stage, { count: 3 * names.length }, async (i) => {
       const options = { endpoint: i % names.length, timeoutMs: 2_000 };
       const step = await client.leaseTimeToLive({ lease: id }, options);

@@ -9,8 +9,11 @@ import {
   Unsupported,
   violation,
   unlessUnsupported,
+  type FailVerdict,
+  type Stage,
+  type TestVerdict,
+  type StepMark,
 } from '../../stage';
-import type { FailVerdict, Stage, TestVerdict, StepMark } from '../../stage';
 import { fillKeys } from '../filling';
 import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../../runners/situation';

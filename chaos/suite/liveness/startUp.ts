@@ -1,7 +1,14 @@
 /** Compares the cost of a restart after a short and a long history, in CPU time to ignore load. */
 import { op } from '../../../src/history';
-import { hasResponse, inParallel, pass, Undecided, Unsupported, violation } from '../../stage';
-import type { Stage } from '../../stage';
+import {
+  hasResponse,
+  inParallel,
+  pass,
+  Undecided,
+  Unsupported,
+  violation,
+  type Stage,
+} from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { nthKey } from '../filling';
 import { WORK_LIMIT_MS } from '../responsiveWait';

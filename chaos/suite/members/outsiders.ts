@@ -124,7 +124,8 @@ const partitionedReads: Situation = {
   needs: ['partition', 'pause', 'ownStore'],
   seconds: 12,
   run: async (stage) => {
-    let [kinds, answered] = [0, 0];
+    let kinds = 0;
+    let answered = 0;
     for (const isLeader of [true, false]) {
       const names = await writeOldState(stage);
       const followers = await nonLeaders(stage);

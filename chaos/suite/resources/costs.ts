@@ -11,8 +11,9 @@ import {
   Undecided,
   Unsupported,
   unlessUnsupported,
+  type TestVerdict,
+  type Stage,
 } from '../../stage';
-import type { TestVerdict, Stage } from '../../stage';
 import { cpuTimeMs } from '../../stage/gauges/cpuTime';
 import { fillKeys, nthKey } from '../filling';
 import { oneMemberAndClients, type Situation } from '../../runners/situation';

@@ -102,7 +102,8 @@ function checkMemory(
   known: Pick<MemoryGrowth, 'window' | 'warmUpBytes'>,
 ): CheckResult {
   const { writer, names, isReference } = stage;
-  const [curve, peakBytes] = [writer.curve(names[0]!), writer.peakBytes(names[0]!)];
+  const curve = writer.curve(names[0]!);
+  const peakBytes = writer.peakBytes(names[0]!);
   const check = defineCheck({
     ...findingKinds.memory,
     id: 'memory',
@@ -146,7 +147,8 @@ async function readBack({ client }: Stage, variant: Variant, tick: number): Prom
     }
     const value = read.value.kvs[0]?.value;
     const status = merged ? value?.slice(i * STATUS_BYTES, (i + 1) * STATUS_BYTES) : value;
-    const [got, wanted] = [status?.slice(0, LABEL_LENGTH).trim() ?? 'nothing', `${i}@${tick};`];
+    const got = status?.slice(0, LABEL_LENGTH).trim() ?? 'nothing';
+    const wanted = `${i}@${tick};`;
     if (got !== wanted || status?.length !== STATUS_BYTES)
       lines.push(`pipeline ${i}: ${got} instead of ${wanted}`);
   }

@@ -26,8 +26,9 @@ import {
   stepsOf,
   checkFollowerWatches,
   checkLogWindow,
+  type LagOutcome,
+  type LagStep,
 } from './lagRules';
-import type { LagOutcome, LagStep } from './lagRules';
 
 const VALUE_BYTES = 512;
 const RECOVER_LIMIT_MS = 60_000;

@@ -2,8 +2,15 @@
 import { findingKinds } from '../../../models';
 import type { WatchResponse } from '../../../src/api';
 import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/client';
-import { hasResponse, violation, Undecided, Unsupported, watchMark } from '../../stage';
-import type { FailVerdict, Stage } from '../../stage';
+import {
+  hasResponse,
+  violation,
+  Undecided,
+  Unsupported,
+  watchMark,
+  type FailVerdict,
+  type Stage,
+} from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
 import { SETTLE_MS, WatchAudit } from '../../plans/run/watchAudit';
 
@@ -137,7 +144,8 @@ export class Listener implements Disposable {
 
 function messagesIn(response: WatchResponse): readonly WatchMessage[] {
   const { created, canceled, cancelReason, events, fragment, header } = response;
-  const [watchId, revision] = [Number(response.watchId), Number(header?.revision ?? 0n)];
+  const watchId = Number(response.watchId);
+  const revision = Number(header?.revision ?? 0n);
   const messages = events.map(({ type, kv }): WatchMessage => {
     const key = kv?.key.toString('latin1') ?? '';
     const text = `${Number(type) === 0 ? 'put' : 'delete'} ${JSON.stringify(key)}`;

@@ -1,7 +1,14 @@
 /** Test cases for watch responses: periodic progress and watch ids. */
 import { findingKinds } from '../../../models';
-import { violation, pass, inParallel, noVerdict, Unsupported, watchMark } from '../../stage';
-import type { StepMark } from '../../stage';
+import {
+  violation,
+  pass,
+  inParallel,
+  noVerdict,
+  Unsupported,
+  watchMark,
+  type StepMark,
+} from '../../stage';
 import { oneMemberAndClients, type Situation } from '../../runners/situation';
 import { Listener, wholeKeyspace } from './listener';
 

@@ -1,6 +1,13 @@
 /** Scripted tests in which reads and a watch share one connection. */
-import { violation, pass, noVerdict, watchMark, Unsupported } from '../../stage';
-import type { TestVerdict, Stage } from '../../stage';
+import {
+  violation,
+  pass,
+  noVerdict,
+  watchMark,
+  Unsupported,
+  type TestVerdict,
+  type Stage,
+} from '../../stage';
 import { Background } from '../../stage/background';
 import { oneMemberAndClients, type Situation } from '../../runners/situation';
 

@@ -136,7 +136,8 @@ function variablesAt(ordinal: number): Variables {
 }
 
 function sidecarsIn(fields: FieldReader, urls: readonly string[]): readonly Sidecar[] | undefined {
-  const [container, pod] = [fields.text('sidecar'), fields.text('pod')];
+  const container = fields.text('sidecar');
+  const pod = fields.text('pod');
   if (container === undefined) return undefined;
   if (pod === undefined) throw fields.error('sidecar', 'names a container, and needs "pod" too');
   if (!/^[a-z0-9][a-z0-9-]*$/.test(container)) {
@@ -225,7 +226,8 @@ function helpersOf(file: string, helpers: Fields): ClusterDocument['helpers'] {
     const reader = new FieldReader(file, `helpers.${kind}.`, raw, helperFields);
     const { command, stopSignal } = programOf(reader);
     const { count = 1 } = reader.read<{ count?: number }>({ count: processCount });
-    const [files, ready] = [reader.stringMap('files'), reader.command('ready')];
+    const files = reader.stringMap('files');
+    const ready = reader.command('ready');
     return [kind, { command, stopSignal, count, files, ready }] as const;
   });
   return Object.fromEntries(entries);
@@ -237,7 +239,8 @@ function companionsOf(file: string, fields: FieldReader): readonly CompanionDocu
       throw fields.error('companions', `has "${name}": use only letters, digits, - and _`);
     }
     const reader = new FieldReader(file, `companions.${name}.`, raw, companionFields);
-    const [prepare, ready] = [reader.command('prepare'), reader.command('ready')];
+    const prepare = reader.command('prepare');
+    const ready = reader.command('ready');
     return { ...programOf(reader), name, prepare, ready };
   });
 }

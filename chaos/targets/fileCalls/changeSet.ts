@@ -7,8 +7,18 @@
 import * as fs from 'node:fs';
 
 import { diskModels } from '../../crashState';
-import { dependsOn, isAtRisk, PAGE_BYTES, pathOf, touchesPageOf, unitCountOf } from './changes';
-import type { Change, DataChange, Inode, NameChange } from './changes';
+import {
+  dependsOn,
+  isAtRisk,
+  PAGE_BYTES,
+  pathOf,
+  touchesPageOf,
+  unitCountOf,
+  type Change,
+  type DataChange,
+  type Inode,
+  type NameChange,
+} from './changes';
 
 /** The most changes of names, and the most files with unsynced data. */
 const FILES_MAX = 256;

@@ -62,7 +62,8 @@ function stateOf(call: HeldCall, letter: string, pointerLetter: string) {
 }
 
 function lengthOf(call: HeldCall): number {
-  const [count, vectors] = [argumentOf(call, 'n')!, argumentOf(call, 'v')];
+  const count = argumentOf(call, 'n')!;
+  const vectors = argumentOf(call, 'v');
   if (argumentOf(call, 's') !== undefined) {
     const source = statSync(descriptorPath(call, 's'));
     const left = source.isFile() ? source.size - stateOf(call, 's', 'S').offset : PIPE_BYTES;
@@ -78,7 +79,8 @@ function lengthOf(call: HeldCall): number {
 /** Describes a write to a file of this size. The call may write less. */
 export function writeOf(call: HeldCall, size: number): Write {
   const { offset, flags } = stateOf(call, 'f', 'O');
-  const [given, own] = [argumentOf(call, 'o') ?? -1, argumentOf(call, 'w') ?? 0];
+  const given = argumentOf(call, 'o') ?? -1;
+  const own = argumentOf(call, 'w') ?? 0;
   const isAppend = flags & constants.O_APPEND || own & RWF_APPEND;
   const from = isAppend ? size : given < 0 ? offset : given;
   const isFull = (flags & constants.O_SYNC) === constants.O_SYNC || own & RWF_SYNC;

@@ -5,8 +5,18 @@
 import * as fs from 'node:fs';
 
 import { groupBy } from '../../../src/basics/lists';
-import { isSamePlace, pathOf, touchesPageOf } from './changes';
-import type { Change, DataChange, Edit, Inode, NameChange, Place, Unit } from './changes';
+import {
+  isSamePlace,
+  pathOf,
+  touchesPageOf,
+  type Change,
+  type DataChange,
+  type Edit,
+  type Inode,
+  type NameChange,
+  type Place,
+  type Unit,
+} from './changes';
 
 export function inodeNumberAt({ parent, name }: Place): bigint | undefined {
   return fs.lstatSync(pathOf(parent, name), { bigint: true, throwIfNoEntry: false })?.ino;

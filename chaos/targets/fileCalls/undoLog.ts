@@ -13,8 +13,17 @@ import { basename, dirname } from 'node:path';
 import { MIB } from '../../../src/basics/sizes';
 import type { BuiltState, CrashState, DiskModel, Unsynced, UnsyncedLog } from '../../crashState';
 import { MachineLimit } from '../../target';
-import { decide, describeUnits, isAtRisk, isSamePlace, PAGE_BYTES, pathOf } from './changes';
-import type { Change, Edit, Inode } from './changes';
+import {
+  decide,
+  describeUnits,
+  isAtRisk,
+  isSamePlace,
+  PAGE_BYTES,
+  pathOf,
+  type Change,
+  type Edit,
+  type Inode,
+} from './changes';
 import { ChangeSet, pagesOf, zeroPage } from './changeSet';
 import { argumentOf, descriptorPath, inodesInRange, writeOf, type HeldCall } from './heldCall';
 import { explainsDirectory, inodeNumberAt, undo } from './undo';
@@ -222,10 +231,12 @@ export class UndoLog implements UnsyncedLog {
   private logWrite(call: HeldCall, inode: Inode): void {
     const { size } = fstatSync(inode.descriptor);
     const write = writeOf(call, size);
-    const [append, overwrite] = [`append:${call.file}`, `${call.kind}:${call.file}`];
+    const append = `append:${call.file}`;
+    const overwrite = `${call.kind}:${call.file}`;
     this.hasWritten = true;
     for (const [offset, page] of pagesOf(inode, write.from, write.to)) {
-      const [from, to] = [Math.max(offset, write.from), Math.min(offset + PAGE_BYTES, write.to)];
+      const from = Math.max(offset, write.from);
+      const to = Math.min(offset + PAGE_BYTES, write.to);
       this.changes.add({
         type: 'write',
         label: to > size ? append : overwrite,

@@ -4,8 +4,13 @@
  * A member pulls a long-lived stream of messages from each peer. While that stream is down, the
  * peer posts single messages instead. All other requests, snapshots included, pass unread.
  */
-import { createServer, request as httpRequest, type Server } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import {
+  createServer,
+  request as httpRequest,
+  type Server,
+  type IncomingMessage,
+  type ServerResponse,
+} from 'node:http';
 import { pipeline } from 'node:stream';
 
 import type { MessageKind } from '../../intercepted';

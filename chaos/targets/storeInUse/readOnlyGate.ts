@@ -7,9 +7,10 @@ import {
   MaintenanceService,
   RangeRequest_SortOrder as SortOrder,
   WatchService,
+  type RangeRequest,
+  type WatchRequest,
 } from '../../../src/api';
 import type { Admission, RequestGate } from '../../../src/client';
-import type { RangeRequest, WatchRequest } from '../../../src/api';
 
 export const PAGE_KEYS_MAX = 1_000n;
 const harmlessCalls = new Set([MaintenanceService.status.path, '/etcdserverpb.Auth/Authenticate']);

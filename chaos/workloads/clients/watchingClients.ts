@@ -6,8 +6,7 @@ import {
   type WatchInit,
   type WatchStream,
 } from '../../../src/client';
-import type { WatchRequest, WatchResponse } from '../../../src/history';
-import type { HistoryRecorder, WatchLog } from '../../../src/history';
+import type { WatchRequest, WatchResponse, HistoryRecorder, WatchLog } from '../../../src/history';
 import type { Random } from '../../random';
 import { storeClient } from '../../storeClient';
 import { rangeOfScope, revisionInStore, type StoreScope } from '../../storeScope';

@@ -22,8 +22,8 @@ import {
   mapEvents,
   withoutCompares,
   withCorrectedRevisions,
+  type ResponseRewrite,
 } from './responses';
-import type { ResponseRewrite } from './responses';
 import type { Detector, ProvenDefect, Segments, Suspect } from './defect';
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';

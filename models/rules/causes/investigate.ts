@@ -9,8 +9,15 @@ import type { Operation } from '../../../src/history';
 import { rankOf } from '../../check';
 import type { Violation } from '../rule';
 import type { RuleInput } from '../subject';
-import { inEachSegment, withoutResponses } from './defect';
-import type { ProvenDefect, Detector, Proof, Segments, Suspect } from './defect';
+import {
+  inEachSegment,
+  withoutResponses,
+  type ProvenDefect,
+  type Detector,
+  type Proof,
+  type Segments,
+  type Suspect,
+} from './defect';
 import { wrongFields } from './fields';
 import { findDivergence } from './finalReads';
 import { proofOfGaps } from './gaps';

@@ -14,8 +14,7 @@ import { ChangeIndex } from '../changeIndex';
 import { isLinearizable } from '../revisions';
 import { precedes } from '../rule';
 import type { RuleInput } from '../subject';
-import { coversKey } from './observations';
-import type { WriteAttempt, ReturnedKey, ReadView } from './observations';
+import { coversKey, type WriteAttempt, type ReturnedKey, type ReadView } from './observations';
 import { SightingIndex, type Sighting } from './sightings';
 
 export interface KnownChange {
@@ -328,6 +327,9 @@ export class KnownChanges {
     change.value = value;
     change.isConfirmed = true;
     change.heldAt = Math.max(change.heldAt, from);
-    if (to < change.knownAt) [change.knownAt, change.knownBy] = [to, operation];
+    if (to < change.knownAt) {
+      change.knownAt = to;
+      change.knownBy = operation;
+    }
   }
 }

@@ -12,11 +12,20 @@ import { countWhile } from '../../../src/basics/countWhile';
 import { opName } from '../rule';
 import type { RuleInput } from '../subject';
 import { eventsOf } from '../watchExpectations';
-import { SYSTEMATIC_MIN, mapFullHistory, withoutResponses } from './defect';
-import type { SegmentDefect, Proof } from './defect';
+import {
+  SYSTEMATIC_MIN,
+  mapFullHistory,
+  withoutResponses,
+  type SegmentDefect,
+  type Proof,
+} from './defect';
 import { missingFromFinalReads } from './finalReads';
-import { knownChangesOf } from './knownChanges';
-import type { KnownChange, KnownChanges, MissedChange } from './knownChanges';
+import {
+  knownChangesOf,
+  type KnownChange,
+  type KnownChanges,
+  type MissedChange,
+} from './knownChanges';
 import { lossOf } from './loss';
 import { guardOf, type ReadView } from './observations';
 import { describeKnownChange, operationsProving, proofOfMiss } from './messages';

@@ -1,16 +1,17 @@
 /** Extracts the writes and reads of an operation in one form, whichever workload sent it. */
 
-import { covers, executedBy } from '../../../src/history';
-import type {
-  DeleteOutput,
-  EtcdOutput,
-  Operation,
-  RangeInput,
-  RangeOutput,
-  RequestOf,
-  TxnInput,
-  TxnOperation,
-  TxnOutput,
+import {
+  covers,
+  executedBy,
+  type DeleteOutput,
+  type EtcdOutput,
+  type Operation,
+  type RangeInput,
+  type RangeOutput,
+  type RequestOf,
+  type TxnInput,
+  type TxnOperation,
+  type TxnOutput,
 } from '../../../src/history';
 import { writeOf } from '../kubernetes/requests';
 import { storedValueOf } from '../replay';

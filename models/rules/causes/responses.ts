@@ -1,18 +1,18 @@
 /** Helpers that rewrite fields of responses and events, e.g. to match the full watch history. */
 
-import { covers } from '../../../src/history';
-import type {
-  Compare,
-  DeleteInput,
-  EtcdKeyValue,
-  Operation,
-  RangeInput,
-  RangeOutput,
-  TxnInput,
-  TxnOperation,
-  TxnOutput,
-  WatchEvent,
-  WatchLog,
+import {
+  covers,
+  type Compare,
+  type DeleteInput,
+  type EtcdKeyValue,
+  type Operation,
+  type RangeInput,
+  type RangeOutput,
+  type TxnInput,
+  type TxnOperation,
+  type TxnOutput,
+  type WatchEvent,
+  type WatchLog,
 } from '../../../src/history';
 import type { RuleInput } from '../subject';
 import { storedValueOf, type Replay } from '../replay';

@@ -1,15 +1,27 @@
 /** Explains failures by removing known watch, lease and lock defects, then checking again. */
 
 import { groupBy } from '../../../src/basics/lists';
-import type { Operation, PutInput, WatchEvent, WatchLog } from '../../../src/history';
-import type { WatchResponse } from '../../../src/history';
+import type {
+  Operation,
+  PutInput,
+  WatchEvent,
+  WatchLog,
+  WatchResponse,
+} from '../../../src/history';
 import { checkFencing } from '../fencing';
 import type { RuleInput } from '../subject';
 import { eventsOf, matchesWatch } from '../watchExpectations';
 import { reliableCheck } from '../watchHistory';
 import { mapResponses, mapEvents } from './responses';
-import { SYSTEMATIC_MIN, mapFullHistory, withoutResponses } from './defect';
-import type { ProvenDefect, Detector, Proof, Suspect } from './defect';
+import {
+  SYSTEMATIC_MIN,
+  mapFullHistory,
+  withoutResponses,
+  type ProvenDefect,
+  type Detector,
+  type Proof,
+  type Suspect,
+} from './defect';
 import { knownChangesOf } from './knownChanges';
 import { withoutCompactions } from './wrongReads';
 

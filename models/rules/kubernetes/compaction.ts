@@ -14,8 +14,15 @@ import type {
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';
 import { isDeclinedCompaction } from '../responseShape';
-import { blame, defineRule, opName, precedes, ruleResult } from '../rule';
-import type { RuleResult, Violation } from '../rule';
+import {
+  blame,
+  defineRule,
+  opName,
+  precedes,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from '../rule';
 import { blameWatch } from '../watchLines';
 import type { ObjectLedger } from './ledger';
 import { findMalformedList, findSnapshotMismatch } from './lists';

@@ -9,8 +9,16 @@ import { firstResult, groupBy } from '../../../src/basics/lists';
 import type { LeaseGrantOutput, Operation, WatchLog } from '../../../src/history';
 import { CLOCK_DRIFT } from '../../etcd/lease';
 import { lifetimeMsMax, NANOSECONDS_PER_MS } from '../leases';
-import { blame, checkEach, defineRule, excusedIfLive, opName, ruleResult } from '../rule';
-import type { RuleResult, Violation } from '../rule';
+import {
+  blame,
+  checkEach,
+  defineRule,
+  excusedIfLive,
+  opName,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from '../rule';
 import type { RuleInput } from '../subject';
 import { proofOf, type ObjectLedger } from './ledger';
 import { nameOfView, viewCoversKey, type ObjectWrite } from './requests';

@@ -13,8 +13,13 @@ import { ChangeIndex } from '../changeIndex';
 import { blame, type Violation } from '../rule';
 import { eventsOf } from '../watchExpectations';
 import { describeReceipt } from '../watchLines';
-import { COMPACTION_KEY, objectViewOf, writeOf } from './requests';
-import type { ObjectView, ObjectWrite } from './requests';
+import {
+  COMPACTION_KEY,
+  objectViewOf,
+  writeOf,
+  type ObjectView,
+  type ObjectWrite,
+} from './requests';
 
 /** One known change of a Kubernetes object, with the best available evidence for it. */
 export interface LedgerChange {

@@ -8,8 +8,13 @@
  */
 
 import { groupBy, sum } from '../../../src/basics/lists';
-import { covers } from '../../../src/history';
-import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../../src/history';
+import {
+  covers,
+  type Operation,
+  type WatchEvent,
+  type WatchLog,
+  type WatchResponse,
+} from '../../../src/history';
 import { defineRule, excusedIfLive, ruleResult, type RuleResult, type Violation } from '../rule';
 import type { RuleInput } from '../subject';
 import { absentFrom, eventName, eventsOf } from '../watchExpectations';

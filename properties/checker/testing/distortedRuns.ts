@@ -7,12 +7,24 @@ import { Random } from '../../../chaos/random';
 import type { Workload } from '../../../chaos/workloads';
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import { KVService, LeaseService } from '../../../src/api';
-import { OperationClient, type EtcdClient, type RequestOptions } from '../../../src/client';
-import type { OperationRequest, RequestOutcome } from '../../../src/client';
+import {
+  OperationClient,
+  type EtcdClient,
+  type RequestOptions,
+  type OperationRequest,
+  type RequestOutcome,
+} from '../../../src/client';
 import { exchange } from '../../../src/client/exchange';
 import { fromInt64 } from '../../../src/client/wire';
-import { HistoryRecorder, op, mapFields } from '../../../src/history';
-import type { EtcdRequest, History, WatchEvent, WatchResponse } from '../../../src/history';
+import {
+  HistoryRecorder,
+  op,
+  mapFields,
+  type EtcdRequest,
+  type History,
+  type WatchEvent,
+  type WatchResponse,
+} from '../../../src/history';
 import { shortenValue } from '../../../src/kubernetes';
 import { distortionsFor, distortField, type Distortion } from './distortions';
 

@@ -5,8 +5,14 @@
  * A membership change takes effect as soon as its entry is in the log, committed or not.
  */
 
-import type { MemberChange, NodeAnswer, NodeStart } from '../../../src/property';
-import type { Output, Request, SansIoNode } from '../../../src/property';
+import type {
+  MemberChange,
+  NodeAnswer,
+  NodeStart,
+  Output,
+  Request,
+  SansIoNode,
+} from '../../../src/property';
 
 export const raftBugs = [
   'a vote is not saved',

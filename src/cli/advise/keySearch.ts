@@ -5,8 +5,17 @@
  * in key order finds it if other writes came later. Sorted and filtered ranges are not used: etcd
  * loads all values of the range for them, whatever the limit.
  */
-import { KeyPager, KeySample, needsMoreKeys, numberIn } from '../../advice';
-import type { KeyFacts, Retention, Scrape, StoredKey, WriteSummary } from '../../advice';
+import {
+  KeyPager,
+  KeySample,
+  needsMoreKeys,
+  numberIn,
+  type KeyFacts,
+  type Retention,
+  type Scrape,
+  type StoredKey,
+  type WriteSummary,
+} from '../../advice';
 import type { KeyValue } from '../../api';
 import { MIB } from '../../basics/sizes';
 import { FROM_KEY, toWire, type EtcdClient } from '../../client';

@@ -1,7 +1,12 @@
 /** Converts the result of `advise` into a chat message and Prometheus metrics. */
 import { emptyReport } from '../../../chaos';
-import { adviceMessage, quotaFullSeconds, targetText } from '../../../reports';
-import type { AdviceVerdict, RunReport } from '../../../reports';
+import {
+  adviceMessage,
+  quotaFullSeconds,
+  targetText,
+  type AdviceVerdict,
+  type RunReport,
+} from '../../../reports';
 import { sharedAdvice, type StoreAdvice } from '../../advice';
 import { escapeChat } from '../../basics/escapes';
 import { metricsOf, type Gauge, type Notification } from '../notify';

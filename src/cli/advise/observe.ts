@@ -6,10 +6,23 @@
  * to 1% of one member's time, however many keys there are.
  */
 import { pause } from '../../../chaos/wait';
-import { memberAdviceFor, memoryOf, numberIn, retentionOf, WriteSample } from '../../advice';
-import { databaseOf, healthWarnings, storeAdviceFor, withSample } from '../../advice';
-import type { EtcdctlAccess, KeyFacts, MemberAdvice, SampleHistory } from '../../advice';
-import type { StoreAdvice, WriteSummary } from '../../advice';
+import {
+  memberAdviceFor,
+  memoryOf,
+  numberIn,
+  retentionOf,
+  WriteSample,
+  databaseOf,
+  healthWarnings,
+  storeAdviceFor,
+  withSample,
+  type EtcdctlAccess,
+  type KeyFacts,
+  type MemberAdvice,
+  type SampleHistory,
+  type StoreAdvice,
+  type WriteSummary,
+} from '../../advice';
 import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
 import { FROM_KEY, type EtcdClient } from '../../client';

@@ -1,6 +1,12 @@
 /** Reads what the comparison of members needs. Only a sign of trouble justifies costly reads. */
-import { agreementOf, numberIn, type ListedMember, type Replica } from '../../advice';
-import type { Replicas, Scrape } from '../../advice';
+import {
+  agreementOf,
+  numberIn,
+  type ListedMember,
+  type Replica,
+  type Replicas,
+  type Scrape,
+} from '../../advice';
 import { FROM_KEY, type EtcdClient, type RequestOptions } from '../../client';
 
 const STATUS_ROUNDS = 4;

@@ -4,8 +4,15 @@
  * admits the member list, and hashes while `admitsHashes` is set.
  */
 import { ReadOnlyGate } from '../../../chaos';
-import { ClusterService, KVService, MaintenanceService, WatchService } from '../../api';
-import type { RangeRequest, RangeResponse, WatchRequest } from '../../api';
+import {
+  ClusterService,
+  KVService,
+  MaintenanceService,
+  WatchService,
+  type RangeRequest,
+  type RangeResponse,
+  type WatchRequest,
+} from '../../api';
 import type { Admission, RequestGate } from '../../client';
 
 /** A member loads every revision from the start of a watch to the present, all at once. */

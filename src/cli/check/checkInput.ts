@@ -1,8 +1,13 @@
 /** Checks one input of `crucible check` and prints the result. All printed text is escaped. */
 
 import { writeFileSync } from 'node:fs';
-import { EXPLAIN_MS_DEFAULT, JudgeOptionsError, ModelError } from '../../../models';
-import type { Judgement, RegisteredModel } from '../../../models';
+import {
+  EXPLAIN_MS_DEFAULT,
+  JudgeOptionsError,
+  ModelError,
+  type Judgement,
+  type RegisteredModel,
+} from '../../../models';
 import type * as CheckPage from '../../../reports/checkPage';
 import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { describeInternalError } from '../../basics/internalError';
@@ -18,8 +23,14 @@ import { limitHint, explanationLines, ruleLines, stricterLines } from './explain
 import { findingLines } from './findings';
 import { HeapLimitError } from './heapGuard';
 import { emptyOutput, checkOutputOf, tornLineOf, tornLineText, type CheckOutput } from './jsonLine';
-import { causesNote, checkHistoryFile, strictestModel, withKnownNames } from './judgeHistory';
-import type { CheckLimits, CheckerIo } from './judgeHistory';
+import {
+  causesNote,
+  checkHistoryFile,
+  strictestModel,
+  withKnownNames,
+  type CheckLimits,
+  type CheckerIo,
+} from './judgeHistory';
 import { notesOn, readAs } from './notes';
 import { requireOneReading } from './otherReadings';
 import { readHistoryFile, readJoinedFiles } from './readFiles';

@@ -12,8 +12,13 @@ import { sum } from '../../basics/lists';
 import { MIB } from '../../basics/sizes';
 import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
 import { heapUse } from '../../runtime/heapUse';
-import { inputName, printOutOfMemory } from './checkInput';
-import type { CheckCommandOptions, CheckIo, InputResult } from './checkInput';
+import {
+  inputName,
+  printOutOfMemory,
+  type CheckCommandOptions,
+  type CheckIo,
+  type InputResult,
+} from './checkInput';
 import type { CheckOutput } from './jsonLine';
 
 export interface ChildTask {

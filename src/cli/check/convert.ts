@@ -3,8 +3,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { modelFor } from '../../../models';
-import { missingInEtcdReport, writableFormats, writeHistory } from '../../history';
-import type { History, WritableFormat } from '../../history';
+import {
+  missingInEtcdReport,
+  writableFormats,
+  writeHistory,
+  type History,
+  type WritableFormat,
+} from '../../history';
 
 export function writableFormatNamed(name: string): WritableFormat | undefined {
   return writableFormats.find((format) => format === name);

@@ -4,9 +4,14 @@ import { isAscii } from 'node:buffer';
 import { Readable } from 'node:stream';
 import { TextDecoder } from 'node:util';
 import { createGunzip } from 'node:zlib';
-import { encodingOf, isGzip, invalidUtf8Error, rejectBinary } from '../../runtime/textFile';
-import { UndecodableText } from '../../runtime/textFile';
-import type { Encoding } from '../../runtime/textFile';
+import {
+  encodingOf,
+  isGzip,
+  invalidUtf8Error,
+  rejectBinary,
+  UndecodableText,
+  type Encoding,
+} from '../../runtime/textFile';
 
 const HEAD_BYTES = 512;
 

@@ -1,11 +1,16 @@
 /** Explains a failed history in the terminal: its counterexamples and its failed checks. */
 
-import type { ModelResult, RegisteredModel, RuleResult, Verdict } from '../../../models';
+import type {
+  ModelResult,
+  RegisteredModel,
+  RuleResult,
+  Verdict,
+  StricterResult,
+} from '../../../models';
 import { contradictionLines, contradictionOf } from '../../../reports/contradictions';
 import { timeScaleOf } from '../../../reports/clock';
 import { plural } from '../../basics/words';
 import type { History } from '../../history';
-import type { StricterResult } from '../../../models';
 
 const PARTS_SHOWN_MAX = 3;
 /** Maximum length of a printed line, since a value can be megabytes long. */

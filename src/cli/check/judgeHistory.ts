@@ -1,7 +1,15 @@
 /** Checks one history as its meta line specifies, within the command's resource limits. */
 
-import { judgeAsync, ModelError, modelsOf, registeredModels } from '../../../models';
-import type { Judgement, RegisteredModel, SearchRequest, Verdict } from '../../../models';
+import {
+  judgeAsync,
+  ModelError,
+  modelsOf,
+  registeredModels,
+  type Judgement,
+  type RegisteredModel,
+  type SearchRequest,
+  type Verdict,
+} from '../../../models';
 import { MIB } from '../../basics/sizes';
 import { processDefaults } from '../../processDefaults';
 import type { History } from '../../history';

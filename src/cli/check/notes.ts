@@ -1,11 +1,21 @@
 /** The lines below a verdict that say how the history was read, and what was not checked. */
-import { plainDescription } from '../../../models';
-import type { Judgement, ModelResult, RegisteredModel } from '../../../models';
+import {
+  plainDescription,
+  type Judgement,
+  type ModelResult,
+  type RegisteredModel,
+} from '../../../models';
 import { timeScaleOf } from '../../../reports/clock';
 import { shortened } from '../../basics/words';
-import { formatValue, hiddenStructureIn, inferInitialState } from '../../history';
-import { NO_EFFECT, valueText } from '../../history';
-import type { History, Operation } from '../../history';
+import {
+  formatValue,
+  hiddenStructureIn,
+  inferInitialState,
+  NO_EFFECT,
+  valueText,
+  type History,
+  type Operation,
+} from '../../history';
 
 interface NoteOptions {
   /** The model that the user chose, if any; it can point out likely mistakes. */

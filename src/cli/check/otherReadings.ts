@@ -9,9 +9,17 @@ import { modelNamed, type Judgement } from '../../../models';
 import { mapAliasesForModel } from '../../../models/judge/aliases';
 import { shellWord } from '../../basics/shell';
 import { listed } from '../../basics/words';
-import { inferInitialState, missingTextOf, neverWrittenIn, valueSeenBy } from '../../history';
-import { formatValue, HistoryError, withInitial, withMissingValues } from '../../history';
-import { type History } from '../../history';
+import {
+  inferInitialState,
+  missingTextOf,
+  neverWrittenIn,
+  valueSeenBy,
+  formatValue,
+  HistoryError,
+  withInitial,
+  withMissingValues,
+  type History,
+} from '../../history';
 import {
   checkHistoryFile,
   withKnownNames,

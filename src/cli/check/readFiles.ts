@@ -7,8 +7,16 @@
 import { createReadStream, existsSync, readdirSync, statSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
-import { createDetectingReader, createReader, JoiningReader, EtcdReport } from '../../history';
-import type { History, HistoryFormat, ReadOptions, RobustnessMeta } from '../../history';
+import {
+  createDetectingReader,
+  createReader,
+  JoiningReader,
+  EtcdReport,
+  type History,
+  type HistoryFormat,
+  type ReadOptions,
+  type RobustnessMeta,
+} from '../../history';
 import { decodeText } from './decodeText';
 import { HeapGuard } from './heapGuard';
 import { changesInLogs } from './memberLogs';

@@ -2,8 +2,13 @@
 
 import { existsSync } from 'node:fs';
 import { modelNamed, registeredModels, type RegisteredModel } from '../../../models';
-import { historyFormats, writableFormats, parseJson } from '../../history';
-import type { HistoryFormat, ReadOptions } from '../../history';
+import {
+  historyFormats,
+  writableFormats,
+  parseJson,
+  type HistoryFormat,
+  type ReadOptions,
+} from '../../history';
 import { isModelFile, loadModel } from '../../threads/modelModule';
 import { writableFormatNamed } from './convert';
 import { UsageError, orUsageError } from '../../runtime/command/usageError';

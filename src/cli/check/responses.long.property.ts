@@ -12,8 +12,15 @@ import {
 import { stubCluster } from '../../../chaos/stage/testing';
 import { withoutOverlaps, transactions } from '../../../chaos/plans/draw/transactions';
 import { workloads, type Workload } from '../../../chaos/workloads';
-import { checkLinearizable, etcd, judge, ModelError, registeredModels } from '../../../models';
-import { judgeRules, type Judgement } from '../../../models';
+import {
+  checkLinearizable,
+  etcd,
+  judge,
+  ModelError,
+  registeredModels,
+  judgeRules,
+  type Judgement,
+} from '../../../models';
 import { ruleNames } from '../../../models/rules/catalogue';
 import { findMalformed } from '../../../models/rules/responseShape';
 import { diagnose, requireEvidence, writeReports } from '../../../reports';

@@ -6,8 +6,15 @@ import { dirname, join } from 'node:path';
 import { checkLinearizable, etcd, modelNamed } from '../../../models';
 import { orderOfChanges } from '../../../models/rules/replay';
 import { runCheck } from '../commands/check';
-import { mergeHistories, readHistory, writeHistory } from '../../history';
-import type { History, Operation, WatchEvent, WatchLog } from '../../history';
+import {
+  mergeHistories,
+  readHistory,
+  writeHistory,
+  type History,
+  type Operation,
+  type WatchEvent,
+  type WatchLog,
+} from '../../history';
 import { clientHistory } from '../../../properties/checker/clientHistories';
 import { randomFrom } from '../../../properties/checker/hardHistories';
 import { etcdSubject } from '../../../properties/checker/sequentialObjects';

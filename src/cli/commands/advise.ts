@@ -4,11 +4,21 @@ import { writeFileSync, existsSync, readFileSync } from 'node:fs';
 import { type Command, InvalidArgumentError } from 'commander';
 
 import { TargetError } from '../../../chaos';
-import { advicePage, adviceText, adviceVerdict, overallVerdict } from '../../../reports';
-import type { AdviceVerdict } from '../../../reports';
+import {
+  advicePage,
+  adviceText,
+  adviceVerdict,
+  overallVerdict,
+  type AdviceVerdict,
+} from '../../../reports';
 import { writeAtomically } from '../../../reports/writeAtomically';
-import { durationText, sharedAdvice } from '../../advice';
-import type { EtcdctlAccess, StoreAdvice, SampleHistory } from '../../advice';
+import {
+  durationText,
+  sharedAdvice,
+  type EtcdctlAccess,
+  type StoreAdvice,
+  type SampleHistory,
+} from '../../advice';
 import { shellWord } from '../../basics/shell';
 import { GIB, MIB } from '../../basics/sizes';
 import { counted } from '../../basics/words';

@@ -9,8 +9,9 @@ import {
   situations,
   makeTarget,
   TargetError,
+  type Scenario,
+  type TargetChoice,
 } from '../../../chaos';
-import type { Scenario, TargetChoice } from '../../../chaos';
 import { planCounts } from '../../../chaos/baseline/sequentialPlans';
 import { startTask } from '../../runtime/command/interrupt';
 import { baselineFlags, baselineFromOptions, runOnBuilds } from '../baselineOptions';

@@ -11,8 +11,14 @@ import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { historyFormats, writableFormats } from '../../history';
 import { outputClosed } from '../../runtime/command/brokenPipe';
 import { exitCodes } from '../../runtime/command/exitCodes';
-import { checkInput, printWrapped, processIo } from '../check/checkInput';
-import type { CheckCommandOptions, CheckIo, InputResult } from '../check/checkInput';
+import {
+  checkInput,
+  printWrapped,
+  processIo,
+  type CheckCommandOptions,
+  type CheckIo,
+  type InputResult,
+} from '../check/checkInput';
 import { checkInChild, mayExhaustHeap } from '../check/childCheck';
 import { joinNote } from '../check/clientFiles';
 import { BUDGET_MS_DEFAULT } from '../check/judgeHistory';

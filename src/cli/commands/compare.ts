@@ -1,7 +1,14 @@
 /** `crucible compare`: measures two stores under the same load, on temporary local clusters. */
 import type { Command } from 'commander';
-import { compareStores, loads, makeTarget, PAIRS_MIN, emptyReport } from '../../../chaos';
-import type { MemberRuntime, TargetChoice } from '../../../chaos';
+import {
+  compareStores,
+  loads,
+  makeTarget,
+  PAIRS_MIN,
+  emptyReport,
+  type MemberRuntime,
+  type TargetChoice,
+} from '../../../chaos';
 import { startTask } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { runWithReport } from '../runWithReport';

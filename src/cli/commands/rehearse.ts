@@ -2,8 +2,13 @@
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import { rehearse, rehearseData, TargetError } from '../../../chaos';
-import type { RehearsalPlan, RehearsalStep } from '../../../chaos';
+import {
+  rehearse,
+  rehearseData,
+  TargetError,
+  type RehearsalPlan,
+  type RehearsalStep,
+} from '../../../chaos';
 import { commandLineOf } from '../../../reports';
 import { warnOnError, nameFlag } from '../notify';
 import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';

@@ -2,15 +2,21 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { mergeRuns, overallVerdict, readRun, writeNights, writeReports } from '../../../reports';
-import type { RunReport } from '../../../reports';
+import {
+  mergeRuns,
+  overallVerdict,
+  readRun,
+  writeNights,
+  writeReports,
+  chatMessageOf,
+  type RunReport,
+} from '../../../reports';
 import { storedRuns } from '../../../reports/nights/storedRuns';
 import { withoutFixed } from '../../../reports/storedPlans';
 import { notify, chatFlags } from '../notify';
 import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
-import { chatMessageOf } from '../../../reports';
 import { columnsOf, fitLines } from '../../basics/wrap';
 import { examples } from '../help/layout';
 import { type Flags, type OptionsOf, newCommand } from '../flags';

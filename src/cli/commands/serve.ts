@@ -18,8 +18,15 @@ import { Member } from '../../reference/server/assembly/member';
 import type { MemberConfig } from '../../reference/server/assembly/memberConfig';
 import type { MemberExitReason } from '../../reference/server/assembly/memberParts';
 import { hashCosts } from '../../reference/server/services/passwords';
-import { boolean, duration, goPositiveInteger, milliseconds } from '../etcdFlags';
-import { positiveIntegerOr, positiveSize, size } from '../etcdFlags';
+import {
+  boolean,
+  duration,
+  goPositiveInteger,
+  milliseconds,
+  positiveIntegerOr,
+  positiveSize,
+  size,
+} from '../etcdFlags';
 import { saveCompileCache } from '../../runtime/command/compileCache';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { outputClosed } from '../../runtime/command/brokenPipe';

@@ -13,8 +13,12 @@ import { exitCodes } from '../../runtime/command/exitCodes';
 import { startTask, type Task } from '../../runtime/command/interrupt';
 import { positive, positiveInteger, parseShard } from '../numbers';
 import { describeFailure, minimize, saveFailure } from '../../simulator/sweep/failure';
-import { runSeeds } from '../../simulator/sweep/runSeeds';
-import type { RunSeedsOptions, SeedRecord, SweepSummary } from '../../simulator/sweep/runSeeds';
+import {
+  runSeeds,
+  type RunSeedsOptions,
+  type SeedRecord,
+  type SweepSummary,
+} from '../../simulator/sweep/runSeeds';
 import { columnsOf, copyable } from '../../basics/wrap';
 import { shellWord } from '../../basics/shell';
 import { counted } from '../../basics/words';

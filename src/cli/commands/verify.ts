@@ -9,8 +9,8 @@ import {
   scenarios,
   situations,
   workloadNames,
+  type Amounts,
 } from '../../../chaos';
-import type { Amounts } from '../../../chaos';
 import { quickSteps } from '../../../chaos/verify/quick';
 import { startTask } from '../../runtime/command/interrupt';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';

@@ -1,6 +1,10 @@
 /** The output of `crucible rehearse`, and its overall verdict. */
-import { upgradePath } from '../../../chaos';
-import type { RehearsalPlan, RehearsalStep, RehearsalWarning } from '../../../chaos';
+import {
+  upgradePath,
+  type RehearsalPlan,
+  type RehearsalStep,
+  type RehearsalWarning,
+} from '../../../chaos';
 import type { Verdict } from '../../../reports';
 import { bytesText } from '../../advice';
 

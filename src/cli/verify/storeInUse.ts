@@ -1,6 +1,11 @@
 /** `--rate`, `--allow`, and the notice of what a command is about to do to a live cluster. */
-import { Allowance, COMMON_PREFIX, intrusionNames, intrusions } from '../../../chaos';
-import type { TargetChoice } from '../../../chaos';
+import {
+  Allowance,
+  COMMON_PREFIX,
+  intrusionNames,
+  intrusions,
+  type TargetChoice,
+} from '../../../chaos';
 import { positive } from '../numbers';
 import { nameList } from '../help/layout';
 import { nameListParser } from '../usage/names';

@@ -1,8 +1,14 @@
 /** Parses `--target` and `--runtime`. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { ClusterFileError, clusterFileNamed, readClusterFile, versionsOf } from '../../../chaos';
-import type { MemberRuntime, TargetChoice } from '../../../chaos';
+import {
+  ClusterFileError,
+  clusterFileNamed,
+  readClusterFile,
+  versionsOf,
+  type MemberRuntime,
+  type TargetChoice,
+} from '../../../chaos';
 import { requireMemberProcesses } from '../platform';
 import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { canonicalTarget, endpointsIn } from './targetSpelling';

@@ -6,8 +6,12 @@ import { join, resolve } from 'node:path';
 import type { Summary } from '../summary';
 import { Bucket } from './bucket/bucket';
 import { BucketMirror } from './bucket/bucketMirror';
-import { bucketSettings, isBucket } from './bucket/bucketSettings';
-import type { BucketSettings, ProcessEnvironment } from './bucket/bucketSettings';
+import {
+  bucketSettings,
+  isBucket,
+  type BucketSettings,
+  type ProcessEnvironment,
+} from './bucket/bucketSettings';
 import { takeLocalCopy } from './bucket/localCopy';
 import { ResultsFolder } from './resultsFolder';
 

@@ -17,8 +17,13 @@ import {
   type JobOrder,
   type QueuedJob,
 } from '../order';
-import { loadBullMq } from './bullMq';
-import type { QueueEntry, NewQueueEntry, Queue, QueueReader } from './bullMq';
+import {
+  loadBullMq,
+  type QueueEntry,
+  type NewQueueEntry,
+  type Queue,
+  type QueueReader,
+} from './bullMq';
 import type { JobSource, TakenJob } from './jobSource';
 
 export interface QueueOptions {

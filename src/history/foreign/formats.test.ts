@@ -3,8 +3,15 @@
 import fc from 'fast-check';
 import { checkLinearizable, etcd } from '../../../models';
 import { fnv1a } from './robustness/etcdReportValues';
-import { mergeHistories, readHistory, writeHistory } from '..';
-import type { History, Operation, WatchLog, WritableFormat } from '..';
+import {
+  mergeHistories,
+  readHistory,
+  writeHistory,
+  type History,
+  type Operation,
+  type WatchLog,
+  type WritableFormat,
+} from '..';
 
 function write(format: WritableFormat, history: History): ReadonlyMap<string, string> {
   return new Map(

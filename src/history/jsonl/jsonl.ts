@@ -18,8 +18,14 @@ import { requireWithinLimits } from '../text/limits';
 import { LineSplitter } from '../text/lines';
 import { RecordedOperations, type RecordOptions } from './recordedOperations';
 import { joinSections } from '../sections';
-import type { FaultRecord, History, HistoryMeta, TornLine, WatchedChange } from '../types';
-import { isLive } from '../types';
+import {
+  isLive,
+  type FaultRecord,
+  type History,
+  type HistoryMeta,
+  type TornLine,
+  type WatchedChange,
+} from '../types';
 import { formatValue, isFields, type Fields } from '../values';
 import type { WatchLog } from '../watches';
 

@@ -19,18 +19,18 @@ import {
   writeUtf8,
   writeUtf8List,
 } from './membership';
-import { NO_LEASE } from './types';
-import type {
-  Command,
-  Compare,
-  CompareResult,
-  DeleteRangeRequest,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  SortOrder,
-  SortTarget,
-  TxnRequest,
+import {
+  NO_LEASE,
+  type Command,
+  type Compare,
+  type CompareResult,
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  type SortOrder,
+  type SortTarget,
+  type TxnRequest,
 } from './types';
 
 /** A command with the member that proposed it and that member's sequence number. */

@@ -10,9 +10,18 @@
  */
 
 import { zeroHash } from './contentHash';
-import { changeKey, CHANGE_PREFIX, decodeChangeRecord, isTombstone, lastChangeKey } from './layout';
-import { revisionOfChange, revisionOfVersion, versionPrefix, versionSuffix } from './layout';
-import type { ChangeRecord } from './layout';
+import {
+  changeKey,
+  CHANGE_PREFIX,
+  decodeChangeRecord,
+  isTombstone,
+  lastChangeKey,
+  revisionOfChange,
+  revisionOfVersion,
+  versionPrefix,
+  versionSuffix,
+  type ChangeRecord,
+} from './layout';
 import type { OrderedReader, StoreOp } from './store/orderedStore';
 import { versionBefore } from './versions';
 import type { Revision } from './types';

@@ -9,8 +9,10 @@ import {
   isTombstone,
   lastChangeKey,
   revisionOfChange,
+  changeKey,
+  versionPrefix,
+  versionSuffix,
 } from './layout';
-import { changeKey, versionPrefix, versionSuffix } from './layout';
 import type { OrderedReader } from './store/orderedStore';
 import { toKeyValue } from './reads';
 import { versionBefore } from './versions';

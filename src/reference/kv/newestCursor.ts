@@ -7,8 +7,15 @@ import {
   versionKeyOfNewest,
 } from './layout';
 import type { OrderedReader } from './store/orderedStore';
-import { newestVersion, recordAt, visitSingle } from './versions';
-import type { KeyRange, LiveCursor, ScanBudget, VisitVersion } from './versions';
+import {
+  newestVersion,
+  recordAt,
+  visitSingle,
+  type KeyRange,
+  type LiveCursor,
+  type ScanBudget,
+  type VisitVersion,
+} from './versions';
 
 export class NewestCursor implements LiveCursor {
   private nextKey: string;

@@ -11,8 +11,14 @@ import {
   revisionOfVersion,
 } from './layout';
 import type { LoadValue, OrderedReader } from './store/orderedStore';
-import { versionAt, visitSingle } from './versions';
-import type { KeyRange, LiveCursor, ScanBudget, VisitVersion } from './versions';
+import {
+  versionAt,
+  visitSingle,
+  type KeyRange,
+  type LiveCursor,
+  type ScanBudget,
+  type VisitVersion,
+} from './versions';
 import type { Revision } from './types';
 
 /** Number of versions that a scan skips one by one before it seeks past the rest. */

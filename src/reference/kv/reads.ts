@@ -18,8 +18,16 @@ import { NewestCursor } from './newestCursor';
 import type { OrderedReader } from './store/orderedStore';
 import { PastCursor } from './pastCursor';
 import type { Key, KeyValue, RangeRequest, RangeResult, Revision } from './types';
-import { newestVersion, versionAt, visitSingle } from './versions';
-import type { KeyRange, LiveCursor, ScanBudget, StoredVersion, VisitVersion } from './versions';
+import {
+  newestVersion,
+  versionAt,
+  visitSingle,
+  type KeyRange,
+  type LiveCursor,
+  type ScanBudget,
+  type StoredVersion,
+  type VisitVersion,
+} from './versions';
 
 /** A view of the keys at one point in time. */
 export interface VersionSource {

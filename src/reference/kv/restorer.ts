@@ -14,8 +14,9 @@ import {
   encodeCounters,
   encodeSlowCounters,
   readHash,
+  type Counters,
+  type SlowCounters,
 } from './counters';
-import type { Counters, SlowCounters } from './counters';
 import { COUNTERS_KEY, SLOW_COUNTERS_KEY } from './layout';
 import type { Durability, OrderedStore, StoreOp } from './store/orderedStore';
 import { PendingBytes } from './pendingBytes';

@@ -1,5 +1,11 @@
-import { SharedApplyCache, encodeCommand, NO_LEASE, StateMachine } from '.';
-import type { Applied, Command } from '.';
+import {
+  SharedApplyCache,
+  encodeCommand,
+  NO_LEASE,
+  StateMachine,
+  type Applied,
+  type Command,
+} from '.';
 import { bytesOfString } from '../bytes/byteStrings';
 
 const put = (key: string, value: string): Command => ({

@@ -10,8 +10,13 @@
 import { CorruptData } from '../bytes/byteReader';
 import { ByteWriter } from '../bytes/byteWriter';
 import { addHashes, Hasher, type Hash64 } from './contentHash';
-import { encodeCounters, encodeSlowCounters, writeHash } from './counters';
-import type { Counters, SlowCounters } from './counters';
+import {
+  encodeCounters,
+  encodeSlowCounters,
+  writeHash,
+  type Counters,
+  type SlowCounters,
+} from './counters';
 import {
   ATTACHMENT_PREFIX,
   CHANGE_PREFIX,

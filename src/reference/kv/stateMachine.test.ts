@@ -1,5 +1,12 @@
-import { MemoryStore, NO_LEASE, KvError, StateMachine } from '.';
-import type { Command, PutRequest, RangeRequest } from '.';
+import {
+  MemoryStore,
+  NO_LEASE,
+  KvError,
+  StateMachine,
+  type Command,
+  type PutRequest,
+  type RangeRequest,
+} from '.';
 import { bytesOfString, stringOfBytes } from '../bytes/byteStrings';
 
 const put = (key: string, value: string, overrides: Partial<PutRequest> = {}): Command => ({

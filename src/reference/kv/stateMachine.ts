@@ -56,22 +56,24 @@ import { hashOfKeys, hashOfState } from './stateHash';
 import type { StateMachineOptions } from './stateMachineOptions';
 import { StateAudit } from './stateAudit';
 import { checkRevision, readActions, runTxn, viewAtRevision, writeActions } from './txn';
-import { withoutLogin, NO_LEASE, KvError } from './types';
-import type {
-  Applied,
-  Command,
-  CommandResult,
-  Key,
-  LeaseCheckpoint,
-  LeaseId,
-  LeaseState,
-  MembershipChange,
-  RangeRequest,
-  RangeResult,
-  Revision,
-  TxnRequest,
-  TxnResult,
-  UserCommand,
+import {
+  withoutLogin,
+  NO_LEASE,
+  KvError,
+  type Applied,
+  type Command,
+  type CommandResult,
+  type Key,
+  type LeaseCheckpoint,
+  type LeaseId,
+  type LeaseState,
+  type MembershipChange,
+  type RangeRequest,
+  type RangeResult,
+  type Revision,
+  type TxnRequest,
+  type TxnResult,
+  type UserCommand,
 } from './types';
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkRange, checkTxn } from './validate';
 import { WriteSet } from './writeSet';

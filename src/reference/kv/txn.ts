@@ -11,21 +11,21 @@ import { isTombstone, leaseKey, versionPrefix } from './layout';
 import type { OrderedStore } from './store/orderedStore';
 import { keyRange, PastSource, readRange, toKeyValue, type VersionSource } from './reads';
 import { kvErrors } from './kvErrors';
-import { NO_LEASE } from './types';
-import type {
-  Compare,
-  DeleteRangeRequest,
-  DeleteRangeResult,
-  KeyValue,
-  OpResult,
-  PutRequest,
-  PutResult,
-  RangeRequest,
-  RangeResult,
-  RequestOp,
-  Revision,
-  TxnRequest,
-  TxnResult,
+import {
+  NO_LEASE,
+  type Compare,
+  type DeleteRangeRequest,
+  type DeleteRangeResult,
+  type KeyValue,
+  type OpResult,
+  type PutRequest,
+  type PutResult,
+  type RangeRequest,
+  type RangeResult,
+  type RequestOp,
+  type Revision,
+  type TxnRequest,
+  type TxnResult,
 } from './types';
 import type { WriteSet } from './writeSet';
 

@@ -7,14 +7,14 @@
  */
 
 import { kvErrors } from './kvErrors';
-import { NO_LEASE } from './types';
-import type {
-  DeleteRangeRequest,
-  Key,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
+import {
+  NO_LEASE,
+  type DeleteRangeRequest,
+  type Key,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
 } from './types';
 
 /** Maximum number of operations or comparisons in one transaction; etcd's default. */

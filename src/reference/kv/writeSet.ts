@@ -26,25 +26,31 @@ import {
   revisionOfVersion,
   versionPrefix,
   versionSuffix,
+  type EncodedVersion,
 } from './layout';
-import type { EncodedVersion } from './layout';
 import type { NewestCache } from './newestCache';
 import type { OrderedStore, StoreOp } from './store/orderedStore';
 import { keyRange, NewestSource, type VersionSource } from './reads';
-import { newestHead, newestVersion, visitSingle } from './versions';
-import type { KeyRange, StoredVersion, VisitVersion } from './versions';
+import {
+  newestHead,
+  newestVersion,
+  visitSingle,
+  type KeyRange,
+  type StoredVersion,
+  type VisitVersion,
+} from './versions';
 import { kvErrors } from './kvErrors';
-import { NO_LEASE } from './types';
-import type {
-  DeleteRangeRequest,
-  DeleteRangeResult,
-  Key,
-  KeyValue,
-  KvEvent,
-  LeaseId,
-  PutRequest,
-  PutResult,
-  Revision,
+import {
+  NO_LEASE,
+  type DeleteRangeRequest,
+  type DeleteRangeResult,
+  type Key,
+  type KeyValue,
+  type KvEvent,
+  type LeaseId,
+  type PutRequest,
+  type PutResult,
+  type Revision,
 } from './types';
 
 export class WriteSet implements VersionSource {

@@ -1,15 +1,15 @@
 /** An in-memory, writable LogReader for tests, the conformance harness and diskless simulations. */
-import type {
-  ConfState,
-  Entry,
-  HardState,
-  InitialState,
-  Index,
-  LogReader,
-  SnapshotMetadata,
-  Term,
+import {
+  NOBODY,
+  type ConfState,
+  type Entry,
+  type HardState,
+  type InitialState,
+  type Index,
+  type LogReader,
+  type SnapshotMetadata,
+  type Term,
 } from './types';
-import { NOBODY } from './types';
 import { fail } from './assert';
 import { entryBytes } from './log';
 import { emptyConf } from './membership';

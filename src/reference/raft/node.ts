@@ -11,24 +11,24 @@
  * The core never blocks, and gets time and randomness only through its options. A RaftError means
  * an invariant was violated (by a bug, or a disk that lost synced data), and the node must stop.
  */
-import type {
-  ConfState,
-  Entry,
-  Index,
-  Message,
-  NodeId,
-  PersistWork,
-  ProposalOutcome,
-  ReadOutcome,
-  Ready,
-  ReadState,
-  Role,
-  SoftState,
-  StepOutcome,
-  Term,
+import {
+  NOBODY,
+  type ConfState,
+  type Entry,
+  type Index,
+  type Message,
+  type NodeId,
+  type PersistWork,
+  type ProposalOutcome,
+  type ReadOutcome,
+  type Ready,
+  type ReadState,
+  type Role,
+  type SoftState,
+  type StepOutcome,
+  type Term,
 } from './types';
 import type { RaftOptions } from './options';
-import { NOBODY } from './types';
 import { fail } from './assert';
 import { decodeChange, encodeChange } from './changeCodec';
 import { applyChange } from './configuration';

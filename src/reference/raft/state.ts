@@ -4,9 +4,18 @@
  * The algorithm is implemented as functions on this state, in one file per topic (election.ts,
  * replication.ts, reads.ts, ...). Callers use only node.ts.
  */
-import type { ConfState, Entry, Index, MessageType, NodeId, ReadState, Role, Term } from './types';
+import {
+  NOBODY,
+  type ConfState,
+  type Entry,
+  type Index,
+  type MessageType,
+  type NodeId,
+  type ReadState,
+  type Role,
+  type Term,
+} from './types';
 import type { RaftOptions } from './options';
-import { NOBODY } from './types';
 import { fail } from './assert';
 import { decodeChange } from './changeCodec';
 import { RaftLog } from './log';

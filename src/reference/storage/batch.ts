@@ -8,8 +8,13 @@ import type { Entry } from '../raft/types';
 import type { Checksum } from './crc32';
 import { dataViewOf } from './bytes';
 import type { LazyBytes } from './disk';
-import type { RecordHeader } from './record';
-import { putRecordHeader, RECORD_HEADER_BYTES, sealRecord, typeOfEntry } from './record';
+import {
+  putRecordHeader,
+  RECORD_HEADER_BYTES,
+  sealRecord,
+  typeOfEntry,
+  type RecordHeader,
+} from './record';
 
 /** Payloads up to this size are copied, which is cheaper than a separate `writev` buffer. */
 const INLINE_BYTES_MAX = 4096;

@@ -17,8 +17,13 @@ import type { Disk } from './disk';
 import { CorruptionError } from './errors';
 import { LogState } from './logState';
 import { entryTypeOf, RECORD_HEADER_BYTES, recordTypes, type RecordHeader } from './record';
-import type { Segment } from './segment';
-import { decodeSegmentPayload, FORMAT_VERSION, segmentNumberOf, segmentPath } from './segment';
+import {
+  decodeSegmentPayload,
+  FORMAT_VERSION,
+  segmentNumberOf,
+  segmentPath,
+  type Segment,
+} from './segment';
 import { SegmentScanner } from './segmentScanner';
 
 export interface RecoveredLog {

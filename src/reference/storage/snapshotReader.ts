@@ -3,7 +3,6 @@ import type { SnapshotMetadata } from '../raft/types';
 import type { Checksum } from './crc32';
 import type { DiskFile } from './disk';
 import { CorruptionError } from './errors';
-import type { SnapshotFileHeader } from './snapshotFormat';
 import {
   CHUNK_HEADER_BYTES,
   chunkIsIntact,
@@ -12,6 +11,7 @@ import {
   decodeSnapshotHeader,
   FOOTER_BYTES,
   footerPosition,
+  type SnapshotFileHeader,
 } from './snapshotFormat';
 
 export class SnapshotReader {

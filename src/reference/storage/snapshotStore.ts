@@ -10,8 +10,12 @@ import { sameConf } from './confCodec';
 import { checksumOf, type Checksum } from './crc32';
 import type { Disk } from './disk';
 import { assertUse, CorruptionError, StorageError } from './errors';
-import type { SnapshotFileHeader } from './snapshotFormat';
-import { CHUNK_BYTES_LIMIT, decodeSnapshotHeader, encodeSnapshotHeader } from './snapshotFormat';
+import {
+  CHUNK_BYTES_LIMIT,
+  decodeSnapshotHeader,
+  encodeSnapshotHeader,
+  type SnapshotFileHeader,
+} from './snapshotFormat';
 import { SnapshotReader } from './snapshotReader';
 import { SnapshotWriter, type SnapshotTarget } from './snapshotWriter';
 

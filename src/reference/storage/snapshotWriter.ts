@@ -5,13 +5,13 @@
 import type { Checksum } from './crc32';
 import type { Disk, DiskFile, SyncDone } from './disk';
 import { assertUse, StorageError } from './errors';
-import type { SnapshotFileHeader } from './snapshotFormat';
 import {
   CHUNK_HEADER_BYTES,
   chunkIsIntact,
   chunkPosition,
   encodeChunkHeader,
   encodeFooter,
+  type SnapshotFileHeader,
 } from './snapshotFormat';
 
 export interface SnapshotTarget {

@@ -10,8 +10,13 @@
 import { allNamesOf } from '../bytes/allNamesOf';
 import { ByteReader, CorruptData } from '../bytes/byteReader';
 import { readConf, writeConf } from '../raft/confCodec';
-import { entryTypes, messageTypes } from '../raft/types';
-import type { Entry, Message, SnapshotMetadata } from '../raft/types';
+import {
+  entryTypes,
+  messageTypes,
+  type Entry,
+  type Message,
+  type SnapshotMetadata,
+} from '../raft/types';
 import { dataViewOf } from '../storage/bytes';
 import { crc32 as portableCrc32 } from '../storage/crc32';
 import { INLINE_BYTES_MAX, MessageWriter } from './messageWriter';

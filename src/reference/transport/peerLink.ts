@@ -12,8 +12,13 @@ import type { Runtime, Timer } from '../../runtime/runtime';
 import type { Checksum } from '../storage/crc32';
 import { bytesOf, encodeFrame, peerMessageBytes } from './codec';
 import { FRAME_HEADER_BYTES, FrameParser, frameHeader, pingFrame } from './frames';
-import { decodeHelloReply, encodeHello, HANDSHAKE_BYTES_MAX, REMOVED_REASON } from './handshake';
-import type { HandshakeRejection } from './handshake';
+import {
+  decodeHelloReply,
+  encodeHello,
+  HANDSHAKE_BYTES_MAX,
+  REMOVED_REASON,
+  type HandshakeRejection,
+} from './handshake';
 import { endpointsOf, type PeerAddress, type PeerEndpoint } from './peerEndpoint';
 import type { PeerMessage } from './transport';
 

@@ -4,8 +4,18 @@ import type { Timer } from '../../runtime/runtime';
 import { encodePeerMessage } from './codec';
 import { frameHeader } from './frames';
 import { encodeHello } from './handshake';
-import { chunk, closeAll, entry, framed, TcpTestMember, startPair } from './testing/tcpMember';
-import { raft, startMember, startRawServer, sendRaw } from './testing/tcpMember';
+import {
+  chunk,
+  closeAll,
+  entry,
+  framed,
+  TcpTestMember,
+  startPair,
+  raft,
+  startMember,
+  startRawServer,
+  sendRaw,
+} from './testing/tcpMember';
 import type { PeerMessage } from './transport';
 
 /** A runtime that can wait for a number of timers to be started, to count pings. */

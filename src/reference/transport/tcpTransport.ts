@@ -16,11 +16,23 @@ import type { Distribution } from '../../runtime/distribution';
 import type { Runtime } from '../../runtime/runtime';
 import { decodePeerMessage } from './codec';
 import { FrameParser, frameHeader, pingFrame } from './frames';
-import { decodeHello, decodeQuery, encodeHelloReply, HANDSHAKE_BYTES_MAX } from './handshake';
-import { rejectionOf, type Hello, type PeerQuery } from './handshake';
+import {
+  decodeHello,
+  decodeQuery,
+  encodeHelloReply,
+  HANDSHAKE_BYTES_MAX,
+  rejectionOf,
+  type Hello,
+  type PeerQuery,
+} from './handshake';
 import { endpointsOf, sameAddress, type PeerAddress, type PeerEndpoint } from './peerEndpoint';
-import type { LinkOptions, Wire, WireEvents } from './peerLink';
-import { PeerLink, SOCKET_BYTES_MAX } from './peerLink';
+import {
+  PeerLink,
+  SOCKET_BYTES_MAX,
+  type LinkOptions,
+  type Wire,
+  type WireEvents,
+} from './peerLink';
 import { tcpSockets, type PeerSockets, type PeerTls } from './peerSockets';
 import type { PeerMessage, Transport } from './transport';
 import { MIB } from '../../basics/sizes';

@@ -2,8 +2,15 @@
 import { connect, type Socket } from 'node:net';
 import { encodePeerMessage } from './codec';
 import { encodeHello } from './handshake';
-import { closeAll, framed, raft, startMember, startRawServer, sendRaw } from './testing/tcpMember';
-import type { TcpTestMember } from './testing/tcpMember';
+import {
+  closeAll,
+  framed,
+  raft,
+  startMember,
+  startRawServer,
+  sendRaw,
+  type TcpTestMember,
+} from './testing/tcpMember';
 
 afterEach(closeAll);
 

@@ -5,8 +5,12 @@
  * attached to a lease from the events of writes, not from the store's lease table. It keeps the
  * state at every index, because a lagging member checks requests against an earlier one.
  */
-import { checkPermission, requirementsOf, ROOT_ROLE } from '../../../models/etcd/permissions';
-import type { PermissionRequirement } from '../../../models/etcd/permissions';
+import {
+  checkPermission,
+  requirementsOf,
+  ROOT_ROLE,
+  type PermissionRequirement,
+} from '../../../models/etcd/permissions';
 import { KvError, NO_LEASE, type Applied } from '../../reference/kv';
 import type { Index } from '../../reference/raft/types';
 import { describeUserRequest, type UserRequest } from '../plan/userRequests';

@@ -5,8 +5,12 @@ import type { KvError, Login } from '../../reference/kv/types';
 import { NotServed } from '../../reference/member/notServed';
 import type { SimMember } from '../cluster/simMember';
 import type { WatchView } from '../invariants/watchDelivery';
-import { describeUserRequest, SHORT_TTL_SECONDS } from '../plan/userRequests';
-import type { UserRead, UserWatch } from '../plan/userRequests';
+import {
+  describeUserRequest,
+  SHORT_TTL_SECONDS,
+  type UserRead,
+  type UserWatch,
+} from '../plan/userRequests';
 import type { SimWorld } from '../world';
 import type { AccessOracle, UserCall } from './accessOracle';
 

@@ -2,8 +2,13 @@
 import { allNamesOf } from '../../reference/bytes/allNamesOf';
 import type { EtcdOutput, RecordedCompletion } from '../../history';
 import type { Users } from '../access/users';
-import { keyName, plannedRequestOf, modRevisionIn } from '../plan/operations';
-import type { SimRequest, SeenRevisions } from '../plan/operations';
+import {
+  keyName,
+  plannedRequestOf,
+  modRevisionIn,
+  type SimRequest,
+  type SeenRevisions,
+} from '../plan/operations';
 import type { SimOperation } from '../plan/plan';
 import type { SimMember } from '../cluster/simMember';
 import { TraceKind } from '../trace/trace';

@@ -4,13 +4,15 @@
  * restart. Besides the member's public state, the simulator sees only what read-only hooks on the
  * log report: what is written and what is synced.
  */
-import { MemoryTables, OverlayStore, StateMachine } from '../../reference/kv';
-import type {
-  WatchHub,
-  Applied,
-  SharedApplyCache,
-  ClusterState,
-  MemberRecord,
+import {
+  MemoryTables,
+  OverlayStore,
+  StateMachine,
+  type WatchHub,
+  type Applied,
+  type SharedApplyCache,
+  type ClusterState,
+  type MemberRecord,
 } from '../../reference/kv';
 import { membersOf } from '../../reference/raft';
 import { confOf } from '../../reference/raft/confCodec';

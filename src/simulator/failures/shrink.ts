@@ -27,12 +27,12 @@ export interface ShrinkResult {
 }
 
 export function shrinkPlan(plan: SimPlan, options: ShrinkOptions): ShrinkResult {
-  return new Shrinker(plan, options).run();
+  return new SimPlanShrinker(plan, options).run();
 }
 
 type ListName = 'faults' | 'operations' | 'userRequests' | 'watchers' | 'outsiders';
 
-class Shrinker {
+class SimPlanShrinker {
   private best: SimPlan;
   private runs = 0;
   private outOfTime = false;

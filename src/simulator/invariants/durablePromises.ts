@@ -2,8 +2,14 @@
  * Persist before sending: the state behind a vote, vote request or append acknowledgement must be
  * synced before the message is sent, and must survive a crash.
  */
-import type { HardState, Index, Message, NodeId, Term } from '../../reference/raft/types';
-import { NOBODY } from '../../reference/raft/types';
+import {
+  NOBODY,
+  type HardState,
+  type Index,
+  type Message,
+  type NodeId,
+  type Term,
+} from '../../reference/raft/types';
 import type { LogWork, LogStore } from '../../reference/storage/logStore';
 import { Field, type Invariant, type MemberView, type Report } from './invariant';
 

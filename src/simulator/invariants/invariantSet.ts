@@ -17,8 +17,15 @@ import { OneTransfer, TransferTarget } from './transfers';
 import { ReplicationProgress, ShortCatchUp } from './replication';
 import { ANY_FIELD, Field, type Invariant, type MemberView, type Report } from './invariant';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
-import { messageTypes } from '../../reference/raft/types';
-import type { Entry, Index, Message, MessageType, NodeId, Term } from '../../reference/raft/types';
+import {
+  messageTypes,
+  type Entry,
+  type Index,
+  type Message,
+  type MessageType,
+  type NodeId,
+  type Term,
+} from '../../reference/raft/types';
 import type { SnapshotAck, SnapshotChunk } from '../../reference/transport/transport';
 import type { SimPlan } from '../plan/plan';
 import type { SimMember } from '../cluster/simMember';

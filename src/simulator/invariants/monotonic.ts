@@ -2,8 +2,13 @@
  * Checks that the term, indexes and revision never decrease while a member runs. After a crash the
  * indexes may restart from a snapshot, so `DurablePromises` checks only the durable values.
  */
-import { Field } from './invariant';
-import type { Invariant, SimMemberState, MemberView, Report } from './invariant';
+import {
+  Field,
+  type Invariant,
+  type SimMemberState,
+  type MemberView,
+  type Report,
+} from './invariant';
 
 export class Monotonic implements Invariant {
   readonly name = 'monotonic';

@@ -1,7 +1,12 @@
 /** Invariants about leadership transfers. */
 import type { RaftNode } from '../../reference/raft';
-import { NOBODY } from '../../reference/raft/types';
-import type { ConfState, NodeId, Term, Message } from '../../reference/raft/types';
+import {
+  NOBODY,
+  type ConfState,
+  type NodeId,
+  type Term,
+  type Message,
+} from '../../reference/raft/types';
 import type { Invariant, Report } from './invariant';
 
 /** The parts of a Raft node that matter to a leadership transfer. */

@@ -10,8 +10,9 @@ import {
   allObjects,
   ObjectReader,
   ObjectWriter,
+  type Draw,
+  type KubernetesClient,
 } from '../../kubernetes';
-import type { Draw, KubernetesClient } from '../../kubernetes';
 import type { JudgeOptions } from '../../../models';
 import { isMember } from '../../reference/raft/membership';
 import type { SimPlan } from '../plan/plan';

@@ -1,7 +1,16 @@
 /** Raft nodes with synchronous I/O for scripted tests (random: `properties/raft/cluster.ts`). */
-import type { ConfChange, ConfState, MemberChangeType } from '../../reference/raft';
-import type { Message, NodeId, RaftOptions, ReadState } from '../../reference/raft';
-import { emptyConf, MemoryLog, RaftNode } from '../../reference/raft';
+import {
+  emptyConf,
+  MemoryLog,
+  RaftNode,
+  type ConfChange,
+  type ConfState,
+  type MemberChangeType,
+  type Message,
+  type NodeId,
+  type RaftOptions,
+  type ReadState,
+} from '../../reference/raft';
 
 export function asciiBytes(text: string): Uint8Array {
   return Uint8Array.from(text, (char) => char.charCodeAt(0));

@@ -13,12 +13,19 @@ import {
   drawOperations,
   drawTarget,
   SPARE_MEMBERS,
+  type SwarmOptions,
+  type SwarmProfile,
 } from './randomPlan';
-import type { SwarmOptions, SwarmProfile } from './randomPlan';
 import { snapshotInstallPlan } from './installerPlan';
-import { calmOptions, type MemberPlan } from '../plan/plan';
+import {
+  calmOptions,
+  type MemberPlan,
+  type Outsider,
+  type SimPlan,
+  type PlannedWatcher,
+  type SimulationOptions,
+} from '../plan/plan';
 import { type SimFault, type SimFaultKind, type PartitionShape, durationOf } from '../plan/faults';
-import type { Outsider, SimPlan, PlannedWatcher, SimulationOptions } from '../plan/plan';
 import { powerCutPlan } from './powerCutPlan';
 import { priorityPlan } from './priorityPlan';
 import { prng, type Prng } from '../plan/prng';

@@ -9,8 +9,10 @@ import {
   renderColumns,
   shrinkPlan,
   simulate,
+  type SimOutcome,
+  type SimPlan,
+  type SimViolation,
 } from '..';
-import type { SimOutcome, SimPlan, SimViolation } from '..';
 import { encodeHistory } from '../../history';
 import { UsageError } from '../../runtime/command/usageError';
 import { failurePage } from './failurePage';

@@ -6,10 +6,15 @@ import {
   renderColumns,
   describeRecord,
   TraceKind,
+  type SimOutcome,
+  type JournalledMessage,
+  type TraceRecord,
 } from '..';
-import type { SimOutcome, JournalledMessage, TraceRecord } from '..';
-import { sequenceDiagram } from '../../../reports/sequenceDiagram';
-import type { DiagramArrow, DiagramNote } from '../../../reports/sequenceDiagram';
+import {
+  sequenceDiagram,
+  type DiagramArrow,
+  type DiagramNote,
+} from '../../../reports/sequenceDiagram';
 import { html, htmlDocument, type Markup } from '../../../reports/writers/markup';
 import type { StoredFailure } from './storedFailure';
 

@@ -1,6 +1,17 @@
 /** Simulates and checks one seed. On failure or request, reruns it to verify determinism. */
-import { addMarks, drawCompanionSeed, simulate, swarmPlan, describeRecord } from '..';
-import type { MarkCounts, SimOutcome, SwarmOptions, SimViolation, SimPlan, TraceRecord } from '..';
+import {
+  addMarks,
+  drawCompanionSeed,
+  simulate,
+  swarmPlan,
+  describeRecord,
+  type MarkCounts,
+  type SimOutcome,
+  type SwarmOptions,
+  type SimViolation,
+  type SimPlan,
+  type TraceRecord,
+} from '..';
 import { judgeHistory } from './judge';
 
 export interface SeedRecord {

@@ -4,8 +4,16 @@
  * between seeds, so that it can be interrupted and still report its results.
  */
 import { enlargeThreadHeaps } from '../../runtime/heapRoom';
-import { addMarks, missedMarks, noMarks, swarmPlan } from '..';
-import type { CoverageMark, MarkCounts, SimPlan, SwarmOptions } from '..';
+import {
+  addMarks,
+  missedMarks,
+  noMarks,
+  swarmPlan,
+  type CoverageMark,
+  type MarkCounts,
+  type SimPlan,
+  type SwarmOptions,
+} from '..';
 import type { Shard } from '../../basics/shard';
 import { runSeed, type SeedJob, type SeedRecord, type SeedResult } from './runSeed';
 import { runOnThreads } from './seedThreads';

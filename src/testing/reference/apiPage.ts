@@ -1,8 +1,15 @@
 /** Generates docs/reference/api.md from the doc comments of the package's entry points. */
 import type ts from 'typescript';
 
-import { declarationOf, docOf, exportsOf, membersOf, nameOf } from './declarations';
-import { signatureOf, summaryOf } from './declarations';
+import {
+  declarationOf,
+  docOf,
+  exportsOf,
+  membersOf,
+  nameOf,
+  signatureOf,
+  summaryOf,
+} from './declarations';
 import { code, page, table } from './markdown';
 
 /** The source file of each entry point of the package. */

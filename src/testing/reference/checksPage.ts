@@ -4,16 +4,35 @@ import { join } from 'node:path';
 
 import ts from 'typescript';
 
-import { apiServerTest, faults, hasTag, profiles, scenarios, situations } from '../../../chaos';
-import { workloads, type Scenario } from '../../../chaos';
+import {
+  apiServerTest,
+  faults,
+  hasTag,
+  profiles,
+  scenarios,
+  situations,
+  workloads,
+  type Scenario,
+} from '../../../chaos';
 import { exemptions } from '../../../chaos/plans/run/exemptions';
 import { catalogue } from '../../../models/rules/catalogue';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
 import { groupBy, sum } from '../../basics/lists';
 import { capitalized } from '../../basics/words';
-import { declarationOf, descendantsOf, docOf, exportsOf, membersOf, nameOf } from './declarations';
-import { optionalDocOf, parse, ROOT, signatureOf, summaryOf } from './declarations';
+import {
+  declarationOf,
+  descendantsOf,
+  docOf,
+  exportsOf,
+  membersOf,
+  nameOf,
+  optionalDocOf,
+  parse,
+  ROOT,
+  signatureOf,
+  summaryOf,
+} from './declarations';
 import { code, codeList, page, table } from './markdown';
 
 interface TitledCheck {

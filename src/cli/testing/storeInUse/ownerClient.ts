@@ -8,8 +8,8 @@ import {
   toBuffer,
   type RequestOutcome,
   type RequestOptions,
+  type TlsOptions,
 } from '../../../client';
-import type { TlsOptions } from '../../../client';
 
 const TIMEOUT_MS = 10_000;
 const RENEWAL_MS = 1_000;

@@ -1,8 +1,13 @@
 /** The state of a store other than the values of its keys, to compare before and after a run. */
 import { setTimeout as pass } from 'node:timers/promises';
 
-import { AlarmRequest_AlarmAction, AlarmType, AuthService, MaintenanceService } from '../../../api';
-import type { HashKVResponse } from '../../../api';
+import {
+  AlarmRequest_AlarmAction,
+  AlarmType,
+  AuthService,
+  MaintenanceService,
+  type HashKVResponse,
+} from '../../../api';
 import { FROM_KEY } from '../../../client';
 import { unwrap, type OwnerClient } from './ownerClient';
 

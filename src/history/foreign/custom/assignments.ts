@@ -5,8 +5,12 @@
  * Invariant: a field with a usual name never loses its role, however well another one would fit.
  */
 
-import { casFieldNames, hasCommonName, isMetadataField } from '../../normalize/fieldNames';
-import type { FieldRole } from '../../normalize/fieldNames';
+import {
+  casFieldNames,
+  hasCommonName,
+  isMetadataField,
+  type FieldRole,
+} from '../../normalize/fieldNames';
 import { looksMissing } from '../../normalize/missingValues';
 import { isCas, isRead, isWrite, takesNoInput } from '../../normalize/operationNames';
 import { isError } from '../../normalize/storeErrors';

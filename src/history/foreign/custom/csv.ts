@@ -30,7 +30,10 @@ function parseRow(line: string, separator: string, { cells, open }: Row = { cell
     if (quoted === undefined) {
       let first = at;
       while (line[first] === ' ') first++;
-      if (line[first] === '"') [quoted, at] = ['', first + 1];
+      if (line[first] === '"') {
+        quoted = '';
+        at = first + 1;
+      }
     }
     if (quoted !== undefined) {
       let close = line.indexOf('"', at);

@@ -17,8 +17,9 @@ import {
   normalizeFieldName,
   commonNames,
   parseTimeFieldName,
+  type FieldRole,
+  type TimeName,
 } from '../../normalize/fieldNames';
-import type { FieldRole, TimeName } from '../../normalize/fieldNames';
 import { isPresenceFlag } from '../../normalize/missingValues';
 import { isGet } from '../../normalize/operationNames';
 import type { EventType } from '../../types';

@@ -2,8 +2,12 @@
 
 import { withoutColon } from '../jepsen/jepsenJson';
 import { callIntervalOf, type CallInterval } from './durations';
-import { casFieldNames, eventTypeOf, normalizeFieldName } from '../../normalize/fieldNames';
-import type { FieldRole } from '../../normalize/fieldNames';
+import {
+  casFieldNames,
+  eventTypeOf,
+  normalizeFieldName,
+  type FieldRole,
+} from '../../normalize/fieldNames';
 import type { FieldPlan } from './fieldPlan';
 import { isKeyMissing, outcomeOf } from '../../jsonl/operationLines';
 import { flagSaysMissing } from '../../normalize/missingValues';

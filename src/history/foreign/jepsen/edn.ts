@@ -13,8 +13,8 @@ import {
   symbolicOf,
   taggedOf,
   withNamespace,
+  type EdnValue,
 } from './ednAtoms';
-import type { EdnValue } from './ednAtoms';
 import {
   EVENT_VALUES_MAX,
   INTEGER_DIGITS_MAX,

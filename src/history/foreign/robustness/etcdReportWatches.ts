@@ -2,8 +2,13 @@
 
 import type { ReportEvent, ReportWatch, ReportWatchResponse } from './etcdReportShapes';
 import { reportValueText, type RecordedFields } from './etcdReportValues';
-import { prefixEnd } from '../../watches';
-import type { PreviousValue, WatchEvent, WatchLog, WatchResponse } from '../../watches';
+import {
+  prefixEnd,
+  type PreviousValue,
+  type WatchEvent,
+  type WatchLog,
+  type WatchResponse,
+} from '../../watches';
 
 /** Saves memory by sharing one object for an event that many watches delivered. */
 export class EventPool {

@@ -1,5 +1,10 @@
-import { missingInEtcdReport, readHistory, writeHistory } from '../..';
-import type { History, Operation } from '../..';
+import {
+  missingInEtcdReport,
+  readHistory,
+  writeHistory,
+  type History,
+  type Operation,
+} from '../..';
 
 interface Line {
   readonly ClientId: number;

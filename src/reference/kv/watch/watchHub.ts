@@ -9,11 +9,21 @@
 
 import { HeldEvents } from './heldEvents';
 import type { HistoryOptions, HistoryPage } from '../history';
-import { eventsFor, NO_WATCH, watchResponse, watchedKeys } from './watch';
-import type { WatchId, KvWatchRequest } from './watch';
+import {
+  eventsFor,
+  NO_WATCH,
+  watchResponse,
+  watchedKeys,
+  type WatchId,
+  type KvWatchRequest,
+} from './watch';
 import { WatcherIndex } from './watcherIndex';
-import { KvWatchStream } from './watchStream';
-import type { StreamOwner, Watcher, WatchStreamLimits } from './watchStream';
+import {
+  KvWatchStream,
+  type StreamOwner,
+  type Watcher,
+  type WatchStreamLimits,
+} from './watchStream';
 import type { KvEvent, Revision } from '../types';
 
 /** The part of the state machine that watches use. */

@@ -8,8 +8,13 @@
  */
 
 import { bytesOfEvent } from '../history';
-import { watchResponse } from './watch';
-import type { WatchedKeys, WatchId, KvWatchRequest, KvWatchResponse } from './watch';
+import {
+  watchResponse,
+  type WatchedKeys,
+  type WatchId,
+  type KvWatchRequest,
+  type KvWatchResponse,
+} from './watch';
 import type { KvEvent, Revision } from '../types';
 
 /** The server-side state of one watch. */

@@ -4,8 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AlarmType, MaintenanceService } from '../../../api';
 import { EtcdClient } from '../../../client';
-import { bytesOfString, MemoryStore, NO_LEASE, OverlayStore, StateMachine } from '../../kv';
-import type { Command } from '../../kv';
+import {
+  bytesOfString,
+  MemoryStore,
+  NO_LEASE,
+  OverlayStore,
+  StateMachine,
+  type Command,
+} from '../../kv';
 import { NodeRuntime } from '../../../runtime/nodeRuntime';
 import { loadLmdb } from '../../stateStore/loadLmdb';
 import { StateDirectory } from '../../stateStore/stateDirectory';

@@ -4,8 +4,13 @@
  *
  * Invariant: no exception escapes this file, and no request changes the member.
  */
-import { createServer } from 'node:http';
-import type { IncomingMessage, RequestListener, ServerResponse, Server } from 'node:http';
+import {
+  createServer,
+  type IncomingMessage,
+  type RequestListener,
+  type ServerResponse,
+  type Server,
+} from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 
 import { listenOn, type ListenAddress, type ClientTls, type Backend } from '../services';

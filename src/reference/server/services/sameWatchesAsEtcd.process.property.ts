@@ -9,7 +9,7 @@
  */
 import * as fc from 'fast-check';
 import type { Event, WatchResponse } from '../../../api';
-import { type EtcdClient, type RequestOutcome, type WatchInit } from '../../../client';
+import type { EtcdClient, RequestOutcome, WatchInit } from '../../../client';
 import { watchCreateRequest } from '../../../client/watchStream';
 import { etcdVersion } from '../../../client/testing/etcdProcess';
 import { withProgram } from '../../../client/testing/withProgram';
