@@ -22,11 +22,11 @@ function walk(directory: string): string[] {
     if (statSync(path).isDirectory()) {
       return ['node_modules', 'dist', 'runs', 'generated'].includes(name) ? [] : walk(path);
     }
-    return path.endsWith('.ts') ? [path] : [];
+    return /\.(?:ts|mjs|js|pl|sh|json)$/.test(path) ? [path] : [];
   });
 }
 
-const sources: readonly Source[] = trees
+const allFiles: readonly Source[] = trees
   .flatMap((tree) => walk(join(ROOT, tree)))
   .map((path) => ({
     path: relative(ROOT, path).split(sep).join('/'),
@@ -34,6 +34,7 @@ const sources: readonly Source[] = trees
     isTest: /\.(test|property|chaos)\.ts$|[sS]uite\.ts$|\/testing(\/|\.ts$)/.test(path),
   }));
 
+const sources = allFiles.filter(({ path }) => path.endsWith('.ts'));
 const product = sources.filter((source) => !source.isTest);
 
 /** Module specifiers of a file: static, dynamic, type-only and required. */
@@ -58,7 +59,7 @@ interface Layer {
   readonly node: boolean | readonly string[];
   /** npm packages that the layer may use. */
   readonly packages: readonly string[];
-  /** The most lines that the layer may have, without tests. */
+  /** The most thousands of tokens that the layer may have, without tests. */
   readonly budget: number;
 }
 
@@ -69,7 +70,7 @@ function codeSpans(cell: string): readonly string[] {
 
 /** Parses the layer table in ARCHITECTURE.md. */
 function readLayers(text: string): readonly Layer[] {
-  const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\| ([\d,]+) \|$/gm);
+  const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\| ([\d.]+) \|$/gm);
   return [...rows].map(([, folder, content, from, outside, budget]): Layer => {
     const files = /`node:` in (.*)$/.exec(outside!.trim())?.[1];
     const own = codeSpans(files ?? '').map((file) => `${folder}/${file}`);
@@ -80,7 +81,7 @@ function readLayers(text: string): readonly Layer[] {
       from: codeSpans(from!),
       node: files === undefined ? modules.includes('node:') : own,
       packages: modules.filter((name) => name !== 'node:'),
-      budget: Number(budget!.replaceAll(',', '')),
+      budget: Number(budget),
     };
   });
 }
@@ -142,6 +143,16 @@ describe('imports', () => {
         ),
       );
     expect(importers.map(({ path }) => path)).toEqual([]);
+  });
+
+  it.each([
+    ['chaos/plans', ['chaos/searches', 'chaos/suite']],
+    ['chaos/searches', ['chaos/suite']],
+  ])('lead from %s to none of its users', (folder, users) => {
+    const targets = product
+      .filter(({ path }) => isBelow(path, folder))
+      .flatMap((source) => importsOf(source).map((name) => resolve(source, name)));
+    expect(targets.filter((target) => users.some((user) => isBelow(target, user)))).toEqual([]);
   });
 
   it('the parts of the server that the simulator runs are pure', () => {
@@ -309,11 +320,29 @@ describe('pull requests', () => {
   });
 });
 
+const COMMENT = /\/\/.*|\/\*[^]*?\*\//.source;
+const STRING = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/.source;
+const WORD_OR_OPERATOR = /[\w$]+|[-+*/%<>=!&|?^]+/.source;
+
+/** Counts words, strings and operators. Layout, comments and imports are free. */
+function tokenCount(text: string): number {
+  const code = text.replace(/^import [^;]*;|^export [*{][^;]*;|^\s*#.*/gm, '');
+  const tokens = code.match(new RegExp(`${COMMENT}|${STRING}|${WORD_OR_OPERATOR}`, 'g')) ?? [];
+  return tokens.filter((token) => !/^\/[/*]/.test(token)).length;
+}
+
 describe('files', () => {
-  it.each(layers)('$folder stays within its budget of $budget lines', (layer) => {
-    const files = product.filter(({ path }) => layerOf(path) === layer);
-    const lines = files.reduce((sum, { text }) => sum + text.split('\n').length - 1, 0);
-    expect(lines).toBeLessThanOrEqual(layer.budget);
+  it.each(layers)('$folder stays within its budget of $budget thousand tokens', (layer) => {
+    const files = allFiles
+      .filter(({ path, isTest }) => !isTest && layerOf(path) === layer)
+      .filter(({ path }) => !/^properties\/.*\.json$/.test(path));
+    const count = files.reduce((sum, { text }) => sum + tokenCount(text), 0);
+    expect(count / 1_000).toBeLessThanOrEqual(layer.budget);
+  });
+
+  it('a budget gains nothing from dense code', () => {
+    const airy = "import {\n  a,\n} from 'a';\n\n// A comment.\nconst b =\n  a + 'x y';\n";
+    expect([airy, "const b=a+'x y';"].map(tokenCount)).toEqual([6, 6]);
   });
 
   it(`no file has more than ${LINES_MAX} lines`, () => {

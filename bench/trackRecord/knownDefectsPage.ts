@@ -42,11 +42,17 @@ function issueTable(issues: readonly UpstreamIssue[], releases: Releases): strin
     const { id, title, url, versions } = describeIssue(issue);
     const checks = issue.checks.map((entry) => (typeof entry === 'string' ? entry : entry.check));
     const { isSentByKubernetes: isSent } = issue;
+    const reproducedIn = robustnessBugs.flatMap(({ number, measured }) =>
+      id === `etcd-io/etcd#${number}` && typeof measured === 'object' ? measured.release : [],
+    );
     return [
       `[${id.replace(/^.*#/, '#')}](${url})`,
       issue.formerId ? `${title} (formerly ${issue.formerId.replace(/^.*#/, '#')})` : title,
       issue.fixedIn?.length ? versions : statusWithoutFix(issue),
-      seenIn(releases, (sighting) => sighting.issue === id, issue.seenIn),
+      seenIn(releases, (sighting) => sighting.issue === id, [
+        ...(issue.seenIn ?? []),
+        ...reproducedIn,
+      ]),
       issue.trigger,
       isSent === undefined ? 'unknown' : isSent ? 'yes' : 'no',
       codeList(distinct(checks)),
@@ -160,9 +166,9 @@ export function knownDefectsPage(record: Releases): string {
   return page('Known defects', 'knownDefectsPage', [
     'A report links a finding to an upstream issue when the store, version and symptom match.',
     'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
-      '(scripted test), most of which were written for one of these defects. The defects that ' +
+      '(fixed test), most of which were written for one of these defects. The defects that ' +
       'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +
-      '[`explore`](../test-a-store/explore.md), which has no script for any defect.',
+      '[`explore`](../test-a-store/explore.md), in which nothing is written for a defect.',
     legend,
     '## etcd',
     `The status is current as of etcd ${listed(newestReleases)}.`,
@@ -179,7 +185,7 @@ export function knownDefectsPage(record: Releases): string {
     "etcd's own robustness suite lists 17 bugs. This table gives the `crucible` command for " +
       'each, and its time on an unmodified binary and a busy machine. For `chaos` that is the ' +
       'median time to the finding; the [benchmarks](../benchmarks.md#finding-bugs) give the ' +
-      'details. A command with `--situation` or `--only requests` runs a script that was written ' +
+      'details. A command with `--situation` or `--only requests` runs a test that was written ' +
       'for its bug. `crashes` and `messages` are searches, but were tuned on these bugs.',
     robustnessTable(etcd),
     '## kine',

@@ -80,7 +80,7 @@ export class EarlyScripts {
       this.signatures.add(finding.signature);
       this.scheduler.add({
         name: `the script of ${id}`,
-        kind: 'script',
+        kind: 'fixed',
         seconds: USUAL_SECONDS,
         // Its duration is unknown, so it starts before the short situations.
         priority: LIMIT_MS / 1_000,
@@ -115,7 +115,7 @@ export async function withScriptRuns(
     if (candidates.length === 0) continue;
     scheduler.add({
       name: `the script of finding ${i + 1}`,
-      kind: 'script',
+      kind: 'fixed',
       seconds: USUAL_SECONDS,
       run: async ({ signal }) => {
         for (const { result, script } of candidates.slice(0, CANDIDATES_MAX)) {

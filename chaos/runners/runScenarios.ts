@@ -82,7 +82,7 @@ export function queueScenarios(
       options.onScenario?.(scenario, results.get(scenario)!);
     };
     const { name, weight } = scenario;
-    if (!isTimed(scenario)) return { name, kind: 'script', seconds: fixedSeconds, run };
+    if (!isTimed(scenario)) return { name, kind: 'fixed', seconds: fixedSeconds, run };
     const seconds = timedSeconds + usualSeconds;
     return { name, kind: 'generated', seconds, isElastic: true, weight, run };
   };
@@ -121,7 +121,7 @@ async function runScenario(
     const { stop, stage, target } = run;
     const { name, promise: title } = i === 0 ? scenario : test;
     const properties = stop === undefined ? run.result : [stoppedResult(stop, title)];
-    // Keep the measurements even if the script stopped early.
+    // Keep the measurements even if the scenario stopped early.
     const result = stage
       ? resultOf(test, stage, properties)
       : notRunResult({ name, seed }, target, properties[0]!);

@@ -25,7 +25,7 @@ export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onP
   readonly situations: readonly Situation[];
   readonly directory: string;
   /**
-   * Time budget for the scripts. Those that do not fit are left out, and spare time goes to
+   * Time budget for the fixed tests. Those that do not fit are left out, and spare time goes to
    * repeating those that passed. Default: only the scheduler's deadline applies.
    */
   readonly seconds?: number | undefined;
@@ -47,7 +47,7 @@ export interface SituationsOutcome {
 const SPARE_RUNS_MAX = 5;
 /** A test that is inconclusive, as on a busy machine, runs up to this many times. */
 const INCONCLUSIVE_TRIES = 3;
-/** No more scripts start after this many could not start their cluster, or met a hung member. */
+/** No more tests start after this many could not start their cluster, or met a hung member. */
 const BROKEN_TESTS_MAX = 3;
 /** More names than this would bury the findings. The report lists them all. */
 const NAMES_MAX = 6;
@@ -83,7 +83,7 @@ export class SituationJobs {
     const rankOf = (test: Situation): number =>
       needsMinutes(test) || !this.hasTimeLimit ? -test.seconds : test.seconds;
     for (const test of situations.filter(fits).sort((a, b) => rankOf(a) - rankOf(b)))
-      this.queue(test, hasTag(test, 'search') ? 'generated' : 'script');
+      this.queue(test, hasTag(test, 'search') ? 'generated' : 'fixed');
   }
 
   /** Returns the results. Call this when the scheduler has ended. */
@@ -118,10 +118,10 @@ export class SituationJobs {
       kind,
       seconds: test.seconds,
       // A long test that ran again only after all others would leave the machine idle at the end.
-      ...(!this.hasTimeLimit && kind === 'script' && { priority: test.seconds }),
+      ...(!this.hasTimeLimit && kind === 'fixed' && { priority: test.seconds }),
       isAlone: hasTag(test, 'measured'),
       isOptional: kind !== 'generated' || this.budget !== undefined,
-      // A search starts long before the scripts, so it must not start the clock of their budget.
+      // A search starts long before the fixed tests, so it must not start their budget's clock.
       budget: kind === 'generated' ? this.budget && { ...this.budget } : this.budget,
       run: (slot) => this.runOnce(test, slot),
     };
@@ -154,7 +154,7 @@ export class SituationJobs {
 
   private queueNextRun(test: Situation): void {
     const runs = this.history.get(test)!;
-    if (needsAnotherRun(test, runs)) return this.queue(test, 'script');
+    if (needsAnotherRun(test, runs)) return this.queue(test, 'fixed');
     const isWorthRepeating =
       runs.length < SPARE_RUNS_MAX &&
       !runs.some(hasFailed) &&
@@ -165,7 +165,7 @@ export class SituationJobs {
 }
 
 function needsAnotherRun(test: Situation, runs: readonly SituationRun[]): boolean {
-  // A script's first failure is reproduced once. A search has repeated its attempts by itself.
+  // A fixed test's first failure is reproduced once. A search has repeated its attempts by itself.
   const isReplayed = hasTag(test, 'search') || test.replaysFailures === true;
   if (runs.some(hasFailed)) return runs.findIndex(hasFailed) === runs.length - 1 && !isReplayed;
   if (runs.every(isInconclusive)) return runs.length < INCONCLUSIVE_TRIES;

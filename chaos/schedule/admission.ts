@@ -5,9 +5,9 @@
 import { MIB } from '../../src/basics/sizes';
 import type { CpuTimes, Machine } from '../machine';
 
-/** How often the CPU use is sampled. A script needs about this long to show its load. */
+/** How often the CPU use is sampled. A fixed test needs about this long to show its load. */
 export const SAMPLE_MS = 200;
-/** This many scripts per core run however busy the machine is, so that a run still ends. */
+/** This many fixed tests per core run however busy the machine is, so that a run still ends. */
 const PER_CORE_MIN = 2;
 /** The upper limit protects a container, whose CPUs look idle when its quota is used up. */
 const PER_CORE_MAX = 7;
@@ -68,7 +68,7 @@ class IdleMeter {
 export class Admission {
   private readonly recent: IdleMeter;
   private readonly sustained: IdleMeter;
-  /** How many more scripts the last sample has room for. */
+  /** How many more fixed tests the last sample has room for. */
   private credits = 0;
 
   constructor(private readonly machine: Machine) {
@@ -86,8 +86,8 @@ export class Admission {
   }
 
   /**
-   * Returns whether a script may start ahead of a generated test that has to wait. Scripts have
-   * worker processes, so they can use idle cores even while this process is saturated.
+   * Returns whether a fixed test may start ahead of a generated test that has to wait. It has a
+   * worker process, so it can use idle cores even while this process is saturated.
    */
   admitsBackfill({ all, generated }: RunningCounts): boolean {
     const { cores } = this.machine;
@@ -111,7 +111,7 @@ export class Admission {
     const idleCores = this.recent.read();
     if (idleCores !== undefined)
       this.credits = idleCores >= IDLE_CORES_MIN ? Math.ceil(idleCores) : 0;
-    // Beside generated tests, a script gets only the CPU time that they leave idle.
+    // Beside generated tests, a fixed test gets only the CPU time that they leave idle.
     const isGuaranteed = running.generated === 0 && running.all < PER_CORE_MIN * cores;
     if (!isGuaranteed && this.credits <= 0) return false;
     this.credits -= 1;

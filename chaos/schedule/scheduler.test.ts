@@ -38,7 +38,7 @@ async function spansOf(specs: readonly Spec[], options: SchedulerOptions = {}) {
   const scheduler = new Scheduler({ machine: machineWith(), ...options });
   const spans: Span[] = [];
   for (const { takes, ...spec } of specs) {
-    const { name, seconds = 10, kind = 'script' } = spec;
+    const { name, seconds = 10, kind = 'fixed' } = spec;
     const run: Job['run'] = async ({ signal, secondsLeft }) => {
       const start = now();
       await pause((takes ?? seconds) * 1_000, signal);
@@ -53,7 +53,7 @@ async function spansOf(specs: readonly Spec[], options: SchedulerOptions = {}) {
 
 const namesOf = (spans: readonly Span[]) => spans.map(({ name }) => name);
 const overlap = (a: Span, b: Span) => a !== b && a.start < b.end && b.start < a.end;
-const scripts = (count: number, spec: Partial<Spec> = {}): Spec[] =>
+const fixedTests = (count: number, spec: Partial<Spec> = {}): Spec[] =>
   Array.from({ length: count }, (_, i) => ({ name: `s${i}`, ...spec }));
 
 function mostAtOnce(spans: readonly Span[]): number {
@@ -64,7 +64,7 @@ function mostAtOnce(spans: readonly Span[]): number {
 const anyJobs = fc
   .array(
     fc.record({
-      kind: fc.constantFrom('generated' as const, 'script' as const),
+      kind: fc.constantFrom('generated' as const, 'fixed' as const),
       seconds: fc.integer({ min: 1, max: 8 }),
       takes: fc.integer({ min: 1, max: 16 }),
       isAlone: fc.boolean(),
@@ -93,19 +93,21 @@ describe('without a deadline', () => {
       { numRuns: 30 },
     ));
 
-  it('scripts take no CPU time from generated tests, but share an idle machine', async () => {
-    const specs: Spec[] = [{ name: 'script' }, { name: 'generated', kind: 'generated' }];
+  it('fixed tests take no CPU time from generated tests, but share an idle machine', async () => {
+    const specs: Spec[] = [{ name: 'fixed' }, { name: 'generated', kind: 'generated' }];
     const [first, second] = await spansOf(specs, { machine: machineWith({ idleShare: 0 }) });
     expect([first!.name, second!.start]).toEqual(['generated', first!.end]);
     expect(mostAtOnce(await spansOf(specs))).toBe(2);
   });
 
   it.each([
-    ['two scripts per core on a machine without idle time', { idleShare: 0 }, 4],
+    ['two fixed tests per core on a machine without idle time', { idleShare: 0 }, 4],
     ['at most seven per core on a machine that always looks idle', { idleShare: 1 }, 14],
     ['one job at a time when memory is short', { freeBytes: 2 ** 27 }, 1],
   ])('there are %s', async (_, machine, count) => {
-    expect(mostAtOnce(await spansOf(scripts(30), { machine: machineWith(machine) }))).toBe(count);
+    expect(mostAtOnce(await spansOf(fixedTests(30), { machine: machineWith(machine) }))).toBe(
+      count,
+    );
   });
 
   it.each([
@@ -113,7 +115,7 @@ describe('without a deadline', () => {
     ['two', 'this process is full', { ownShare: 0.9, cores: 16 }, 2],
     ['all', 'there is room', {}, 5],
   ])('%s generated tests run at once if %s', async (_, __, machine, count) => {
-    const specs = scripts(5, { kind: 'generated', seconds: 40 });
+    const specs = fixedTests(5, { kind: 'generated', seconds: 40 });
     expect(mostAtOnce(await spansOf(specs, { machine: machineWith(machine) }))).toBe(count);
   });
 
@@ -121,11 +123,11 @@ describe('without a deadline', () => {
     [2, 'cores are idle', 0.4, undefined],
     [0, 'no core is idle', 0, undefined],
     [0, 'there is a deadline', 0.4, 1_000],
-  ])('%d scripts pass a waiting generated test if %s', async (count, _, idleShare, limit) => {
-    const specs = [...scripts(3, { kind: 'generated' }), ...scripts(5, { name: 'script' })];
+  ])('%d fixed tests pass a waiting generated test if %s', async (count, _, idleShare, limit) => {
+    const specs = [...fixedTests(3, { kind: 'generated' }), ...fixedTests(5, { name: 'fixed' })];
     const machine = machineWith({ idleShare, ownShare: 0.9 });
     const spans = await spansOf(specs, { machine, deadlineSeconds: limit });
-    expect(spans.filter(({ name, start }) => name === 'script' && start < 9)).toHaveLength(count);
+    expect(spans.filter(({ name, start }) => name === 'fixed' && start < 9)).toHaveLength(count);
   });
 
   it('a job waits for the job that it follows', async () => {
@@ -142,7 +144,7 @@ describe('without a deadline', () => {
   });
 
   it('a budget leaves out the optional jobs that would exceed it', async () => {
-    const specs = scripts(5, { budget: { seconds: 35 }, isOptional: true });
+    const specs = fixedTests(5, { budget: { seconds: 35 }, isOptional: true });
     expect(namesOf(await spansOf(specs, { isSerial: true }))).toEqual(['s0', 's1', 's2']);
   });
 
@@ -181,7 +183,7 @@ describe('with a deadline', () => {
 
   it('elastic jobs share the spare time equally, and leave enough for the others', async () => {
     const elastic = { kind: 'generated', isElastic: true } as const;
-    const specs = [{ name: 'a', ...elastic }, { name: 'b', ...elastic }, ...scripts(3)];
+    const specs = [{ name: 'a', ...elastic }, { name: 'b', ...elastic }, ...fixedTests(3)];
     const spans = await spansOf(specs, { deadlineSeconds: 245, isSerial: true });
     expect(spans.filter(({ isStopped }) => !isStopped)).toHaveLength(5);
     for (const { start, end } of spans.slice(0, 2)) expect(end - start).toBeCloseTo(100, -1);

@@ -2,9 +2,9 @@
  * The scheduler of `verify` and `chaos`: one queue of jobs, and an optional deadline.
  *
  * A job does a fixed amount of work, however long that takes on this machine. The scheduler decides
- * only when it starts: generated tests first, and then scripts on the CPU time that is left.
+ * only when it starts: generated tests first, and then fixed tests on the CPU time that is left.
  *
- * Invariant: only a deadline changes the work. It leaves out scripts that do not fit, stops the
+ * Invariant: only a deadline changes the work. It leaves out fixed tests that do not fit, stops the
  * jobs that are still running, and gives spare time to jobs that can use it.
  */
 import { setMaxListeners } from 'node:events';
@@ -17,7 +17,7 @@ import { pause } from '../wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
 
 /** The kinds of jobs, in the order in which they start. A `repeat` gets only spare time. */
-const jobKinds = ['generated', 'script', 'repeat'] as const;
+const jobKinds = ['generated', 'fixed', 'repeat'] as const;
 
 export interface Job {
   readonly name: string;
@@ -152,13 +152,13 @@ export class Scheduler {
     if (this.error !== undefined) throw this.error;
   }
 
-  /** Returns the first job if it may start, or else a script that can fill the wait. */
+  /** Returns the first job if it may start, or else a fixed test that can fill the wait. */
   private admitted(first: Job, admission: Admission): Job | undefined {
     if (admission.admits(isGenerated(first), this.runningCounts)) return first;
     // Under a time limit, the order of the jobs decides which of them get their work done.
     if (!isGenerated(first) || this.endMs < Infinity) return undefined;
-    const script = this.next(this.queue.filter(({ kind, budget }) => kind === 'script' && !budget));
-    return script && admission.admitsBackfill(this.runningCounts) ? script : undefined;
+    const filler = this.next(this.queue.filter(({ kind, budget }) => kind === 'fixed' && !budget));
+    return filler && admission.admitsBackfill(this.runningCounts) ? filler : undefined;
   }
 
   private async untilChange(): Promise<void> {

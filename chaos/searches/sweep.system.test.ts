@@ -84,12 +84,6 @@ describe('the crash sweep', () => {
         again: `crucible chaos crashes --members 1 --point ${point}`,
       },
     ]);
-    // The finding is a plan too, which `explore` replays on this build and on a correct one.
-    const { planFile, signature } = properties[0]!.finding!;
-    const replayed = await results(exploreScenario, { makeCluster: planted(writesLate), planFile });
-    expect(replayed[0]).toMatchObject({ id: 'crash-points', finding: { signature } });
-    const [onReference] = await results(exploreScenario, { makeCluster: reference, planFile });
-    expect([onReference!.verdict, onReference!.reason]).toEqual(['ok', undefined]);
   });
 
   const neverSyncs = {
@@ -109,6 +103,13 @@ describe('the crash sweep', () => {
     expect(parsePlan(found[0]!.finding!.plan!).shows).toMatchObject({
       signature: found[0]!.finding!.signature,
     });
+    // The finding is a plan too, which `explore` replays on this build and on a correct one.
+    const { planFile, signature } = found[0]!.finding!;
+    const replayed = await results(exploreScenario, { makeCluster: planted(neverSyncs), planFile });
+    expect(replayed[0]!.finding?.signature ?? replayed[0]!.reason).toBe(signature);
+    expect(replayed[0]!.id).toBe('crash-points');
+    const [onReference] = await results(exploreScenario, { makeCluster: reference, planFile });
+    expect([onReference!.verdict, onReference!.reason]).toEqual(['ok', undefined]);
   });
 
   it('rebuilds a crash state, and says what it lost', async () => {

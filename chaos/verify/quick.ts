@@ -144,7 +144,7 @@ function fullRunNote({ target, profile = 'etcd' }: PartOptions): string {
   const onOwnClusters = [
     'partitions and pauses',
     'crashes at file system calls',
-    counted(scripts.length, 'scripted situation'),
+    counted(scripts.length, 'situation'),
   ];
   const parts = [
     counted(CASES_DEFAULT, 'generated case'),

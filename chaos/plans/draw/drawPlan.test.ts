@@ -54,7 +54,11 @@ describe('generated plans', () => {
   it.each(['power', 'pause', 'partition'])('are the same without %s, less its steps', (name) => {
     const expected = drawn.map((plan) => ({
       ...plan,
-      steps: plan.steps.filter(({ f }) => f !== name),
+      steps: plan.steps
+        .filter(({ f }) => f !== name)
+        .map((step) =>
+          'fault' in step && step.fault?.f === name ? { ...step, fault: undefined } : step,
+        ),
     }));
     expect(expected).not.toEqual(drawn);
     expect(sample(scopeOf(featureNames.filter((other) => other !== name)), 30)).toEqual(
@@ -178,6 +182,9 @@ describe('a plan file', () => {
     [withStep({ f: 'leaseRevoke', value: { lease: String(2n ** 63n) } }), 'a 64-bit lease id'],
     [withStep({ f: 'force', members: [] }), 'must be a list of members'],
     ['[]', 'not a plan'],
+    [withStep({ f: 'traffic', ms: 1 }), 'steps[0] is "traffic", which needs a cluster with'],
+    [withStep({ f: 'power', state: 'half' }), 'steps[0].state is "half", but must be a crash'],
+    [withStep({ f: 'recover', fault: { f: 'kill', call: 'open' } }), 'steps[0].fault.call is'],
     [withStep({ f: 'jump' }), 'steps[0].f is "jump", but must be one of range, put'],
     [withStep({ f: 'put', key: 'a' }), 'steps[0].value is missing, but must be an object'],
     [withStep({ f: 'kill', membr: 1 }), 'steps[0] has the unknown field "membr"'],

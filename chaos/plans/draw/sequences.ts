@@ -202,6 +202,9 @@ export function confineToOwnKeys(step: Step): Step {
 
 /** Makes a step safe for a live cluster: confined to our keys, with a single correct response. */
 export function forLiveCluster(step: Step): Step {
+  // A negative id is outside the range that a run may use.
+  if (step.f === 'leaseRevoke' && step.value.lease.startsWith('-'))
+    return { ...step, value: { lease: '2' } };
   const confined = confineToOwnKeys(step);
   return confined.f === 'txn'
     ? { ...confined, value: withoutUnspecifiedOrder(confined.value) }

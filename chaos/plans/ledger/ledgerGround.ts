@@ -84,7 +84,10 @@ export class LedgerGround implements AsyncDisposable {
       bed.hasFailed = result.failure !== undefined;
       if (bed.hasFailed && logDirectory) await keepLogs(bed.stage.cluster, logDirectory);
       isFit = mayReuse === true && !bed.hasFailed && !testbed.isWornOut;
-      return { ...basics, ...result };
+      // A sweep counts the faults that it injected, but a replay needs its own to prove anything.
+      const isIdle = !mayReuse && !bed.hasFailed && result.ledger?.fault === undefined;
+      const hasMissed = isIdle && plan.steps.some((step) => 'fault' in step);
+      return { ...basics, ...result, ...(hasMissed && { doubt: 'the fault was not injected' }) };
     } catch (error) {
       if (signal.aborted || isInternalError(error)) throw error;
       const doubt = (error as Error).message.split('\n', 1)[0]!;
@@ -152,7 +155,8 @@ async function runOn(
   let outcome: StepOutcome = { defect: undefined };
   while (steps.length < plan.steps.length && outcome.defect === undefined) {
     const [next, ran] = await runNext(testbed, plan.steps.slice(steps.length), model);
-    outcome = next;
+    // A defect may show only in a step after its fault.
+    outcome = { ...outcome, ...next };
     steps.push(...ran);
   }
   const isExcused =

@@ -30,7 +30,7 @@ export interface StepOutcome {
   readonly counts?: Readonly<Record<string, number>>;
 }
 
-/** The outcome of a plan's last step, and what its cluster has shown. */
+/** The outcomes of a plan's steps, of which the later ones prevail, and what its cluster showed. */
 export interface LedgerOutcome extends StepOutcome {
   readonly clusterName: string;
   /** A defect in a state that only POSIX allows, unless the plan asks for such states. */

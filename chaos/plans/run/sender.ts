@@ -308,7 +308,8 @@ function needsLogin({ reason }: Failure): boolean {
 function replyOf(failure: Failure): Reply<never> {
   const { type, code, error, reason } = failure;
   if (reason === 'noSpace') return { type: 'full', error };
-  if (reason === 'tooManyRequests' || reason === 'isLearner') return { type: 'void', error };
+  if (reason === 'tooManyRequests' || reason === 'isLearner' || reason === 'blocked')
+    return { type: 'void', error };
   if (isUnsupported(failure)) return { type: 'void', error, isUnsupported: true };
   if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
   const isDenial = denials.has(reason);

@@ -147,7 +147,18 @@ function isIgnorable({ plan, failure: { symptom, step, reply, ignored } }: Defec
   if (step === undefined || reply?.type !== 'served' || ignored !== undefined) return false;
   if (commonSymptoms.includes(symptom)) return true;
   const isWrite = step.f === 'put' || step.f === 'delete';
-  return isWrite && plan.steps.every((one) => isUsual(new Set(traitsOfStep(one))));
+  return isWrite && hasOnlyUsualSteps(plan);
+}
+
+function hasOnlyUsualSteps({ steps }: Plan): boolean {
+  return steps.every((one) => isUsual(new Set(traitsOfStep(one))));
+}
+
+/** If only a final read is unusual, that is avoided, and not the plain writes before it. */
+function withFailingRead({ plan, failure: { step } }: Defect): Pick<Defect, 'plan'> {
+  const isFinalRead = step !== undefined && !plan.steps.includes(step);
+  if (!isFinalRead || !hasOnlyUsualSteps(plan)) return { plan };
+  return { plan: { ...plan, steps: [...plan.steps, step] } };
 }
 
 /**
@@ -159,7 +170,7 @@ export function avoiding(defects: readonly Defect[], plan: Plan): Plan {
     ({ replays }) => replays.runs > 0 && replays.failures === replays.runs,
   );
   const ignores = [...new Set(certain.filter(isIgnorable).map(({ failure }) => failure.symptom))];
-  const avoided = certain.filter((defect) => !isIgnorable(defect));
+  const avoided = certain.filter((defect) => !isIgnorable(defect)).map(withFailingRead);
   return { ...withoutPlansOf(avoided, plan), ...(ignores.length > 0 && { ignores }) };
 }
 

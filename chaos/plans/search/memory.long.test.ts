@@ -109,8 +109,8 @@ it('a stored defect does not cover another one with the same symptom and feature
     first.results,
   );
   expect([first.fresh, second.fresh]).toEqual([
-    ['explore:wrong:users'],
-    ['explore:wrong:users:deleteRole'],
+    ['explore:rule-wrong:users'],
+    ['explore:rule-wrong:users:deleteRole'],
   ]);
 });
 
@@ -127,7 +127,7 @@ it('a stored defect that needs a restart does not cover the same failure without
         results,
       )
     ).fresh,
-  ).toEqual(['explore:wrong']);
+  ).toEqual(['explore:rule-wrong']);
 });
 
 it('a stored defect does not cover the same failure after fewer steps of its kind', async () => {
@@ -140,7 +140,7 @@ it('a stored defect does not cover the same failure after fewer steps of its kin
   const { results } = await night('1', afterKills(2));
   expect((await night('2', afterKills(2), results)).fresh).toEqual([]);
   expect((await night('2', afterKills(1), results)).fresh).toEqual([
-    'explore:wrong:restart:other-1',
+    'explore:rule-wrong:restart:other-1',
   ]);
 });
 
@@ -167,7 +167,7 @@ it('a stored defect is not new when its operation is sent in a transaction', asy
       : undefined;
   const { results } = await night('1', alone);
   expect((await night('2', either(alone, inside), results)).fresh).toEqual([]);
-  expect((await night('2', inside, results)).fresh).toEqual(['explore:wrong-txn']);
+  expect((await night('2', inside, results)).fresh).toEqual(['explore:rule-wrong-txn']);
 });
 
 it.each([

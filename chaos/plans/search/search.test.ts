@@ -192,7 +192,10 @@ describe('a failure whose retries do not finish', () => {
     const [result] = resultsOf(search, scope, 0);
     expect(result).toMatchObject({ verdict: 'unknown' });
     expect(result!.reason).toMatch(/^a failure could not be confirmed.*: x; expected: y/);
-    expect(readPlan(search.register.unconfirmed[0]!.planFile)).toEqual(plan);
+    expect(readPlan(search.register.unconfirmed[0]!.planFile)).toEqual({
+      ...plan,
+      isUnfinished: true,
+    });
     expect(search.doubts.map(({ reason }) => reason).join()).not.toContain('did not recur');
   });
 

@@ -77,6 +77,8 @@ export class Search {
   /** The features of each case that reached a verdict. */
   readonly coverage: ReadonlySet<FeatureName>[] = [];
   readonly controls = new Map<Defect, Controls>();
+  /** How many of the doubts are failures that had to recur, and did not. */
+  unrepeatedCount = 0;
   /** The failures that are being shrunk. */
   private readonly suspects = new Set<Counterexample>();
   private startedCount = 0;
@@ -295,6 +297,7 @@ export class Search {
     const reason = await this.register.record(...given);
     if (reason === undefined) return;
     this.totals.cases -= 1;
+    this.unrepeatedCount += 1;
     this.doubts.push({ reason, lines: given[0].lines });
   }
 }

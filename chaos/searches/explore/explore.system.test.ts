@@ -67,6 +67,43 @@ it.each(versionsWith('plan.json').filter((version) => version !== 'c5da816a'))(
   },
 );
 
+describe('faults of steps', () => {
+  if (process.platform !== 'linux') return it.todo('skipped: the gate on file calls needs Linux');
+
+  it('leave the reference intact, and each takes effect', async () => {
+    const plan = readPlan(storedBy('69e9a6f0', 'faults.json'));
+    const { failure, doubt, lines } = await run(plan, reference);
+    expect({ failure, doubt }).toEqual({});
+    for (const effect of [
+      /gets a kill at a call to sync/,
+      /gets an I\/O error at a call to write/,
+      /drop [1-9]\d* messages?/,
+      /kill m\d after the first of/,
+      /drop all traffic to/,
+      /cut the power of m1, m2 and m3/,
+    ])
+      expect(lines.join('\n')).toMatch(effect);
+  });
+
+  it('run in a stored plan of the crash sweep', async () => {
+    const plan = readPlan(storedBy('69e9a6f0', 'ledger.json'));
+    const { failure, doubt, ledger } = await run(plan, reference);
+    expect({ failure, doubt }).toEqual({});
+    expect(ledger?.fault).toBeDefined();
+  });
+
+  it.each([
+    ['power', expect.any(String)],
+    ['kill', undefined],
+  ] as const)('show a missing sync only if the power fails: %s', async (f, symptom) => {
+    const withoutSyncs: MakeCluster = (directory, options) =>
+      reference(directory, { ...options, fileCalls: true, disks: 'logged-lying' });
+    const steps = [op.put('a', '1'), { ...op.put('a', '2'), fault: { f } }, op.range('a')];
+    const { failure, doubt } = await run({ cluster: { members: 1 }, steps }, withoutSyncs, 8_000);
+    expect({ symptom: failure?.symptom, doubt }).toEqual({ symptom });
+  });
+});
+
 it('the reference passes a raw streamed read of a binary key', async () => {
   const request = { key: Buffer.from([0x61, 0xff]), rangeEnd: Buffer.alloc(0) };
   const steps = [op.put('a\udcff', '1'), { f: 'call', rpc: 'rangeStream', request }] as const;

@@ -120,7 +120,7 @@ export class Part {
   }
 
   private adapted(plan: Plan, known: readonly Defect[]): Plan {
-    // Most reads have no upper bound. If a store gets those wrong, they are bounded and not dropped.
+    // Most reads have no upper bound. If a store gets those wrong, they get one and stay.
     const needsBounds = known.some(isOpenRangeFailure);
     const steps = plan.steps.map((step) => {
       if (this.options.isLive) return forLiveCluster(step);

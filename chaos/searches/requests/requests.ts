@@ -65,6 +65,8 @@ const FINDINGS_MAX = 12;
 /** Even a run whose time the user chose compares this many sequences with the model. */
 const TIMED_SEQUENCES = 10;
 const SHRINK_MS = 60_000;
+/** Each failure that does not recur costs several retries, so the search gives up after these. */
+const UNREPEATED_MAX = 4;
 /** Others may keep a live cluster busy, so its silence is no finding, and is not waited for. */
 const LIVE_PATIENCE_MS = 2_000;
 
@@ -193,7 +195,8 @@ async function searchRequests(
   const found: Found = { parts: all, partOfCase: new Map(), isLive: scope.isLive };
   const describe = (): string => {
     const total = (countOf: (part: Part) => number): string => groupDigits(sum(all.map(countOf)));
-    return `requests: ${total(({ answered }) => answered)} in ${total(({ counts }) => counts.sequences)} sequences`;
+    const sequences = total(({ counts }) => counts.sequences);
+    return `requests: ${total(({ answered }) => answered)} in ${sequences} sequences`;
   };
   const current = (): Part | undefined => all.find(({ isOver }) => !isOver);
   const search: Search = new Search({
@@ -206,6 +209,7 @@ async function searchRequests(
     cases: () =>
       current() !== undefined &&
       !hangsWithoutFaults(search) &&
+      search.unrepeatedCount < UNREPEATED_MAX &&
       reportedDefects(search, found).length < findingsMax,
     sizes: [...scope.features.keys()],
     mayReuse: true,

@@ -168,7 +168,8 @@ function summaryOf(
   const doubt =
     (!part.isOver && stopReason) ||
     silenceIn(part) ||
-    (unconfirmed && describeUnconfirmed(unconfirmed));
+    (unconfirmed && describeUnconfirmed(unconfirmed)) ||
+    (!part.isOver && search.unrepeatedCount > 0 && search.doubts.at(-1)!.reason);
   if (doubt) return inconclusive(check, evidence, doubt);
   // Fixed sequences that were left out must prevent a pass, even if no random one is needed.
   const pass = passed(

@@ -65,7 +65,7 @@ describe('the random request test', () => {
     expect(signatures(await search({ catchUpMs: 1_200 }))).toEqual(['stale']);
   });
 
-  it.concurrent('reports range reads that are always incomplete as wrong, not as data loss', async () => {
+  it.concurrent('reports always incomplete range reads as wrong, not as data loss', async () => {
     const found = signatures(await search({ returnsEmptyRanges: true }));
     expect(found).toContain('wrong-response:kvs-of-range');
     expect(found.filter((signature) => /^(?:stale|lost|missing)/.test(signature))).toEqual([]);

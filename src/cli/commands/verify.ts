@@ -106,7 +106,7 @@ const flags = {
     parse: nameListParser('workload', [...workloadNames, API_SERVER_TEST_NAME]),
   },
   '--situation <names>': {
-    help: 'situations (scripted tests, each on a new cluster) to run (default: all short ones)',
+    help: 'situations (fixed tests, each on a new cluster) to run (default: all short ones)',
     parse: nameListParser('situation', situationNames),
   },
   '--only <parts>': {

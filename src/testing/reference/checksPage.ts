@@ -156,7 +156,7 @@ function situationBlocks(): readonly string[] {
   const names = situations.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
   return [
     '## Situations',
-    'A situation is a scripted test on its own cluster. A default `crucible verify` runs all ' +
+    'A situation is a fixed test on its own cluster. A default `crucible verify` runs all ' +
       'that take less than two minutes. `crucible verify --list` says what each one checks, and ' +
       '`--situation` selects them by name:',
     `${codeList(names)}.`,

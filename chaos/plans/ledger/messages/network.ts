@@ -1,4 +1,4 @@
-/** The network of the steps at Raft messages: it applies the current rule to each message, and one trigger. */
+/** Applies a ledger step's rule to each Raft message, and fires its trigger once. */
 import { crashMember } from '../../../faults/fileCallTrap';
 import type { RaftMessage } from '../../../intercepted';
 import type { KillAtMessage } from '../../faults/shapes';
