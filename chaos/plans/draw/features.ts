@@ -47,6 +47,8 @@ export interface Feature {
   readonly isForKubernetes?: boolean;
   /** `low`: it is quick and hinders no other feature. `peers`: it needs several members. */
   readonly cost?: 'low' | 'peers';
+  /** An earlier feature in whose cases this one is not drawn. */
+  readonly excludes?: string;
   readonly steps?: (setting: Setting) => fc.Arbitrary<readonly Step[]>;
   readonly episode?: (setting: Setting) => fc.Arbitrary<Episode>;
 }
@@ -225,7 +227,7 @@ export const features = tableOf({
   power: faultFeature('power', 'power', 'kill'),
   // `faults/draw.ts` gives the faults of these two features to the steps of the others.
   fileCalls: { needs: ['fileCalls', 'kill'], isForKubernetes: true },
-  messages: { cost: 'peers', needs: ['messages', 'kill'], isForKubernetes: true },
+  messages: { cost: 'peers', needs: ['messages', 'kill'], excludes: 'tls', isForKubernetes: true },
   damage: {
     cost: 'peers',
     needs: ['files', 'kill', 'rejoin'],

@@ -133,6 +133,13 @@ export class FaultSteps {
     if (text !== '') scene.lines.push(text);
     this.resolve(step, { ...step, fault: withState(fault, states) }, states);
     await members.restart(crashed.map((name) => scene.names.indexOf(name)));
+    if (crashed.length > 0) await this.assertAgreement();
+  }
+
+  /** Later steps could overwrite a difference, or be blamed for it. */
+  private async assertAgreement(): Promise<void> {
+    const { members, contents, requester } = this.parts;
+    if (!requester.contention.isActive) await contents.assertAgreement(members.serving);
   }
 
   /** A damaged member may refuse to serve, but must not serve wrong keys. It is then replaced. */
@@ -144,6 +151,8 @@ export class FaultSteps {
     const name = scene.names[member]!;
     // Raft survives a damaged file only on a minority.
     if (members.serving.length < 3 || !members.serving.includes(member)) return;
+    await requester.contention.finish();
+    await this.assertAgreement();
     const random = new Random(String(seed));
     const directory = scene.cluster.dataDirectory!(name);
     const files = (await dataFiles(directory)).filter(

@@ -19,7 +19,7 @@ import { INCIDENTAL } from '../../../reports/diagnosis/upstreamIssue';
 import { counted, listed } from '../../../src/basics/words';
 import { crashFinding, panicFields } from '../../checks/crash';
 import type { Scope } from '../draw/drawPlan';
-import { featureNames } from '../draw/features';
+import { featureNames, features } from '../draw/features';
 import { hasFault, type Step } from '../format/plan';
 import { planText, type Shown } from '../format/planFile';
 import { needsRoot } from '../format/requestFeatures';
@@ -92,8 +92,8 @@ function traitsOf({ plan, used, replays, failure: { step, ignored } }: Defect): 
   const isNarrowed = replays.runs === 0 && ignored !== undefined && step !== undefined;
   const steps = isNarrowed ? causesOfServing(step, plan.steps) : plan.steps;
   const isNested = steps.flatMap(featuresOfStep).includes('nesting');
-  const features = [...used].filter((name) => name !== 'nesting' || isNested);
-  return [...features, ...traitsOfCluster(plan.cluster), ...traitsOfSteps(steps)];
+  const names = [...used].filter((name) => name !== 'nesting' || isNested);
+  return [...names, ...traitsOfCluster(plan.cluster), ...traitsOfSteps(steps)];
 }
 
 export function detailsOf(defect: Defect): FindingDetails {
@@ -201,6 +201,7 @@ function pairsOf(
     featureNames
       .slice(i + 1)
       .filter((b) => together.some((names) => names.includes(a) && names.includes(b)))
+      .filter((b) => features[b].excludes !== a)
       .map((b) => [a, b] as const),
   );
   const missing = pairs.filter(([a, b]) => !coverage.some((used) => used.has(a) && used.has(b)));

@@ -7,7 +7,7 @@ import type { Unsynced } from '../../crashState';
 import { featuresOf } from '../format/requestFeatures';
 import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from './plainerSteps';
 import { Shrinker, type Edit } from './shrinker';
-import { encode } from '../format/shapes';
+import { encode, without } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
 import {
   hasFault,
@@ -64,7 +64,10 @@ export async function shrinkPlan(
   await shrinker.tryEach([keeping((_, isLast) => isLast)]);
   await shrinker.tryAny((plan) => smallerClusters(plan, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
-  await shrinker.tryEach([keeping((step, isLast) => isLast || changesState(step))]);
+  await shrinker.tryEach([
+    withLastFaultOnly,
+    keeping((step, isLast) => isLast || changesState(step)),
+  ]);
   await shrinker.tryEach(
     kindsOf(shrinker.best.steps).map((kind) => keeping((step) => kindOf(step) !== kind, 2)),
   );
@@ -110,6 +113,13 @@ function keeping(isKept: (step: Step, isLast: boolean) => boolean, removedMin = 
     const steps = plan.steps.filter((step, i, { length }) => isKept(step, i === length - 1));
     return steps.length <= plan.steps.length - removedMin ? { ...plan, steps } : undefined;
   };
+}
+
+/** Every fault of a step takes a restart or a wait, so later attempts are quicker without them. */
+function withLastFaultOnly(plan: Plan): Plan | undefined {
+  const earlier: readonly Step[] = plan.steps.filter((step) => 'fault' in step).slice(0, -1);
+  const steps = plan.steps.map((step) => (earlier.includes(step) ? without(step, 'fault') : step));
+  return earlier.length > 0 ? { ...plan, steps } : undefined;
 }
 
 function changesState(step: Step): boolean {
