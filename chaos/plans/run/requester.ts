@@ -229,7 +229,7 @@ export class Requester {
       const reply = await this.sendAlone({ step, member: members.serving[0]! }, true);
       if (reply.type !== 'served')
         return void scene.lines.push(
-          `${count} puts of ${padding} bytes; the last -> ${describeReply(reply)}`,
+          `${counted(count, 'put')} of ${padding} bytes; the last -> ${describeReply(reply)}`,
         );
       // etcd measures its database only when it commits, every 100 ms.
       if (count * padding > quotaBytes) await scene.sleep(60);

@@ -74,7 +74,7 @@ export function storyOf(defect: Defect): readonly TraceLine[] {
   return [describeReplays(defect), ...unfinishedNote(defect), ...trace];
 }
 
-export function unfinishedNote({ plan }: Defect): readonly string[] {
+function unfinishedNote({ plan }: Defect): readonly string[] {
   return plan.isUnfinished
     ? ['Its shrinking was cut short. To continue that, run it with --plan.']
     : [];

@@ -77,7 +77,7 @@ function simplerFaults<Fault extends StepFault | LastingFault>(
 }
 
 /** Returns variants of a request, each with one option or operation removed. */
-export function simplerRequests(request: { readonly f: string }): readonly TxnOperation[] {
+function simplerRequests(request: { readonly f: string }): readonly TxnOperation[] {
   if (!isTxnOperation(request)) return [];
   return simplerOperations(request).filter((txn) => txn.f !== 'txn' || hasOperations(txn.value));
 }

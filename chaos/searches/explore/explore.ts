@@ -6,7 +6,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { groupDigits, type CheckResult } from '../../../reports';
+import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
@@ -78,7 +78,7 @@ async function explore(
   const { makeCluster, planFile } = context;
   const admission = new Admission(thisMachine());
   const place = { makeCluster, live, directory, seed: context.seed, signal: stop };
-  const ground = new Ground({ ...store, ...scope, ...place });
+  await using ground = new Ground({ ...store, ...scope, ...place });
   const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
@@ -132,6 +132,6 @@ async function explore(
 }
 
 function describeProgress({ totals, defects }: Search): string {
-  const shrinking = totals.attempts === 0 ? '' : `, ${groupDigits(totals.attempts)} runs to shrink`;
-  return `${groupDigits(totals.cases)} cases, ${counted(defects.length, 'defect')}${shrinking}`;
+  const shrinking = totals.attempts === 0 ? '' : `, ${counted(totals.attempts, 'run')} to shrink`;
+  return `${counted(totals.cases, 'case')}, ${counted(defects.length, 'defect')}${shrinking}`;
 }
