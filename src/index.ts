@@ -41,7 +41,9 @@ import {
   type Counterexample,
   type CounterexampleOptions,
   type Model,
+  type RuleResult as FullRuleResult,
   type Verdict,
+  type Violation,
 } from '../models';
 import {
   requireHistory,
@@ -165,4 +167,3 @@ export type {
   WatchLog,
   WritableFormat,
 } from './history';
-import type { RuleResult as FullRuleResult, Violation } from '../models';

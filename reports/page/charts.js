@@ -1,6 +1,15 @@
 /** Draws throughput, latency and other time series with uPlot, over shaded fault windows. */
-import { axisOf, element, fitCanvas, formatTime, gutterRight, shadeFaults } from './view.js';
-import { textFont, themeColour, tickSpace } from './view.js';
+import {
+  axisOf,
+  element,
+  fitCanvas,
+  formatTime,
+  gutterRight,
+  shadeFaults,
+  textFont,
+  themeColour,
+  tickSpace,
+} from './view.js';
 
 const rowHeight = 17;
 const rowsMax = 4;

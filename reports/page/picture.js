@@ -5,8 +5,18 @@
  * The canvas covers only the viewport. Hidden rows and bars that fall into an already drawn pixel
  * are skipped, so a redraw costs about the same for 10 and for 100,000 operations.
  */
-import { axisOf, darkTheme, element, fitCanvas, formatTime, onceAFrame } from './view.js';
-import { shadeFaults, themeColour, ticksOf, tickSpace } from './view.js';
+import {
+  axisOf,
+  darkTheme,
+  element,
+  fitCanvas,
+  formatTime,
+  onceAFrame,
+  shadeFaults,
+  themeColour,
+  ticksOf,
+  tickSpace,
+} from './view.js';
 
 const outcomes = [
   ['ok', 'ok'],

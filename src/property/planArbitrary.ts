@@ -5,8 +5,7 @@
  * faults and the next only one. Each kind reaches states that a uniform mix rarely would.
  */
 
-import fc from 'fast-check';
-import type { Arbitrary, Random } from 'fast-check';
+import fc, { type Arbitrary, type Random } from 'fast-check';
 
 import type { ValueArbitrary } from './arbitrary';
 import type { BuiltInFault } from './faults';

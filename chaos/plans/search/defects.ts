@@ -127,13 +127,13 @@ export function explains(defect: Sighting, { failure, used }: Sighting): boolean
     ...(used.has('snapshot') ? ['restart'] : []),
     ...(isOfState ? ofRequest : []),
   ];
-  // Only the failing request itself can have a defect of nested transactions.
-  const isNested = (step: Step | undefined): boolean =>
-    step !== undefined && traitsOfStep(step).includes('txn: nested');
+  const ingredients = ingredientsOf(defect.used);
+  // Only the failing request itself can have a defect of nesting, or of plain open-ended reads.
+  const decisive = ['txn: nested', ...(ingredients.length === 0 ? ['range to the end'] : [])];
+  const needed = own ? traitsOfStep(own).filter((trait) => decisive.includes(trait)) : [];
   return (
-    ingredientsOf(defect.used).every((name) => present.includes(name)) &&
-    optionsOf(defect.failure).every((option) => traits.includes(option)) &&
-    (!isNested(defect.failure.step) || isNested(failure.step))
+    ingredients.every((name) => present.includes(name)) &&
+    [...optionsOf(defect.failure), ...needed].every((trait) => traits.includes(trait))
   );
 }
 

@@ -93,14 +93,14 @@ describe('faults of steps', () => {
   });
 
   it.each([
-    ['power', expect.any(String)],
-    ['kill', undefined],
-  ] as const)('show a missing sync only if the power fails: %s', async (f, symptom) => {
+    ['power', true],
+    ['kill', false],
+  ] as const)('show a missing sync only if the power fails: %s', async (f, fails) => {
     const withoutSyncs: MakeCluster = (directory, options) =>
       reference(directory, { ...options, fileCalls: true, disks: 'logged-lying' });
     const steps = [op.put('a', '1'), { ...op.put('a', '2'), fault: { f } }, op.range('a')];
     const { failure, doubt } = await run({ cluster: { members: 1 }, steps }, withoutSyncs, 8_000);
-    expect({ symptom: failure?.symptom, doubt }).toEqual({ symptom });
+    expect({ fails: failure !== undefined, doubt }).toEqual({ fails });
   });
 });
 
