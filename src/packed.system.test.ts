@@ -90,7 +90,7 @@ describe('the packed tarball', () => {
   it('contains no tests, sources or build-only files', () => {
     const unwanted = /\.(?:test|property|chaos)\.|\/testing|tsbuildinfo|\.map$/;
     const sources =
-      /^(?:bench|src|models|chaos(?!\/(?:stores|suite\/plans)\/|.*\.pl$|.*\/helpers\.sh$)|\.)/;
+      /^(?:bench|src|models|chaos(?!\/(?:stores|plans\/saved)\/|.*\.pl$|.*\/helpers\.sh$)|\.)/;
     const packaged = files.filter((path) => !/^docs\/(?:example|recipes)\//.test(path));
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
     expect(files).toContain('chaos/targets/fileCalls/gate.pl');

@@ -139,8 +139,10 @@ async function compare(
 ): Promise<Pick<RunReport, 'properties' | 'baseline'>> {
   const { targets, planFile, seed, planCount, runTests, progress } = options;
   const onProgress = (text: string): void => progress.update(text);
-  const plans =
+  const given =
     planFile === undefined ? sequentialPlans(builds, seed, planCount) : [readPlan(planFile)];
+  // The clients of a ledger work concurrently, so their responses differ from run to run.
+  const plans = given.filter(({ cluster }) => cluster.ledger === undefined);
   const directory = join(options.directory, 'responses');
   const responses = await compareResponses({
     builds,
@@ -183,7 +185,7 @@ async function compare(
     ...withTrials(results.target, trials),
     ...crashes.flatMap(({ trial, result }) => (trial.outcome === 'regression' ? [result] : [])),
     ...(options.failsOnChange ? changeResults(changes) : []),
-    comparedResult(trials, responses, plans.length),
+    comparedResult(trials, responses, plans.length, plans.length === given.length),
   ];
   const findings = [...trials, ...crashes.map(({ trial }) => trial)];
   return { properties, baseline: { target: builds.baseline.report, findings, responses: changes } };

@@ -76,6 +76,7 @@ export function comparedResult(
   trials: readonly Trial[],
   { counts, doubt }: ComparedResponses,
   planCount: number,
+  needsResponses = true,
 ): CheckResult {
   const evidence = { counts: { ...counts, findings: trials.length } };
   const untried = trials.filter(({ outcome }) => outcome === 'untried');
@@ -86,7 +87,8 @@ export function comparedResult(
       `the responses to ${counts.plans} of ${counted(planCount, 'plan')} were compared: ${doubt}`,
   ].filter(Boolean);
   if (reasons.length > 0) return inconclusive(comparedCheck, evidence, reasons.join('; '));
-  return passed(needing(comparedCheck, { plans: planCount }), evidence);
+  const needed = { plans: planCount, responses: Number(needsResponses) };
+  return passed(needing(comparedCheck, needed), evidence);
 }
 
 /** A crash that only one build has is a finding, and its requests may be a vulnerability. */

@@ -65,6 +65,25 @@ it('a search whose cases have no verdict gives up, and is inconclusive', async (
   ]);
 });
 
+it('a crash that only a shrinking attempt shows is reported too', async () => {
+  const crash = { process: 'm1', exit: 'exit code 2', isPanic: true };
+  const crashing: Defect = (step, before) =>
+    step.f === 'hashKv' ? (before.length > 0 ? 'after a step' : 'alone') : undefined;
+  const search = new Search({
+    ground: stubGround(crashing, { crash }),
+    choose: () => ({
+      plan: { cluster: { members: 1 }, steps: [{ f: 'status' }, { f: 'hashKv' }] },
+    }),
+    sizes: [1],
+    cases: 1,
+    directory,
+    signal: new AbortController().signal,
+  });
+  await search.run();
+  const symptoms = search.defects.map(({ failure }) => failure.symptom);
+  expect(symptoms).toEqual(['rule:after a step', 'rule:alone']);
+});
+
 it('a failure shrinks to the members, flags and steps that it needs', async () => {
   const { search, results } = await searchWith((step, before, plan) =>
     plan.cluster.flags?.includes('--b') ? after('kill', 'compact')(step, before, plan) : undefined,
@@ -194,7 +213,7 @@ describe('a failure whose retries do not finish', () => {
     expect(result!.reason).toMatch(/^a failure could not be confirmed.*: x; expected: y/);
     expect(readPlan(search.register.unconfirmed[0]!.planFile)).toEqual({
       ...plan,
-      isUnfinished: true,
+      ...(end === 'stop' && { isUnfinished: true }),
     });
     expect(search.doubts.map(({ reason }) => reason).join()).not.toContain('did not recur');
   });

@@ -8,7 +8,7 @@ import type { Random } from '../../random';
 import { SAMPLE_MS } from '../../schedule/admission';
 import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
-import type { Plan } from '../format/plan';
+import { hasFault, type Plan } from '../format/plan';
 import { planAsRun, type CaseResult } from '../run/caseResult';
 
 import type { Failure } from '../run/failure';
@@ -73,7 +73,7 @@ export class Search {
   readonly register: Register;
   /** The cases that ended without a verdict. */
   readonly doubts: { readonly reason: string; readonly lines: readonly string[] }[] = [];
-  readonly totals = { cases: 0, answered: 0, compared: 0, denied: 0, attempts: 0 };
+  readonly totals = { cases: 0, answered: 0, compared: 0, denied: 0, attempts: 0, faults: 0 };
   /** The features of each case that reached a verdict. */
   readonly coverage: ReadonlySet<FeatureName>[] = [];
   readonly controls = new Map<Defect, Controls>();
@@ -81,6 +81,8 @@ export class Search {
   unrepeatedCount = 0;
   /** The failures that are being shrunk. */
   private readonly suspects = new Set<Counterexample>();
+  /** Crashes that the shrinking of another failure has run into. No case may show them again. */
+  private readonly sideCrashes = new Map<string, Counterexample>();
   private startedCount = 0;
 
   constructor(private readonly options: SearchOptions) {
@@ -204,7 +206,8 @@ export class Search {
     await this.record(found, noReplays, { caseNumber, earlier: { names: [] } });
   }
 
-  private count({ doubt, counts, used, lines }: CaseResult): void {
+  private count({ doubt, counts, used, lines, steps = [], stepCount }: CaseResult): void {
+    this.totals.faults += steps.slice(0, stepCount).filter(hasFault).length;
     this.totals.answered += counts.answered;
     this.totals.compared += counts.compared;
     this.totals.denied += counts.denied;
@@ -247,8 +250,10 @@ export class Search {
     this.options.onProgress?.();
     const result = await this.options.ground.run(plan, { ...options, isKnown });
     const { failure, isReused, doubt = failure?.kind.failureTitle } = result;
-    if (failure?.symptom !== symptom) return { isReused, ...(doubt !== undefined && { doubt }) };
-    return { isReused, found: { ...result, failure, plan: planAsRun(plan, result) } };
+    const found = failure && { ...result, failure, plan: planAsRun(plan, result) };
+    if (found?.failure.symptom === symptom) return { isReused, found };
+    if (found?.failure.crash !== undefined) this.sideCrashes.set(found.failure.symptom, found);
+    return { isReused, ...(doubt !== undefined && { doubt }) };
   }
 
   private investigationOf(first: Counterexample): Investigation {
@@ -278,6 +283,10 @@ export class Search {
       throw error;
     } finally {
       this.suspects.delete(first);
+    }
+    for (const [symptom, found] of this.sideCrashes) {
+      this.sideCrashes.delete(symptom);
+      if (!this.isKnown(found.failure, found.used)) await this.examine(found, caseNumber);
     }
   }
 

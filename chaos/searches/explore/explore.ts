@@ -117,6 +117,7 @@ async function explore(
     if (search.doubts.length > 0)
       await writeFile(join(directory, 'inconclusive.txt'), doubtsText(search));
   }
+  if (search.totals.faults > 0) stage.faults.countUnrecorded('planned fault', search.totals.faults);
   const stopReason = signal.aborted
     ? stopReasonOf(signal)
     : stop.aborted
