@@ -52,7 +52,10 @@ function verify(seed: string, bugs: readonly string[], ...more: readonly string[
     { cwd: DIRECTORY, encoding: 'utf8', env: programEnvironment(), maxBuffer: 2 ** 26 },
   );
   const { properties } = JSON.parse(stdout) as RunReport;
-  const open = properties.filter(({ verdict, known }) => !known && /fail|unknown/.test(verdict));
+  // A crash at every compaction also leaves another check without evidence, as its symptom.
+  const open = properties.filter(
+    ({ verdict, known, symptomOf }) => !known && !symptomOf && /fail|unknown/.test(verdict),
+  );
   return { status, open: open.map(({ finding, reason }) => finding?.signature ?? reason) };
 }
 

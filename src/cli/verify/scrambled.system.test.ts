@@ -59,5 +59,7 @@ it('the request fuzzer does not crash on randomly corrupted responses', () =>
       progress: new ProgressLine({ isTTY: false, write: () => undefined }),
       signal: new AbortController().signal,
     });
-    expect(results.map(({ verdict }) => verdict)).toContain('fail');
+    // A random error need not recur in a replay, and its result is then inconclusive.
+    expect(results[0]).toMatchObject({ id: 'requests', counterexample: {} });
+    expect(results[0]!.verdict).not.toBe('ok');
   }));
