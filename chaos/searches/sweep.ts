@@ -10,7 +10,7 @@ import type { FaultRecord } from '../../src/history';
 import type { ClusterPlan } from '../plans/format/plan';
 import { sweepChecks, sweepOptions, type SweepName } from '../plans/ledger/sweeps';
 import type { CaseResult } from '../plans/run/caseResult';
-
+import type { Failure } from '../plans/run/failure';
 import { Ground } from '../plans/run/ground';
 import type { Defect } from '../plans/search/defects';
 import { findingOfDefect, numbered, storyOf, withPlan } from '../plans/search/results';
@@ -80,7 +80,7 @@ export class Sweep {
     private readonly context: TestContext,
     private readonly options: SweepOptions,
   ) {
-    const { clusters, faultCount, shrinkMs = SHRINK_MS } = options;
+    const { clusters, faultCount } = options;
     // The stage's own signal would not do, because it aborts when its cluster is replaced.
     const { directory = tmpdir(), signal = new AbortController().signal, onNotice } = stage.options;
     const share = faultCount / sum(clusters.map(weightOf));
@@ -105,7 +105,8 @@ export class Sweep {
       sizes: [],
       mayReuse: true,
       // The user has chosen one point, and expects to see just that again.
-      budget: context.point === undefined ? { ms: shrinkMs } : { members: 0 },
+      budget: (failure) =>
+        context.point === undefined ? { ms: this.shrinkTimeMs(failure) } : { members: 0 },
       directory,
       signal,
       onProgress: () => stage.progress(counted(this.faults, 'fault')),
@@ -169,6 +170,13 @@ export class Sweep {
         script,
       });
     });
+  }
+
+  /** Each replay of a hang waits for its whole limit, so none may take a later scenario's time. */
+  private shrinkTimeMs({ isTimeout }: Failure): number {
+    const { shrinkMs = SHRINK_MS } = this.options;
+    const leftMs = this.startMs + 1_000 * this.context.seconds - performance.now();
+    return isTimeout ? Math.min(shrinkMs, leftMs - this.stage.healLimitMs) : shrinkMs;
   }
 
   private get freeLane(): Lane | undefined {

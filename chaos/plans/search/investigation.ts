@@ -48,11 +48,11 @@ const racyFeatures: readonly FeatureName[] = [
 export class Investigation {
   /** How many runs had a verdict, and not the failure. */
   passCount = 0;
+  /** Whether a run was left out because the budget was spent. */
+  isCutShort = false;
   private readonly recurred: Counterexample[] = [];
   private readonly endMs: number;
   private membersLeft: number;
-  /** Whether a run was left out because the budget was spent. */
-  private isCutShort = false;
 
   constructor(
     private readonly first: Counterexample,
@@ -62,7 +62,7 @@ export class Investigation {
     this.membersLeft = options.budget.members;
   }
 
-  /** The shortest plan so far, for a search that is stopped. */
+  /** The shortest plan so far, for a search that is stopped or out of budget. */
   get best(): Counterexample {
     const { recurred, first } = this;
     const [best = first] = recurred

@@ -244,7 +244,7 @@ describe('a failure whose budget is spent', () => {
       choose: () => ({ plan }),
       sizes: [1],
       cases: 1,
-      budget,
+      budget: () => budget,
       directory,
       signal: new AbortController().signal,
     });

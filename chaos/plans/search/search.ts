@@ -42,7 +42,7 @@ export interface SearchOptions extends ShrinkLimits, RegisterOptions {
   /** If set, the search ignores all other failures, and ends at the first of these. */
   readonly isSought?: (failure: Failure) => boolean;
   /** What one failure may cost. Default: 300 members and four minutes. */
-  readonly budget?: Partial<Budget>;
+  readonly budget?: (failure: Failure) => Partial<Budget>;
   /** Whether plans share clusters where they can. Replays never do. Default false. */
   readonly mayReuse?: boolean;
   readonly signal: AbortSignal;
@@ -261,7 +261,7 @@ export class Search {
     return new Investigation(first, {
       ...this.options,
       run: (plan, options) => this.recurrence(plan, first.failure.symptom, options),
-      budget: { ...usualBudget, ...budget },
+      budget: { ...usualBudget, ...budget?.(first.failure) },
       hasLookahead: hasRoom !== undefined && first.failure.proven === undefined,
       mayReuse,
     });
@@ -276,7 +276,12 @@ export class Search {
       const shrunk = await investigation.shrink();
       if (shrunk !== undefined)
         await this.confirm(investigation, shrunk, { caseNumber, isShrunk: true });
-      else await this.record(first, { runs: investigation.passCount, failures: 0 }, { caseNumber });
+      else {
+        const replays = { runs: investigation.passCount, failures: 0 };
+        await this.record(investigation.isCutShort ? investigation.best : first, replays, {
+          caseNumber,
+        });
+      }
     } catch (error) {
       if (this.options.signal.aborted)
         await this.record(investigation.best, noReplays, { caseNumber });

@@ -82,7 +82,7 @@ async function searchOn(
     signal,
     // Another test reports every other failure, under a better name.
     isSought: (failure) => isAboutPermissions(failure) || failure.crash !== undefined,
-    ...(names.length > 1 && { budget: { members: SHRINK_MEMBERS_WITH_FAULTS } }),
+    ...(names.length > 1 && { budget: () => ({ members: SHRINK_MEMBERS_WITH_FAULTS }) }),
   });
   await search.run();
   const [defect] = search.defects;

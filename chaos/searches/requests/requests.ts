@@ -213,7 +213,7 @@ async function searchRequests(
       reportedDefects(search, found).length < findingsMax,
     sizes: [...scope.features.keys()],
     mayReuse: true,
-    budget: { ms: SHRINK_MS },
+    budget: () => ({ ms: SHRINK_MS }),
     directory,
     signal,
     onProgress: () => progress.update(describe()),
