@@ -90,13 +90,8 @@ export class Sweep {
       cluster,
       faultCount: share * weightOf(cluster),
     }));
-    const store = {
-      live: undefined,
-      hasOwnKeys: true,
-      fixedFlags: [],
-      isKubernetes: context.profile === 'kubernetes',
-    };
-    this.ground = new Ground({ ...context, ...store, directory, signal });
+    const isKubernetes = context.profile === 'kubernetes';
+    this.ground = new Ground({ ...context, isKubernetes, directory, signal });
     this.search = new Search({
       ground: this.ground,
       choose: (number) => this.choose(number),

@@ -45,6 +45,13 @@ export interface Effect {
 /** How long the member's other threads go on before a crash at a call. */
 const CRASH_DELAY_MS = 5;
 
+/** The fault of `chaos/faults` for each direction of a partition, and its description. */
+const partitions = {
+  in: ['deafen', 'drop all traffic to'],
+  out: ['mute', 'drop all traffic from'],
+  both: ['isolate', 'isolate'],
+} as const;
+
 /** Returns what the disk loses in a fault. After an I/O error, that is the pages which failed. */
 export function lossIn(
   { f, state, seed }: Loss,
@@ -80,13 +87,8 @@ export async function injectLasting(
       await faults[fault.f]().inject(cluster, names);
       return { text: `${fault.f} ${members}`, states: [] };
     case 'partition': {
-      const way = ({ in: 'deafen', out: 'mute', both: 'isolate' } as const)[
-        fault.direction ?? 'both'
-      ];
-      await forEachMember(names, (name) => faults[way]().inject(cluster, [name]));
-      const verb = { deafen: 'drop all traffic to', mute: 'drop all traffic from', isolate: way }[
-        way
-      ];
+      const [name, verb] = partitions[fault.direction ?? 'both'];
+      await forEachMember(names, (member) => faults[name]().inject(cluster, [member]));
       return { text: `${verb} ${members}`, states: [] };
     }
     case 'power':

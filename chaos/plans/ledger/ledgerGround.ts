@@ -15,7 +15,7 @@ import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../
 import { isNotCapable } from '../../target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import type { Plan, Step } from '../format/plan';
-import { keepLogs, type CaseResult } from '../run/caseResult';
+import { keepLogs, noCounts, type CaseResult } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 import { Pool } from '../run/pool';
 import { runMessages } from './messages/runMessages';
@@ -49,8 +49,6 @@ export interface ClusterUse {
   /** Where to keep the logs of the members if the case fails. Default: they are removed. */
   readonly logDirectory?: string;
 }
-
-const noCounts = { answered: 0, compared: 0, denied: 0 };
 
 export class LedgerGround implements AsyncDisposable {
   private readonly pool = new Pool<Bed>();

@@ -12,7 +12,7 @@ import { limitsOf, SECRET_FILE } from '../format/flags';
 import type { Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';
 import { LedgerGround, type ClusterUse, type LedgerOptions } from '../ledger/ledgerGround';
-import { keepLogs, type CaseResult } from './caseResult';
+import { keepLogs, noCounts, type CaseResult } from './caseResult';
 import { failureInLog } from './failure';
 import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
 import { Pool } from './pool';
@@ -22,13 +22,13 @@ import { Sender } from './sender';
 
 export interface GroundOptions extends LedgerOptions {
   /** The cluster that all cases share, if the run cannot start its own. */
-  readonly live: RunningCluster | undefined;
+  readonly live?: RunningCluster | undefined;
   /** Whether a new cluster has keys of its own, which the reads of a case must not see. */
-  readonly hasOwnKeys: boolean;
-  /** The flags that every member has, whatever the plan says. */
-  readonly fixedFlags: readonly string[];
+  readonly hasOwnKeys?: boolean;
+  /** The flags that every member has, whatever the plan says. Default none. */
+  readonly fixedFlags?: readonly string[];
   /** The search that runs the cases, which has its own part of a live cluster. Default explore. */
-  readonly search?: keyof typeof firstLeases;
+  readonly search?: keyof typeof firstLeases | undefined;
 }
 
 export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'>, ClusterUse {
@@ -148,7 +148,7 @@ export class Ground implements AsyncDisposable {
     prefix: string,
     leaseOffset = 0n,
   ): Promise<CaseResult> {
-    const { live, isKubernetes, fixedFlags, signal } = this.options;
+    const { live, isKubernetes, fixedFlags = [], signal } = this.options;
     const isLive = live !== undefined;
     const ownLimits = limitsOf([...fixedFlags, ...(plan.cluster.flags ?? [])]);
     const limits = isLive ? { ...ownLimits, compactsItself: true, hasSmallQuota: true } : ownLimits;
@@ -181,7 +181,7 @@ function failedStart({ cluster }: Plan, error: Error, logDirectory: string): Cas
     phase: 'steps',
     lines: [describeCluster(cluster)],
     used: new Set(featuresOfCluster(cluster)),
-    counts: { answered: 0, compared: 0, denied: 0 },
+    counts: noCounts,
   };
 }
 

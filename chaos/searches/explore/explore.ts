@@ -3,20 +3,18 @@
  * features and faults, is judged only by general checks, and shrinks if it fails.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
-import { stopReasonOf, type Stage, type TestContext } from '../../stage';
+import type { Stage, TestContext } from '../../stage';
 import { unlessAborted } from '../../wait';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { plans } from '../../plans/draw/drawPlan';
 import { fitted } from '../../plans/format/fit';
 import { readPlan } from '../../plans/format/planFile';
-import { Ground } from '../../plans/run/ground';
 import { isAccepted } from '../../plans/search/controls';
 import { Memory } from '../../plans/search/memory';
 import {
@@ -32,7 +30,7 @@ import {
   workResult,
 } from '../../plans/search/results';
 import { drawing, Search } from '../../plans/search/search';
-import { survey } from '../../plans/draw/survey';
+import { openGround } from '../../plans/search/openGround';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
@@ -65,24 +63,20 @@ async function explore(
   context: TestContext,
   work: ExploreWork,
 ): Promise<readonly CheckResult[]> {
-  const { directory = tmpdir(), signal = new AbortController().signal, onNotice } = stage.options;
   const endMs = performance.now() + context.seconds * 1_000;
   const {
     cases = context.isShort ? SHORT_CASES : CASES_DEFAULT,
     hasTime = () => performance.now() < endMs,
   } = work;
-  const { scope, ...store } = await survey(stage, context);
-  const live = scope.isLive ? stage.cluster : undefined;
-  if (live === undefined) await stage.close();
-  const stop = AbortSignal.any([signal, ...(live?.part ? [live.part.spent] : [])]);
-  const { makeCluster, planFile } = context;
+  const opened = await openGround(stage, context, EXPLORE);
+  const { scope, directory, signal } = opened;
+  await using ground = opened.ground;
+  const { planFile } = context;
   const admission = new Admission(thisMachine());
-  const place = { makeCluster, live, directory, seed: context.seed, signal: stop };
-  await using ground = new Ground({ ...store, ...scope, ...place });
   const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
-  const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal: stop });
+  const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal });
   const search: Search = new Search({
     ground,
     memory,
@@ -91,23 +85,25 @@ async function explore(
     keepsRequests: scope.isKubernetes,
     cases,
     hasTime,
-    ...(live === undefined && { hasRoom: (count: number) => admission.admitsCase(count) }),
+    ...(!scope.isLive && { hasRoom: (count: number) => admission.admitsCase(count) }),
     directory,
-    signal: stop,
+    signal,
     onProgress: () => stage.progress(describeProgress(search)),
     measure: (defect) => {
       const finding = withPlan(findingOfDefect(defect), defect);
       if (isAccepted(finding, casesCheck.id, accepted)) return Promise.resolve({});
-      return controlsOf(defect, finding, { ground, scope, signal: stop });
+      return controlsOf(defect, finding, { ground, scope, signal });
     },
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');
-      onNotice?.(`case ${defect.caseNumber}, shrunk to ${size}: ${findingOfDefect(defect).title}`);
+      stage.options.onNotice?.(
+        `case ${defect.caseNumber}, shrunk to ${size}: ${findingOfDefect(defect).title}`,
+      );
     },
   });
   if (planFile !== undefined) {
     const plan = fitted(readPlan(planFile), scope);
-    await unlessAborted(search.replay(plan, planFile), stop);
+    await unlessAborted(search.replay(plan, planFile), signal);
   } else {
     await search.run();
     onReplays?.(memory.replays);
@@ -118,11 +114,7 @@ async function explore(
       await writeFile(join(directory, 'inconclusive.txt'), doubtsText(search));
   }
   if (search.totals.faults > 0) stage.faults.countUnrecorded('planned fault', search.totals.faults);
-  const stopReason = signal.aborted
-    ? stopReasonOf(signal)
-    : stop.aborted
-      ? (stop.reason as Error).message
-      : undefined;
+  const stopReason = opened.stopReason();
   const casesMin = planFile === undefined ? cases : 1;
   const results = resultsOf(search, scope, casesMin, stopReason);
   // If all findings are accepted, only this result says whether the search did its work.

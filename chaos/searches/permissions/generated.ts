@@ -65,9 +65,7 @@ async function searchOn(
   const ground = new Ground({
     makeCluster: (place, options) =>
       context.makeCluster(place, { ...options, ...situation.clusterOptions }),
-    live: undefined,
     hasOwnKeys: true,
-    fixedFlags: [],
     isKubernetes: false,
     directory,
     signal,

@@ -10,14 +10,13 @@ import { join } from 'node:path';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
 import type { Scope } from '../../plans/draw/drawPlan';
-import { survey } from '../../plans/draw/survey';
 import { kinds } from '../../plans/format/kinds';
-
-import { Ground } from '../../plans/run/ground';
+import type { Ground } from '../../plans/run/ground';
+import { openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
 import { Random } from '../../random';
-import { runTest, stopReasonOf, type MakeCluster, type Stage } from '../../stage';
+import { runTest, type MakeCluster, type Stage } from '../../stage';
 import type { EarlierDefects, TestContext } from '../../stage/test';
 import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
 import type { Amount } from '../../verify/amounts';
@@ -177,20 +176,9 @@ async function searchRequests(
   options: RequestsOptions,
 ): Promise<readonly CheckResult[]> {
   const { progress, onResults, findingsMax = FINDINGS_MAX } = options;
-  const directory = stage.options.directory!;
-  const { scope, ...store } = await survey(stage, context);
-  const live = scope.isLive ? stage.cluster : undefined;
-  if (live === undefined) await stage.close();
-  const signal = AbortSignal.any([options.signal, ...(live?.part ? [live.part.spent] : [])]);
-  await using ground = new Ground({
-    ...context,
-    ...store,
-    ...scope,
-    live,
-    search: 'requests',
-    directory,
-    signal,
-  });
+  const opened = await openGround(stage, context, 'requests');
+  const { scope, directory, signal } = opened;
+  await using ground = opened.ground;
   const all = partsOf(options, scope);
   const found: Found = { parts: all, partOfCase: new Map(), isLive: scope.isLive };
   const describe = (): string => {
@@ -228,10 +216,5 @@ async function searchRequests(
   });
   await search.run();
   progress.line(`${describe()}, compared`);
-  const stopReason = options.signal.aborted
-    ? stopReasonOf(options.signal)
-    : signal.aborted
-      ? (signal.reason as Error).message
-      : undefined;
-  return requestsResults(search, found, stopReason);
+  return requestsResults(search, found, opened.stopReason());
 }
