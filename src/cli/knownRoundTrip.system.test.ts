@@ -52,10 +52,7 @@ function verify(seed: string, bugs: readonly string[], ...more: readonly string[
     { cwd: DIRECTORY, encoding: 'utf8', env: programEnvironment(), maxBuffer: 2 ** 26 },
   );
   const { properties } = JSON.parse(stdout) as RunReport;
-  // A crash at every compaction also leaves another check without evidence, as its symptom.
-  const open = properties.filter(
-    ({ verdict, known, symptomOf }) => !known && !symptomOf && /fail|unknown/.test(verdict),
-  );
+  const open = properties.filter(({ verdict, known }) => !known && /fail|unknown/.test(verdict));
   return { status, open: open.map(({ finding, reason }) => finding?.signature ?? reason) };
 }
 
@@ -69,6 +66,11 @@ it('verify --known accepts a crash listed in known.yaml under any seed, but no o
   // The new crash is found first and takes over the old crash's check id, but must still fail.
   expect(verify('3', [OLD_BUG, NEW_BUG])).toEqual({
     status: exitCodes.violated,
-    open: ['crash:main.serve@serve.go:20'],
+    open: [
+      // The new crash comes at every compaction, so the check of compactions has no evidence.
+      'not enough evidence: no keys after compactions ' +
+        '(request sequences ended early because requests-alive failed)',
+      'crash:main.serve@serve.go:20',
+    ],
   });
 }, 600_000);

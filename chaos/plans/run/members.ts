@@ -35,7 +35,7 @@ interface Recovery {
 export class Members {
   readonly roles: Role[];
   readonly faults = new Map<number, FaultName>();
-  /** Whether a fault is active under which Raft promises no progress at any member. */
+  /** Whether a fault is active under which Raft guarantees progress at no member. */
   isDisturbed = false;
   /** The members that have recovered or joined, the latest last. */
   readonly recovered = new Set<number>();

@@ -81,7 +81,7 @@ export class Search {
   unrepeatedCount = 0;
   /** The failures that are being shrunk. */
   private readonly suspects = new Set<Counterexample>();
-  /** Crashes that the shrinking of another failure has run into. No case may show them again. */
+  /** Crashes met while another failure was shrunk. They are kept, as they may never recur. */
   private readonly sideCrashes = new Map<string, Counterexample>();
   private startedCount = 0;
 
