@@ -91,6 +91,7 @@ export class Investigation {
         options.hasLookahead && (first.failure.isTimeout || cluster.members > 1)
           ? SLOW_LOOKAHEAD
           : 0,
+      isOver: () => this.isCutShort,
       unsyncedIn: (one) => this.runOf(one).unsynced,
     });
     return this.isCutShort ? unfinished(this.runOf(shrunk)) : this.runOf(shrunk);

@@ -31,6 +31,16 @@ it('a loss of data shrinks to a put and a kill', async () => {
   expect((await shrunk(found, isLoss)).steps.map(({ f }) => f)).toEqual(['put', 'kill']);
 });
 
+it('no candidate is tried once the budget is spent', async () => {
+  let isOver = false;
+  const fails = (): boolean => !(isOver = true);
+  const found = [op.put('a', '1'), ...restart, op.put('b', '1'), compact];
+  expect(await shrunk(found, fails, { isOver: () => isOver })).toEqual({
+    steps: found,
+    attempts: 1,
+  });
+});
+
 it('the failing request is tried alone first', async () => {
   const found = [op.put('a', '1'), ...restart, op.put('b', '1'), compact];
   const { steps, attempts } = await shrunk(found, (some) => some.includes(compact));

@@ -32,6 +32,8 @@ export interface ShrinkLimits extends Pick<StepLimits, 'keepsRequests'> {
 export interface ShrinkOptions extends ShrinkLimits {
   /** How many attempts may run beside the one whose result is needed next. Default none. */
   readonly lookaheadOf?: (plan: Plan) => number;
+  /** Whether the budget is spent, so that no further candidate is tried. Default: never. */
+  readonly isOver?: () => boolean;
   /** What was unsynced at the last power failure of a plan that has failed. */
   readonly unsyncedIn?: (plan: Plan) => Unsynced | undefined;
 }
@@ -56,11 +58,13 @@ export async function shrinkPlan(
   attempt: Attempt,
   options: ShrinkOptions,
 ): Promise<Plan> {
-  const { keepsRequests = false, lookaheadOf, unsyncedIn } = options;
+  const { keepsRequests = false, lookaheadOf, unsyncedIn, isOver } = options;
   // The size of its cluster is part of what a ledger's finding says.
   const sizes = failing.cluster.ledger === undefined ? options.sizes : [];
   await using once = memoized(attempt);
-  const shrinker = new Shrinker(failing, once, lookaheadOf);
+  // Without a run between them, the candidates of a large plan would block the event loop.
+  const unlessOver: Attempt = (plan) => (isOver?.() ? Promise.resolve(undefined) : once(plan));
+  const shrinker = new Shrinker(failing, unlessOver, lookaheadOf);
   await shrinker.tryEach([keeping((_, isLast) => isLast)]);
   await shrinker.tryAny((plan) => smallerClusters(plan, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
