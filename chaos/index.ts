@@ -11,7 +11,7 @@ export { resolveAccess, endpoints } from './targets/endpoints';
 export type { EndpointsOptions } from './targets/endpoints';
 export { versionsOf } from './targets/etcdProcess';
 export { clusterFileNamed, readClusterFile } from './targets/clusterFile/clusterFile';
-export { ClusterFileError } from './targets/clusterFile/document';
+export { ClusterFileError } from './targets/clusterFile/fieldReader';
 export { makeTarget } from './targets/makeTarget';
 export type { MemberRuntime, TargetChoice } from './targets/makeTarget';
 export { isStoreVariable } from './targets/programEnvironment';

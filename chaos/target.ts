@@ -137,6 +137,11 @@ export interface UnexpectedExit {
   readonly signal: string | null;
   /** The last lines of the process's log. */
   readonly logTail: string;
+  /**
+   * Set if the process has not exited, but logged a panic, a data race or a sanitizer's report.
+   * `atMs` is on the clock of `performance`. Only a panic leaves the process damaged.
+   */
+  readonly survived?: { readonly atMs: number; readonly isDamaged: boolean };
 }
 
 /** A member's response to Maintenance.Status. */
@@ -174,6 +179,8 @@ export interface FlagChoices {
   readonly helpTexts: readonly string[];
   /** The flags that the user listed for tests to draw from. */
   readonly listed: readonly string[];
+  /** Groups of those flags, of which a member accepts only one. Default none. */
+  readonly exclusive?: readonly (readonly string[])[] | undefined;
   /** The flags that every member has anyway. */
   readonly fixed: readonly string[];
 }
@@ -266,6 +273,8 @@ export interface RunningCluster extends AsyncDisposable {
   readonly coldStartsMs?: readonly number[];
   /** Returns the crashes of members and their companion processes so far, oldest first. */
   unexpectedExits(): readonly UnexpectedExit[];
+  /** Returns the panics and reports after which a member kept running. Needs its log. */
+  survivedPanics?(): readonly UnexpectedExit[];
   /** Queries a member's status. Rejects if it does not respond in time. */
   status(name: string, timeoutMs?: number): Promise<MemberStatus>;
   /** Returns the member that claims leadership in the highest term, if any. */

@@ -85,6 +85,8 @@ export interface Crash {
   readonly process: string;
   /** The signal or exit code: `SIGSEGV`, `exit code 2`. */
   readonly exit: string;
+  /** Set if the process logged a panic, a data race or a sanitizer's report, and did not exit. */
+  readonly hasSurvived?: true;
   /** The panic message, or else the last line of the process's log, quoted verbatim. */
   readonly reason?: string;
   /** Whether the log of the crashed process contains a panic or a fatal error. */

@@ -4,9 +4,10 @@
  * It holds plain data only, so that a later version can read a stored run and render it again.
  * Times are seconds since the start of the run unless a name says otherwise.
  */
-import { counted, plural } from '../src/basics/words';
+import { counted, listed, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
+import type { ApiRows } from './apiRows';
 import type { Replay, ResponseChange, Trial } from './changes';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
@@ -124,6 +125,8 @@ export interface PropertyResult {
   readonly reason?: string;
   /** A short form of the reason, for a result that is inconclusive or skipped. */
   readonly summary?: string;
+  /** The tests that this result stands for because they never ran, such as `93 situations`. */
+  readonly notRun?: readonly { readonly what: string; readonly reason: string }[];
   /** The evidence that a pass required. */
   readonly required?: RequiredEvidence;
   /** The defect that this failure shows. Missing in results that older versions stored. */
@@ -253,6 +256,8 @@ export interface RunReport {
   readonly histories: readonly NamedHistory[];
   /** Remarks for the reader, e.g. that the run was aborted. */
   readonly notes: readonly string[];
+  /** The conformance table, if the run made one. */
+  readonly api?: ApiRows;
   /** What became of the stored plans that the run replayed. */
   readonly replays?: readonly Replay[];
   /** Set by `--baseline`. */
@@ -327,25 +332,37 @@ export function headline(properties: readonly PropertyResult[], showsCauseCount 
   const checks = (n: number): string => counted(n, 'check');
   if (checked === 0) return 'Nothing was checked';
   const failed = count('fail');
+  const inconclusive = count('unknown');
+  const verb = plural(inconclusive, 'was', 'were');
   if (failed > 0) {
     const causes = properties.filter((one) => one.verdict === 'fail' && !one.symptomOf).length;
     const suffix =
       causes === failed || !showsCauseCount ? '' : `, for ${counted(causes, 'reason')}`;
-    return `${failed} of ${checks(checked)} failed${suffix}`;
+    const open = inconclusive === 0 ? '' : `, and ${inconclusive} ${verb} inconclusive`;
+    return `${failed} of ${checks(checked)} failed${suffix}${open}`;
   }
-  const inconclusive = count('unknown');
-  const verb = plural(inconclusive, 'was', 'were');
   if (inconclusive > 0) return `${inconclusive} of ${checks(checked)} ${verb} inconclusive`;
   return checked === 1 ? 'The check passed' : `All ${checks(checked)} passed`;
 }
 
-/** Returns the verdict of a run as a sentence, followed by any caveat. */
+/** Returns a sentence for each reason why tests never ran. */
+export function notRunSentences(properties: readonly PropertyResult[]): readonly string[] {
+  const all = properties.flatMap(({ notRun = [] }) => notRun);
+  return [...groupBy(all, ({ reason }) => reason)].map(([reason, tests]) => {
+    return `Did not run ${listed([...new Set(tests.map(({ what }) => what))], 6)}: ${reason}`;
+  });
+}
+
+/** Returns the verdict of a run as a sentence, followed by any caveat and by what did not run. */
 export function reportHeadline(
   { properties, caveat }: Pick<RunReport, 'properties' | 'caveat'>,
   showsCauseCount = true,
 ): string {
   const verdict = headline(properties, showsCauseCount);
-  return caveat === undefined ? verdict : `${verdict}, ${caveat}`;
+  return [
+    caveat === undefined ? verdict : `${verdict}, ${caveat}`,
+    ...notRunSentences(properties),
+  ].join('. ');
 }
 
 /** Labels for the counts whose names in result.json would be unclear to a reader. */

@@ -39,8 +39,15 @@ it('advice is wrapped, except for a command, which gets a line of its own', () =
 });
 
 it('the table of API calls is wrapped, and ends with its summary', () => {
-  const findings = [{ area: 'kv', what: 'put', title: LONG, answer: 'other', how: LONG }] as const;
-  const text = apiText({ target: 'kine', version: '', findings });
+  const row = {
+    area: 'kv',
+    what: 'put',
+    title: LONG,
+    how: LONG,
+    source: { name: 'KV.Put', url: '' },
+  };
+  const findings = [{ ...row, result: 'wrong', answer: 'other' }] as const;
+  const text = apiText({ target: 'kine', version: '', profile: 'etcd', findings, incidents: [] });
   expect(tooWide(text)).toEqual([]);
-  expect(text).toMatch(/\nkine: 0 of 1 same as etcd, 1 different\n$/);
+  expect(text).toMatch(/\nkine: 0 of 1 behaviour work, 1 wrong\n$/);
 });

@@ -399,12 +399,9 @@ export class CustomClients<Client extends object, State> {
       ...checkAgainstModel(stage, workload.model, { name: this.name, history, racing }),
       ...availability,
       checkHealed(stage.faults, stage.healLimitMs),
-      ...checkAlive(
-        stage.cluster.unexpectedExits(),
-        stage.names.length,
-        stage.recordings.clock() / 1e9,
-        { hasFaults: faults > 0 },
-      ),
+      ...checkAlive(stage.crashes, stage.names.length, stage.recordings.clock() / 1e9, {
+        hasFaults: faults > 0,
+      }),
       checkExercised({ operations, faults, racing }),
     ];
     const markedResults = markOutageSymptoms(properties, isDownAfterCrash(stage.cluster));

@@ -149,7 +149,7 @@ function checkRun(
   faults: readonly Fault[],
   skipReason: string | undefined,
 ): readonly CheckResult[] {
-  const { target, healLimitMs, unexpectedExits, recordings } = stage;
+  const { target, healLimitMs, crashes, recordings } = stage;
   const { target: kind, memberCount } = target.description;
   const history = recorder.history();
   const { operations } = history;
@@ -161,7 +161,7 @@ function checkRun(
         : check,
     ),
     checkHealed(stage.faults, healLimitMs, history),
-    ...checkAlive(unexpectedExits, memberCount, recordings.clock() / 1e9, {
+    ...checkAlive(crashes, memberCount, recordings.clock() / 1e9, {
       ownsMembers: kind !== 'endpoints',
       hasFaults: stage.faults.counts.size > 0,
     }),

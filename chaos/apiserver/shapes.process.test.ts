@@ -3,10 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { Stage } from '../stage';
+import { runTest, Stage } from '../stage';
 import { runUnderFaults } from '../runners/underFaults';
+import { exploreTest } from '../searches/explore/explore';
+import { validate } from '../validate/validate';
 import { apiServerTest } from './apiServerTest';
-import { kubernetesShapes } from './testing/recordedShapes';
+import { kubernetesRanges, kubernetesShapes, unrecordedShapes } from './testing/recordedShapes';
 import { startShapeStore } from './testing/shapeStore';
 
 const LIMIT_MS = 300_000;
@@ -19,12 +21,19 @@ function unknownShapes(shapes: ReadonlySet<string>): readonly string[] {
 /** Matches the requests with which a run reserves its key range on a live cluster. */
 const KEY_RESERVATION = /^(?:put|deleteRange|lease(?!Grant)|range key keysOnly limit)/;
 
+/** A run reserves and clears its keys with ranges that have no object in them. */
+function unknownRanges(ranges: ReadonlySet<string>): readonly string[] {
+  return [...ranges].filter(
+    (range) => !kubernetesRanges.includes(range) && range.includes('/registry'),
+  );
+}
+
 it(
   'the Kubernetes workload uses the same RPCs and request fields as Kubernetes itself',
   async () => {
     await using store = await startShapeStore();
     await using stage = await Stage.open(store.target, { name: 'shapes', seed: 'shapes' });
-    stage.clients('kubernetes', {
+    const clients = stage.clients('kubernetes', {
       isAlone: true,
       clients: 3,
       watchers: 1,
@@ -35,6 +44,32 @@ it(
     await stage.becomesTrue(LIMIT_MS / 2, () => missingShapes().length === 0);
     expect(missingShapes()).toEqual([]);
     expect(unknownShapes(store.shapes).filter((shape) => !KEY_RESERVATION.test(shape))).toEqual([]);
+    await clients.finish();
+    expect(unknownRanges(store.ranges)).toEqual([]);
+  },
+  LIMIT_MS,
+);
+
+it(
+  'the conformance table and the generated cases send nothing else either',
+  async () => {
+    await using store = await startShapeStore();
+    const directory = mkdtempSync(join(tmpdir(), 'crucible-test-'));
+    const profile = 'kubernetes';
+    await validate({ cluster: store.target, profile });
+    const options = {
+      profile,
+      seed: 'shapes',
+      directory,
+      makeCluster: () => Promise.resolve(store.target),
+    } as const;
+    const run = await runTest(exploreTest({ cases: 20 }), options).finally(() =>
+      rmSync(directory, { recursive: true }),
+    );
+    expect(run).toMatchObject({ result: [{ verdict: 'ok' }] });
+    const others = unknownShapes(store.shapes).filter((shape) => !unrecordedShapes.includes(shape));
+    expect(others.filter((shape) => !KEY_RESERVATION.test(shape))).toEqual([]);
+    expect(unknownRanges(store.ranges)).toEqual([]);
   },
   LIMIT_MS,
 );

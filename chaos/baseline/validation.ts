@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ApiTable, ApiTableRow } from '../../reports';
 import type { Trial } from '../../reports/changes';
 import type { BaselineComparison } from '../../reports/runReport';
+import type { ProfileName } from '../profile';
 import { validate } from '../validate/validate';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { openBaseline } from './baseline';
@@ -15,6 +16,8 @@ import { planCounts, sequentialPlans } from './sequentialPlans';
 
 export interface ValidationOptions {
   readonly targets: Pair<TargetChoice>;
+  /** Default `etcd`. */
+  readonly profile?: ProfileName;
   /** How many plans are drawn to compare responses. Default 40. */
   readonly planCount?: number;
   readonly directory: string;
@@ -38,9 +41,8 @@ function rankIn({ findings }: ApiTable, what: string): number | undefined {
 }
 
 export async function validateWithBaseline(options: ValidationOptions): Promise<ComparedTable> {
-  const { targets, directory, signal, onProgress } = options;
-  const place = (name: string) =>
-    ({ profile: 'etcd', signal, directory: join(directory, name) }) as const;
+  const { targets, profile = 'etcd', directory, signal, onProgress } = options;
+  const place = (name: string) => ({ profile, signal, directory: join(directory, name) });
   const builds = {
     target: await openBuild(targets.target, place('target')),
     baseline: await openBaseline(targets.baseline, place('baseline')),
@@ -49,6 +51,7 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
   const tableOf = async (side: Side, only?: readonly string[]): Promise<ApiTable> =>
     validate({
       cluster: await makeTarget(targets[side], join(directory, `run-${++runCount}`), {}, signal),
+      profile,
       signal,
       only,
       onProgress: (done, total, call) => onProgress(`${side}: ${done} of ${total}: ${call}`),
@@ -67,12 +70,24 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
   const compared = await compareResponses({ builds, plans, signal, onProgress });
   const findings = [...trialsNow(), ...crashesIn(compared).map(({ trial }) => trial)];
   const responses = compared.changes.filter(({ crash }) => crash === undefined);
-  const doubt = findings.find(({ outcome }) => outcome === 'untried')?.reason ?? compared.doubt;
+  const untried = findings.find(({ outcome }) => outcome === 'untried');
+  const doubt = untried?.reason ?? doubtAbout(first) ?? compared.doubt;
   return {
     ...first.target,
+    findings: first.target.findings.map((row, i) => ({
+      ...row,
+      before: first.baseline.findings[i]!.result,
+    })),
     baseline: { target: builds.baseline.report, findings, responses },
     ...(doubt && { doubt }),
   };
+}
+
+/** A failure that belongs to no row cannot be tried again, and an untested row not be compared. */
+function doubtAbout({ target, baseline }: Pair<ApiTable>): string | undefined {
+  const oldKinds = baseline.incidents.map(({ kind }) => kind);
+  const incident = target.incidents.find(({ kind }) => !oldKinds.includes(kind));
+  return incident?.observed ?? target.stopReason ?? baseline.stopReason;
 }
 
 /** Compares a row that is wrong on either build, or that is worse on one than on the other. */

@@ -30,6 +30,8 @@ export interface RunObservations {
   readonly nemesis: NemesisResult;
   readonly finalPhase: FinalPhaseResult;
   readonly exits: readonly UnexpectedExit[];
+  /** Describes the requests that preceded a crash. Default: they are unknown. */
+  readonly requestsBefore?: (exit: UnexpectedExit) => readonly string[];
   readonly workedSeconds: number;
   /** The store's error, if it does not support watches. */
   readonly refusal: string | undefined;
@@ -74,6 +76,7 @@ export function checkChaosRun(
     ...checkAlive(exits, target.description.memberCount, workedSeconds, {
       ownsMembers: isStartedByRun,
       hasFaults: faults > 0,
+      requestsBefore: observed.requestsBefore,
     }),
   ];
   return [

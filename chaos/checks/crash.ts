@@ -8,15 +8,23 @@ import {
   type Finding,
   type FindingDetails,
 } from '../../models';
-import type { UnexpectedExit } from '../target';
-import { lastLine, panicOf } from '../targets/exitReason';
+import type { RunningCluster, UnexpectedExit } from '../target';
+import { lastLine, panicOf, SURVIVAL } from '../targets/exitReason';
+
+/** Returns the unexpected exits of a cluster, followed by the panics that members survived. */
+export function crashesIn(cluster: RunningCluster): readonly UnexpectedExit[] {
+  return [...cluster.unexpectedExits(), ...(cluster.survivedPanics?.() ?? [])];
+}
 
 /** Parses a crash from a member's log. Pass the full `log` if its tail may miss the panic. */
 export function crashOf(exit: UnexpectedExit, log = exit.logTail): Crash {
-  const { member, exitCode, signal } = exit;
-  const panic = panicOf(log);
+  const { member, exitCode, signal, survived } = exit;
+  // The log of a process that is still running may have later panics.
+  const panic = panicOf(survived ? exit.logTail : log);
   const reason = panic.reason ?? lastLine(log);
-  const exitInfo = { process: member, exit: signal ?? `exit code ${exitCode}` };
+  const exitInfo = survived
+    ? ({ process: member, exit: 'no exit', hasSurvived: true } as const)
+    : { process: member, exit: signal ?? `exit code ${exitCode}` };
   return { ...exitInfo, ...(reason !== '' && { reason }), ...panic, isPanic: 'reason' in panic };
 }
 
@@ -41,7 +49,8 @@ const restartSuffixes = {
 /** Describes a crash, e.g. `m1 crashed (exit code 2): panic: nil map, in mvcc.restore`. */
 export function describeCrash(crash: Crash): string {
   const { process, exit, reason, function: name } = crash;
-  const summary = `${process} crashed (${exit})${restartSuffixes[crash.afterRestart ?? 'serves']}`;
+  const event = crash.hasSurvived ? SURVIVAL : `crashed (${exit})`;
+  const summary = `${process} ${event}${restartSuffixes[crash.afterRestart ?? 'serves']}`;
   if (reason === undefined) return summary;
   return `${summary}: ${reason}${name === undefined ? '' : `, in ${name}`}`;
 }
@@ -54,9 +63,12 @@ export function crashFinding(
 ): Finding {
   const { function: name, line } = crash;
   const location = name ?? line;
+  const title = crash.hasSurvived
+    ? 'A member logged an internal error'
+    : findingKinds.crash.failureTitle;
   return findingOf(findingKinds.crash, {
     signature: crashSignature(crash, context),
-    title: `${findingKinds.crash.failureTitle}${location === undefined ? '' : ` in ${location}`}`,
+    title: `${title}${location === undefined ? '' : ` in ${location}`}`,
     observed: describeCrash(crash),
     crash,
     ...details,

@@ -91,6 +91,12 @@ export function checkHealed(
   });
 }
 
+interface AliveOptions {
+  readonly ownsMembers?: boolean;
+  readonly hasFaults?: boolean;
+  readonly requestsBefore?: ((exit: UnexpectedExit) => readonly string[]) | undefined;
+}
+
 /**
  * Checks that no member crashed. Returns one result per distinct crash, so that a known crash
  * cannot hide a new one. Crashes are noticed only if this run started the members.
@@ -99,7 +105,7 @@ export function checkAlive(
   exits: readonly UnexpectedExit[],
   members: number,
   seconds: number,
-  { ownsMembers = true, hasFaults = false } = {},
+  { ownsMembers = true, hasFaults = false, requestsBefore }: AliveOptions = {},
 ): readonly CheckResult[] {
   const evidence = { seconds, counts: { members } };
   if (!ownsMembers) return [skipped(alive, 'the members were not started by this run')];
@@ -115,7 +121,7 @@ export function checkAlive(
     };
     return failed(i === 0 ? alive : numberedCheck, evidence, countedFinding, {
       title: `the end of the log of ${exit.member}`,
-      lines: crashExcerpt(exit.logTail),
+      lines: [...crashExcerpt(exit.logTail), ...(requestsBefore?.(exit) ?? [])],
     });
   });
 }
@@ -161,7 +167,7 @@ export function isExplainedByCrashes(
 ): boolean {
   const down = states.filter(({ isDown }) => isDown);
   if (exits.some(({ isCompanion }) => isCompanion)) return true;
-  if (exits.length === 0) return false;
+  if (exits.every(({ survived }) => survived)) return false;
   return down.length * 2 >= states.length || unresponsive(states).every(({ isDown }) => isDown);
 }
 

@@ -237,9 +237,11 @@ survive() {
 # A member may also have crashed while it was stopped, or before it was started again.
 check_crash() {
   local log pid
+  local defects='^panic|^fatal|"fatal"| C \| |panicked at |panic serving |Observed a panic'
+  defects+='|^WARNING: DATA RACE|^SUMMARY: [A-Za-z]+Sanitizer|:[0-9]+: runtime error: '
   for log in "$DIR"/*.log; do
     pid=${log%.log}.member
-    if ! grep -aE -m 1 -A 14 '^panic|^fatal|"fatal"| C \| ' "$log"; then
+    if ! grep -aE -m 1 -A 14 "$defects" "$log"; then
       [ ! -e "$pid" ] || is_running "$pid" && continue
       tail -n 5 "$log"
     fi

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { inconclusive, skipped, requireEvidence, type CheckResult } from '../../reports';
 import { sum } from '../../src/basics/lists';
 import type { ChaosResult } from '../options';
-import { Scheduler, type Job, type Slot } from '../schedule/scheduler';
+import type { Job, Slot } from '../schedule/job';
+import { Scheduler } from '../schedule/scheduler';
 import {
   hasTag,
   notRunResult,
@@ -82,7 +83,8 @@ export function queueScenarios(
       options.onScenario?.(scenario, results.get(scenario)!);
     };
     const { name, weight } = scenario;
-    if (!isTimed(scenario)) return { name, kind: 'fixed', seconds: fixedSeconds, run };
+    const part = { part: name, isFirstSlice: true };
+    if (!isTimed(scenario)) return { name, kind: 'fixed', ...part, seconds: fixedSeconds, run };
     const seconds = timedSeconds + usualSeconds;
     return { name, kind: 'generated', seconds, isElastic: true, weight, run };
   };
@@ -90,7 +92,7 @@ export function queueScenarios(
   const notRun = ({ name, promise }: Scenario): ChaosResult => {
     const check = { id: 'played', title: promise };
     const result =
-      deadReason === undefined ? scheduler.leftOutResult(check) : skipped(check, deadReason);
+      deadReason === undefined ? scheduler.leftOutResult(check, name) : skipped(check, deadReason);
     return notRunResult({ name, seed }, undefined, result);
   };
   return () => scenarios.flatMap((scenario) => results.get(scenario) ?? notRun(scenario));

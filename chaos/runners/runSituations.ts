@@ -7,8 +7,10 @@
 import { join } from 'node:path';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
+import { groupBy } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
-import { Scheduler, type Budget, type Job, type Slot } from '../schedule/scheduler';
+import type { Budget, Job, Slot } from '../schedule/job';
+import { Scheduler } from '../schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../target';
 import { checkOf, needsMinutes, type Situation } from './situation';
@@ -49,6 +51,8 @@ const SPARE_RUNS_MAX = 5;
 const INCONCLUSIVE_TRIES = 3;
 /** No more tests start after this many could not start their cluster, or met a hung member. */
 const BROKEN_TESTS_MAX = 3;
+/** The first slice of a breadth-first run has this many of the shortest tests. */
+const FIRST_SLICE_TESTS = 6;
 /** More names than this would bury the findings. The report lists them all. */
 const NAMES_MAX = 6;
 
@@ -82,8 +86,14 @@ export class SituationJobs {
     // Without a limit, no long test may run on alone at the end. With one, most tests should fit.
     const rankOf = (test: Situation): number =>
       needsMinutes(test) || !this.hasTimeLimit ? -test.seconds : test.seconds;
-    for (const test of situations.filter(fits).sort((a, b) => rankOf(a) - rankOf(b)))
-      this.queue(test, hasTag(test, 'search') ? 'generated' : 'fixed');
+    const queued = situations.filter(fits).sort((a, b) => rankOf(a) - rankOf(b));
+    const firstSlice = queued
+      .filter((test) => !hasTag(test, 'measured'))
+      .slice(0, FIRST_SLICE_TESTS);
+    for (const test of queued) {
+      if (hasTag(test, 'search')) this.queue(test, 'generated', true);
+      else this.queue(test, 'fixed', firstSlice.includes(test));
+    }
   }
 
   /** Returns the results. Call this when the scheduler has ended. */
@@ -93,14 +103,20 @@ export class SituationJobs {
     const isRequired = (test: Situation): boolean => hasTag(test, 'search') && !this.budget;
     const results = options.situations.flatMap((test) => {
       if (history.has(test)) return situationResults(test, history.get(test)!);
-      return isRequired(test) ? [inconclusive(checkOf(test), {}, reason)] : [];
+      const notRun = [{ what: test.name, reason }];
+      return isRequired(test) ? [{ ...inconclusive(checkOf(test), {}, reason), notRun }] : [];
     });
     const notRun = options.situations.filter((one) => !history.has(one) && !isRequired(one));
     if (notRun.length === 0) return { results, notes: [] };
     const isForTime = this.brokenReason === undefined && options.signal?.aborted !== true;
+    const supported = await filterSupported(notRun, options);
+    const reasonOf = (test: Situation): string => {
+      if (!supported.includes(test)) return 'the target lacks what they need';
+      return needsMinutes(test) && isForTime ? 'each takes minutes (--situation)' : reason;
+    };
     return {
-      results: [...results, leftOutResult(notRun, isForTime ? undefined : reason)],
-      notes: isForTime ? leftOutNotes(await filterSupported(notRun, options)) : [],
+      results: [...results, leftOutResult(notRun, reasonOf, supported)],
+      notes: isForTime ? leftOutNotes(supported) : [],
     };
   }
 
@@ -112,10 +128,12 @@ export class SituationJobs {
       : `the store could not be started ${unstarted.size} times in a row`;
   }
 
-  private queue(test: Situation, kind: Job['kind']): void {
+  private queue(test: Situation, kind: Job['kind'], isFirstSlice = false): void {
     const job: Job = {
       name: test.name,
       kind,
+      part: hasTag(test, 'search') ? 'crashes' : 'situations',
+      isFirstSlice,
       seconds: test.seconds,
       // A long test that ran again only after all others would leave the machine idle at the end.
       ...(!this.hasTimeLimit && kind === 'fixed' && { priority: test.seconds }),
@@ -187,18 +205,41 @@ async function filterSupported(
     if (!targets.has(key))
       targets.set(key, await makeCluster(join(directory, name), cluster).catch(() => undefined));
     const target = targets.get(key);
-    if (target && unsupportedReason(needs, target) === undefined) supported.push(test);
+    const settings = {
+      seed: options.seed,
+      seconds: 0,
+      isShort: false,
+      profile: options.profile ?? 'etcd',
+    };
+    const reason =
+      target && (unsupportedReason(needs, target) ?? test.skipReason?.(target, settings));
+    if (reason === undefined) supported.push(test);
   }
   return supported;
 }
 
 /** Returns one result for all tests that were left out, so as not to bury the findings. */
-function leftOutResult(notRun: readonly Situation[], stopReason: string | undefined): CheckResult {
-  const cause = stopReason ?? 'more time is needed (--minutes, --situation)';
-  const title = counted(notRun.length, 'more situation');
-  const names = notRun.map(({ name }) => name).join(', ');
-  const summary = stopReason === undefined ? `no time for ${title}` : `${title}: ${stopReason}`;
-  return skipped({ id: 'situations/left-out', title }, `${cause}: ${names}`, summary);
+function leftOutResult(
+  tests: readonly Situation[],
+  reasonOf: (test: Situation) => string,
+  supported: readonly Situation[],
+): CheckResult {
+  const title = counted(tests.length, 'more situation');
+  const groups = [...groupBy(tests, reasonOf)];
+  const reasons = groups.map(
+    ([reason, group]) => `${reason}: ${group.map(({ name }) => name).join(', ')}`,
+  );
+  const counts = groups.map(([reason, group]) => ({
+    what: counted(group.length, 'situation'),
+    reason,
+    group,
+  }));
+  const summary = counts.map(({ what, reason }) => `${what}: ${reason}`).join('; ');
+  // A test that could never have run is skipped like any other, and is not missing from the run.
+  const notRun = counts.flatMap(({ group, ...entry }) =>
+    supported.includes(group[0]!) ? entry : [],
+  );
+  return { ...skipped({ id: 'situations/left-out', title }, reasons.join('; '), summary), notRun };
 }
 
 export function leftOutNotes(leftOut: readonly Situation[]): readonly string[] {

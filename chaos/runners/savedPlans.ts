@@ -34,7 +34,7 @@ import { isFault, type Label, type Plan, type SectionStep } from '../plans/forma
 import { readPlan, SAVED_FOLDER } from '../plans/format/planFile';
 import { describePlanned } from '../plans/format/traits';
 import type { Failure } from '../plans/run/failure';
-import { PATIENCE_MS, PREFIX } from '../plans/run/ground';
+import { PATIENCE_MS, prefixFor } from '../plans/run/ground';
 import { toolFor } from '../plans/run/restoreTool';
 import { runCase } from '../plans/run/runCase';
 import { Scene } from '../plans/run/scene';
@@ -141,7 +141,7 @@ async function runSections(
       if (next === undefined) return undefined;
       stage = next;
     }
-    return runOn(stage, saved, { cluster, steps });
+    return runOn(stage, saved, { cluster, steps }, isKubernetes);
   };
   const findings: ProvenFinding[] = [];
   let verdict: TestVerdict | undefined;
@@ -169,11 +169,21 @@ async function runSections(
   return findings.length > 0 ? { ...violation(actual, expected), findings } : verdict!;
 }
 
-async function runOn(stage: Stage, saved: Saved, plan: Plan): Promise<SavedRun> {
+async function runOn(
+  stage: Stage,
+  saved: Saved,
+  plan: Plan,
+  isKubernetesProfile: boolean,
+): Promise<SavedRun> {
   const { cluster, target, signal } = stage;
   // In any profile, such a plan must work on a store that serves only the requests of Kubernetes.
   const isKubernetes = hasTag(saved, 'kubernetes');
-  const sender = new Sender(stage.connect(), PREFIX, 0n);
+  const sender = new Sender(
+    stage.connect(),
+    prefixFor(isKubernetesProfile),
+    0n,
+    isKubernetesProfile,
+  );
   // A missing tool skips the test before its steps take any time.
   for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);
   const limits = limitsOf([...(target.flagChoices?.().fixed ?? []), ...(plan.cluster.flags ?? [])]);

@@ -18,12 +18,10 @@ import {
   type RunTestOptions,
   type Stage,
 } from '../stage';
-import { findHangs } from '../stage/hangs';
-import { clientOf } from '../storeClient';
 import { TargetError, type Cluster } from '../target';
 import { pause } from '../wait';
 import { Quota } from '../workloads/clients/quota';
-import { missingEtcdFeatures } from '../validate/missingFeatures';
+import { Supervision } from './supervision';
 
 /** Fault-free time after the last fault, since its damage may show only later. */
 const SETTLE_MS = 1_000;
@@ -91,7 +89,11 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   const {
     workload,
     faults,
-    onProgress = (now) => stage.progress(describeChaosProgress(now)),
+    onProgress = (now) =>
+      stage.progress(
+        describeChaosProgress(now),
+        work.operations && now.operations / work.operations,
+      ),
   } = work;
   using quota = new Quota();
   const clients = stage.clients(workload, { ...work, isAlone: true, quota });
@@ -105,7 +107,9 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   if (signal.aborted) quota[Symbol.dispose]();
   await clients.scope();
   const possible = faults.filter((kind) => missingCapabilities(kind, stage.target).length === 0);
-  await injectFaults(stage, clients, { ...work, faults: possible, quota, signal }, report);
+  const supervision = new Supervision(stage, clients.liveness, signal);
+  const supervised = { ...work, faults: possible, quota, signal, supervision };
+  await injectFaults(stage, clients, supervised, report);
   const cause = signal.reason as Error | undefined;
   const stopReason = stage.signal.aborted ? stopReasonOf(stage.signal) : cause?.message;
   if (stopReason !== undefined) {
@@ -114,7 +118,7 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   }
   report('reading back');
   await clients.finish();
-  if (workload.demands !== undefined && !stage.signal.aborted) await noteMissing(stage, clients);
+  if (workload.demands !== undefined && !stage.signal.aborted) await noteVersion(stage);
   await stage.close();
   report('judging');
   const skippedChecks = skippedFaults(
@@ -123,7 +127,8 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   );
   const missing = missingWork(stage, { ...work, faults: possible }, quota.answered);
   const reason = missing && [missing, stopReason].filter(Boolean).join('; ');
-  return [...withoutPasses(await clients.properties(faults), reason), ...skippedChecks];
+  const results = supervision.withHang(await clients.properties(faults));
+  return [...withoutPasses(results, reason), ...skippedChecks];
 }
 
 /** Says which part of its minimum work a run did not do; undefined if it did all of it. */
@@ -154,7 +159,7 @@ function withoutPasses(
     (result) =>
       result.verdict === 'fail' &&
       result.symptomOf === undefined &&
-      ['alive', 'available', 'recovers'].includes(result.id),
+      ['alive', 'available', 'recovers', 'responsive'].includes(result.id),
   );
   return results.map((result) =>
     result.verdict === 'ok'
@@ -163,16 +168,22 @@ function withoutPasses(
   );
 }
 
+interface SupervisedWork extends Work {
+  readonly signal: AbortSignal;
+  readonly quota: Quota;
+  readonly supervision: Supervision;
+}
+
 type Report = (phase: ChaosProgress['phase'], fault?: string) => void;
 
 /** Injects faults until the work is done and the time is up, or until `signal` aborts. */
 async function injectFaults(
   stage: Stage,
   { liveness }: Clients,
-  work: Work & { readonly signal: AbortSignal; readonly quota: Quota },
+  work: SupervisedWork,
   report: Report,
 ): Promise<void> {
-  const { faults, quota, seconds, operations, spareSeconds = () => 0 } = work;
+  const { faults, quota, supervision, seconds, operations, spareSeconds = () => 0 } = work;
   // A timed run on a slow machine goes on, without faults, until it has enough for a verdict.
   const required = operations ?? work.operationsMin ?? 0;
   const startMs = performance.now();
@@ -193,6 +204,7 @@ async function injectFaults(
   const progress = setInterval(() => {
     checkTime();
     if (quota.isUsedUp) liveness.onIdle();
+    supervision.inspectIfSuspicious(quota.unanswered);
     if (tooLong.signal.aborted) quota[Symbol.dispose]();
     report(signal.aborted && faults.length > 0 ? 'healing' : 'working', fault);
   }, PROGRESS_INTERVAL_MS);
@@ -207,20 +219,18 @@ async function injectFaults(
       spareTime: timeIsUp.signal,
       hung: liveness.silenceSignal,
       beforeFault: async () => {
-        await untilMembersServe(stage, liveness, signal);
+        // The next kill would restart a member that hangs, and hide the hang.
+        await supervision.inspect();
         if (isPaced) await quota.beginShare(share);
+        await supervision.beforeFault();
       },
       beforeHeal: async ({ length }) => {
-        // The other members should elect a leader and serve, also where that takes longer.
-        if (!isPaced || 2 * length >= stage.names.length) return;
-        const endMs = performance.now() + EXTRA_HOLD_MS_MAX;
-        while (!quota.hasProgressed && !signal.aborted && performance.now() < endMs)
-          await pause(PROGRESS_INTERVAL_MS, signal);
+        if (isPaced && 2 * length < stage.names.length) await untilServed(quota, signal);
       },
       onFault: ({ name }, members, phase) => {
         fault = phase === 'inject' ? `${name} (${members.join(', ')})` : undefined;
         overtimeMs = 0;
-        liveness.fault(phase === 'inject');
+        supervision.onFault(phase === 'inject');
       },
     });
     // The fault phase is over, so timeouts now count as failures even if healing failed.
@@ -233,19 +243,15 @@ async function injectFaults(
     await quota.untilAnswered(required);
   } finally {
     clearInterval(progress);
+    await supervision.beforeFault();
   }
 }
 
-/** Ends the run if a member hangs, because the next kill would restart it and hide the hang. */
-async function untilMembersServe(
-  stage: Stage,
-  liveness: Clients['liveness'],
-  signal: AbortSignal,
-): Promise<void> {
-  // After a crash the others may lack a quorum, which `liveness` notices much sooner.
-  if (stage.unexpectedExits.length > 0) return;
-  const [hang] = await findHangs(stage, { limitMs: stage.healLimitMs, signal });
-  if (hang !== undefined) liveness.onHang(hang.member, hang.limitMs);
+/** Gives the other members time to elect a leader and serve, also where that takes longer. */
+async function untilServed(quota: Quota, signal: AbortSignal): Promise<void> {
+  const endMs = performance.now() + EXTRA_HOLD_MS_MAX;
+  while (!quota.hasProgressed && !signal.aborted && performance.now() < endMs)
+    await pause(PROGRESS_INTERVAL_MS, signal);
 }
 
 /** Returns the durations from which the faults are planned. */
@@ -259,17 +265,10 @@ function faultTimes({ faults, seconds, operations }: Work): Omit<NemesisPlanOpti
   return { faults, totalMs: Math.round(seconds * 500), hasWholeRounds: true };
 }
 
-/** Notes the etcd features that the store lacks. These requests are not in the history. */
-async function noteMissing({ cluster, notes, names }: Stage, clients: Clients): Promise<void> {
+async function noteVersion({ cluster, notes, names }: Stage): Promise<void> {
   const { version } = await cluster.status(names[0]!).catch(() => ({ version: '' }));
-  if (version !== '' && !trustsProgress(version)) {
-    notes.push(
-      `Kubernetes distrusts watch progress in ${version}, so consistent lists bypass its cache`,
-    );
-  }
-  const client = clientOf(cluster);
-  const isLive = !cluster.capabilities.has('ownStore');
-  const probing = missingEtcdFeatures(client, await clients.scope(), cluster.part, isLive);
-  const missing = await probing.finally(() => client.close());
-  if (missing.length > 0) notes.push(`for the etcd profile, the store lacks ${missing.join(', ')}`);
+  if (version === '' || trustsProgress(version)) return;
+  notes.push(
+    `Kubernetes distrusts watch progress in ${version}, so consistent lists bypass its cache`,
+  );
 }

@@ -76,11 +76,15 @@ export class Admission {
     this.sustained = new IdleMeter(machine, GENERATED_SAMPLE_MS);
   }
 
+  get hasMemory(): boolean {
+    return this.machine.freeBytes() >= FREE_BYTES_MIN;
+  }
+
   /** Returns whether a case of `explore` may start beside this many others. */
   admitsCase(runningCount: number): boolean {
     const { cores } = this.machine;
     if (runningCount >= Math.min(RUNNING_MAX, casesPerCore.max * cores)) return false;
-    if (this.machine.freeBytes() < FREE_BYTES_MIN) return false;
+    if (!this.hasMemory) return false;
     if (runningCount < Math.min(GUARANTEED_CASES_MAX, casesPerCore.min * cores)) return true;
     return (this.recent.read(CASES_OWN_SHARE_MAX) ?? 0) >= IDLE_CORES_MIN;
   }
@@ -92,7 +96,7 @@ export class Admission {
   admitsBackfill({ all, generated }: RunningCounts): boolean {
     const { cores } = this.machine;
     if (all - generated >= cores || all >= RUNNING_MAX) return false;
-    if (this.machine.freeBytes() < FREE_BYTES_MIN) return false;
+    if (!this.hasMemory) return false;
     return (this.recent.read(Infinity) ?? 0) >= IDLE_CORES_MIN;
   }
 
@@ -100,7 +104,7 @@ export class Admission {
   admits(isGenerated: boolean, running: RunningCounts): boolean {
     const { cores } = this.machine;
     if (running.all >= Math.min(RUNNING_MAX, PER_CORE_MAX * cores)) return false;
-    if (running.all > 0 && this.machine.freeBytes() < FREE_BYTES_MIN) return false;
+    if (running.all > 0 && !this.hasMemory) return false;
     if (isGenerated) {
       const isAdmitted =
         running.generated < GENERATED_MIN ||

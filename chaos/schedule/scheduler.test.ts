@@ -4,7 +4,8 @@ import fc from 'fast-check';
 import type { Machine } from '../machine';
 import { OutOfTime } from '../stage/errors';
 import { pause } from '../wait';
-import { Scheduler, type Job, type SchedulerOptions } from './scheduler';
+import type { Job } from './job';
+import { Scheduler, type SchedulerOptions } from './scheduler';
 
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
@@ -209,7 +210,55 @@ it('progress names what is running, even while a job reports nothing', async () 
   ];
   await spansOf(specs, { onProgress: (text) => lines.push(text) });
   expect(lines).toContain('5 s, about 10 s left, 0 of 2 done; silent; talking: 3 faults');
-  expect(lines).toContain('20 s, longer than usual, 0 of 2 done; silent; talking: 3 faults');
+  expect(lines).toContain('25 s, about 20 s left, 0 of 2 done; silent; talking: 3 faults');
+});
+
+it('the time left follows the pace of a job that is ten times as slow as usual', async () => {
+  const lines: string[] = [];
+  const run: Job['run'] = async ({ report }) => {
+    for (let done = 1; done <= 20; done++)
+      await pause(30_000).then(() => report('slow', done / 20));
+  };
+  await spansOf([{ name: 'slow', seconds: 60, run }], { onProgress: (text) => lines.push(text) });
+  expect(lines).toContain('301 s, about 5 min left, 0 of 1 done; slow');
+});
+
+describe('a breadth-first run', () => {
+  const parts = ['a', 'b', 'c'];
+  const partOf = (part: string, kind: Job['kind'], takes = 500): Spec[] =>
+    [0, 1, 2].map((i) => ({ name: part + i, part, kind, takes, isFirstSlice: i === 0 }));
+  const specs = [...partOf('c', 'generated'), ...partOf('b', 'fixed'), ...partOf('a', 'generated')];
+
+  it('starts every part at once and in order, even on a machine with no idle time', async () => {
+    const machine = machineWith({ idleShare: 0 });
+    const spans = await spansOf(specs, { parts, machine, deadlineSeconds: 100 });
+    expect(spans.map(({ name, start }) => [name, start])).toEqual([
+      ['a0', 0],
+      ['b0', 0],
+      ['c0', 0],
+    ]);
+  });
+
+  it('stops a slow part in time for the others, if they run one at a time', async () => {
+    const spans = await spansOf(specs, { parts, isSerial: true, deadlineSeconds: 100 });
+    expect(namesOf(spans)).toEqual(['a0', 'b0', 'c0']);
+    for (const { start, end } of spans) expect(end - start).toBeGreaterThanOrEqual(9);
+  });
+
+  it.each([
+    ['the other parts have had their slices', 12, 1_000, 12],
+    ['a slow part has run for a while', 500, 1_000, 30],
+    ['half of the time is up', 500, 40, 18],
+  ])('lets a search shrink once %s', async (_, takes, deadlineSeconds, expected) => {
+    let seconds = 0;
+    const run: Job['run'] = async ({ turn }) => {
+      for (; !turn!.mayShrink(true); seconds += 0.5) await pause(500);
+    };
+    const search = { name: 'search', part: 'a', isFirstSlice: true, run };
+    await spansOf([search, partOf('b', 'fixed', takes)[0]!], { parts, deadlineSeconds });
+    expect(seconds - expected).toBeGreaterThanOrEqual(0);
+    expect(seconds - expected).toBeLessThanOrEqual(0.5);
+  });
 });
 
 it('a priority orders the jobs of one kind only', async () => {

@@ -3,6 +3,8 @@
  *
  * A job does a fixed amount of work, however long that takes on this machine. The scheduler decides
  * only when it starts: generated tests first, and then fixed tests on the CPU time that is left.
+ * A breadth-first run instead begins with a first slice of every part, and keeps one job of each
+ * part running however busy the machine is. Its searches shrink only after that first round.
  *
  * Invariant: only a deadline changes the work. It leaves out fixed tests that do not fit, stops the
  * jobs that are still running, and gives spare time to jobs that can use it.
@@ -15,52 +17,14 @@ import { thisMachine, type Machine } from '../machine';
 import { OutOfTime } from '../stage/errors';
 import { pause } from '../wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
-
-/** The kinds of jobs, in the order in which they start. A `repeat` gets only spare time. */
-const jobKinds = ['generated', 'fixed', 'repeat'] as const;
-
-export interface Job {
-  readonly name: string;
-  readonly kind: (typeof jobKinds)[number];
-  /** The usual duration. It affects only the estimate of the time left, and time limits. */
-  readonly seconds: number;
-  /** Among the jobs of one kind, those with a higher priority start first. Default 0. */
-  readonly priority?: number;
-  /** Whether no other job may run at the same time. Default false. */
-  readonly isAlone?: boolean;
-  /** Whether the job goes on after its work while its slot has time left. Default false. */
-  readonly isElastic?: boolean;
-  /** The part of the spare time that an elastic job gets, relative to the others. Default 1. */
-  readonly weight?: number | undefined;
-  /** Whether the job is left out if it would not end in time. Default: it is started anyway. */
-  readonly isOptional?: boolean;
-  /** A time limit for starting jobs, which this job shares with others. Default none. */
-  readonly budget?: Budget | undefined;
-  /** A job that must have ended, or have been left out, before this one starts. */
-  readonly after?: Job | undefined;
-  run(slot: Slot): Promise<void>;
-}
-
-/** A time limit that begins with the first job that has it. */
-export interface Budget {
-  readonly seconds: number;
-}
-
-/** What a running job gets from the scheduler. */
-export interface Slot {
-  /** Aborts at an interrupt, or with `OutOfTime` shortly before the deadline. */
-  readonly signal: AbortSignal;
-  /** How much longer an elastic job may run without displacing others; 0 without a deadline. */
-  readonly secondsLeft: () => number;
-  /** The deadline itself, on the clock of `performance`; infinite if there is none. */
-  readonly deadlineMs: number;
-  /** Says what the job is doing, for the progress line. The text begins with the job's name. */
-  readonly report: (status: string) => void;
-}
+import { jobKinds, type Budget, type Job, type Slot, type Turn } from './job';
+import { elapsedSecondsOf, Pace, type RunningJob } from './pace';
 
 export interface SchedulerOptions {
   /** The time from now until the run must have ended. Default: no deadline. */
   readonly deadlineSeconds?: number | undefined;
+  /** Makes the run breadth first, with the first slices of these parts in this order. */
+  readonly parts?: readonly string[] | undefined;
   /** Whether jobs run one at a time, as they must on a cluster that they share. Default false. */
   readonly isSerial?: boolean;
   readonly signal?: AbortSignal | undefined;
@@ -74,13 +38,10 @@ const RESERVE_SHARE = 0.1;
 const RESERVE_SECONDS_MAX = 15;
 /** How many jobs a core runs at a time, on average. */
 const JOBS_PER_CORE = 3;
-/** The usual durations count as much as this many seconds of observed ones. */
-const PRIOR_SECONDS = 60;
-
-interface RunningJob {
-  readonly startMs: number;
-  status: string;
-}
+/** A job that has run this long has had its first slice, however little the store let it do. */
+const SLICE_SECONDS = 30;
+/** How long a breadth-first run without a deadline shrinks. */
+const SHRINK_SECONDS = 30;
 
 export class Scheduler {
   private queue: Job[] = [];
@@ -91,8 +52,10 @@ export class Scheduler {
   private readonly machine: Machine;
   private readonly startMs = performance.now();
   private readonly endMs: number;
-  /** The usual and the observed seconds of the jobs that have ended. */
-  private readonly durations = { usual: PRIOR_SECONDS, observed: PRIOR_SECONDS };
+  private readonly pace = new Pace(this.running);
+  /** Ends a job that keeps other parts from their first slices. */
+  private readonly yielding = new Map<Job, AbortController>();
+  private shrinkEndMs: number | undefined;
   private endedCount = 0;
   /** Aborts when a job ends, so that the next one starts at once. */
   private jobEnd = new AbortController();
@@ -103,8 +66,6 @@ export class Scheduler {
     const reserve = Math.min(RESERVE_SECONDS_MAX, RESERVE_SHARE * seconds);
     this.endMs = this.startMs + (seconds - reserve) * 1_000;
     this.signal = AbortSignal.any([this.stopping.signal, ...(signal ? [signal] : [])]);
-    // Every waiting job adds listeners to this signal.
-    setMaxListeners(0, this.signal);
     this.machine = machine;
   }
 
@@ -115,18 +76,26 @@ export class Scheduler {
 
   /** Why a job that has not run was left out. */
   get leftOutReason(): string {
-    return this.options.signal?.aborted ? 'the run was interrupted' : new OutOfTime().message;
+    if (this.options.signal?.aborted) return 'the run was interrupted';
+    const factor = Math.round(this.pace.factor);
+    const cause = factor > 1 ? `, as tests took ${factor} times as long as usual` : '';
+    return new OutOfTime().message + cause;
   }
 
   /** Returns the result of a job that has not run. Only an interrupt excuses its missing work. */
-  leftOutResult(check: Pick<CheckResult, 'id' | 'title'>): CheckResult {
+  leftOutResult(check: Pick<CheckResult, 'id' | 'title'>, what: string): CheckResult {
     const reason = this.leftOutReason;
-    return this.options.signal?.aborted ? skipped(check, reason) : inconclusive(check, {}, reason);
+    const result = this.options.signal?.aborted
+      ? skipped(check, reason)
+      : inconclusive(check, {}, reason);
+    return { ...result, notRun: [{ what, reason }] };
   }
 
   /** Queues jobs behind the others of their kind and priority. A running job may call this. */
   add(...jobs: readonly Job[]): void {
-    const rankOf = ({ kind }: Job): number => jobKinds.indexOf(kind);
+    const { parts } = this.options;
+    const rankOf = ({ kind, part = '', isFirstSlice }: Job): number =>
+      parts && isFirstSlice ? parts.indexOf(part) - parts.length : jobKinds.indexOf(kind);
     this.queue = [...this.queue, ...jobs].sort(
       (a, b) => rankOf(a) - rankOf(b) || (b.priority ?? 0) - (a.priority ?? 0),
     );
@@ -143,6 +112,7 @@ export class Scheduler {
     for (;;) {
       if (this.secondsLeft <= 0) this.stopping.abort(new OutOfTime());
       this.drop((job) => this.signal.aborted || (job.isOptional === true && !this.fits(job)));
+      this.makeRoomForSlices();
       const first = this.next(this.queue);
       if (first === undefined && this.running.size === 0) break;
       const job = first && this.admitted(first, admission);
@@ -154,11 +124,56 @@ export class Scheduler {
 
   /** Returns the first job if it may start, or else a fixed test that can fill the wait. */
   private admitted(first: Job, admission: Admission): Job | undefined {
+    const starved =
+      this.options.parts && this.next(this.queue.filter((job) => this.isStarved(job)));
+    if (starved && (this.running.size === 0 || admission.hasMemory)) return starved;
     if (admission.admits(isGenerated(first), this.runningCounts)) return first;
     // Under a time limit, the order of the jobs decides which of them get their work done.
     if (!isGenerated(first) || this.endMs < Infinity) return undefined;
     const filler = this.next(this.queue.filter(({ kind, budget }) => kind === 'fixed' && !budget));
     return filler && admission.admitsBackfill(this.runningCounts) ? filler : undefined;
+  }
+
+  /** Whether a job's part has nothing running. */
+  private isStarved({ part, kind }: Job): boolean {
+    const isRunning = [...this.running.keys()].some((job) => job.part === part);
+    return part !== undefined && kind !== 'repeat' && !isRunning;
+  }
+
+  /** If jobs run one at a time, each is stopped when the time left is owed to the other parts. */
+  private makeRoomForSlices(): void {
+    const { parts, isSerial } = this.options;
+    if (!parts || !isSerial) return;
+    const shareSeconds = (this.endMs - this.startMs) / 1_000 / parts.length;
+    const owedSeconds = ({ seconds }: Job): number => Math.min(seconds, shareSeconds);
+    const waiting = this.queue.filter(({ isFirstSlice }) => isFirstSlice);
+    if (this.secondsLeft > sum(waiting.map(owedSeconds))) return;
+    for (const [job, state] of this.running)
+      if (elapsedSecondsOf(state) >= owedSeconds(job))
+        this.yielding.get(job)!.abort(new OutOfTime());
+  }
+
+  /** Whether some part still lacks its first slice. Shrinking gets half of a deadline at least. */
+  private get isFirstRound(): boolean {
+    const isInSlice = ([{ isFirstSlice }, state]: [Job, RunningJob]): boolean =>
+      isFirstSlice === true && !state.hasDoneSlice && elapsedSecondsOf(state) < SLICE_SECONDS;
+    const isWaiting = !this.options.isSerial && this.queue.some(({ isFirstSlice }) => isFirstSlice);
+    const isEarly = performance.now() < (this.startMs + this.endMs) / 2;
+    return isEarly && (isWaiting || [...this.running].some(isInSlice));
+  }
+
+  private turnOf(state: RunningJob): Turn {
+    return {
+      mayShrink: (hasDoneSlice) => {
+        state.hasDoneSlice ||= hasDoneSlice;
+        return !this.isFirstRound;
+      },
+      shrinkMsLeft: () => {
+        this.shrinkEndMs ??= performance.now() + SHRINK_SECONDS * 1_000;
+        return (this.endMs < Infinity ? this.endMs : this.shrinkEndMs) - performance.now();
+      },
+      isContested: () => this.queue.some(({ kind }) => kind !== 'repeat') || this.isFirstRound,
+    };
   }
 
   private async untilChange(): Promise<void> {
@@ -173,7 +188,10 @@ export class Scheduler {
 
   private get runningCounts(): RunningCounts {
     const jobs = [...this.running.keys()];
-    return { all: jobs.length, generated: jobs.filter(isGenerated).length };
+    // In a breadth-first run, an elastic job leaves the CPUs to the others by itself.
+    const counts = (job: Job): boolean =>
+      isGenerated(job) && !(this.options.parts && job.isElastic);
+    return { all: jobs.length, generated: jobs.filter(counts).length };
   }
 
   /** Returns the first job that could start. One that must be alone lets the others go ahead. */
@@ -201,13 +219,19 @@ export class Scheduler {
     this.drop((other) => other === job);
     if (budget && !this.budgetEndsMs.has(budget))
       this.budgetEndsMs.set(budget, startMs + budget.seconds * 1_000);
+    const state: RunningJob = { startMs, status: job.name };
+    const yielding = new AbortController();
+    const signal = AbortSignal.any([this.signal, yielding.signal]);
+    // Every waiting request adds listeners to this signal.
+    setMaxListeners(0, signal);
     const slot: Slot = {
-      signal: this.signal,
-      secondsLeft: () => this.shareLeft(job, (performance.now() - startMs) / 1_000),
+      signal,
+      secondsLeft: () => this.shareLeft(job, elapsedSecondsOf(state)),
       deadlineMs: this.startMs + (this.options.deadlineSeconds ?? Infinity) * 1_000,
-      report: (status) => (state.status = status),
+      report: (status, doneShare = state.doneShare) => Object.assign(state, { status, doneShare }),
+      turn: this.options.parts && this.turnOf(state),
     };
-    const state = { startMs, status: job.name };
+    this.yielding.set(job, yielding);
     this.running.set(job, state);
     void Promise.resolve()
       .then(() => job.run(slot))
@@ -222,9 +246,8 @@ export class Scheduler {
     this.running.delete(job);
     this.jobEnd.abort();
     this.endedCount += 1;
-    if (job.isElastic) return;
-    this.durations.usual += job.seconds;
-    this.durations.observed += seconds;
+    this.yielding.delete(job);
+    this.pace.onEnd(job, seconds);
   }
 
   /** An elastic job shares the time that the other jobs leave with those that still wait. */
@@ -239,11 +262,7 @@ export class Scheduler {
   /** Estimates how long these jobs take at the pace observed so far. Repeats need not run. */
   private secondsFor(jobs: readonly Job[]): number {
     const required = jobs.filter(({ kind }) => kind !== 'repeat');
-    const secondsOf = (job: Job): number => {
-      const startMs = this.running.get(job)?.startMs ?? performance.now();
-      const seconds = (job.seconds * this.durations.observed) / this.durations.usual;
-      return Math.max(0, seconds - (performance.now() - startMs) / 1_000);
-    };
+    const secondsOf = (job: Job): number => this.pace.secondsLeftOf(job);
     const alone = sum(required.filter((job) => this.isAlone(job)).map(secondsOf));
     const shared = required.filter((job) => !this.isAlone(job)).map(secondsOf);
     return alone + Math.max(sum(shared) / (JOBS_PER_CORE * this.machine.cores), ...shared);
@@ -267,7 +286,7 @@ function isGenerated({ kind }: Job): boolean {
 }
 
 function describeTimeLeft(seconds: number): string {
-  if (seconds <= 0) return 'longer than usual';
+  if (seconds <= 0) return 'almost done';
   if (seconds > 90) return `about ${Math.round(seconds / 60)} min left`;
   return `about ${Math.ceil(seconds / 10) * 10} s left`;
 }

@@ -9,6 +9,7 @@ import { requireEvidence, type CheckResult } from '../../reports';
 import { InternalError } from '../../src/basics/internalError';
 import type { History, HistoryRecorder } from '../../src/history';
 import { checkChaosRun, type RunObservations } from '../checks/checkChaosRun';
+import { crashesIn } from '../checks/crash';
 import { finalJudgeOptions, initialJudgeOptions } from '../checks/judgeOptions';
 import { checkMembers, fetchMemberLists } from '../checks/members';
 import { ChangeFollower } from '../checks/readBack/changeFollower';
@@ -26,6 +27,7 @@ import type { Quota } from '../workloads/clients/quota';
 import { WatchClients } from '../workloads/clients/watchClients';
 import type { WatchingClients, WatchingOptions } from '../workloads/clients/watchingClients';
 import { Undecided } from './errors';
+import { lastRequests } from './lastRequests';
 import { Liveness } from './liveness';
 import type { Session } from './session';
 import type { StageFaults } from './stageFaults';
@@ -257,7 +259,7 @@ export class Clients {
 
   private async readBack(): Promise<RunObservations> {
     const { workload, recorder, faults } = this;
-    const { cluster, memberNames, healLimitMs, patience: signal } = this.session;
+    const { cluster, memberNames, recordings, healLimitMs, patience: signal } = this.session;
     const { scope, follower, watchers, working } = await this.started;
     this.stopping.abort();
     const firstProcess = await working;
@@ -299,7 +301,9 @@ export class Clients {
       history: this.history(),
       nemesis: faults,
       finalPhase: ending,
-      exits: cluster.unexpectedExits(),
+      exits: crashesIn(cluster),
+      requestsBefore: ({ member, survived }) =>
+        survived ? lastRequests(this.history(), member, recordings.timeOf(survived.atMs)) : [],
       workedSeconds,
       refusal: watchers.refusal,
       members: await this.membersAfterUpgrade(),

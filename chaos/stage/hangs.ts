@@ -32,6 +32,8 @@ export interface HangOptions {
   readonly limitMs?: number;
   /** Whether the probes appear in the test's history. Default false. */
   readonly isRecorded?: boolean;
+  /** Whether something else has come to explain the silence. Default: nothing can. */
+  readonly isMoot?: () => boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -82,7 +84,7 @@ export async function findHangs(
     const endMs = performance.now() + PATIENCE * limitMs;
     while (time.elapsedMs < limitMs) {
       await pause(LAP_MS, stop);
-      if (stop.aborted || performance.now() > endMs) return [];
+      if (stop.aborted || performance.now() > endMs || options.isMoot?.()) return [];
       await touchDisk(session.options.directory);
       time.lap(LAP_MS);
     }

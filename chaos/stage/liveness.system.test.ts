@@ -56,13 +56,13 @@ it('if the store hangs early, the availability check fails and no check passes',
     expect(idsWith('fail')).toEqual(['available']);
     const { reason } = properties.find(({ id }) => id === 'linearizable')!;
     expect(reason).toMatch(/^only [\d,]+ of [\d,]+ operations got a response(?:, with none .*)?$/);
-    expect(notes.join()).toMatch(/stopped early.*: the store did not respond for 4 s$/);
+    expect(notes.join()).toMatch(/stopped early.*: m1 did not respond for 4 s$/);
   } finally {
     await store.close();
   }
 });
 
-it('a chaos run reports a crashed store immediately and stops early', async () => {
+it('a chaos run reports a crash immediately, and stops early if restarts do not help', async () => {
   const inner = referenceProcess({ ...quickTimings, memberCount: 1 });
   let running: RunningCluster | undefined;
   const target: Cluster = {
@@ -71,7 +71,7 @@ it('a chaos run reports a crashed store immediately and stops early', async () =
     start: async (signal) => (running = await inner.start(signal)),
   };
   const notices: string[] = [];
-  const { properties } = await runChaos({
+  const { properties, faults } = await runChaos({
     target,
     ...defaults(),
     seconds: 3_600,
@@ -82,7 +82,8 @@ it('a chaos run reports a crashed store immediately and stops early', async () =
       if (operations > 50 && pid !== undefined) process.kill(pid, 'SIGKILL');
     },
   });
-  expect(notices).toEqual([expect.stringMatching(/^m1 crashed \(SIGKILL\)/)]);
+  expect(notices[0]).toMatch(/^m1 crashed \(SIGKILL\)/);
+  expect(faults.map(({ name }) => name)).toContain('restart after a failure');
   expect(properties.find(({ id }) => id === 'alive')!.verdict).toBe('fail');
   expect(properties.find(({ id }) => id === 'available')!.reason).toBe('m1: m1 has exited');
 });

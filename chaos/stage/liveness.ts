@@ -32,6 +32,7 @@ export class Liveness implements Disposable {
   private diskWaitMs = 0;
   private isFaultActive = false;
   private isReported = false;
+  private isExcused = false;
 
   constructor(
     private readonly cluster: Pick<RunningCluster, 'members' | 'companions' | 'unexpectedExits'>,
@@ -69,6 +70,12 @@ export class Liveness implements Disposable {
     this.silence.abort(new Error(`${member} did not respond for ${silentMs / 1_000} s`));
   }
 
+  /** Keeps the silence from ending the run while `work` looks for its cause, or removes that. */
+  async excused<T>(work: Promise<T>): Promise<T> {
+    this.isExcused = true;
+    return work.finally(() => (this.isExcused = false));
+  }
+
   /** Suspends the timer while a fault is active, and restarts it when the fault is healed. */
   fault(isFaultActive: boolean): void {
     if (!isFaultActive) this.silentTime.restart();
@@ -101,7 +108,7 @@ export class Liveness implements Disposable {
       this.isReported = true;
       options.report(`the store has not responded for ${NOTICE_MS / 1_000} s`);
     }
-    if (silentMs < limitMs || this.silence.signal.aborted) return;
+    if (silentMs < limitMs || this.isExcused || this.silence.signal.aborted) return;
     const seconds = Math.round(silentMs / 1_000);
     this.silence.abort(new Error(`the store did not respond for ${seconds} s`));
   }

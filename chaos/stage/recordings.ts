@@ -30,7 +30,12 @@ export class Recordings {
   ) {}
 
   /** Nanoseconds since the stage opened. */
-  readonly clock = (): number => (performance.now() - this.startMs) * 1e6;
+  readonly clock = (): number => this.timeOf(performance.now());
+
+  /** Converts a time on the clock of `performance` to that of the histories. */
+  timeOf(ms: number): number {
+    return (ms - this.startMs) * 1e6;
+  }
 
   /** Returns the recorder of the main history, creating it for the test script if needed. */
   main(): HistoryRecorder {

@@ -35,7 +35,8 @@ export interface StageOptions {
   readonly checkLimitMs?: number | undefined;
   /** When the run must have ended, on the clock of `performance`. It shortens that limit. */
   readonly deadlineMs?: number | undefined;
-  readonly onProgress?: ((text: string) => void) | undefined;
+  /** `doneShare` is the share of the test's work that is done, if the test can tell. */
+  readonly onProgress?: ((text: string, doneShare?: number) => void) | undefined;
   /** Called at once when a member exits unexpectedly. */
   readonly onNotice?: ((text: string) => void) | undefined;
   /** Called with a description of the store once its members have responded. */
@@ -259,8 +260,8 @@ export class Session {
     return Math.max(0, ...values);
   }
 
-  progress(text: string): void {
-    this.options.onProgress?.(`${this.options.name}: ${text}`);
+  progress(text: string, doneShare?: number): void {
+    this.options.onProgress?.(`${this.options.name}: ${text}`, doneShare);
   }
 
   /** Adds a line of text, such as a measurement, to the test's trace. */
@@ -285,7 +286,7 @@ export class Session {
   /** When a member was started while all were down, on the clock of the histories. */
   get coldStarts(): readonly number[] {
     const times = this.cluster.coldStartsMs ?? [];
-    return times.map((ms) => (ms - this.recordings.startMs) * 1e6);
+    return times.map((ms) => this.recordings.timeOf(ms));
   }
 
   /** The members that the script restarted, except those that it allowed to exit. */

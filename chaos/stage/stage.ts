@@ -14,6 +14,7 @@ import {
 } from '../../reports';
 import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
 import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/history';
+import { crashesIn } from '../checks/crash';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
 import type { Fault } from '../faults/fault';
@@ -53,7 +54,7 @@ export class Stage extends Session implements AsyncDisposable {
   private readonly clientGroups: Clients[] = [];
   private readonly sampler: MemorySampler;
   private readonly exitTimer = setInterval(() => this.reportExits(), EXIT_POLL_MS).unref();
-  private reportedExitCount = 0;
+  private readonly reportedCrashes = new Set<UnexpectedExit>();
   private readonly versions = new Set<string>();
   private clusterId: string | undefined;
   /** Endpoints where a watch lost its connection, with the error. */
@@ -189,15 +190,17 @@ export class Stage extends Session implements AsyncDisposable {
     if (this.target.description.target === 'endpoints') return ruleChecks;
     const seconds = this.recordings.clock() / 1e9;
     const hasFaults = this.describeOffence().fault !== undefined;
-    return [
-      ...ruleChecks,
-      ...checkAlive(this.unexpectedExits, this.names.length, seconds, { hasFaults }),
-    ];
+    return [...ruleChecks, ...checkAlive(this.crashes, this.names.length, seconds, { hasFaults })];
   }
 
   /** Unexpected member exits up to the end of the test; exits during shutdown are ignored. */
   get unexpectedExits(): readonly UnexpectedExit[] {
-    return this.exitsAtClose ?? this.cluster.unexpectedExits();
+    return this.exitsAtClose?.filter(({ survived }) => !survived) ?? this.cluster.unexpectedExits();
+  }
+
+  /** Those exits, followed by the panics that members survived. */
+  get crashes(): readonly UnexpectedExit[] {
+    return this.exitsAtClose ?? crashesIn(this.cluster);
   }
 
   /** Keeps all exits out of the checks, after a state that the store need not survive. */
@@ -247,15 +250,16 @@ export class Stage extends Session implements AsyncDisposable {
   }
 
   private reportExits(): void {
-    const exits = this.cluster.unexpectedExits().slice(this.reportedExitCount);
-    this.reportedExitCount += exits.length;
-    for (const exit of exits) this.options.onNotice?.(describeExit(exit));
+    for (const crash of crashesIn(this.cluster)) {
+      if (!this.reportedCrashes.has(crash)) this.options.onNotice?.(describeExit(crash));
+      this.reportedCrashes.add(crash);
+    }
   }
 
   private async end(): Promise<void> {
     try {
       this.closing.abort(new Error('the test has ended'));
-      this.exitsAtClose = [...this.unexpectedExits];
+      this.exitsAtClose = this.crashes;
       this.sampler.stop();
       clearInterval(this.exitTimer);
       this.reportExits();

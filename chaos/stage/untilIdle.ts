@@ -13,6 +13,8 @@ export interface IdleOptions {
   readonly count: () => number;
   /** Sends a small request to the members involved, and returns whether they responded. */
   readonly ping: () => Promise<boolean>;
+  /** How long that request takes on this store when nothing is busy. Default 0. */
+  readonly pingMs?: number;
   readonly limitMs: number;
   /** Number of 2.5 s periods without a message after which the store is idle. Default 3. */
   readonly rounds?: number;
@@ -40,12 +42,12 @@ export async function untilIdle(options: IdleOptions): Promise<WaitOutcome> {
     }
     if (isDone()) return 'done';
     if (count() !== countBefore) quietRounds = 0;
-    else if (await respondsQuickly(ping)) quietRounds += 1;
+    else if (await respondsQuickly(ping, options.pingMs)) quietRounds += 1;
   }
   return 'still';
 }
 
-async function respondsQuickly(ping: () => Promise<boolean>): Promise<boolean> {
+async function respondsQuickly(ping: () => Promise<boolean>, usualMs = 0): Promise<boolean> {
   const startMs = performance.now();
-  return (await ping()) && !isLate(performance.now() - startMs);
+  return (await ping()) && !isLate(performance.now() - startMs, usualMs);
 }

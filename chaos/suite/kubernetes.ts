@@ -82,7 +82,7 @@ export const watchAfterRaces: Situation = {
     const { client, names } = stage;
     using listener = new Listener(stage);
     const { revision } = await stage.done(client.range(everyPod));
-    listener.stream.create({ ...everyPod, revision: revision + 1 });
+    listener.stream.create({ ...everyPod, revision: revision + 1, prevKv: true });
     let refused = 0;
     let isIndeterminate = false;
     for (let i = 0; i < RACE_COUNT; i += 1) {
@@ -99,7 +99,7 @@ export const watchAfterRaces: Situation = {
     const hasArrived = (): boolean => listener.messages.some(({ key }) => key === `${PREFIX}last`);
     const startMs = performance.now();
     const isOnTime = await withinResponsiveTime(stage, EVENT_LIMIT_MS, async () => {
-      await stage.done(client.range({ key: PREFIX }));
+      await stage.done(client.range({ key: client.healthKey }));
       return hasArrived();
     });
     if (isOnTime) {

@@ -27,7 +27,7 @@ export interface StartedClusterOptions extends CustomStoreOptions {
   /** How long the members may take to become ready. Default 30 s, and 60 s in containers. */
   readonly readyLimitMs?: number | undefined;
   /** Client credentials. Default: the store has no authentication. */
-  readonly access?: Pick<StoreAccess, 'login' | 'rootLogin'> | undefined;
+  readonly access?: Pick<StoreAccess, 'login' | 'rootLogin' | 'tls'> | undefined;
 }
 
 /**
@@ -52,8 +52,8 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   readonly diskBytes?: number | undefined;
   /** How each member is started. Default: `command` with etcd's flags. */
   readonly programOf?: (place: Placement) => MemberProgram;
-  /** The flags that tests may draw for a program that does not take etcd's. Default none. */
-  readonly listedFlags?: readonly string[];
+  /** The flags that tests may draw, in groups of which they take one each. Default none. */
+  readonly listedFlags?: readonly (readonly string[])[];
   /** Returns a member's client URL. Default: its client port, without TLS. */
   readonly clientUrlOf?: (place: MemberLocation) => string;
   /** The processes that the members depend on, and the folder of their file. Default none. */

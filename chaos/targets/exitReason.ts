@@ -7,6 +7,14 @@ import type { Crash } from '../../models';
 /** Bytes to search at the end of a log; many, as Go dumps all goroutines after the reason. */
 export const REASON_BYTES = 512 * 1024;
 const CHARACTERS_MAX = 200;
+const RUST_PANIC = /\bpanicked at (?:'.*', )?\S+\.rs:\d+|^thread '.*' (?:\(\d+\) )?panicked at /;
+/** Go's HTTP server and Kubernetes' libraries recover from a panic, and log it. */
+const RECOVERED_PANIC = /\bhttp2?: panic serving |\bObserved a panic\b/;
+const DATA_RACE = 'WARNING: DATA RACE';
+/** A sanitizer ends its report with a summary, except for undefined behaviour under GCC. */
+const TOOL_REPORT = new RegExp(
+  `^${DATA_RACE}|^SUMMARY: \\w+Sanitizer: |^\\S+:\\d+:\\d+: runtime error: `,
+);
 /** Fatal error patterns of Go, common Go loggers, Rust and Java. */
 const FATAL_PATTERNS = new RegExp(
   [
@@ -17,7 +25,7 @@ const FATAL_PATTERNS = new RegExp(
     '"level":"(?:panic|fatal)"',
     '\\blevel=(?:panic|fatal)\\b',
     '^[\\d-]+ [\\d:.]+ C \\| ',
-    "^thread '.*' panicked at ",
+    ...[RUST_PANIC, RECOVERED_PANIC, TOOL_REPORT].map(({ source }) => source),
     // These are the text formats of klog and zap.
     '^F\\d{4} [\\d:.]+ +\\d+ ',
     '^\\S+\\t(?:fatal|FATAL)\\t',
@@ -29,6 +37,16 @@ const LOG_PREFIX = /^(?:.* C \| |F\d{4} .*?\] |\S+\t(?:fatal|FATAL)\t(?:\S+:\d+\
 const LINES_MAX = 30;
 const LINES_BEFORE = 8;
 const LINE_LENGTH_MAX = 400;
+
+/** Whether a line of a log comes from Go's race detector or from a sanitizer. */
+export function isToolReport(line: string): boolean {
+  return TOOL_REPORT.test(line);
+}
+
+/** Whether a line of a log reports a defect after which the process may go on running. */
+export function isSurvivedPanic(line: string): boolean {
+  return RUST_PANIC.test(line) || RECOVERED_PANIC.test(line) || isToolReport(line);
+}
 
 function reasonLineIndex(lines: readonly string[]): number {
   return lines.findLastIndex((line) => FATAL_PATTERNS.test(line));
@@ -45,9 +63,11 @@ export function panicOf(log: string): Pick<Crash, 'reason' | 'function' | 'line'
   const index = reasonLineIndex(lines);
   if (index < 0) return {};
   const line = lines[index]!;
-  // Rust prints the message on the line after the location.
-  const fullLine = line.startsWith('thread ')
-    ? `${line} ${lines[index + 1] ?? ''}`.trimEnd()
+  if (isToolReport(line))
+    return { reason: shortened(line, CHARACTERS_MAX), ...reportedLocationIn(lines.slice(index)) };
+  // Rust prints the message on the line after the location. The thread's id differs in each run.
+  const fullLine = RUST_PANIC.test(line)
+    ? `${line.replace(/' \(\d+\) /, "' ")} ${lines[index + 1] ?? ''}`.trimEnd()
     : line;
   const message =
     /(?:"msg":|\bmsg=)"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? fullLine.replace(LOG_PREFIX, '');
@@ -74,11 +94,11 @@ export function lastLine(log: string): string {
 }
 
 /** Returns a readable excerpt of a log: the lines around the panic, or else its end. */
-export function lastLines(log: string): string {
+export function lastLines(log: string, linesMax = LINES_MAX): string {
   const lines = log.trimEnd().split('\n');
   const index = reasonLineIndex(lines);
-  const start = index < 0 ? lines.length - LINES_MAX : index - LINES_BEFORE;
-  const end = index < 0 ? lines.length : start + LINES_MAX;
+  const start = index < 0 ? lines.length - linesMax : index - LINES_BEFORE;
+  const end = index < 0 ? lines.length : start + linesMax;
   const excerpt = lines
     .slice(Math.max(0, start), end)
     .map((line) => shortened(line, LINE_LENGTH_MAX));
@@ -98,11 +118,14 @@ export function crashExcerpt(log: string): readonly string[] {
 }
 
 /** Describes an exit: `m1 crashed (exit code 2): panic: it broke`. */
-export function describeExit({ member, exitCode, signal, logTail }: UnexpectedExit): string {
+export function describeExit(exit: UnexpectedExit): string {
+  const { member, exitCode, signal, logTail, survived } = exit;
   const reason = exitReason(logTail) ?? lastLine(logTail);
-  const status = signal ?? `exit code ${exitCode}`;
-  return `${member} crashed (${status})${reason === '' ? '' : `: ${reason}`}`;
+  const event = survived ? SURVIVAL : `crashed (${signal ?? `exit code ${exitCode}`})`;
+  return `${member} ${event}${reason === '' ? '' : `: ${reason}`}`;
 }
+
+export const SURVIVAL = 'logged an internal error and kept running';
 
 type Location = Pick<Crash, 'function' | 'line'>;
 
@@ -126,6 +149,23 @@ function goLocationIn(lines: readonly string[]): Location | undefined {
   });
   const afterPanic = frames.slice(frames.findLastIndex((frame) => frame.function === 'panic') + 1);
   return afterPanic.find((frame) => !LIBRARY_FRAMES.test(frame.function)) ?? afterPanic[0];
+}
+
+/** Returns the place that the race detector or a sanitizer blames. */
+function reportedLocationIn([headline = '', ...rest]: readonly string[]): Location {
+  if (headline !== DATA_RACE) {
+    const [, line, name] = /([\w.+-]+:\d+)(?::\d+)?(?: in ([^(\s]+))?/.exec(headline) ?? [];
+    // Without debug information, a sanitizer knows only the function.
+    const inFunction = name ?? / in ([^(\s]+)/.exec(headline)?.[1];
+    return { ...(line && { line }), ...(inFunction && { function: inFunction }) };
+  }
+  const accesses = rest.join('\n').split('\n\n', 2);
+  const locations = accesses.flatMap((access) => {
+    const frames = access.split('\n').map((text) => text.trim());
+    return goLocationIn(['goroutine 0 [racing]:', ...frames]) ?? [];
+  });
+  // Either access can come first, and the race must have the same name in both orders.
+  return locations.sort((a, b) => String(a.line).localeCompare(String(b.line)))[0] ?? {};
 }
 
 const LOGGED_LOCATION =

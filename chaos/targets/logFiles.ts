@@ -46,13 +46,19 @@ function cutIfTooLong(file: string, descriptor: number, bytesMax: number): void 
   writeSync(descriptor, rest, 0, rest.length, startBytes);
 }
 
-/** Keeps a log within its limit until disposal, which also masks the secrets in it. */
-export function superviseLog(file: string): Disposable {
+/**
+ * Keeps a log within its limit until disposal, which also masks the secrets in it. `read` is called
+ * before each check, so that it sees the lines that a cut removes.
+ */
+export function superviseLog(file: string, read?: () => void): Disposable {
   const descriptor = openSync(file, 'r+');
   // A new cluster may reuse the directory of one whose logs were removed.
   if (fstatSync(descriptor).size <= (cuts.get(file)?.startBytes ?? 0)) cuts.delete(file);
   const check = (): void => cutIfTooLong(file, descriptor, logBytesMax());
-  const timer = setInterval(check, CHECK_INTERVAL_MS).unref();
+  const timer = setInterval(() => {
+    read?.();
+    check();
+  }, CHECK_INTERVAL_MS).unref();
   return {
     [Symbol.dispose]: () => {
       clearInterval(timer);

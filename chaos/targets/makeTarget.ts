@@ -7,6 +7,7 @@ import {
   noteSecret,
   noteVariables,
 } from '../../src/runtime/secrets';
+import type { TlsOptions } from '../../src/client';
 import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
@@ -56,7 +57,11 @@ export type TargetChoice =
       /** Replaces the image's entry point and command. Default: the image's own. */
       readonly entrypoint?: readonly string[];
     } & StartOptions)
-  | ({ readonly kind: 'cluster'; readonly file: string } & StartOptions)
+  | ({
+      readonly kind: 'cluster';
+      readonly file: string;
+      readonly clientTls?: TlsOptions;
+    } & StartOptions)
   | ({ readonly kind: 'endpoints' } & EndpointsOptions);
 
 type FaultOption = 'disks' | 'diskBytes' | 'fakeClock' | 'fileCalls' | 'partitions' | 'messages';
@@ -160,7 +165,7 @@ async function buildTarget(
       return imageContainers(image, { ...common, entrypoint }).probe(signal);
     }
     case 'cluster':
-      return clusterFromFile({ ...processes, file: choice.file });
+      return clusterFromFile({ ...processes, file: choice.file, clientTls: choice.clientTls });
     case 'endpoints':
       return probedEndpoints(choice);
   }

@@ -114,6 +114,7 @@ export class MemberProcess extends MemberUnit {
     }
     this.unwrittenFiles = new Map();
     const log = openSync(logFile, 'a');
+    this.beginProcess();
     try {
       const cwd = resolvePath(workingDirectory ?? '');
       const env = programEnvironment({
@@ -135,9 +136,8 @@ export class MemberProcess extends MemberUnit {
       });
       this.child = child;
       this.state = 'running';
-      this.exitIsExpected = false;
       rememberChild(child.pid!, marker);
-      this.logSupervision = superviseLog(logFile);
+      this.logSupervision = superviseLog(logFile, () => this.survivedPanics?.poll());
       child.once('exit', () => this.onExit(child));
       // If the process exited before the listener was added, 'exit' is never emitted.
       if ((child.exitCode ?? child.signalCode) !== null) this.onExit(child);

@@ -1,6 +1,7 @@
 /** What members have in common, whether they run as processes, in containers or elsewhere. */
 import { TargetError, type MemberState, type UnexpectedExit } from '../target';
 import { waitUntil } from '../wait';
+import { SurvivedPanics } from './survivedPanics';
 
 export const unitActions = ['start', 'stop', 'kill', 'pause', 'resume'] as const;
 
@@ -17,12 +18,18 @@ export abstract class MemberUnit {
   readonly unexpectedExits: UnexpectedExit[] = [];
   /** Anonymous memory as the container engine reports it, if the member's pid is not visible. */
   engineMemory?: { readonly bytes: number | undefined };
+  readonly survivedPanics: SurvivedPanics | undefined;
   protected exitIsExpected = false;
+  private exitsAtStart = 0;
 
   constructor(
     readonly name: string,
     readonly logFile?: string,
-  ) {}
+  ) {
+    const mayFail = (): boolean =>
+      this.exitIsExpected || this.unexpectedExits.length > this.exitsAtStart;
+    if (logFile !== undefined) this.survivedPanics = new SurvivedPanics(name, logFile, mayFail);
+  }
 
   abstract start(): Promise<void>;
   abstract kill(): Promise<void>;
@@ -37,6 +44,13 @@ export abstract class MemberUnit {
 
   async killUnlessDown(): Promise<void> {
     if (this.state !== 'down') await this.kill();
+  }
+
+  /** Called just before a process starts, whose exit or panic is then a defect. */
+  protected beginProcess(): void {
+    this.exitIsExpected = false;
+    this.exitsAtStart = this.unexpectedExits.length;
+    this.survivedPanics?.beginProcess();
   }
 
   protected wrongState(action: string): TargetError {

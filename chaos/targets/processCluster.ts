@@ -57,9 +57,10 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
   }
 
   flagChoices(): FlagChoices {
-    const { argvPrefix = [], argvExtra: fixed = [], listedFlags: listed = [] } = this.options;
+    const { argvPrefix = [], argvExtra: fixed = [], listedFlags: exclusive = [] } = this.options;
     const commands = this.isCustom ? [] : commandsOf(this.options);
-    return { helpTexts: commands.map((one) => helpOf(one, argvPrefix)), listed, fixed };
+    const helpTexts = commands.map((one) => helpOf(one, argvPrefix));
+    return { helpTexts, listed: exclusive.flat(), exclusive, fixed };
   }
 
   async start(signal?: AbortSignal): Promise<RunningCluster> {
@@ -97,7 +98,8 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
     const { oneByOne, leaderHint, upgraded = this.description.memberCount / 2 } = this.options;
     await running.startAll(wait, oneByOne);
     await untilReady(running, wait, leaderHint);
-    if (this.options.programOf !== undefined && this.options.api === undefined) {
+    const { programOf, api, access } = this.options;
+    if (programOf !== undefined && api === undefined && access?.tls === undefined) {
       this.hasGateway ??= servesGateway(running.members()[0]!.clientUrl);
       running.transcript!.hasGateway = await this.hasGateway;
     }
@@ -247,14 +249,14 @@ function portsOf({ clientPort, peerPort, ports, advertised }: MemberLocation) {
 /** Tells the transcript about the companions, and what a script could not set up. */
 function describeIn(
   { transcript, tls, companions }: ProcessLayout,
-  { versions, fillData, api, init }: ProcessClusterOptions,
+  { versions, fillData, api, init, access }: ProcessClusterOptions,
 ): void {
   if (companions !== undefined) {
     transcript.companions.push(...companions.recorded());
     companions.onFault = () => transcript.endAt('a fault of a companion');
   }
   const obstacles = {
-    TLS: tls,
+    TLS: tls ?? access?.tls,
     'a function that sets up the store': init,
     'two versions': versions,
     'existing data': fillData,

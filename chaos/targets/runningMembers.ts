@@ -1,5 +1,6 @@
 /** Base class of all running clusters. Disposal is idempotent. */
 import { Latency } from '../../src/client';
+import { HEALTH_KEY } from '../../src/kubernetes';
 import type { MemberInfo, NamedPorts } from '../addresses';
 import { MemberProbe } from './memberProbe';
 import {
@@ -91,7 +92,8 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     super();
     this.description = parts.description;
     this.capabilities = parts.capabilities;
-    const access = { latency: new Latency(), ...parts.access };
+    // Kubernetes reads this key too, so a store that serves only its requests accepts it.
+    const access = { latency: new Latency(), healthKey: HEALTH_KEY, ...parts.access };
     this.access = access;
     const { api, placed } = parts;
     this.storeMembers = placed.slice(0, this.description.memberCount);
@@ -140,6 +142,10 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     for (const exit of placed.flatMap(({ unit }) => unit.unexpectedExits))
       this.exits.set(exit, exit);
     return [...this.exits.values()];
+  }
+
+  survivedPanics(): readonly UnexpectedExit[] {
+    return this.parts.placed.flatMap(({ unit }) => unit.survivedPanics?.poll() ?? []);
   }
 
   status(name: string, timeoutMs?: number): Promise<MemberStatus> {

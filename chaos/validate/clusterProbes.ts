@@ -1,29 +1,45 @@
 /** Probes of the membership, maintenance and auth APIs, which administrators use. */
 import { AuthService, ClusterService, MaintenanceService } from '../../src/api';
 import { allAlarms } from '../plans/run/sender';
+import { pause } from '../wait';
 import { differs, unless, type Probes } from './probeContext';
 
 /** Peer URL of a member that never starts. The store dials it, so it must be on loopback. */
 const UNUSED_URL = 'http://127.0.0.1:1';
+const ADD_TRIES = 8;
 const user = { name: 'crucible-probe', password: 'x', options: undefined, hashedPassword: '' };
 
 export const clusterProbes: Probes = {
-  'member list': async (ctx) => {
-    const { members } = (await ctx.served(ctx.client.memberList({}, ctx.options))).value;
-    const hasIds = members.length > 0 && members.every(({ ID }) => ID !== 0n);
-    return unless(hasIds, `lists no members, or a member without an id`);
+  'member list': {
+    source: 'Cluster.MemberList',
+    run: async (ctx) => {
+      const { members } = (await ctx.served(ctx.client.memberList({}, ctx.options))).value;
+      const hasIds = members.length > 0 && members.every(({ ID }) => ID !== 0n);
+      return unless(hasIds, `lists no members, or a member without an id`);
+    },
   },
-  'linearizable member list': async (ctx) => {
-    const list = ctx.client.memberList({ linearizable: true }, ctx.options);
-    return unless((await ctx.served(list)).value.members.length > 0, 'lists no member');
+  'linearizable member list': {
+    source: 'MemberListRequest.linearizable',
+    run: async (ctx) => {
+      const list = ctx.client.memberList({ linearizable: true }, ctx.options);
+      return unless((await ctx.served(list)).value.members.length > 0, 'lists no member');
+    },
   },
   'add, list and remove a learner': {
+    source: 'MemberAddRequest.isLearner',
     needs: 'ownStore',
     mayDestroy: 'the members',
     run: async (ctx) => {
       const { client, options } = ctx;
       const learner = { peerUrls: [UNUSED_URL], isLearner: true };
-      const { member } = (await ctx.served(client.memberAdd(learner, options))).value;
+      let outcome = await client.memberAdd(learner, options);
+      // etcd accepts no new member until the others have been connected for five seconds.
+      for (let tries = 1; tries < ADD_TRIES && outcome.type !== 'ok'; tries++) {
+        if (!outcome.error.includes('unhealthy cluster')) break;
+        await pause(1_000);
+        outcome = await client.memberAdd(learner, options);
+      }
+      const { member } = (await ctx.served(Promise.resolve(outcome))).value;
       const id = member?.ID ?? 0n;
       const { members } = await ctx
         .call(ClusterService.memberList, { linearizable: false })
@@ -33,6 +49,7 @@ export const clusterProbes: Probes = {
     },
   },
   'promoting an unknown member is rejected': {
+    source: 'ErrMemberNotFound',
     needs: 'ownStore',
     run: (ctx) =>
       ctx.rejects(
@@ -40,16 +57,23 @@ export const clusterProbes: Probes = {
         ctx.client.call(ClusterService.memberPromote, { ID: 7n }, ctx.options),
       ),
   },
-  status: async (ctx) => {
-    const { version, dbSize } = (await ctx.served(ctx.client.status(ctx.options))).value;
-    const isValid = /^\d+\.\d+\.\d+/.test(version) && dbSize > 0n;
-    return unless(isValid, `reports version "${version}" and a size of ${dbSize} bytes`);
+  status: {
+    source: 'Maintenance.Status',
+    run: async (ctx) => {
+      const { version, dbSize } = (await ctx.served(ctx.client.status(ctx.options))).value;
+      const isValid = /^\d+\.\d+\.\d+/.test(version) && dbSize > 0n;
+      return unless(isValid, `reports version "${version}" and a size of ${dbSize} bytes`);
+    },
   },
-  'status includes the leader': async (ctx) => {
-    const { leader, raftTerm } = (await ctx.served(ctx.client.status(ctx.options))).value;
-    return unless(leader !== 0n && raftTerm > 0n, 'reports no leader');
+  'status includes the leader': {
+    source: 'StatusResponse.leader',
+    run: async (ctx) => {
+      const { leader, raftTerm } = (await ctx.served(ctx.client.status(ctx.options))).value;
+      return unless(leader !== 0n && raftTerm > 0n, 'reports no leader');
+    },
   },
   alarms: {
+    source: 'Maintenance.Alarm',
     needs: 'ownStore',
     run: async (ctx) => {
       const { alarms } = await ctx.call(MaintenanceService.alarm, allAlarms);
@@ -57,6 +81,7 @@ export const clusterProbes: Probes = {
     },
   },
   'hash of all keys at a revision': {
+    source: 'Maintenance.HashKV',
     needs: 'hash',
     run: async (ctx) => {
       const revision = await ctx.write('a=1');
@@ -67,15 +92,18 @@ export const clusterProbes: Probes = {
     },
   },
   'hash of the database': {
+    source: 'Maintenance.Hash',
     needs: 'hash',
     run: async (ctx) =>
       unless((await ctx.call(MaintenanceService.hash, {})).hash !== 0, 'returns 0'),
   },
   defragment: {
+    source: 'Maintenance.Defragment',
     needs: 'defragment',
     run: async (ctx) => void (await ctx.call(MaintenanceService.defragment, {})),
   },
   snapshot: {
+    source: 'Maintenance.Snapshot',
     needs: 'ownStore',
     run: async (ctx) => {
       const { bytes, missingBytes } = (await ctx.served(ctx.client.snapshot(ctx.options))).value;
@@ -83,10 +111,12 @@ export const clusterProbes: Probes = {
     },
   },
   'auth status': {
+    source: 'Auth.AuthStatus',
     needs: 'ownStore',
     run: async (ctx) => differs((await ctx.call(AuthService.authStatus, {})).enabled, false),
   },
   'add, list and delete a user': {
+    source: 'Auth.UserAdd',
     needs: 'ownStore',
     run: async (ctx) => {
       await ctx.call(AuthService.userAdd, user);
@@ -96,6 +126,7 @@ export const clusterProbes: Probes = {
     },
   },
   'grant a permission to a role': {
+    source: 'Auth.RoleGrantPermission',
     needs: 'ownStore',
     run: async (ctx) => {
       const role = user.name;

@@ -29,16 +29,22 @@ export function modelProbe(setup: string, ...requests: readonly Request[]): Prob
   return async (ctx) => {
     const model = new NaiveModel();
     const revisions = [0, 1];
-    for (const [pair, name, value] of setup.matchAll(/(\w)=(\w)/g)) {
+    const steps: Request[] = [];
+    for (const [pair, name, value] of setup.matchAll(/(\S+)=(\w)/g)) {
       model.apply(op.put(ctx.key + name!, value!));
       revisions.push(await ctx.write(pair));
+      steps.push(op.put(name!, value!));
     }
     const key = (name: string): string => ctx.key + name;
     const end = (name: string): string =>
       ({ [FROM_KEY]: name, [END]: ctx.all.end })[name] ?? key(name);
     const revision = (at: number): number => revisions[at] ?? revisions.at(-1)! + FAR_AHEAD;
-    for (const request of requests.map((one) => mapFields(one, { key, end }))) {
+    for (const planned of requests) {
+      const request = mapFields(planned, { key, end });
       const expected = model.apply(request);
+      // In a plan, an empty key is invalid.
+      steps.push(mapFields(planned, { key: (name) => name || '0' }));
+      ctx.plan = { steps, isInvalid: expected instanceof OracleRejection };
       const pending = ctx.client.send(mapFields(request, { revision }), ctx.options);
       const view = (output: OutputOf | EtcdOutput): string => viewOf(ctx, request, output);
       const difference =
@@ -70,8 +76,8 @@ function viewOf(
   switch (f) {
     case 'range':
       if (value.countOnly) return `${kvs.length} keys, count ${count}`;
-      // A range without an end also counts the keys of other probes.
-      if (!value.limit || value.end === FROM_KEY) return ctx.formatKvs(kvs);
+      // An open range also counts the keys of other probes.
+      if (!value.limit || !value.end || value.end === FROM_KEY) return ctx.formatKvs(kvs);
       return `${ctx.formatKvs(kvs)}, more ${more}, count ${count}`;
     case 'put':
       return value.prevKv && prevKv ? ctx.formatKvs([prevKv]) : '';

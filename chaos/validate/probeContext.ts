@@ -2,6 +2,7 @@
  * The context of an API probe: a client, its own keys, and helpers to describe responses. A probe
  * returns how the store differs from etcd, or undefined. A failed call ends it with that error.
  */
+import type { Category } from '../../models/check';
 import type { ResponseHeader } from '../../src/api';
 import {
   prefixEnd,
@@ -20,25 +21,39 @@ import {
   type OutputOf,
   type RequestOf,
 } from '../../src/history';
+import type { Step } from '../plans/format/plan';
 import { noResponseCodes } from '../stage/session';
-import type { Capability, StorePart } from '../target';
+import type { Capability } from '../target';
 
 /** Text that says how the store's response differs from etcd's; undefined if it does not. */
 export type ProbeResult = string | undefined;
 
 export interface Probe {
+  /** Where the behaviour is documented, in one of the forms that `sources.ts` lists. */
+  readonly source: string;
   /** Capability that the probe requires. Default: none; the probe is safe on a live cluster. */
   readonly needs?: Capability;
   /**
-   * What this probe may destroy in a faulty store: old revisions or members. Such probes run last,
-   * and those that risk members last of all, since no probe can run without members.
+   * What this probe takes from others: a compaction takes the revisions that they are reading, and
+   * a faulty store may lose its whole past or its members. Such probes run last, one at a time.
    */
-  readonly mayDestroy?: 'the past' | 'the members';
+  readonly mayDestroy?: 'recent revisions' | 'the past' | 'the members';
+  /** How severe a wrong result is. Default: as for the other rows of its area. */
+  readonly category?: Category;
+  /** Whether the profile's clients work without this behaviour. Default false. */
+  readonly isOptional?: true;
   readonly run: (ctx: ProbeContext) => Promise<ProbeResult>;
 }
 
 /** Probes by their short title. */
-export type Probes = Readonly<Record<string, Probe | Probe['run']>>;
+export type Probes = Readonly<Record<string, Probe>>;
+
+/** The requests of a probe as the steps of a plan. The last one is that in question. */
+export interface ProbePlan {
+  readonly steps: readonly Step[];
+  /** Whether etcd rejects the last step. Default false. */
+  readonly isInvalid?: boolean;
+}
 
 /** A request that the store rejected, or that got no response. */
 export class RequestFailed extends Error {
@@ -47,7 +62,9 @@ export class RequestFailed extends Error {
   readonly reason: WatchEnd['reason'];
 
   constructor(failure: WatchEnd, prefix = '') {
-    const text = `${failure.code}: ${failure.error}`;
+    // The text of a timeout has times and ports, which would make two tables differ.
+    const text =
+      failure.code === 'deadlineExceeded' ? 'timed out' : `${failure.code}: ${failure.error}`;
     super(prefix + (isRejection(failure) ? text : `no response (${text})`));
     this.reason = failure.reason;
     this.code = failure.code;
@@ -61,14 +78,29 @@ function isRejection({ code, error }: WatchEnd): boolean {
 }
 
 /** How probes write their setup keys: with puts or, failing that, Kubernetes-style transactions. */
-type WriteMode = 'puts' | 'transactions';
+export type WriteMode = 'puts' | 'transactions' | 'kubernetes';
 
-const TIMEOUT_MS = 5_000;
+export const TIMEOUT_MS = 5_000;
+/** Flow control lets a large value or a snapshot take this many round trips. */
+const TRANSFER_ROUND_TRIPS = 40;
 const TRIES_MAX = 3;
-const LEASE_ROOT_DEFAULT = 1_000n;
+
+export interface ProbeSettings {
+  /** Default `puts`. With `kubernetes`, deletions are conditional transactions too. */
+  readonly writeMode?: WriteMode;
+  /** How long the store takes for any response. Default 0. */
+  readonly latencyMs?: number;
+  /** Whether other clients use the store. Default false. */
+  readonly isLive?: boolean;
+}
 
 export class ProbeContext {
-  readonly options: RequestOptions = { timeoutMs: TIMEOUT_MS };
+  readonly options: RequestOptions;
+  readonly latencyMs: number;
+  readonly isLive: boolean;
+  /** Set by a probe that a plan can express, so that `verify` can search from there. */
+  plan: ProbePlan | undefined;
+  private readonly writeMode: WriteMode;
 
   constructor(
     readonly client: EtcdClient,
@@ -76,8 +108,22 @@ export class ProbeContext {
     readonly key: string,
     /** An unused lease id for this probe. */
     readonly leaseId: string,
-    private readonly writeMode: WriteMode = 'puts',
-  ) {}
+    settings: ProbeSettings = {},
+  ) {
+    this.writeMode = settings.writeMode ?? 'puts';
+    this.latencyMs = settings.latencyMs ?? 0;
+    this.isLive = settings.isLive ?? false;
+    this.options = { timeoutMs: TIMEOUT_MS + TRANSFER_ROUND_TRIPS * this.latencyMs };
+  }
+
+  /** A short TTL that etcd grants, and that outlasts a few requests however slow the store is. */
+  get shortSeconds(): number {
+    return 2 + Math.ceil((5 * this.latencyMs) / 1_000);
+  }
+
+  get isKubernetes(): boolean {
+    return this.writeMode === 'kubernetes';
+  }
 
   get all(): { readonly key: string; readonly end: string } {
     return { key: this.key, end: prefixEnd(this.key) };
@@ -117,17 +163,19 @@ export class ProbeContext {
     let last = 0;
     for (const [name, value] of pairs.split(' ').map((pair) => pair.split('='))) {
       const put = op.put(this.key + name!, value!, options);
-      if (this.writeMode === 'transactions') last = await this.writeGuarded(put);
+      if (this.writeMode !== 'puts') last = await this.writeGuarded(put);
       else last = (await this.served(this.client.send(put, this.options))).revision;
     }
     return last;
   }
 
-  /** Deletes a key under the probe's prefix; some stores delete only in transactions. */
-  async remove(name: string): Promise<void> {
+  /** Deletes a key under the probe's prefix, and returns the revision. */
+  async remove(name: string): Promise<number> {
     const request = op.delete(this.key + name);
-    const { type } = await this.client.send(request, this.options);
-    if (type !== 'ok') await this.writeGuarded(request);
+    if (this.isKubernetes) return this.writeGuarded(request);
+    const outcome = await this.client.send(request, this.options);
+    // Some stores delete only in transactions.
+    return outcome.type === 'ok' ? outcome.revision : this.writeGuarded(request);
   }
 
   /** Writes as Kubernetes does, in a transaction that compares the key's mod revision. */
@@ -140,7 +188,7 @@ export class ProbeContext {
       const { value, revision } = await this.served(this.client.txn(txn, this.options));
       if (value.succeeded || write.f === 'delete') return revision;
     }
-    throw new Error(`no transaction wrote ${key}`);
+    throw new Error('no conditional write succeeded, although the key was unchanged');
   }
 
   /** Reads the key that has no name after the probe's prefix. */
@@ -156,18 +204,6 @@ export class ProbeContext {
   formatKvs(kvs: readonly EtcdKeyValue[]): string {
     return kvs.map(({ key, value }) => `${key.slice(this.key.length)}=${value}`).join(' ');
   }
-}
-
-/** Creates the context of probe number `i`. On a live cluster, lease ids are in the run's range. */
-export function probeContextOf(
-  client: EtcdClient,
-  key: string,
-  part: StorePart | undefined,
-  i: number,
-  writeMode?: WriteMode,
-): ProbeContext {
-  const leaseId = (part?.leaseRoot ?? LEASE_ROOT_DEFAULT) + BigInt(i + 1);
-  return new ProbeContext(client, key, String(leaseId), writeMode);
 }
 
 /** Returns `difference` unless the condition is true. */

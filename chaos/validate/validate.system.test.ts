@@ -7,10 +7,11 @@ import { stubCluster } from '../stage/testing';
 import { endpoints } from '../targets/endpoints';
 import { etcdProcess } from '../targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { txnProbes } from './kvProbes';
 import { ProbeContext } from './probeContext';
 import { emptyClient } from './testing';
-import { probesByArea, validate } from './validate';
+import { rowsOf } from './rows';
+import { txnProbes } from './txnProbes';
+import { validate } from './validate';
 import { probeIds } from './probeIds';
 
 /** Probes for which an empty response is correct, or that only require some response. */
@@ -22,12 +23,13 @@ const probesPassingWhenEmpty = [
 ];
 
 describe('the API probes', () => {
-  const allProbes = Object.values(probesByArea).flatMap((probes) => Object.entries(probes));
+  const allProbes = [...rowsOf('etcd'), ...rowsOf('kubernetes')].map(
+    ({ title, run }) => [title, run] as const,
+  );
 
   it.concurrent.each(allProbes.filter(([title]) => !probesPassingWhenEmpty.includes(title)))(
     'report a difference if the store sends only empty responses: %s',
-    async (_, probe) => {
-      const run = typeof probe === 'function' ? probe : probe.run;
+    async (_, run) => {
       const ctx = new ProbeContext(emptyClient(), 'x', '7');
       const difference = await run(ctx).catch((error: Error) => error.message);
       expect(difference).toEqual(expect.any(String));
@@ -45,7 +47,7 @@ it('only one probe depends on `succeeded` of a transaction without comparisons',
   const client = new EtcdClient({ endpoints: store.urls });
   try {
     const failed: string[] = [];
-    for (const [title, run] of Object.entries(txnProbes))
+    for (const [title, { run }] of Object.entries(txnProbes))
       if (await run(new ProbeContext(client, `${title}/`, '7'))) failed.push(title);
     expect(failed).toEqual(['an empty transaction']);
   } finally {
@@ -131,8 +133,8 @@ it.concurrent('validate distinguishes a timeout from a rejection', async () => {
   const cluster = stubCluster(store.urls[0]!);
   const { findings } = await validate({ cluster }).finally(() => store.close());
   const resultsOf = (pattern: RegExp) => findings.filter(({ title }) => pattern.test(title));
-  const how = expect.stringMatching(/^no response \(deadlineExceeded: /) as string;
-  expect(resultsOf(/compact/)).toMatchObject(Array(3).fill({ answer: 'other', how }));
+  const unanswered = { result: 'noResponse', answer: 'other', how: 'no response (timed out)' };
+  expect(resultsOf(/compact/)).toMatchObject(Array(4).fill(unanswered));
   expect(resultsOf(/^hash of all/)).toMatchObject([{ answer: 'refused' }]);
 }, 120_000);
 
@@ -150,6 +152,14 @@ describeWithEtcd('the API table of a real etcd', () => {
     expect(newerFeatures).toEqual(expect.arrayContaining(unsupported));
   });
 
+  it('has every behaviour that Kubernetes needs', async () => {
+    const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
+    const { findings } = await validate({ cluster, profile: 'kubernetes' });
+    expect(findings.filter(({ result, isOptional }) => result !== 'works' && !isOptional)).toEqual(
+      [],
+    );
+  });
+
   it('does not report a request as rejected if it was withheld from a live cluster', async () => {
     await using running = await etcdProcess({ ...quickTimings, memberCount: 1 }).start();
     const urls = running.members().map(({ clientUrl }) => clientUrl);
@@ -163,6 +173,6 @@ describeWithEtcd('the API table of a real etcd', () => {
 });
 
 it('every title that has a stable id belongs to an existing API probe', () => {
-  const titles = Object.values(probesByArea).flatMap((probes) => Object.keys(probes));
+  const titles = rowsOf('etcd').map(({ title }) => title);
   expect(titles).toEqual(expect.arrayContaining(Object.keys(probeIds)));
 });

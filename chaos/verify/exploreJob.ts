@@ -2,11 +2,13 @@
 import { join } from 'node:path';
 
 import { skipped, type CheckResult } from '../../reports';
-import type { Scheduler, Job, Slot } from '../schedule/scheduler';
+import type { Job, Slot } from '../schedule/job';
+import type { Scheduler } from '../schedule/scheduler';
 import { runTest, stoppedResult } from '../stage';
 import { EXPLORE, exploreTest } from '../searches/explore/explore';
 import { casesCheck } from '../plans/search/results';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
+import type { Leads } from './leads';
 import type { PartOptions } from './options';
 
 /** The usual time of a case, with several of them side by side. */
@@ -21,7 +23,8 @@ export class ExploreJob {
   constructor(
     private readonly scheduler: Scheduler,
     private readonly options: PartOptions,
-    after: Job | undefined,
+    private readonly leads: Leads,
+    after?: Job,
   ) {
     const { cases } = options.amounts;
     const run = (slot: Slot): Promise<void> => this.run(slot);
@@ -30,6 +33,8 @@ export class ExploreJob {
       scheduler.add({
         name: EXPLORE,
         kind: 'generated',
+        part: EXPLORE,
+        isFirstSlice: true,
         seconds: cases * CASE_SECONDS,
         isElastic: true,
         after,
@@ -38,15 +43,18 @@ export class ExploreJob {
   }
 
   get results(): readonly CheckResult[] {
-    const results = this.finished ?? [this.scheduler.leftOutResult(casesCheck)];
+    const results = this.finished ?? [this.scheduler.leftOutResult(casesCheck, EXPLORE)];
     return results.map((result) => ({ ...result, id: `${EXPLORE}/${result.id}` }));
   }
 
-  private async run({ signal, report, secondsLeft }: Slot): Promise<void> {
+  private async run({ signal, report, secondsLeft, turn }: Slot): Promise<void> {
     const { amounts, progress, seed, profile = 'etcd', memberCount, onTarget } = this.options;
     const target = withoutUsers(this.options.target);
+    await this.leads.ready;
     const test = exploreTest({
       cases: amounts.cases,
+      flaws: this.leads.flaws,
+      turn,
       hasTime: () => secondsLeft() > FINISH_SECONDS,
     });
     const run = await runTest(test, {

@@ -3,6 +3,7 @@ import type { PropertyResult } from '../../reports';
 import { checkNameOf, placeOf, splitCheckName } from '../../reports/checkNames';
 import { situations } from '../suite';
 import { nothing } from './amounts';
+import { API } from './apiJob';
 import type { VerifyOptions } from './options';
 import { quickSteps } from './quick';
 
@@ -21,6 +22,7 @@ export function narrowed(
   const hasRequests = places.includes('requests') || places.includes('compaction');
   return {
     ...options,
+    hasTable: places.includes(API) || places.includes('requests'),
     workloads: options.workloads.filter(has),
     situations: scripts,
     amounts: {

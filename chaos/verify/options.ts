@@ -1,17 +1,19 @@
 /** What `verify` is asked to do, and what its parts share. */
 import type { CheckResult, TargetReport } from '../../reports';
 import type { ProfileName } from '../profile';
-import type { Slot } from '../schedule/scheduler';
+import type { Slot } from '../schedule/job';
 import type { EarlierDefects } from '../stage/test';
 import type { TargetChoice } from '../targets/makeTarget';
 import type { Amount, Amounts } from './amounts';
 
 export interface VerifyOptions {
   readonly target: TargetChoice;
-  /** Whether to run only the four steps of `quick.ts`. Default false. */
+  /** Whether to run only the steps of `quick.ts`. Default false. */
   readonly isQuick?: boolean;
   /** The steps of a quick run. Default: all. */
   readonly steps?: readonly string[] | undefined;
+  /** Whether a full run makes the conformance table. Default true. */
+  readonly hasTable?: boolean;
   readonly amounts: Amounts;
   readonly workloads: readonly string[];
   /** Names of the situations to run. Default: all. */

@@ -1,6 +1,6 @@
 /**
- * `verify --quick`: the four core tests in about a minute, on any target. Each step has a fixed
- * amount of work, and is skipped with its reason if the target does not allow it.
+ * `verify --quick`: the four core tests, the conformance table and some generated cases, in about a
+ * minute. Each step has a fixed amount of work, and is skipped if the target does not allow it.
  */
 import {
   diagnose,
@@ -19,7 +19,7 @@ import { emptyReport, reportOf } from '../report';
 import type { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
-import { CASES_DEFAULT } from '../searches/explore/explore';
+import { CASES_DEFAULT, EXPLORE, SHORT_CASES } from '../searches/explore/explore';
 import { RANDOM_SEQUENCES } from '../searches/requests/part';
 import { quickMemory } from '../suite/resources/memory';
 import { queueScenarios } from '../runners/runScenarios';
@@ -30,11 +30,18 @@ import { underFaults } from '../runners/underFaults';
 import { TargetError } from '../target';
 import { makeTarget } from '../targets/makeTarget';
 import { workloads } from '../workloads';
+import { API, ApiJob } from './apiJob';
+import { ExploreJob } from './exploreJob';
 import type { PartOptions } from './options';
-import { RequestsJob } from './requestsJob';
+import { hasRequests, RequestsJob } from './requestsJob';
 import { describeWork } from './workloadJobs';
 
-export const quickSteps = ['requests', 'kill', 'lag', 'memory'];
+export const quickSteps = ['requests', 'kill', 'lag', 'memory', EXPLORE, API];
+/** The order in which the steps start. */
+export const quickParts = [API, 'requests', EXPLORE, 'kill', 'memory', 'lag'];
+
+const LAG_TITLE = 'a follower lags past the catch-up window and recovers from a snapshot';
+const memoryLabels = { 'MiB written': 'MiB written', 'MiB at most': 'MiB of memory at most' };
 
 function killScenario({ profile = 'etcd', clients }: PartOptions): Scenario {
   return scenarioOf({
@@ -61,8 +68,15 @@ export async function quickReport(
   command: string,
 ): Promise<RunReport> {
   const { target, signal, progress, steps = quickSteps } = options;
-  const requests = steps.includes('requests') ? new RequestsJob(scheduler, options) : undefined;
-  // The longest step starts first.
+  const isSearched = steps.includes('requests') && hasRequests(options);
+  const api = new ApiJob(scheduler, { ...options, hasTable: steps.includes(API) }, isSearched);
+  const requests = steps.includes('requests')
+    ? new RequestsJob(scheduler, options, api.leads)
+    : undefined;
+  const amounts = { ...options.amounts, cases: SHORT_CASES };
+  const cases = steps.includes(EXPLORE)
+    ? new ExploreJob(scheduler, { ...options, amounts }, api.leads)
+    : undefined;
   const all = Object.entries({ memory: quickMemory, kill: killScenario(options), lag: quickLag });
   const selected = all.filter(([name]) => steps.includes(name));
   const scenarioResults = queueScenarios(scheduler, {
@@ -85,7 +99,13 @@ export async function quickReport(
     results.length > 0
       ? reportOf(results, heading)
       : emptyReport(heading, target.kind, 'without workloads');
-  const properties = [...compared, ...report.properties];
+  const generated = requireEvidence(cases?.results ?? []);
+  const properties = [
+    ...requireEvidence(api.results),
+    ...compared,
+    ...report.properties,
+    ...generated,
+  ];
   const isStopped = signal.aborted || scheduler.secondsLeft <= 0;
   const hasVerdicts = properties.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
   if (!hasVerdicts && !isStopped && kill && kill.history.file === undefined)
@@ -94,21 +114,12 @@ export async function quickReport(
     requests &&
       stepNote('fast-check against the model', compared, { [RANDOM_SEQUENCES]: RANDOM_SEQUENCES }),
     kill && killNote(kill),
-    lag &&
-      stepNote(
-        'a follower lags past the catch-up window and recovers from a snapshot',
-        lag.properties,
-        {
-          'entries behind': 'entries behind',
-        },
-      ),
-    memory &&
-      stepNote('bounded memory', memory.properties, {
-        'MiB written': 'MiB written',
-        'MiB at most': 'MiB of memory at most',
-      }),
+    lag && stepNote(LAG_TITLE, lag.properties, { 'entries behind': 'entries behind' }),
+    memory && stepNote('bounded memory', memory.properties, memoryLabels),
+    cases && stepNote('generated cases with faults', generated, { cases: 'cases' }),
   ].flatMap((note, i) => (note ? `step ${i + 1}, ${note}` : []));
-  return { ...report, properties, notes: [...report.notes, ...notes, fullRunNote(options)] };
+  const allNotes = [...report.notes, ...notes, fullRunNote(options)];
+  return { ...report, ...(api.table && { api: api.table }), properties, notes: allNotes };
 }
 
 /** Describes a step by its verdict and by the counts of its evidence that have a label. */
@@ -147,7 +158,7 @@ function fullRunNote({ target, profile = 'etcd' }: PartOptions): string {
     counted(scripts.length, 'situation'),
   ];
   const parts = [
-    counted(CASES_DEFAULT, 'generated case'),
+    counted(CASES_DEFAULT - SHORT_CASES, 'more generated case'),
     counted(profiles[profile].workloads.length, 'longer workload'),
     ...(target.kind === 'endpoints' ? [] : onOwnClusters),
     ...(target.kind === 'reference' ? ['the simulator'] : []),

@@ -2,18 +2,24 @@
 import type { CheckResult } from '../../reports';
 import { describeInternalError, isInternalError } from '../../src/basics/internalError';
 import { NOT_SENT_BY_KUBERNETES, profiles } from '../profile';
-import type { Job, Scheduler, Slot } from '../schedule/scheduler';
+import type { Job, Slot } from '../schedule/job';
+import type { Scheduler } from '../schedule/scheduler';
 import { agreementCheck, responsesCheck } from '../searches/requests/checks';
 import { checkRequests } from '../searches/requests/requests';
 import { inconclusiveResults, skippedResults } from '../searches/requests/results';
 import { withoutUsers } from '../targets/makeTarget';
 import { isNothing } from './amounts';
+import type { Leads } from './leads';
 import type { PartOptions } from './options';
 
 /** The usual time of all searches, for each sequence that is compared with the model. */
-const SEQUENCE_SECONDS = 0.3;
+const SEQUENCE_SECONDS = 0.5;
 /** Restarts and shrinking roughly double a time that the user gave. */
 const TIME_FACTOR = 2;
+
+export function hasRequests({ amounts, profile = 'etcd' }: PartOptions): boolean {
+  return profiles[profile].usesFullApi && !isNothing(amounts.requests);
+}
 
 export class RequestsJob {
   /** The job; undefined if there is nothing to run. */
@@ -23,6 +29,7 @@ export class RequestsJob {
   constructor(
     private readonly scheduler: Scheduler,
     private readonly options: PartOptions,
+    private readonly leads: Leads,
     after?: Job,
   ) {
     const { amounts, profile = 'etcd' } = options;
@@ -35,6 +42,8 @@ export class RequestsJob {
       this.job = {
         name: 'requests',
         kind: 'generated',
+        part: 'requests',
+        isFirstSlice: true,
         seconds,
         after,
         run: (slot) => this.run(slot),
@@ -45,7 +54,7 @@ export class RequestsJob {
 
   get results(): readonly CheckResult[] {
     const checks = [responsesCheck, agreementCheck];
-    return this.finished ?? checks.map((check) => this.scheduler.leftOutResult(check));
+    return this.finished ?? checks.map((check) => this.scheduler.leftOutResult(check, 'requests'));
   }
 
   /** Whether a request made the replicas diverge. */
@@ -55,14 +64,16 @@ export class RequestsJob {
     );
   }
 
-  private async run({ signal, report }: Slot): Promise<void> {
+  private async run({ signal, report, turn }: Slot): Promise<void> {
     const { options } = this;
+    await this.leads.ready;
     try {
       this.finished = await checkRequests({
         ...options,
         target: withoutUsers(options.target),
         amount: options.amounts.requests,
-        comparesOnly: options.isQuick === true,
+        leads: this.leads.sequences,
+        turn,
         signal,
         progress: { update: report, line: (text) => options.progress.line(text) },
         onResults: (results) => options.announce('requests', results),

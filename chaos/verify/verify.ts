@@ -15,21 +15,26 @@ import {
 import { emptyReport, reportOf } from '../report';
 import { EarlyScripts } from '../reproduce/runScripts';
 import { announcer } from '../schedule/announcer';
-import { Scheduler, type Job } from '../schedule/scheduler';
+import type { Job } from '../schedule/job';
+import { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
 import { SituationJobs } from '../runners/runSituations';
 import type { Situation } from '../runners/situation';
 import { SituationWorkers } from '../runners/situationWorkers';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
+import { EXPLORE } from '../searches/explore/explore';
 import { isNothing } from './amounts';
+import { API, ApiJob } from './apiJob';
 import { ExploreJob } from './exploreJob';
 import type { PartOptions, VerifyOptions } from './options';
-import { quickReport } from './quick';
-import { RequestsJob } from './requestsJob';
+import { quickParts, quickReport } from './quick';
+import { hasRequests, RequestsJob } from './requestsJob';
 import { WorkloadJobs } from './workloadJobs';
 
 const SEED_SECONDS = 0.2;
+/** The order of the first slices: by findings per CPU second, as docs/benchmarks.md gives them. */
+const parts = [API, 'requests', 'situations', 'workloads', EXPLORE, 'crashes'];
 
 /** @throws the error of the first workload, if the store could not be tested at all. */
 export async function verify(request: VerifyOptions, command: string): Promise<RunReport> {
@@ -37,6 +42,7 @@ export async function verify(request: VerifyOptions, command: string): Promise<R
   const options = { ...request, announce: announcer((line) => progress.line(line)) };
   const scheduler = new Scheduler({
     deadlineSeconds,
+    ...(request.isQuick ? { parts: quickParts } : deadlineSeconds !== undefined && { parts }),
     signal,
     isSerial: target.kind === 'endpoints',
     onProgress: (text) => progress.update(text),
@@ -59,9 +65,10 @@ async function fullReport(
 ): Promise<RunReport> {
   const simulation = queueSimulation(scheduler, options);
   // The simulator blocks this process, so the tests whose clients run here wait for it.
-  const requests = new RequestsJob(scheduler, options, simulation.job);
+  const api = new ApiJob(scheduler, options, hasRequests(options), simulation.job);
+  const requests = new RequestsJob(scheduler, options, api.leads, simulation.job);
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
-  const cases = new ExploreJob(scheduler, options, simulation.job);
+  const cases = new ExploreJob(scheduler, options, api.leads, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
   const early = new EarlyScripts(scheduler);
   const situationJobs = queueSituations(scheduler, options, workers, early);
@@ -69,6 +76,7 @@ async function fullReport(
   const scripts = await situationJobs.outcome();
   const others = requireEvidence([
     simulation.result(),
+    ...api.results,
     ...requests.results,
     ...cases.results,
     ...early.attach(scripts.results),
@@ -86,6 +94,7 @@ async function fullReport(
       : [];
   return {
     ...report,
+    ...(api.table && { api: api.table }),
     notes: [...report.notes, ...divergenceNotes, ...cases.notes, ...scripts.notes],
     properties: rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),
     histories: results.flatMap(({ name, history: { file, ...history } }) =>
@@ -115,7 +124,7 @@ function queueSimulation(
     },
   };
   scheduler.add(job);
-  return { job, result: () => result ?? scheduler.leftOutResult(check) };
+  return { job, result: () => result ?? scheduler.leftOutResult(check, 'the simulator') };
 }
 
 function queueSituations(

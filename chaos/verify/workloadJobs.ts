@@ -7,8 +7,14 @@ import { describeInternalError, isInternalError } from '../../src/basics/interna
 import { sum } from '../../src/basics/lists';
 import { counted } from '../../src/basics/words';
 import { faultsFor } from '../faults/faults';
-import { OPERATIONS_MIN, type ChaosOptions, type ChaosResult } from '../options';
-import type { Job, Scheduler, Slot } from '../schedule/scheduler';
+import {
+  OPERATIONS_MIN,
+  type ChaosOptions,
+  type ChaosProgress,
+  type ChaosResult,
+} from '../options';
+import type { Job, Slot } from '../schedule/job';
+import type { Scheduler } from '../schedule/scheduler';
 import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
 import { describeChaosProgress, runChaos, runUnderFaults } from '../runners/underFaults';
 import { TargetError } from '../target';
@@ -47,9 +53,11 @@ export class WorkloadJobs {
     after: Job | undefined,
   ) {
     const seconds = this.timedSeconds;
-    const jobOf = (name: string): Job => ({
+    const jobOf = (name: string, i: number): Job => ({
       name,
       kind: 'generated',
+      part: 'workloads',
+      isFirstSlice: i === 0,
       seconds: seconds === undefined ? COUNTED_SECONDS : seconds + OVERHEAD_SECONDS,
       isElastic: this.isElastic,
       // This workload must avoid requests that make replicas diverge, or they would hide its bugs.
@@ -79,7 +87,7 @@ export class WorkloadJobs {
       if (error !== undefined) return inconclusive(check, {}, this.describeError(name, error));
       return startFailures >= START_FAILURES_MAX && !options.signal.aborted
         ? skipped(check, `the store failed to start ${startFailures} times`)
-        : this.scheduler.leftOutResult(check);
+        : this.scheduler.leftOutResult(check, `workload ${name}`);
     });
   }
 
@@ -136,12 +144,15 @@ export class WorkloadJobs {
       const test = apiServerTest({ ...work, seconds, binary: apiServer! });
       return runUnderFaults(test, cluster, { ...work, onProgress: report });
     }
+    const amount = this.amountOf(slot);
+    const shareOf = ({ operations, seconds }: ChaosProgress): number =>
+      amount.operations ? operations / amount.operations : seconds / amount.seconds!;
     return runChaos({
       ...work,
-      ...this.amountOf(slot),
+      ...amount,
       target: cluster,
       workload: workloads[name]!({ isolatesPastReads: this.requests.hasDiverged }),
-      onProgress: (state) => report(`${name}: ${describeChaosProgress(state)}`),
+      onProgress: (state) => report(`${name}: ${describeChaosProgress(state)}`, shareOf(state)),
     });
   }
 

@@ -39,6 +39,8 @@ export interface Workload {
   readonly model?: string;
   /** Name of the stricter model that also checks revisions; used if no other client writes. */
   readonly revisionModel?: string;
+  /** The only ranges by which members may be compared. Default: by hashes, or all their keys. */
+  readonly lists?: readonly { readonly key: string; readonly end: string }[];
   /** Whether the clients compact, so that old revisions cannot be read back at the end. */
   readonly compacts?: boolean;
   /** Rules to check in addition to the models and the default rules. */

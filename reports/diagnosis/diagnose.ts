@@ -90,7 +90,7 @@ function headlineOf({ title, crash }: CheckFailure['finding']): string {
 
 /** Titles a crash by its request. Its location tells apart two crashes with similar requests. */
 function crashTitleOf({ controls, crash }: Finding): string | undefined {
-  if (controls?.crashRequest === undefined) return undefined;
+  if (controls?.crashRequest === undefined || crash?.hasSurvived) return undefined;
   const { crashRequest, outage } = controls;
   const victims = outage === undefined ? 'a member' : describeCrashed(outage);
   const location = crash?.function ?? crash?.line;

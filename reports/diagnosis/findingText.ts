@@ -1,6 +1,7 @@
 /** Formats findings. The terminal, Markdown, chat and HTML outputs all use these texts. */
 import { capitalized, counted } from '../../src/basics/words';
 import {
+  notRunSentences,
   overallVerdict,
   reportHeadline,
   type PropertyResult,
@@ -108,9 +109,8 @@ export function verdictSummary(report: Summarized, causes: readonly RootCause[])
   const compared = baselineHeadline(report);
   if (compared !== undefined) {
     const isOpen = overallVerdict(report.properties) === 'unknown';
-    return capitalized(
-      [`${isOpen ? 'inconclusive: ' : ''}${compared}`, report.caveat].filter(Boolean).join(', '),
-    );
+    const parts = [`${isOpen ? 'inconclusive: ' : ''}${compared}`, report.caveat].filter(Boolean);
+    return [capitalized(parts.join(', ')), ...notRunSentences(report.properties)].join('. ');
   }
   const count = causes.filter(({ known }) => known === undefined).length;
   // Omit the headline's own count of findings, since the count is added below.

@@ -51,6 +51,7 @@ function recurrence(hasRecurred: boolean | undefined, condition: string): string
 }
 
 export function describeEffect({ controls = {}, crash, effect }: Finding): string {
+  if (crash?.hasSurvived) return 'The member kept running, possibly with damaged state.';
   const { outage, onThreeMembers, afterRestart } = controls;
   const restart = outage?.afterRestart ?? crash?.afterRestart;
   const onCluster = recurrence(onThreeMembers, 'on 3 members');

@@ -10,7 +10,7 @@ const SITUATION_SECONDS_MIN = 90;
 
 /** Returns the options that make `verify` run only the test in which the check failed. */
 function verifyOptions(part: string, property: PropertyResult): Readonly<Record<string, string>> {
-  if (['requests', 'simulation', 'explore'].includes(part)) return { '--only': part };
+  if (['api', 'requests', 'simulation', 'explore'].includes(part)) return { '--only': part };
   if (part !== 'situations') {
     // Include the request tests: the compaction workload avoids requests that they find unsafe.
     const parts = part === 'compaction' ? 'requests,workloads' : 'workloads';
@@ -26,7 +26,7 @@ const selectingFlags = ['--only', '--workload', '--situation', '--situation-seco
 /** The flags of `verify` that also describe the store for `chaos`. */
 const storeFlags = ['--target', '--runtime', '--etcd-flags', '--tls', '--env', '--entrypoint'];
 
-/** The flags that say how to reach a live cluster. */
+/** The flags that say how clients reach the store. */
 const accessFlags = ['--cacert', '--cert', '--key', '--server-name', '--user', '--rate'];
 
 /** Returns the command that runs a scenario on the same store, keeping only these other flags. */
@@ -81,7 +81,11 @@ export function reproduceCommand(
     if (planFile !== undefined && !isRare) return planCommand(invocation, planFile, accessFlags);
     if (attempt !== undefined) {
       // This command repeats the one attempt until it fails again.
-      const repeat = scenarioCommand(invocation, attempt.scenario, ['--seed', '--disk']);
+      const repeat = scenarioCommand(invocation, attempt.scenario, [
+        '--seed',
+        '--disk',
+        ...accessFlags,
+      ]);
       const options = { '--members': String(attempt.memberCount), '--point': attempt.point };
       return commandLineOf(withOptions(repeat, options));
     }

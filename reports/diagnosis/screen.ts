@@ -1,11 +1,12 @@
 /**
- * Renders a run for a terminal: its findings first, and its result last.
+ * Renders a run for a terminal: what works, then its findings, and its result last.
  *
  * Invariants: a headline is wrapped and never shortened. A line that is meant for copying is
  * neither wrapped nor shortened. Every reason for an inconclusive check is shown.
  */
 import { counted, plural } from '../../src/basics/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/basics/wrap';
+import { apiOverview } from '../apiTable';
 import { changeSections } from '../changeText';
 import { pastable } from '../invocation';
 import { groupDigits, overallVerdict, type RunReport, faultCountOf } from '../runReport';
@@ -205,6 +206,7 @@ export function renderDiagnosis(report: RunReport, options: ScreenOptions): stri
       .filter(({ kind }) => (kind === 'regressions') === leads)
       .map((one) => changeLines(one, columns, isFull)),
   );
-  const sections = [...first!, ...findingSections(shown, screen), ...rest!, ending];
+  const works = report.api ? [apiOverview(report.api).flatMap((line) => wrap(line, columns))] : [];
+  const sections = [...first!, ...works, ...findingSections(shown, screen), ...rest!, ending];
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }

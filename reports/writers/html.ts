@@ -5,6 +5,7 @@
  * Everything is plain markup and readable without scripts, except for the timeline and the charts,
  * which the scripts in `reports/page` draw from compact data (`columns.ts`).
  */
+import { apiSection } from '../apiTable';
 import { changeSections } from '../changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
@@ -28,6 +29,7 @@ export function writeHtml(report: RunReport): string {
   // By element id. A section is undefined if the run has nothing to show in it.
   const sections = {
     changes: changeMarkup(changeSections(report)),
+    conformance: report.api && apiSection(report.api),
     reasons: reasonsSection(properties),
     findings: findingsSection(causes, histories),
     notes: notesSection(report),

@@ -14,6 +14,7 @@ import {
   upgradeLines,
   type Detail,
 } from '../diagnosis/findingText';
+import { apiOverview } from '../apiTable';
 import { changeSections } from '../changeText';
 import { targetText } from '../checkNames';
 import { pastable } from '../invocation';
@@ -162,6 +163,7 @@ export function writeMarkdown(report: RunReport): string {
       `(${counted(target.memberCount, 'member')}), ${formatSeconds(seconds)}, ` +
       `seed \`${seed}\`, ${startedAt}`,
     ...memberLines(target).flatMap((line) => ['', `Versions: ${escapeMarkdown(line)}`]),
+    ...(report.api ? apiOverview(report.api) : []).flatMap((line) => ['', escapeMarkdown(line)]),
     ...omissionNotice(leftOut),
     ...changeSections(report).flatMap(changeMarkdown),
     ...(changeSections(report).length > 0 && causes.length > 0 ? ['', '## Findings'] : []),

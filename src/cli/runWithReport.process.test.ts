@@ -132,7 +132,9 @@ describe('the notifications at the end of a run', () => {
       /^• No order of .*\n.*\nchaos &lt;sample&gt; on etcd 3\.4\.23: 1 finding: 1 of 3 /,
     );
     expect(text.split('\n').slice(3)).toEqual(['https://ci/7']);
-    expect(readFileSync(output, 'utf8')).toBe('fail: 1 of 3 checks failed https://ci/7');
+    expect(readFileSync(output, 'utf8')).toBe(
+      'fail: 1 of 3 checks failed, and 1 was inconclusive https://ci/7',
+    );
     const metrics = readFileSync(metricsFile, 'utf8');
     expect(metrics).toContain(
       'crucible_run_properties{title="chaos <sample>",target="etcd 3.4.23",verdict="fail"} 1\n',

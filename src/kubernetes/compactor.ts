@@ -3,13 +3,20 @@
  * key. The winner stores the revision and compacts up to the one from its previous attempt; the
  * others learn the key's new version. Between attempts, the client sends ordinary reads.
  */
-import { kvsOf, type RecordedCompletion, type TxnInput } from '../history';
+import { kvsOf, op, type RecordedCompletion, type RequestOf } from '../history';
 import type { Draw } from './draw';
 import { ObjectReader } from './reader';
 import { txnOutputOf, type KubernetesClient, type KubernetesRequest } from './requests';
 
 /** The key that Kubernetes apiservers use to coordinate compaction. Some stores special-case it. */
 export const COMPACTION_KEY = 'compact_rev_key';
+
+/** Claims a round of compaction, if no other API server has done so since `version`. */
+export function compactionClaim(version: number, revision: number): RequestOf<'txn'> {
+  const key = COMPACTION_KEY;
+  const compare = [op.compare(key, 'version', version)];
+  return op.txn({ compare, success: [op.put(key, String(revision))], failure: [op.range(key)] });
+}
 
 export class Compactor implements KubernetesClient {
   private readonly reader: ObjectReader;
@@ -31,13 +38,7 @@ export class Compactor implements KubernetesClient {
     const { revisionToCompact: toCompact, version, savedRevision: saved } = this;
     if (toCompact > 0) return { f: 'compact', value: { revision: toCompact } };
     if (!this.isDue()) return this.reader.next();
-    const key = COMPACTION_KEY;
-    const value: TxnInput = {
-      compare: [{ key, target: 'version', result: 'equal', value: version }],
-      success: [{ f: 'put', key, value: { value: String(saved) } }],
-      failure: [{ f: 'range', key, value: {} }],
-    };
-    return { f: 'txn', value };
+    return compactionClaim(version, saved);
   }
 
   observe(request: KubernetesRequest, completion: RecordedCompletion): void {

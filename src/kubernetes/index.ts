@@ -2,7 +2,7 @@
 export { Compactor, COMPACTION_KEY, oncePerInterval } from './compactor';
 export type { Draw } from './draw';
 export { trustsProgress, Informer } from './informer';
-export { resourceRange, allObjects, resources } from './objects';
+export { HEALTH_KEY, resourceRange, resources, ROOT } from './objects';
 export { ObjectReader } from './reader';
 export type { KubernetesClient, KubernetesRequest } from './requests';
 export { expandValue, shortenValue } from './values';

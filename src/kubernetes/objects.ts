@@ -14,7 +14,7 @@ const NAMES_MAX = 8;
 /** Names of the large objects, whose size is close to what a store accepts by default. */
 const largeNames = ['large0', 'large1'];
 
-const ROOT = '/registry/';
+export const ROOT = '/registry/';
 /** The key read by health checks. It need not exist. */
 export const HEALTH_KEY = `${ROOT}health`;
 
@@ -29,8 +29,11 @@ export function resourceRange(resource: Resource): Interval {
   return { key: `${ROOT}${resource}/`, end: `${ROOT}${resource}0` };
 }
 
-/** The key range of all objects under the root. */
-export const allObjects: Interval = { key: ROOT, end: '/registry0' };
+/** The key range of one resource in one namespace. No list of Kubernetes spans two resources. */
+export const namespaceRange: Interval = {
+  key: `${ROOT}pods/default/`,
+  end: `${ROOT}pods/default0`,
+};
 
 /** Returns a key that never exists. Reading it gives only the store's revision. */
 export function absentKeyOf(resource: Resource): string {

@@ -4,7 +4,7 @@
  */
 import { op, type RecordedCompletion } from '../history';
 import { pick, weighted, type Draw } from './draw';
-import { absentKeyOf, resourceRange, allObjects, HEALTH_KEY, resources } from './objects';
+import { absentKeyOf, resourceRange, namespaceRange, HEALTH_KEY, resources } from './objects';
 import { PagedList } from './pages';
 import { get, type KubernetesClient, type KubernetesRequest } from './requests';
 
@@ -54,7 +54,7 @@ export class ObjectReader implements KubernetesClient {
     const { draw } = this;
     const isStream = this.listsUntilRetry === 0 && draw(3) === 0;
     if (this.listsUntilRetry > 0) this.listsUntilRetry -= 1;
-    const interval = draw(8) === 0 ? allObjects : resourceRange(pick(draw, resources));
+    const interval = draw(8) === 0 ? namespaceRange : resourceRange(pick(draw, resources));
     const limit = pick(draw, pageSizes);
     this.pages = new PagedList({ interval, limit, isStream, revision });
     return this.pages.next()!;

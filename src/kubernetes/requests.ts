@@ -18,7 +18,7 @@ export interface KubernetesClient {
 }
 
 /** Creates an object if it does not exist. A conflict returns no data. */
-export function create(key: string, value: string, lease?: string): KubernetesRequest {
+export function create(key: string, value: string, lease?: string): RequestOf<'txn'> {
   const success = [op.put(key, value, lease === undefined ? {} : { lease })];
   return op.txn({ compare: [op.compare(key, 'mod', 0)], success });
 }
@@ -29,20 +29,20 @@ export function update(
   modRevision: number,
   value: string,
   lease?: string,
-): KubernetesRequest {
+): RequestOf<'txn'> {
   return guardedWrite(modRevision, op.put(key, value, lease === undefined ? {} : { lease }));
 }
 
-export function remove(key: string, modRevision: number): KubernetesRequest {
+export function remove(key: string, modRevision: number): RequestOf<'txn'> {
   return guardedWrite(modRevision, op.delete(key));
 }
 
-function guardedWrite(modRevision: number, write: RequestOf<'put' | 'delete'>): KubernetesRequest {
+function guardedWrite(modRevision: number, write: RequestOf<'put' | 'delete'>): RequestOf<'txn'> {
   const compare = [op.compare(write.key, 'mod', modRevision)];
   return op.txn({ compare, success: [write], failure: [op.range(write.key)] });
 }
 
-export function get(key: string, revision = 0): KubernetesRequest {
+export function get(key: string, revision = 0): RequestOf<'range'> {
   return { f: 'range', key, value: { limit: 1, ...(revision > 0 ? { revision } : {}) } };
 }
 

@@ -92,7 +92,7 @@ export class ObjectWriter implements KubernetesClient {
     // For an object not seen yet, either read it first or update it expecting mod revision 0.
     if (mod === undefined) return draw(3) === 0 ? update(key, 0, this.value(bytes)) : get(key);
     if (mod === 0) return create(key, this.value(bytes));
-    const request = weighted(draw, [
+    const request = weighted<() => KubernetesRequest>(draw, [
       [12, () => update(key, mod, this.value(bytes))],
       [4, () => remove(key, mod)],
       [1, () => create(key, this.value(bytes))],

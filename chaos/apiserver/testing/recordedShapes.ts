@@ -45,3 +45,23 @@ const olderShapes = [
 ];
 
 export const kubernetesShapes: readonly string[] = [...shapesOf137, ...olderShapes];
+
+/** The key ranges in that recording. None spans two resources. */
+export const kubernetesRanges: readonly string[] = [
+  'one key',
+  'a resource',
+  'a namespace',
+  'the rest of a resource',
+  'the rest of a namespace',
+  'compact_rev_key',
+];
+
+/**
+ * Shapes that the recording lacks. Kubernetes' storage code sends the first two for a single
+ * object, and etcd's client the last one when a watch ends while its stream has others.
+ */
+export const unrecordedShapes: readonly string[] = [
+  'range key limit revision',
+  'watch createRequest{key prevKv startRevision} (hasleader)',
+  'watch cancelRequest{} (hasleader)',
+];

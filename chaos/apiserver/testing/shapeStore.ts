@@ -30,8 +30,30 @@ function fieldsOf(message: object): string {
   return Object.entries(message).flatMap(fieldOf).sort().join(' ');
 }
 
+/** Returns the key ranges of a request and of its operations, with their names left out. */
+function rangesIn(value: unknown): readonly string[] {
+  if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return [];
+  const { key, rangeEnd } = value as { key?: Buffer; rangeEnd?: Buffer };
+  const own = key === undefined ? [] : [rangeShapeOf(String(key), String(rangeEnd ?? ''))];
+  return [...own, ...Object.values(value).flatMap(rangesIn)];
+}
+
+function rangeShapeOf(key: string, end: string): string {
+  // On a live cluster, every key has the prefix of its run.
+  const [, resource, rest] = /\/registry\/([^/]+)(.*)$/s.exec(key) ?? [];
+  if (resource === undefined) return `${key} ${end}`.trim();
+  if (end === '') return 'one key';
+  const folder = `${end.slice(0, -1)}/`;
+  const isInFolder =
+    end.endsWith('0') && key.startsWith(folder) && folder.length > key.length - rest!.length;
+  if (!isInFolder) return `${key} ${end}`;
+  const scope = folder.endsWith(`/registry/${resource}/`) ? 'a resource' : 'a namespace';
+  return key === folder ? scope : key.endsWith('\0') ? `the rest of ${scope}` : `${key} ${end}`;
+}
+
 class ShapeRecorder extends CallCounts {
   readonly seenShapes = new Set<string>();
+  readonly seenRanges = new Set<string>();
 
   override withCallCounts(definition: ServiceDefinition, handlers: UntypedServiceImplementation) {
     const recording = Object.entries(handlers).map(([name, handler]) => [
@@ -40,6 +62,7 @@ class ShapeRecorder extends CallCounts {
         const record = (request: object): void => {
           const fields = fieldsOf('message' in request ? (request.message as object) : request);
           const needsLeader = name === 'watch' && call.metadata.get('hasleader').length > 0;
+          for (const range of rangesIn(request)) this.seenRanges.add(range);
           this.seenShapes.add(
             [name, fields, needsLeader ? '(hasleader)' : ''].filter(Boolean).join(' '),
           );
@@ -56,6 +79,7 @@ class ShapeRecorder extends CallCounts {
 export interface ShapeStore extends AsyncDisposable {
   readonly target: Cluster;
   readonly shapes: Set<string>;
+  readonly ranges: Set<string>;
 }
 
 export async function startShapeStore(): Promise<ShapeStore> {
@@ -65,6 +89,7 @@ export async function startShapeStore(): Promise<ShapeStore> {
   return {
     target: endpoints({ urls: [`127.0.0.1:${server.port}`], isOwn: true, readyLimitMs: 60_000 }),
     shapes: calls.seenShapes,
+    ranges: calls.seenRanges,
     [Symbol.asyncDispose]: () => server.close().finally(() => backend.close()),
   };
 }

@@ -8,6 +8,7 @@
  * read, so none of these can cause a false alarm.
  */
 import type { EtcdClient } from '../../../src/client';
+import { HEALTH_KEY } from '../../../src/kubernetes';
 import { historyRevision, type StoreScope } from '../../storeScope';
 
 export interface DivergenceOptions {
@@ -31,7 +32,7 @@ export class DivergenceProbe {
   /** Call after each "future revision". Returns the member's revision once divergence is proven. */
   async afterRejection(): Promise<number | undefined> {
     const { client, scope, endpoint, revision, limitMs } = this.options;
-    const read = await client.range({ key: scope.keyPrefix || '\0' }, { endpoint });
+    const read = await client.range({ key: scope.keyPrefix || HEALTH_KEY }, { endpoint });
     if (read.type !== 'ok' || read.revision === 0) return undefined;
     const memberRevision = historyRevision(scope, read.revision);
     if (memberRevision >= revision) return undefined;

@@ -77,10 +77,11 @@ export async function runFinalPhase(options: FinalPhaseOptions): Promise<FinalPh
   const isSilent = (endpoint: number): boolean => reads[endpoint]!.answeredMs === undefined;
   const revision = Math.max(0, ...reads.map((read) => read.revision));
   const { scope, limitMs, signal, workload } = options;
-  const mayHash = options.cluster.capabilities.has('hash');
+  const { lists } = workload;
+  const mayHash = options.cluster.capabilities.has('hash') && lists === undefined;
   const silent = new Set([...members.keys()].filter(isSilent));
   const reading = { client, scope, revision, limitMs, signal };
-  const comparison = await compareMembers({ ...reading, mayHash, silent });
+  const comparison = await compareMembers({ ...reading, mayHash, lists, silent });
   const replays: ChangesRead[] = [];
   for (const endpoint of members.keys()) {
     if (workload.compacts) replays.push({ reason: 'old revisions are compacted in this workload' });

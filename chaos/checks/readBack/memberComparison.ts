@@ -14,6 +14,8 @@
  * that case the keys are compared instead.
  */
 import { isUnsupported, type EtcdClient, type Failure } from '../../../src/client';
+import type { EtcdKeyValue } from '../../../src/history';
+import { HEALTH_KEY } from '../../../src/kubernetes';
 import { describeDivergence, DivergenceProbe } from './divergence';
 import { describeStoredKeys, type StoredKeys } from './memberDifference';
 import {
@@ -24,6 +26,7 @@ import {
   type StoreScope,
 } from '../../storeScope';
 import { pause, waitFor } from '../../wait';
+import type { Workload } from '../../workloads';
 
 export interface ComparisonOptions {
   readonly client: Pick<EtcdClient, 'hashKv' | 'range' | 'endpoints'>;
@@ -32,6 +35,8 @@ export interface ComparisonOptions {
   readonly revision: number;
   /** Whether members may be asked to hash their whole databases. */
   readonly mayHash: boolean;
+  /** The ranges to compare, with linearizable reads. Default: the whole scope, read locally. */
+  readonly lists?: Workload['lists'];
   /** How long a member may take to catch up. */
   readonly limitMs: number;
   /** Unresponsive endpoints, which are not queried again. Default none. */
@@ -135,7 +140,7 @@ function isAtCompaction({ members, revision }: MemberComparison, scope: StoreSco
 
 async function newestRevision({ client, scope }: ComparisonOptions): Promise<number> {
   for (const endpoint of client.endpoints.keys()) {
-    const response = await client.range({ key: scope.keyPrefix || '\0' }, { endpoint });
+    const response = await client.range({ key: scope.keyPrefix || HEALTH_KEY }, { endpoint });
     if (response.type === 'ok') return historyRevision(scope, response.revision);
   }
   return 0;
@@ -208,17 +213,21 @@ async function hashOf(
 
 async function rangeOf(
   endpoint: number,
-  { client, scope, revision }: ComparisonOptions,
+  { client, scope, revision, lists }: ComparisonOptions,
 ): Promise<(MemberData & { readonly keys: StoredKeys }) | ReadError> {
-  const outcome = await client.range(
-    { ...rangeOfScope(scope), revision: revisionInStore(scope, revision), serializable: true },
-    { endpoint },
-  );
-  if (outcome.type !== 'ok') return readError(outcome);
-  const fingerprint = outcome.value.kvs
-    .map((kv) => JSON.stringify([kv.key, kv.value, kv.mod]))
-    .join(';');
-  const keys = describeStoredKeys(outcome.value.kvs, (key) => keyIn(scope, key) ?? key);
+  const { keyPrefix } = scope;
+  const ranges = lists?.map(({ key, end }) => ({ key: keyPrefix + key, end: keyPrefix + end }));
+  const kvs: EtcdKeyValue[] = [];
+  for (const range of ranges ?? [{ ...rangeOfScope(scope), serializable: true }]) {
+    const outcome = await client.range(
+      { ...range, revision: revisionInStore(scope, revision) },
+      { endpoint },
+    );
+    if (outcome.type !== 'ok') return readError(outcome);
+    for (const kv of outcome.value.kvs) kvs.push(kv);
+  }
+  const fingerprint = kvs.map((kv) => JSON.stringify([kv.key, kv.value, kv.mod])).join(';');
+  const keys = describeStoredKeys(kvs, (key) => keyIn(scope, key) ?? key);
   return { fingerprint, keys };
 }
 

@@ -110,6 +110,27 @@ describe('generated plans', () => {
 });
 
 describe('the flags of a plan', () => {
+  it.each([
+    [
+      '--experimental-enable-lease-checkpoint=true',
+      '--feature-gates=LeaseCheckpoint=true,LeaseCheckpointPersist=true',
+      [],
+    ],
+    [
+      '--experimental-stop-grpc-service-on-defrag=true',
+      '--feature-gates=StopGRPCServiceOnDefrag=true',
+      [],
+    ],
+    ['--fast', '--safe', [['--fast', '--safe']]],
+  ])('include %s or %s, but never both', (one, other, exclusiveFlags) => {
+    const offered = offeredFlags({ helpTexts: [], listed: [one, other, '--a', '--b'], fixed: [] });
+    const drawn = sample(scopeOf(['flags'], { flags: offered, exclusiveFlags }), 200);
+    const counts = drawn.map(({ cluster }) =>
+      [one, other].filter((flag) => cluster.flags?.includes(flag)),
+    );
+    expect(new Set(counts.map(String))).toEqual(new Set(['', one, other]));
+  });
+
   it('are those that the help lists, in its spelling', () => {
     expect(flags.shortLog).toEqual(['--experimental-snapshot-catchup-entries=1']);
     expect(flags.tuning).toEqual([

@@ -2,11 +2,12 @@
 import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { leavesOf, mapFields } from '../../../src/history';
+import type { FlagChoices } from '../../target';
 import { faultsOf } from '../faults/draw';
 import { isEtcdRequest } from '../format/requestShapes';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
 import { featureNames, features, type Episode, type FeatureName, type Setting } from './features';
-import { limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
+import { areExclusive, limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
 import { isFault, isRequest, type ClusterPlan, type Plan, type Step } from '../format/plan';
 import * as drawn from './requests';
 import { featuresOfFault, featuresOfStep } from '../format/traits';
@@ -16,6 +17,7 @@ export interface Scope {
   /** The features for each number of members. */
   readonly features: ReadonlyMap<number, readonly FeatureName[]>;
   readonly flags: OfferedFlags;
+  readonly exclusiveFlags?: FlagChoices['exclusive'];
   readonly isKubernetes: boolean;
   /** Whether other clients use the store, so that no step may harm it. */
   readonly isLive: boolean;
@@ -83,7 +85,7 @@ export function plansOf(scope: Scope): fc.Arbitrary<Plan> {
   );
   const plan = weighted(...sizes).chain((members) => {
     return someOf(scope.features.get(members)!, members).chain((names) =>
-      clusters(members, names, scope.flags).chain((cluster) => {
+      clusters(members, names, scope).chain((cluster) => {
         const has = (name: FeatureName): boolean => names.includes(name);
         const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
         return stepLists(names, setting).map((steps) => ({
@@ -113,7 +115,7 @@ function someOf(
 function clusters(
   members: number,
   names: readonly FeatureName[],
-  offered: OfferedFlags,
+  { flags: offered, exclusiveFlags }: Scope,
 ): fc.Arbitrary<ClusterPlan> {
   const tuningDraws = Math.min(TUNING_DRAWS, Math.ceil(offered.tuning.length / 2));
   const choices = names
@@ -124,7 +126,10 @@ function clusters(
     .filter((purpose) => offered[purpose].length > 0)
     .map((purpose) => fc.constantFrom(...offered[purpose]));
   return fc.tuple(fc.tuple(...choices), fc.constantFrom(200, 2_000)).map(([all, keys]) => {
-    const flags = [...new Map(all.map((flag) => [nameOfFlag(flag), flag])).values()];
+    const named = [...new Map(all.map((flag) => [nameOfFlag(flag), flag])).values()];
+    const flags = named.filter(
+      (flag, i) => !named.slice(i + 1).some((later) => areExclusive(flag, later, exclusiveFlags)),
+    );
     return {
       members,
       ...(names.includes('tls') && { tls: true }),

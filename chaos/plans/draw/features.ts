@@ -130,7 +130,8 @@ function snapshotEpisode(setting: Setting): fc.Arbitrary<Episode> {
   return fc.constantFrom('kill', ...others).chain((f) => faultEpisode(f, setting, true));
 }
 
-function historySteps({ has }: Setting): fc.Arbitrary<readonly Step[]> {
+function historySteps({ has, isKubernetes }: Setting): fc.Arbitrary<readonly Step[]> {
+  if (isKubernetes) return singly(drawn.pastObjectReads);
   const weight = has('transactions') ? 1 : 0;
   return singly(weighted<Step>([1, drawn.pastReads], [weight, drawn.pastReadsInTransactions]));
 }
@@ -151,13 +152,19 @@ export const features = tableOf({
     sample: op.txn({ success: [op.txn({ success: [op.range('a')] })] }),
     steps: () => singly(drawn.nestedTransactions),
   },
-  history: { cost: 'low', isSafe: true, steps: historySteps },
-  compaction: { cost: 'low', needs: ['compaction'], steps: () => singly(drawn.compactions) },
+  history: { cost: 'low', isSafe: true, isForKubernetes: true, steps: historySteps },
+  compaction: {
+    cost: 'low',
+    needs: ['compaction'],
+    isForKubernetes: true,
+    steps: ({ isKubernetes }) => singly(isKubernetes ? drawn.objectCompactions : drawn.compactions),
+  },
   leases: {
     cost: 'low',
     isSafe: true,
     sample: leaseSample,
-    steps: () => some(drawn.leaseRequests, 2),
+    isForKubernetes: true,
+    steps: ({ isKubernetes }) => some(isKubernetes ? drawn.leasedObjects : drawn.leaseRequests, 2),
   },
   expiry: {
     sample: leaseSample,

@@ -5,6 +5,7 @@ import * as oracle from '../../../models/oracle/requests';
 import { weighted } from '../../../models/oracle/requests';
 import { MIB } from '../../../src/basics/sizes';
 import { mapFields, op, type TxnOperation } from '../../../src/history';
+import { remove, update } from '../../../src/kubernetes/requests';
 import { rpcs, rpcsByService } from '../calls/rpcs';
 import { extremeMessages, simplerMessages } from '../calls/text';
 import { alarmNames, inspections } from '../format/requestShapes';
@@ -242,28 +243,50 @@ export function createRequest(name: string, text: string, leaseId?: string): Txn
   return op.txn({ compare: [op.compare(name, 'mod', 0)], success: [put] });
 }
 
+const listOf = (key: string, options: object): Request =>
+  op.range(key, { ...objectList.value, ...oracle.withoutDefaults(options) });
+
 /** Generates the reads and guarded writes of a Kubernetes API server. */
 export const objectRequests: Requests = fc
   .tuple(objectKey, value, recent, fc.nat(2))
-  .chain(([name, text, mod, limit]) => {
-    const guarded = (write: TxnOperation): Request =>
-      op.txn({
-        compare: [op.compare(name, 'mod', mod)],
-        success: [write],
-        failure: [op.range(name)],
-      });
-    const list = (options: object): Request =>
-      op.range(objectList.key, { ...objectList.value, ...oracle.withoutDefaults(options) });
-    return fc.constantFrom<Request>(
-      ...[1, 2].flatMap(() => [createRequest(name, text), guarded(op.put(name, text))]),
-      guarded(op.delete(name)),
+  .chain(([name, text, mod, limit]) =>
+    fc.constantFrom<Request>(
+      ...[1, 2].flatMap(() => [createRequest(name, text), update(name, mod, text)]),
+      remove(name, mod),
       op.range(name),
-      list({ limit }),
-      list({ limit, revision: mod }),
-    );
-  });
+      listOf(objectList.key, { limit }),
+      listOf(objectList.key, { countOnly: true }),
+    ),
+  );
 
-export const objectWatches: Requests = fc.oneof(fc.constant(0), recent).map((at) => {
-  const options = { ...objectList.value, prevKv: true, revision: at };
-  return { f: 'watch', key: objectList.key, value: options };
-});
+/** Generates a get, a list and a later page of a list, each at a past revision. */
+export const pastObjectReads: Requests = fc
+  .tuple(objectKey, fc.integer({ min: -6, max: -1 }), fc.nat(2))
+  .chain(([name, at, limit]) =>
+    fc.constantFrom<Request>(
+      op.range(name, { revision: at }),
+      listOf(objectList.key, { limit, revision: at }),
+      listOf(`${name}\0`, { limit: limit + 1, revision: at }),
+    ),
+  );
+
+export const objectCompactions: Requests = recent.map((at) => ({
+  f: 'compact',
+  value: { revision: at },
+}));
+
+/** Kubernetes never renews or revokes a lease. It gives an update a new one. */
+export const leasedObjects: Requests = fc
+  .tuple(objectKey, value, recent, lease)
+  .chain(([name, text, mod, id]) =>
+    fc.constantFrom<Request>(createRequest(name, text, id), update(name, mod, text, id)),
+  );
+
+/** A watch of Kubernetes always names its first revision. */
+export const objectWatches: Requests = fc
+  .tuple(recent, fc.boolean(), fc.option(objectKey, { freq: 2 }))
+  .map(([at, progressNotify, name]) => {
+    const range = name === null ? { ...objectList.value, progressNotify } : {};
+    const options = oracle.withoutDefaults({ ...range, prevKv: true, revision: at });
+    return { f: 'watch', key: name ?? objectList.key, value: options };
+  });

@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { profiles } from '../../profile';
 import type { Stage, TestContext } from '../../stage';
-import type { Cluster } from '../../target';
+import type { Cluster, FlagChoices } from '../../target';
 import { suits, type Scope } from './drawPlan';
 import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
@@ -20,27 +20,38 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
   const { part } = stage.cluster;
   const isLive = part !== undefined;
   const isKubernetes = !profiles[context.profile].usesFullApi;
-  const choices = stage.target.flagChoices?.() ?? { helpTexts: [], listed: [], fixed: [] };
+  const choices: FlagChoices = stage.target.flagChoices?.() ?? {
+    helpTexts: [],
+    listed: [],
+    fixed: [],
+  };
   const flags = offeredFlags(choices);
   const client = stage.connect({ isRecorded: false });
   const all =
     isLive || isKubernetes ? undefined : await client.range({ key: '\0', end: '\0', limit: 1 });
   const hasOwnKeys = all?.type !== 'ok' || all.value.kvs.length > 0;
   const sender = new Sender(client, stage.storeKey('survey/'), 0n);
-  const supported: FeatureName[] = [];
-  for (const name of featureNames) {
-    if (!suits(name, { flags, isKubernetes, isLive })) continue;
+  const isSupported = async (name: FeatureName): Promise<boolean> => {
+    if (!suits(name, { flags, isKubernetes, isLive })) return false;
     const { sample } = features[name];
     const reply = sample && (await sender.send({ request: sample, user: ROOT_ROLE }, 0, SAMPLE_MS));
-    if (reply?.type !== 'rejected' && !(reply && 'isUnsupported' in reply)) supported.push(name);
-  }
+    return reply?.type !== 'rejected' && !(reply && 'isUnsupported' in reply);
+  };
+  const support = await Promise.all(featureNames.map(isSupported));
+  const supported = featureNames.filter((_, i) => support[i]);
   const targets = isLive ? [stage.target] : await targetsOf(stage, context);
   const bySize = targets.map(({ description, capabilities }) => {
     const isPossible = (name: FeatureName): boolean =>
       (features[name].needs ?? []).every((need) => capabilities.has(need));
     return [description.memberCount, supported.filter(isPossible)] as const;
   });
-  const scope = { features: new Map(bySize), flags, isKubernetes, isLive };
+  const scope = {
+    features: new Map(bySize),
+    flags,
+    exclusiveFlags: choices.exclusive,
+    isKubernetes,
+    isLive,
+  };
   return { scope, hasOwnKeys, fixedFlags: choices.fixed };
 }
 

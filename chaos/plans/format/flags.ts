@@ -66,6 +66,28 @@ export function nameOfFlag(flag: string): string {
   return flag.split(/[= ]/, 1)[0]!.replace('--experimental-', '--');
 }
 
+/** Returns what a flag sets. etcd rejects a setting that is given as a flag and as a gate. */
+function settingsOf(flag: string): readonly string[] {
+  const gates = flag.startsWith('--feature-gates=')
+    ? [...flag.matchAll(/(\w+)=(?:true|false)/g)]
+    : [];
+  const names = [nameOfFlag(flag), ...gates.map(([, name]) => name!)];
+  return names.map((name) => name.toLowerCase().replaceAll(/enabled?|-/g, ''));
+}
+
+/** Whether two flags set the same thing, or are in one of the groups that a cluster file lists. */
+export function areExclusive(
+  one: string,
+  other: string,
+  groups: FlagChoices['exclusive'] = [],
+): boolean {
+  const settings = settingsOf(one);
+  return (
+    settingsOf(other).some((name) => settings.includes(name)) ||
+    groups.some((group) => group.includes(one) && group.includes(other))
+  );
+}
+
 export function offeredFlags({ helpTexts, listed, fixed }: FlagChoices): OfferedFlags {
   const isInHelp = (flag: string): boolean => {
     const entry = new RegExp(`^\\s+${flag.split('=', 1)[0]}\\s`, 'm');
@@ -79,7 +101,7 @@ export function offeredFlags({ helpTexts, listed, fixed }: FlagChoices): Offered
   ];
   const byPurpose = Object.entries(featureFlags).map(([name, flags]) => [name, offered(flags)]);
   const all = [...offered(tuningFlags), ...flippedGates(helpTexts), ...listed];
-  const isFree = (flag: string): boolean => !fixed.map(nameOfFlag).includes(nameOfFlag(flag));
+  const isFree = (flag: string): boolean => !fixed.some((other) => areExclusive(flag, other));
   const tuning = [...new Set(all)].filter(isFree);
   return { ...Object.fromEntries(byPurpose), tuning } as OfferedFlags;
 }
@@ -118,6 +140,8 @@ export interface Limits {
   readonly hasSmallQuota: boolean;
   /** Whether the store may compact revisions without a request of ours. */
   readonly compactsItself: boolean;
+  /** Whether the store may still serve revisions that were compacted. Default false. */
+  readonly mayKeepPast?: boolean;
 }
 
 const SMALL_QUOTA_BYTES = 64 * 1024 * 1024;

@@ -100,7 +100,10 @@ export class Ledger {
   /** Reads the key that was acknowledged last, and notes it in `missed` if the member lacks it. */
   async readNewest(endpoint: number): Promise<RequestOutcome<unknown>> {
     const write = this.newest!;
-    const read = await this.client.range({ key: write.key }, { endpoint, timeoutMs: TIMEOUT_MS });
+    const read = await this.client.range(
+      { key: write.key, limit: 1 },
+      { endpoint, timeoutMs: TIMEOUT_MS },
+    );
     if (read.type === 'ok' && read.value.kvs.length === 0)
       this.missed ??= { write, member: this.stage.names[endpoint]!, revision: read.revision };
     return read;

@@ -198,7 +198,7 @@ export class Testbed {
       if (!(error instanceof NoService)) throw error;
       if (stage.unexpectedExits.length === 0) return hangOf(error, stage.healLimitMs);
     }
-    const [exit] = stage.unexpectedExits;
+    const [exit] = stage.crashes;
     return wrongData ?? (exit && this.crashOf(exit)) ?? (ledger.missed && staleRead(ledger.missed));
   }
 

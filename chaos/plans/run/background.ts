@@ -1,6 +1,7 @@
 /** The keys that the model does not follow: a cluster's initial keys, and those of a load. */
 import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
+import { ROOT } from '../../../src/kubernetes';
 import { createRequest } from '../draw/requests';
 import { CaseFailure } from './failure';
 import type { Scene } from './scene';
@@ -12,13 +13,16 @@ const WRITERS = 8;
 const WRITE_MS = 600;
 /** The fault comes after this many writes of a load, and the load ends after twice as many. */
 const LOAD_WRITES = 40;
-const LOAD_PREFIX = `${backgroundKeys.key}load/`;
 
 export class Background {
   private readonly acknowledged: string[] = [];
   private writeCount = 0;
 
-  constructor(private readonly scene: Scene) {}
+  private readonly loadPrefix: string;
+
+  constructor(private readonly scene: Scene) {
+    this.loadPrefix = `${scene.sender.isKubernetes ? ROOT : backgroundKeys.key}load/`;
+  }
 
   /** Writes the first keys of a cluster, as far as its limits allow. */
   async fill(count: number, txnOps: number): Promise<void> {
@@ -43,7 +47,7 @@ export class Background {
     const write = async (member: number): Promise<void> => {
       while (count < 2 * LOAD_WRITES) {
         if (++count === LOAD_WRITES) (acting = act()).catch(() => undefined);
-        const key = `${LOAD_PREFIX}${++this.writeCount}`;
+        const key = `${this.loadPrefix}${++this.writeCount}`;
         const reply = await scene.send(member, createRequest(key, '1'), WRITE_MS);
         if (reply.type !== 'served') return;
         if ('succeeded' in reply.value && reply.value.succeeded === true)
@@ -61,7 +65,7 @@ export class Background {
     const { scene, acknowledged } = this;
     // A raw call may delete any key.
     if (acknowledged.length === 0 || scene.used.has('calls')) return;
-    const all = { key: LOAD_PREFIX, end: `${LOAD_PREFIX.slice(0, -1)}0` };
+    const all = { key: this.loadPrefix, end: `${this.loadPrefix.slice(0, -1)}0` };
     const reply = await scene.ask(member, (options) => scene.sender.client.range(all, options));
     if (reply.type !== 'served') return;
     const keys = new Set(reply.value.kvs.map(({ key }) => key));

@@ -97,7 +97,16 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
     ...(executed.rejection === undefined && { ifIgnored: executed }),
   });
   const certain = possible.find(([, , , isCertain]) => isCertain);
-  return certain ? [rejected(certain)] : [executed, ...possible.map(rejected)];
+  if (certain) return [rejected(certain)];
+  const kept = limits.mayKeepPast && executed.rejection ? withoutCompaction(state, request) : [];
+  return [executed, ...kept, ...possible.map(rejected)];
+}
+
+/** Returns the response of a store that has kept its past, to a request that etcd rejects. */
+function withoutCompaction(state: State, request: Request): readonly Outcome[] {
+  const kv = Object.assign(state.kv.copy(), { compacted: -1 });
+  const outcome = execute({ ...state, kv }, request);
+  return outcome.rejection ? [] : [{ ...outcome, state }];
 }
 
 /** Returns the reads that show whether a store has the alarms and access rules of a state. */

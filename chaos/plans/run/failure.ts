@@ -62,7 +62,10 @@ export function failureOfCrash(crash: Crash): Failure {
     expected: 'no member exits',
     actual: describeCrash(crash),
     // A member may give up on purpose when its peers respond too late.
-    needsRepeat: !/^(?:panic|fatal error|SIG)/.test(crash.reason ?? '') && !crash.function,
+    needsRepeat:
+      !/^(?:panic|fatal error|SIG|thread )/.test(crash.reason ?? '') &&
+      !crash.function &&
+      !crash.hasSurvived,
     crash,
   };
 }

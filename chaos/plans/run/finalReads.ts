@@ -9,13 +9,15 @@ const PAST_READS = 4;
 
 /** `created` has the names of the case's users, and the ids of its leases. */
 export function finalReads(
-  { used, cluster }: Scene,
+  { used, cluster, sender }: Scene,
   { serving, recovered }: Members,
   allKeys: RequestOf<'range'>,
   created: ReadonlySet<string>,
 ): readonly Addressed[] {
-  const leases = [...created].filter((name) => /^-?\d+$/.test(name));
-  const users = [...created].filter((name) => !leases.includes(name) && name !== ROOT_ROLE);
+  const ids = [...created].filter((name) => /^-?\d+$/.test(name));
+  // Kubernetes never asks about a lease.
+  const leases = sender.isKubernetes ? [] : ids;
+  const users = [...created].filter((name) => !ids.includes(name) && name !== ROOT_ROLE);
   // On a live cluster, the list would have the leases of other clients.
   const listsLeases = leases.length > 0 && cluster.part === undefined;
   const atEach: readonly RequestStep[] = [

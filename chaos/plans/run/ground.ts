@@ -3,6 +3,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
 import type { WireTap } from '../../../src/client/wireTap';
+import { ROOT } from '../../../src/kubernetes';
 import { clientOf } from '../../storeClient';
 import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../target';
@@ -42,10 +43,14 @@ export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'>, 
 
 export const PATIENCE_MS = 20_000;
 /** The keys of a case sort after all others, so that an open-ended range has only its own. */
-export const PREFIX = 'test/';
+const PREFIX = 'test/';
 /** Searches that run side by side on a live cluster each have half of the run's lease ids. */
 const firstLeases = { requests: 0n, explore: 1n << 24n };
 const LEASES_PER_CASE = 256n;
+
+export function prefixFor(isKubernetes: boolean): string {
+  return isKubernetes ? ROOT : PREFIX;
+}
 
 interface OwnCluster extends AsyncDisposable {
   readonly cluster: RunningCluster;
@@ -113,7 +118,8 @@ export class Ground implements AsyncDisposable {
     await using own = await this.start(plan, directory);
     const hasOtherKeys =
       plan.cluster.keys !== undefined || plan.steps.some((step) => 'isUnderLoad' in step);
-    const prefix = this.options.hasOwnKeys || hasOtherKeys ? PREFIX : '';
+    const prefix =
+      this.options.hasOwnKeys || hasOtherKeys ? prefixFor(this.options.isKubernetes) : '';
     const result = await this.runOn(own.cluster, plan, options, prefix);
     if (result.failure !== undefined && options.logDirectory)
       await keepLogs(own.cluster, options.logDirectory);
@@ -157,7 +163,8 @@ export class Ground implements AsyncDisposable {
     const client = clientOf({ members: () => cluster.members(), access });
     try {
       const patienceMs = (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan);
-      const scene = new Scene(cluster, new Sender(client, prefix, leaseOffset), signal, patienceMs);
+      const sender = new Sender(client, prefix, leaseOffset, isKubernetes);
+      const scene = new Scene(cluster, sender, signal, patienceMs);
       const store = { limits, isLive, isKubernetes, hasGaps: isLive || isKubernetes };
       const result = await runner(plan, scene, { ...options, ...store });
       // A case ends with its failure before it notices a stop, so that failure is real.

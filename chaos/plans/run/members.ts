@@ -2,6 +2,8 @@
 import { findingKinds } from '../../../models';
 import { listed } from '../../../src/basics/words';
 import { op } from '../../../src/history';
+import { ROOT } from '../../../src/kubernetes';
+import { update } from '../../../src/kubernetes/requests';
 import type { BuiltState } from '../../crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
@@ -14,11 +16,7 @@ import { CaseFailure, failureInLog } from './failure';
 import type { Scene } from './scene';
 
 /** A write that changes nothing, but adds an entry to the log of any store. */
-const emptyWrite = op.txn({
-  compare: [op.compare('!none', 'mod', 1)],
-  success: [op.put('!none', '')],
-  failure: [op.range('!none')],
-});
+const emptyWrite = update(`${ROOT}absent/a`, 1, '1');
 /** More entries than plans allow between two snapshots. */
 const SNAPSHOT_ENTRIES = 24;
 

@@ -9,6 +9,7 @@ import { kinds } from '../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
 import { createRequest } from '../draw/requests';
 import { describePlanned } from '../format/traits';
+import { CaseFailure } from './failure';
 import type { Members } from './members';
 import { describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
@@ -53,6 +54,9 @@ export class Probes {
     } catch (error) {
       if (error instanceof StillFull) return;
       scene.lines.push(...this.lines);
+      // If a member hangs altogether, that is the failure, and not the probe that noticed it.
+      if (error instanceof CaseFailure && error.failure.kind === kinds.broken)
+        await members.settle();
       throw error;
     }
   }
@@ -106,7 +110,8 @@ export class Probes {
     const key = this.newKey();
     // On a busy machine, the lease may expire before it gets its key.
     await this.send(createRequest(key, '1', lease), serving[0]!, /lease not found/);
-    for (const member of this.scene.used.has('leases') ? serving : []) {
+    const { used, sender } = this.scene;
+    for (const member of used.has('leases') && !sender.isKubernetes ? serving : []) {
       await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, /lease not found/);
       await this.send({ f: 'leaseTimeToLive', value: { lease } }, member, /lease not found/);
     }

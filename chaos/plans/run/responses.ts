@@ -117,7 +117,8 @@ function differencesInBody(
     const textOf = (response: object): string => canonicalJson({ ...response, ttlSeconds: 0 });
     return textOf(expected) === textOf(actual) ? [] : ['wrong-response'];
   }
-  const compared = (output: object) => (options.isKubernetes ? asKubernetesReads(output) : output);
+  const compared = (output: object) =>
+    options.isKubernetes ? asKubernetesReads(request, output) : output;
   return differencesIn(request, compared(expected), compared(actual));
 }
 
@@ -126,8 +127,9 @@ export function objectOf({ key, value, mod }: EtcdKeyValue): EtcdKeyValue {
 }
 
 /** Keeps only the fields of a response that a Kubernetes API server reads. */
-function asKubernetesReads(output: EtcdOutput): object {
-  if ('kvs' in output) return { ...output, kvs: output.kvs.map(objectOf) };
+function asKubernetesReads(request: Request, output: EtcdOutput): object {
+  const isCount = request.f === 'range' && request.value.countOnly;
+  if ('kvs' in output) return { ...output, kvs: isCount ? [] : output.kvs.map(objectOf) };
   if (!('results' in output)) return output;
   const { succeeded, results } = output;
   return { succeeded, kvs: succeeded ? [] : kvsOf(results[0]).map(objectOf) };

@@ -98,7 +98,9 @@ class Case {
         : readOwnKeys;
     const ignored = [...ignores, ...(plan.ignores ?? [])];
     const skipsRevisions = hasGaps || ignored.includes('wrong-revision');
-    this.model = new Model({ ...options, ignores: ignored, hasGaps: skipsRevisions });
+    // Kubernetes needs no error for a compacted revision, as long as the response is right.
+    const limits = { ...options.limits, mayKeepPast: isKubernetes };
+    this.model = new Model({ ...options, limits, ignores: ignored, hasGaps: skipsRevisions });
     this.members = new Members(scene);
     this.membership = new Membership(scene, this.members);
     const { members, model, allKeys, isKnown } = this;
@@ -108,6 +110,9 @@ class Case {
     const { membership, requester, contents, background } = this;
     const parts = { members, membership, model, requester, contents, background };
     this.faultSteps = new FaultSteps(scene, plan, parts);
+    // A known panic of every start, or a known data race, must not end every case.
+    scene.goesOnAfter = (failure, isDamaged) =>
+      (!isDamaged || this.stepCount === 0) && this.isKnown(failure);
   }
 
   async run(): Promise<CaseResult> {

@@ -3,10 +3,11 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { ResponseHeader } from '../../../src/api';
 import type { Method } from '../../../src/client';
 import type { EtcdRequest } from '../../../src/history';
+import { crashOf } from '../../checks/crash';
 import { PATIENCE, ResponsiveTime, touchDisk } from '../../machine';
 import type { Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster, UnexpectedExit } from '../../target';
 import { hasLostPort } from '../../targets/exitReason';
 import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
@@ -33,6 +34,9 @@ export class Scene {
   /** When `problemAfterWait` last began to look. */
   lastPollMs = 0;
   readonly names: readonly string[];
+  /** Whether the case may go on after a panic that its member has survived. Default: never. */
+  goesOnAfter?: (failure: Failure, isDamaged: boolean) => boolean;
+  private readonly passedPanics = new Set<UnexpectedExit>();
 
   /** `patienceMs` is the responsive time after which something that should happen has failed. */
   constructor(
@@ -52,9 +56,18 @@ export class Scene {
   assertAlive(): void {
     this.signal.throwIfAborted();
     const [exit] = this.cluster.unexpectedExits();
-    if (exit === undefined) return;
+    if (exit === undefined) return this.assertNoPanic();
     if (hasLostPort(exit)) throw new Undecided(`another process took a port of ${exit.member}`);
     throw new CaseFailure(failureOfCrash(crashIn(this.cluster, exit)));
+  }
+
+  private assertNoPanic(): void {
+    for (const panic of this.cluster.survivedPanics?.() ?? []) {
+      if (this.passedPanics.has(panic)) continue;
+      const failure = failureOfCrash(crashOf(panic));
+      if (!this.goesOnAfter?.(failure, panic.survived!.isDamaged)) throw new CaseFailure(failure);
+      this.passedPanics.add(panic);
+    }
   }
 
   async sleep(ms: number): Promise<void> {

@@ -56,6 +56,8 @@ export const allAlarms = {
   memberID: 0n,
   alarm: AlarmType.NONE,
 };
+/** A lease that no step names gets a name above those of all steps. */
+const FIRST_UNPLANNED_LEASE = 1_000;
 const LOGINS_MAX = 3;
 const grantKinds = ['read', 'write', 'readwrite'] as const;
 
@@ -68,18 +70,22 @@ export class Sender {
   /** Makes the store look empty to a plan, by mapping its keys, leases and revisions. */
   readonly namespace: Namespace;
   private revisionOffset = 0;
+  /** The ids that the store has chosen for the leases of the plan. */
+  private readonly chosenLeases = new Map<string, string>();
 
+  /** With `isKubernetes`, requests get the form in which an API server sends them. */
   constructor(
     readonly client: EtcdClient,
     readonly prefix: string,
-    leaseOffset: bigint,
+    private readonly leaseOffset: bigint,
+    readonly isKubernetes = false,
   ) {
     this.namespace = {
       toStore: {
         // An empty key and an open range end have special meanings, so they get no prefix.
         key: (key) => key && prefix + key,
         end: (end) => (end === FROM_KEY ? end : prefix + end),
-        lease: (id) => String(BigInt(id) + leaseOffset),
+        lease: (id) => this.chosenLeases.get(id) ?? String(BigInt(id) + leaseOffset),
         revision: (revision) => (revision < 0 ? revision : revision + this.revisionOffset),
       },
       fromStore: {
@@ -205,10 +211,27 @@ export class Sender {
       case 'scan':
         return unread(client.send(scanOf(request.value.times), options));
       default: {
-        const outcome = await client.send(request, { ...options, namespace });
+        if (this.isKubernetes && request.f === 'leaseGrant' && this.leaseOffset === 0n)
+          return this.grantAnyId(request.value, options);
+        const sent = this.isKubernetes ? asKubernetesSends(request) : request;
+        const outcome = await client.send(sent, { ...options, namespace });
         return mapOutcome(outcome, (output) => comparable(request, output));
       }
     }
+  }
+
+  /** Lets the store choose the id, as Kubernetes does. A live cluster needs those of the run. */
+  private async grantAnyId(
+    {
+      ttlSeconds,
+      lease = String(FIRST_UNPLANNED_LEASE + this.chosenLeases.size),
+    }: StepOf<'leaseGrant'>['value'],
+    options: RequestOptions,
+  ): Pending {
+    return mapOutcome(await this.client.leaseGrant({ ttlSeconds }, options), (grant) => {
+      this.chosenLeases.set(lease, grant.lease);
+      return { ...grant, lease };
+    });
   }
 
   private async changeAlarm(
@@ -284,6 +307,13 @@ function callerOf(client: EtcdClient, options: RequestOptions) {
 /** Drops a response that the model does not predict. */
 async function unread(pending: Promise<RequestOutcome<unknown>>): Pending {
   return mapOutcome(await pending, () => ({}));
+}
+
+/** A get of Kubernetes has a limit, and it does not wait for a compaction. */
+function asKubernetesSends(request: EtcdRequest): EtcdRequest {
+  if (request.f === 'compact') return { f: 'compact', value: { revision: request.value.revision } };
+  const isGet = request.f === 'range' && !request.value.end;
+  return isGet ? op.range(request.key, { ...request.value, limit: 1 }) : request;
 }
 
 function scanOf(times: number): EtcdRequest {

@@ -10,7 +10,7 @@ import {
   type WatchEnd,
   type WatchStream,
 } from '../../../src/client';
-import { mapFields } from '../../../src/history';
+import { op, mapFields } from '../../../src/history';
 import { pause } from '../../wait';
 import { WatchAudit } from './watchAudit';
 import type { Request, StepOf } from '../format/plan';
@@ -130,7 +130,9 @@ export class Watches implements Disposable {
     request: WatchRequest,
     options: RequestOptions,
   ): Promise<RequestOutcome<object>> {
-    const { toStore, fromStore } = this.scene.sender.namespace;
+    const { namespace, isKubernetes } = this.scene.sender;
+    const { toStore, fromStore } = namespace;
+    const value = isKubernetes ? await this.asKubernetesSends(request, options) : request.value;
     const stream = this.streamFor(options, request.value);
     const sentMs = performance.now();
     const answered = new AbortController();
@@ -143,21 +145,36 @@ export class Watches implements Disposable {
         outcome = { type: 'fail', code: 'aborted', error: response.cancelReason };
       else {
         const revision = fromStore.revision!(fromInt64(response.header?.revision ?? 0n));
-        const start = request.value.revision || revision + 1;
+        const start = value.revision || revision + 1;
         const id = response.watchId;
         this.all.push({ request, stream, id, sentMs, start, events: [], marks: [] });
         outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
       }
     });
-    const { id, ...init } = mapFields({ key: request.key, ...request.value }, toStore);
+    const { id, ...init } = mapFields({ key: request.key, ...value }, toStore);
     stream.call.create({ ...init, ...(id !== undefined && { watchId: BigInt(id) }) });
     await pause(options.timeoutMs!, answered.signal);
     return { ...outcome, ...('error' in outcome && reasonIn(outcome.error)) };
   }
 
+  /** Kubernetes always asks for previous values, and gets the first revision from a read. */
+  private async asKubernetesSends(
+    { value }: WatchRequest,
+    { endpoint = 0 }: RequestOptions,
+  ): Promise<WatchRequest['value']> {
+    const read = value.revision
+      ? undefined
+      : await this.scene.sendPlanned(endpoint, op.range('objects'));
+    return {
+      ...value,
+      prevKv: true,
+      ...(read?.type === 'served' && { revision: read.revision + 1 }),
+    };
+  }
+
   private streamFor(
     { endpoint: member = 0, token }: RequestOptions,
-    { stream: name, requireLeader = false }: WatchRequest['value'],
+    { stream: name, requireLeader = this.scene.sender.isKubernetes }: WatchRequest['value'],
   ): Stream {
     const key = `${member} ${token} ${name}`;
     const open = this.streams.get(key);

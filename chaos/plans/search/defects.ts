@@ -155,7 +155,7 @@ function hasOnlyUsualSteps({ steps }: Plan): boolean {
 }
 
 /** If only a final read is unusual, that is avoided, and not the plain writes before it. */
-function withFailingRead({ plan, failure: { step } }: Defect): Pick<Defect, 'plan'> {
+function withFailingRead({ plan, failure: { step } }: Defect): Flaw {
   const isFinalRead = step !== undefined && !plan.steps.includes(step);
   if (!isFinalRead || !hasOnlyUsualSteps(plan)) return { plan };
   return { plan: { ...plan, steps: [...plan.steps, step] } };
@@ -174,8 +174,11 @@ export function avoiding(defects: readonly Defect[], plan: Plan): Plan {
   return { ...withoutPlansOf(avoided, plan), ...(ignores.length > 0 && { ignores }) };
 }
 
+/** A plan that later ones should not contain. */
+export type Flaw = Pick<Defect, 'plan'>;
+
 /** Removes the steps that would complete the plan of one of these defects. */
-export function withoutPlansOf(defects: readonly Pick<Defect, 'plan'>[], plan: Plan): Plan {
+export function withoutPlansOf(defects: readonly Flaw[], plan: Plan): Plan {
   const clusterTraits = traitsOfCluster(plan.cluster);
   const patterns = defects
     .filter((defect) =>

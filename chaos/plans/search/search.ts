@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import type { Controls } from '../../../models/controls';
 import type { Random } from '../../random';
 import { SAMPLE_MS } from '../../schedule/admission';
+import type { Turn } from '../../schedule/job';
 import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
 import { hasFault, type Plan } from '../format/plan';
@@ -14,7 +15,15 @@ import { planAsRun, type CaseResult } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
-import { avoiding, type Counterexample, type Defect, type Sighting } from './defects';
+import { Backlog, type Waiting } from './backlog';
+import {
+  avoiding,
+  withoutPlansOf,
+  type Counterexample,
+  type Defect,
+  type Flaw,
+  type Sighting,
+} from './defects';
 import { Investigation, replayCounts, type Budget } from './investigation';
 import type { Entry } from './memory';
 import { Register, type RegisterOptions, type Source } from './register';
@@ -45,6 +54,8 @@ export interface SearchOptions extends ShrinkLimits, RegisterOptions {
   readonly budget?: (failure: Failure) => Partial<Budget>;
   /** Whether plans share clusters where they can. Replays never do. Default false. */
   readonly mayReuse?: boolean;
+  /** Makes the search breadth first. Default: each failure is shrunk at once. */
+  readonly turn?: Turn | undefined;
   readonly signal: AbortSignal;
   readonly onProgress?: () => void;
   /** Makes the control runs of a defect, once it is recorded. Default: there are none. */
@@ -60,12 +71,20 @@ const DOUBTS_MAX = 12;
 /** A failure that looks like a known defect is shrunk all the same at these sightings of it. */
 const recheckedSightings = [2, 6, 18, 54, 162];
 
-/** Draws each case from its number and the seed, whatever the machine and the earlier cases. */
-export function drawing(plans: fc.Arbitrary<Plan>, random: Random): Choose {
+/**
+ * Draws each case from its number and the seed, whatever the machine and the earlier cases. Most
+ * cases also avoid the `flaws` that another test has found.
+ */
+export function drawing(
+  plans: fc.Arbitrary<Plan>,
+  random: Random,
+  flaws: () => readonly Flaw[] = () => [],
+): Choose {
   return (number, known) => {
     const seed = random.stream(String(number)).integer(2 ** 31);
     const plan = fc.sample(plans, { seed, numRuns: 1 })[0]!;
-    return { plan: number % UNFILTERED_EVERY === 0 ? plan : avoiding(known, plan) };
+    if (number % UNFILTERED_EVERY === 0) return { plan };
+    return { plan: avoiding(known, withoutPlansOf(flaws(), plan)) };
   };
 }
 
@@ -83,10 +102,12 @@ export class Search {
   private readonly suspects = new Set<Counterexample>();
   /** Crashes met while another failure was shrunk. They are kept, as they may never recur. */
   private readonly sideCrashes = new Map<string, Counterexample>();
+  private readonly backlog: Backlog | undefined;
   private startedCount = 0;
 
   constructor(private readonly options: SearchOptions) {
     this.register = new Register(options);
+    this.backlog = options.turn && new Backlog(options.turn);
   }
 
   get defects(): readonly Defect[] {
@@ -95,6 +116,7 @@ export class Search {
 
   /** Searches until the work is done. After an abort, the results so far remain. */
   async run(): Promise<void> {
+    const { backlog } = this;
     const { hasRoom, signal, memory } = this.options;
     const stored = [...(memory?.entries ?? [])];
     const running = new Set<Promise<unknown>>();
@@ -103,20 +125,31 @@ export class Search {
     let error: Error | undefined;
     const keepError = (cause: Error): void => void (error ??= cause);
     for (;;) {
-      const isWanted = error === undefined && (stored.length > 0 || this.needsCase);
-      if (isWanted && (running.size === 0 || hasRoom?.(running.size))) {
-        const entry = stored.shift();
-        const work = entry ? this.runStored(entry) : this.runCase(++this.startedCount);
+      const mayStart = error === undefined && (running.size === 0 || hasRoom?.(running.size));
+      const work = mayStart ? this.nextWork(stored) : undefined;
+      const isWaiting = backlog?.isEmpty === false && error === undefined && !signal.aborted;
+      if (work !== undefined) {
         const ended = work.catch(keepError).then(() => {
           running.delete(ended);
           measuring = measuring.then(() => this.measureNew()).catch(keepError);
         });
         running.add(ended);
-      } else if (running.size === 0) break;
-      else await Promise.race([...running, ...(hasRoom ? [pause(SAMPLE_MS)] : [])]);
+      } else if (running.size === 0 && !isWaiting) break;
+      else await Promise.race([...running, ...(hasRoom || isWaiting ? [pause(SAMPLE_MS)] : [])]);
     }
+    for (const { found, caseNumber } of backlog?.takeAll() ?? [])
+      await this.record(this.investigationOf(found).best, noReplays, { caseNumber });
     await measuring;
     if (error !== undefined && !signal.aborted) throw error;
+  }
+
+  private nextWork(stored: Entry[]): Promise<void> | undefined {
+    const { backlog, needsCase, options } = this;
+    if (stored.length > 0) return this.runStored(stored.shift()!);
+    backlog?.onProgress(this.totals.cases + this.doubts.length, needsCase);
+    const waiting = options.signal.aborted ? undefined : backlog?.take();
+    if (waiting !== undefined) return this.resume(waiting);
+    return needsCase && !backlog?.holdsCases ? this.runCase(++this.startedCount) : undefined;
   }
 
   /** Runs one plan as often as a shrunk one is replayed, and records its failure. */
@@ -150,7 +183,7 @@ export class Search {
   private async measureNew(): Promise<void> {
     const { measure } = this.options;
     for (const defect of this.register.allDefects) {
-      if (measure !== undefined && !this.controls.has(defect))
+      if (measure && !this.controls.has(defect) && this.backlog?.hasSpareTime !== false)
         this.controls.set(defect, await measure(defect));
     }
   }
@@ -198,12 +231,22 @@ export class Search {
       );
   }
 
+  /** Shrinks a failure of the backlog, unless one that was shrunk meanwhile explains it. */
+  private async resume({ found, caseNumber, lookedLike }: Waiting): Promise<void> {
+    const defect = this.register.defectOf(found);
+    if (defect !== lookedLike && defect?.replays.failures) this.register.countSighting(defect);
+    else await this.investigate(found, caseNumber);
+  }
+
   /** Shrinks a failure, unless the run knew its defect from the start. */
   private async examine(found: Counterexample, caseNumber: number): Promise<void> {
     const { memory } = this.options;
     if (await memory?.explains(found)) return;
-    if (!memory?.isAcceptedCrash(found.failure)) return this.investigate(found, caseNumber);
-    await this.record(found, noReplays, { caseNumber, earlier: { names: [] } });
+    if (memory?.isAcceptedCrash(found.failure))
+      await this.record(found, noReplays, { caseNumber, earlier: { names: [] } });
+    else if (this.backlog === undefined) await this.investigate(found, caseNumber);
+    else if (!this.backlog.covers(found))
+      this.backlog.add({ found, caseNumber, lookedLike: this.register.defectOf(found) });
   }
 
   private count({ doubt, counts, used, lines, steps = [], stepCount }: CaseResult): void {
@@ -221,7 +264,9 @@ export class Search {
 
   /** Whether a failure needs no further work. If so, it counts as a sighting of its defect. */
   private isKnown(failure: Failure, used: ReadonlySet<FeatureName>): boolean {
-    const isSuspected = [...this.suspects].some((one) => one.failure.symptom === failure.symptom);
+    const isSuspected =
+      [...this.suspects].some((one) => one.failure.symptom === failure.symptom) ||
+      this.backlog?.covers({ failure, used }) === true;
     if (this.options.isSought?.(failure) === false) return true;
     const defect = this.register.defectOf({ failure, used });
     if (defect === undefined) return isSuspected;
@@ -258,10 +303,11 @@ export class Search {
 
   private investigationOf(first: Counterexample): Investigation {
     const { budget, hasRoom, mayReuse = false } = this.options;
+    const usual = { ...usualBudget, ...budget?.(first.failure) };
     return new Investigation(first, {
       ...this.options,
       run: (plan, options) => this.recurrence(plan, first.failure.symptom, options),
-      budget: { ...usualBudget, ...budget?.(first.failure) },
+      budget: { ...usual, ms: Math.min(usual.ms, this.backlog?.shrinkMs ?? Infinity) },
       hasLookahead: hasRoom !== undefined && first.failure.proven === undefined,
       mayReuse,
     });

@@ -9,6 +9,7 @@ import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
+import type { Turn } from '../../schedule/job';
 import type { Stage, TestContext } from '../../stage';
 import { unlessAborted } from '../../wait';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
@@ -16,6 +17,7 @@ import { plans } from '../../plans/draw/drawPlan';
 import { fitted } from '../../plans/format/fit';
 import { readPlan } from '../../plans/format/planFile';
 import { isAccepted } from '../../plans/search/controls';
+import type { Flaw } from '../../plans/search/defects';
 import { Memory } from '../../plans/search/memory';
 import {
   controlsOf,
@@ -34,13 +36,17 @@ import { openGround } from '../../plans/search/openGround';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
-const SHORT_CASES = 20;
+export const SHORT_CASES = 20;
 
 export interface ExploreWork {
   /** How many cases must reach a verdict. Default 60, or 20 in a short run. */
   readonly cases?: number;
   /** Whether there is time for more. Default: until the test's seconds are up. */
   readonly hasTime?: () => boolean;
+  /** Requests that are known to get wrong responses, and would end many cases. Default none. */
+  readonly flaws?: () => readonly Flaw[];
+  /** Makes the search breadth first. Default: it is not. */
+  readonly turn?: Turn | undefined;
 }
 
 export function exploreTest(work: ExploreWork = {}): LongTest {
@@ -72,7 +78,6 @@ async function explore(
   const { scope, directory, signal } = opened;
   await using ground = opened.ground;
   const { planFile } = context;
-  const admission = new Admission(thisMachine());
   const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
@@ -80,15 +85,16 @@ async function explore(
   const search: Search = new Search({
     ground,
     memory,
-    choose: drawing(plans(scope), stage.random),
+    choose: drawing(plans(scope), stage.random, work.flaws),
+    turn: work.turn,
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
     cases,
     hasTime,
-    ...(!scope.isLive && { hasRoom: (count: number) => admission.admitsCase(count) }),
+    ...(!scope.isLive && { hasRoom: roomFor(work.turn) }),
     directory,
     signal,
-    onProgress: () => stage.progress(describeProgress(search)),
+    onProgress: () => stage.progress(describeProgress(search), search.totals.cases / cases),
     measure: (defect) => {
       const finding = withPlan(findingOfDefect(defect), defect);
       if (isAccepted(finding, casesCheck.id, accepted)) return Promise.resolve({});
@@ -122,6 +128,13 @@ async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
+}
+
+/** While other parts wait for CPU time, the cases leave most of it to them. */
+function roomFor(turn: Turn | undefined): (runningCount: number) => boolean {
+  const machine = thisMachine();
+  const admission = new Admission(machine);
+  return (count) => (count <= machine.cores || !turn?.isContested()) && admission.admitsCase(count);
 }
 
 function describeProgress({ totals, defects }: Search): string {

@@ -16,6 +16,8 @@ export interface PartOptions {
   readonly members: number;
   /** The sequences that run first, and to their end even after a failure. */
   readonly fixed: readonly Sequence[];
+  /** Returns further such sequences, which go ahead of them. The list may grow. Default none. */
+  readonly leads?: (() => readonly Sequence[]) | undefined;
   /** Default: the part has only fixed sequences, as `explore` generates such steps. */
   readonly drawn: fc.Arbitrary<Sequence> | undefined;
   /** Why the part must not run. */
@@ -55,11 +57,14 @@ export class Part {
     'keys after restarts': 0,
   };
   answered = 0;
+  /** Whether one of its plans is running. The next depends on how that one ends. */
+  isBusy = false;
   readonly doubts: string[] = [];
   firstUnsupported: string | undefined;
   /** The last failure that ended a plan early. */
   lastFailure: Failure | undefined;
   private readonly queue: Queued[];
+  private readonly leads = new Set<Sequence>();
   private batch: Sequence[] = [];
   private doubtsInARow = 0;
   private endMs: number | undefined;
@@ -76,6 +81,17 @@ export class Part {
     return this.queue.length === 0 && this.counts[RANDOM_SEQUENCES] >= this.options.count;
   }
 
+  /** How many sequences the part must run. */
+  get size(): number {
+    return this.options.fixed.length + this.leads.size + this.options.count;
+  }
+
+  get doneShare(): number {
+    const left =
+      this.queue.length + Math.max(0, this.options.count - this.counts[RANDOM_SEQUENCES]);
+    return this.isOver || left === 0 ? 1 : 1 - left / this.size;
+  }
+
   get isOver(): boolean {
     const isHopeless =
       this.isSilent || this.doubts.length > DOUBTS_SLACK + this.counts.sequences / 2;
@@ -86,7 +102,11 @@ export class Part {
 
   choose(known: readonly Defect[]): Choice {
     const { drawn, random, members, seconds } = this.options;
+    const leads = (this.options.leads?.() ?? []).filter((steps) => !this.leads.has(steps));
+    for (const steps of leads) this.leads.add(steps);
+    this.queue.unshift(...leads.map((steps) => ({ plan: planOf(steps, members), runs: 0 })));
     const [queued] = this.queue;
+    this.isBusy = true;
     this.endMs ??= performance.now() + seconds * 1_000;
     if (queued !== undefined) return this.chooseFixed(queued, known);
     if (this.batch.length === 0)
@@ -132,6 +152,7 @@ export class Part {
   private count({ steps }: Plan, { counts: own, doubt, failure, unsupported }: CaseResult): void {
     const { counts } = this;
     const { keys = 0, keptKeys = 0 } = failure === undefined ? own : {};
+    this.isBusy = false;
     this.answered += own.answered;
     this.doubtsInARow = doubt === undefined ? 0 : this.doubtsInARow + 1;
     this.firstUnsupported ??= unsupported;

@@ -16,6 +16,7 @@ import { openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
 import { Random } from '../../random';
+import type { Turn } from '../../schedule/job';
 import { runTest, type MakeCluster, type Stage } from '../../stage';
 import type { EarlierDefects, TestContext } from '../../stage/test';
 import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
@@ -25,7 +26,7 @@ import { edgeCaseCalls } from './edgeCases';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
 import { Part } from './part';
 import { savedSequences } from './plans';
-import { anySequences, sequences } from '../../plans/draw/sequences';
+import { anySequences, sequences, type Sequence } from '../../plans/draw/sequences';
 import {
   hangsWithoutFaults,
   inconclusiveResults,
@@ -44,13 +45,17 @@ export interface RequestsOptions {
   readonly comparesOnly?: boolean;
   /** How long a member may be silent. Default: that of every plan, or 2,000 ms if live. */
   readonly patienceMs?: number;
+  /** Returns the requests that the conformance table has found wrong so far. Default none. */
+  readonly leads?: () => readonly Sequence[];
+  /** Makes the search breadth first, and runs its parts side by side. Default: in turn. */
+  readonly turn?: Turn | undefined;
   readonly seed: string;
   readonly earlier?: EarlierDefects | undefined;
   /** Directory for the cluster's data. */
   readonly directory: string;
   readonly progress: {
-    /** Replaces the status line. */
-    update(text: string): void;
+    /** Replaces the status line. `doneShare` is the share of the work that is done. */
+    update(text: string, doneShare?: number): void;
     /** Prints a permanent line. */
     line(text: string): void;
   };
@@ -119,7 +124,7 @@ export async function checkRequestsOn(
 }
 
 function partsOf(
-  { amount, comparesOnly, seed }: RequestsOptions,
+  { amount, comparesOnly, seed, leads, turn }: RequestsOptions,
   { features, isLive }: Pick<Scope, 'features' | 'isLive'>,
 ): readonly Part[] {
   const sizes = [...features.keys()];
@@ -134,12 +139,14 @@ function partsOf(
       check,
       members,
       fixed: [...savedSequences(check), ...(check === rawCallsCheck ? edgeCaseCalls() : [])],
+      leads: check === responsesCheck ? leads : undefined,
       drawn,
       count: Math.ceil(count * countShare),
       seconds: 'seconds' in amount ? amount.seconds * timeShare : 0,
       skipReason: check === agreementCheck ? agreementSkipReason(members, isLive) : undefined,
       isLive,
-      random,
+      // Parts that run side by side must not take each other's random numbers.
+      random: turn && check !== responsesCheck ? random.stream(check.id) : random,
     });
   });
 }
@@ -175,7 +182,7 @@ async function searchRequests(
   context: TestContext,
   options: RequestsOptions,
 ): Promise<readonly CheckResult[]> {
-  const { progress, onResults, findingsMax = FINDINGS_MAX } = options;
+  const { progress, onResults, leads, turn, findingsMax = FINDINGS_MAX } = options;
   const opened = await openGround(stage, context, 'requests');
   const { scope, directory, signal } = opened;
   await using ground = opened.ground;
@@ -187,10 +194,16 @@ async function searchRequests(
     return `requests: ${total(({ answered }) => answered)} in ${sequences} sequences`;
   };
   const current = (): Part | undefined => all.find(({ isOver }) => !isOver);
+  const free = (): Part | undefined => all.find(({ isOver, isBusy }) => !isOver && !isBusy);
+  // Once all parts are over, their lanes go to shrinking.
+  const hasRoom = (count: number): boolean =>
+    count < all.length && (free() !== undefined || current() === undefined);
+  const doneShare = (): number =>
+    sum(all.map(({ size, doneShare: share }) => size * share)) / sum(all.map(({ size }) => size));
   const search: Search = new Search({
     ground: runnerOf(ground, scope.isLive, options.patienceMs),
     choose: (number, known) => {
-      const part = current() ?? all.findLast(({ options: own }) => !own.skipReason)!;
+      const part = free() ?? all.findLast(({ options: own }) => !own.skipReason)!;
       found.partOfCase.set(number, part);
       return part.choose(known);
     },
@@ -198,13 +211,16 @@ async function searchRequests(
       current() !== undefined &&
       !hangsWithoutFaults(search) &&
       search.unrepeatedCount < UNREPEATED_MAX &&
-      reportedDefects(search, found).length < findingsMax,
+      // The differences that the table has found must not use up the list.
+      reportedDefects(search, found).length < findingsMax + (leads?.().length ?? 0),
+    ...(turn && !scope.isLive && { hasRoom }),
+    turn,
     sizes: [...scope.features.keys()],
     mayReuse: true,
     budget: () => ({ ms: SHRINK_MS }),
     directory,
     signal,
-    onProgress: () => progress.update(describe()),
+    onProgress: () => progress.update(describe(), doneShare()),
     onDefect: () => onResults?.(requestsResults(search, found)),
     measure: (defect) => {
       const { check, finding } = reportedAs(defect, search, found);

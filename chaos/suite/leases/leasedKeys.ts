@@ -55,7 +55,7 @@ export async function readValue(
   key: string,
   endpoint: number,
 ): Promise<{ readonly value: string; readonly step: StepMark }> {
-  const step = await stage.retried(() => stage.client.range({ key }, { endpoint }));
+  const step = await stage.retried(() => stage.client.range({ key, limit: 1 }, { endpoint }));
   return { value: step.value.kvs[0]?.value ?? 'nothing', step };
 }
 

@@ -41,6 +41,6 @@ export async function untilServes(stage: Stage, endpoint: number): Promise<void>
     !stage.running.includes(name) && stage.unexpectedExits.some(({ member }) => member === name);
   await stage.retried(() => {
     if (hasCrashed()) throw new Undecided(`${name} has crashed`);
-    return stage.client.range({ key: 'served' }, { endpoint, timeoutMs: 1_000 });
+    return stage.client.range({ key: stage.client.healthKey }, { endpoint, timeoutMs: 1_000 });
   }, LIMIT_MS);
 }

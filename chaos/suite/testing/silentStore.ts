@@ -47,6 +47,7 @@ export function noOpCluster(): Cluster {
         return { name, clientUrl: 'http://127.0.0.1:1', pid: process.pid, state: 'running' };
       }),
     unexpectedExits: () => [],
+    survivedPanics: () => [],
     status: () => Promise.resolve(stubStatus),
     leader: () => Promise.resolve('m1'),
     peerUrl: (name: string) => `http://${name}`,

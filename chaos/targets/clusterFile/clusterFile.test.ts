@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { readPage } from '../../../src/testing/manual';
+import { makeCertificates } from '../certificates';
 import { clusterFileNamed, clusterFromFile, readClusterFile } from './clusterFile';
 import type { RunningDocument } from './document';
 
@@ -62,7 +63,6 @@ describe('a cluster file', () => {
       readySeconds: 5,
       oneByOne: true,
       without: ['hash'],
-      flags: ['-x'],
       files: { id: '1' },
       init: 'true',
       ports: ['gossip'],
@@ -71,9 +71,26 @@ describe('a cluster file', () => {
       samePorts: true,
       helpers: { guard: { ...program, count: 2, files: { id: '2' } } },
     };
-    const all = { ...fields, leader: false, companions: { db } };
-    const derived = { hasLeader: false, hasPeers: true, companions: [{ ...db, name: 'db' }] };
-    expect(readClusterFile(write('all.yaml', stringify(all)))).toEqual({ ...fields, ...derived });
+    const tls = { cacert: 'ca.pem', cert: 'cert.pem', key: 'key.pem', serverName: 'store' };
+    const { ca, cert, key } = makeCertificates(Date.now());
+    for (const [name, text] of Object.entries({ ca, cert, key })) write(`${name}.pem`, text);
+    const all = {
+      ...fields,
+      ...tls,
+      flags: ['-x', ['-y', '-z']],
+      leader: false,
+      proxies: true,
+      companions: { db },
+    };
+    expect(readClusterFile(write('all.yaml', stringify(all)))).toEqual({
+      ...fields,
+      ...tls,
+      flags: [['-x'], ['-y', '-z']],
+      hasLeader: false,
+      hasPeers: true,
+      hasProxies: true,
+      companions: [{ ...db, name: 'db' }],
+    });
 
     const [table] = /\| `command` \|.*?\n\n/s.exec(readPage('docs/reference/formats.md'))!;
     const documented = table

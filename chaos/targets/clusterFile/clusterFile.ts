@@ -11,6 +11,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { parseDocument, Scalar, visit } from 'yaml';
 
 import { groupBy } from '../../../src/basics/lists';
+import type { TlsOptions } from '../../../src/client';
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { noteCredentials, noteVariables } from '../../../src/runtime/secrets';
 import { readText } from '../../../src/runtime/textFile';
@@ -20,15 +21,15 @@ import type { ProcessClusterOptions, Reasons } from '../clusterOptions';
 import { ProcessCluster } from '../processCluster';
 import type { Environment } from '../programEnvironment';
 import { layoutOf } from '../setupSchema';
+import { readClientTls } from './clientTls';
 import { expandCommand } from './companions';
 import {
   clusterDocument,
-  ClusterFileError,
   runningDocument,
   type ClusterDocument,
-  type CommandText,
   type RunningDocument,
 } from './document';
+import { ClusterFileError, type CommandText } from './fieldReader';
 import { assertClusterFits, assertContentFits, clusterLimits } from './limits';
 import { clientUrlOf, programOf, validatePrograms, withFlags } from './programs';
 import { TemplateError } from './template';
@@ -42,6 +43,8 @@ export interface ClusterFileOptions extends Pick<
   readonly directory: string;
   /** Environment variables for each member, which override those of the file. Default none. */
   readonly environment?: Environment;
+  /** The certificates of the clients, which override those of the file. Default none. */
+  readonly clientTls?: TlsOptions | undefined;
   /** The value of `{flags}` in the command. Default none. */
   readonly flags?: readonly string[];
 }
@@ -74,6 +77,7 @@ export function readClusterFile(file: string): ClusterDocument | RunningDocument
     const isRunning = typeof content === 'object' && content !== null && 'urls' in content;
     const document = isRunning ? runningDocument(file, content) : clusterDocument(file, content);
     assertClusterFits(file, document);
+    readClientTls(file, document);
     if (!('urls' in document)) validateTemplates(document);
     return document;
   } catch (error) {
@@ -105,7 +109,7 @@ function contentOf(file: string): unknown {
 
 /** Expands all templates once, so that a misspelled placeholder is reported before any start. */
 function validateTemplates(document: ClusterDocument): void {
-  validatePrograms({ ...document, command: withFlags(document.command, document.flags) });
+  validatePrograms({ ...document, command: withFlags(document.command, document.flags.flat()) });
   for (const { name, command: startCommand, prepare, ready } of document.companions) {
     for (const text of [startCommand, prepare, ready]) {
       if (text !== undefined) expandCommand(text, { port: 1, data: '/data', here: '/', name });
@@ -123,6 +127,8 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
   const forFaults = { disks, diskBytes, fakeClock, fileCalls, messages };
   const command = withFlags(document.command, options.flags ?? []);
   const fileDirectory = dirname(resolve(file));
+  const own = readClientTls(file, document);
+  const tls = (own ?? options.clientTls) && { ...own, ...options.clientTls };
   return new ProcessCluster({
     target: name,
     command: binaryPathOf(document.command) ?? file,
@@ -130,7 +136,7 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     readyLimitMs: readySeconds * 1_000,
     memberCount: members,
     environment,
-    partitions: document.hasPeers,
+    partitions: document.hasProxies,
     helpers: Object.fromEntries(
       Object.entries(document.helpers).map(([kind, { count }]) => [kind, { count }]),
     ),
@@ -138,13 +144,13 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     init: options.init,
     ...forFaults,
     api: options.api,
-    access: options.access,
+    access: { ...options.access, ...(tls && { tls }) },
     oneByOne: document.oneByOne,
     known: declaredCapabilities(document),
     leaderHint: '`leader: false`, if this store has none',
     listedFlags: document.flags,
     programOf: (place) => programOf({ ...document, command, environment }, fileDirectory, place),
-    clientUrlOf: (location) => clientUrlOf(document, location),
+    clientUrlOf: (location) => clientUrlOf(document, location, tls !== undefined),
     companions: companions.length > 0 ? { documents: companions, here: fileDirectory } : undefined,
   });
 }
@@ -153,7 +159,7 @@ const SCRIPT_CLOCK_REASON = 'the members are started by a script, so libfaketime
 
 /** Returns the capabilities that a file enables, or rules out with a reason. */
 function declaredCapabilities(document: ClusterDocument): Reasons {
-  const { hasPeers, companions, hasLeader, without } = document;
+  const { hasPeers, hasProxies, companions, hasLeader, without } = document;
   return {
     ...(binaryPathOf(document.command) === undefined ? { clock: SCRIPT_CLOCK_REASON } : {}),
     ...(document.init && { firstStart: HAS_SET_UP }),
@@ -161,7 +167,10 @@ function declaredCapabilities(document: ClusterDocument): Reasons {
     rejoin: 'a cluster file cannot describe how a new member joins',
     ...(companions.length === 0 ? {} : { companion: undefined }),
     ...(hasLeader ? {} : { leader: 'this store has no leader', moveLeader: 'it has no leader' }),
-    ...(!hasPeers && lacking(needProxies, 'members of this store have no peer links')),
+    ...(!hasProxies &&
+      lacking([...needProxies, 'messages'], 'the cluster file turns the proxies off')),
+    ...(!hasPeers &&
+      lacking([...needProxies, 'messages'], 'members of this store have no peer links')),
     ...Object.fromEntries(without.map((one) => [one, 'the cluster file lists it under "without"'])),
   };
 }

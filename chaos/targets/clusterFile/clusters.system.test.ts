@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { companionEffects } from '../../faults/testing/companionEffects';
 import { EffectBench } from '../../faults/testing/effectBench';
 import { describeWithEtcd } from '../../testing';
+import { makeCertificates } from '../certificates';
 import { findOnPath } from '../etcdProcess';
 import { endpoints } from '../endpoints';
 import { freePorts } from '../freePorts';
@@ -30,6 +31,52 @@ describeWithEtcd('a store with a companion', () => {
   afterAll(() => bench.close());
 
   for (const { title, verify } of Object.values(companionEffects)) it(title, () => verify(bench));
+});
+
+describeWithEtcd('a cluster file', () => {
+  function clusterOf(name: string, fields: object) {
+    const file = join(DIRECTORY, `${name}.yaml`);
+    writeFileSync(file, JSON.stringify(fields));
+    return clusterFromFile({ file, directory: join(DIRECTORY, name) });
+  }
+
+  it('gives clients the certificate that its store demands', async () => {
+    const { ca, cert, key, client } = makeCertificates(Date.now(), 'client');
+    const files = { ca, cert, key, clientCert: client!.cert, clientKey: client!.key };
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(join(DIRECTORY, `${name}.pem`), text);
+    const command = `etcd --data-dir {data}/etcd --listen-peer-urls http://127.0.0.1:{peerPort} \
+      --listen-client-urls https://127.0.0.1:{port} \
+      --advertise-client-urls https://127.0.0.1:{port} \
+      --cert-file {here}/cert.pem --key-file {here}/key.pem \
+      --client-cert-auth --trusted-ca-file {here}/ca.pem`;
+    const fields = { command, cacert: 'ca.pem' };
+    await using running = await clusterOf('tls', {
+      ...fields,
+      cert: 'clientCert.pem',
+      key: 'clientKey.pem',
+    }).start();
+    expect((await running.status('m1', 30_000)).version).toMatch(/^3/);
+    await expect(clusterOf('anonymous', { ...fields, readySeconds: 2 }).start()).rejects.toThrow(
+      'm1',
+    );
+    expect(() =>
+      clusterOf('swapped', { ...fields, cert: 'clientKey.pem', key: 'clientCert.pem' }),
+    ).toThrow('"cert" cannot be used');
+  });
+
+  it('runs a store that listens on its own entry of the peer list', async () => {
+    const command = `own=$(echo {cluster} | cut -d, -f{index} | cut -d= -f2)
+      exec etcd --name {name} --data-dir {data}/etcd --initial-cluster {cluster} \
+        --listen-peer-urls $own --initial-advertise-peer-urls $own \
+        --listen-client-urls http://127.0.0.1:{port} \
+        --advertise-client-urls http://127.0.0.1:{port}`;
+    const peers = { members: 3, cluster: '{name}=http://127.0.0.1:{peerPort}', proxies: false };
+    const cluster = clusterOf('direct', { command, ...peers });
+    await using running = await cluster.start();
+    expect(await running.leader(30_000)).toMatch(/^m/);
+    expect(cluster.missing!.get('partition')).toContain('proxies off');
+  });
 });
 
 describeWithEtcd('a store that is already running', () => {

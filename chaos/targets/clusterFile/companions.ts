@@ -20,7 +20,8 @@ import { superviseLog } from '../logFiles';
 import { fileTail, MemberProcess } from '../memberProcess';
 import { UnitGroup, type UnitAction } from '../memberUnit';
 import { forgetDirectory, rememberDirectory } from '../processRegistry';
-import type { CommandText, CompanionDocument } from './document';
+import type { CompanionDocument } from './document';
+import type { CommandText } from './fieldReader';
 import { expandScript, expandTemplate, type Variables } from './template';
 import { programEnvironment, withNamedVariables } from '../programEnvironment';
 

@@ -2,15 +2,14 @@
  * Parses and validates a cluster file before anything is started. An unknown field is an error that
  * lists the valid ones, because a misspelled field would silently do nothing.
  */
-import { integerUpTo, problemWith, type Schema } from '../../checkOptions';
+import { integerUpTo, type Schema } from '../../checkOptions';
 import { capabilities, type Capability } from '../../target';
 import { unitActions } from '../memberUnit';
 import { layoutOf, processCount, setupSchema, type PortLayout } from '../setupSchema';
+import { tlsFields, type ClientTls } from './clientTls';
 import { controllers, type ControlCommands, type Sidecar } from './control';
+import { FieldReader, type CommandText, type Fields } from './fieldReader';
 import { expandTemplate, type Variables } from './template';
-
-/** A shell command line, or a program with its arguments. */
-export type CommandText = string | readonly string[];
 
 /** A program that runs for as long as the cluster does. */
 export interface ProgramDocument {
@@ -40,7 +39,7 @@ export interface HelperDocument extends PeerDocument {
   readonly ready: CommandText | undefined;
 }
 
-export interface ClusterDocument extends ProgramDocument, PeerDocument, PortLayout {
+export interface ClusterDocument extends ProgramDocument, PeerDocument, PortLayout, ClientTls {
   readonly name: string;
   readonly members: number;
   /** Template of a member's client URL. */
@@ -56,18 +55,15 @@ export interface ClusterDocument extends ProgramDocument, PeerDocument, PortLayo
   readonly hasLeader: boolean;
   /** Capabilities that a store started by the run normally has, but this store lacks. */
   readonly without: readonly Capability[];
-  /** The flags from which `explore` draws the value of `{flags}` in the command. */
-  readonly flags: readonly string[];
+  /** What `explore` draws for `{flags}` in the command: at most one flag of each group. */
+  readonly flags: readonly (readonly string[])[];
+  /** Whether peer traffic goes through proxies, so that each member has two addresses. */
+  readonly hasProxies: boolean;
   readonly readySeconds: number;
   /** Whether each member is started only after the previous one responds. */
   readonly oneByOne: boolean;
   readonly companions: readonly CompanionDocument[];
 }
-
-/** A cluster file that cannot be used; the message names the field. */
-export class ClusterFileError extends Error {}
-
-type Fields = Readonly<Record<string, unknown>>;
 
 export const FLAGS_PLACEHOLDER = '{flags}';
 const PEER_PLACEHOLDER = /\{[A-Za-z]+\d\.(?:peerPort\}|ports\.)|\{socksPort\}/;
@@ -81,6 +77,7 @@ interface Settings extends PortLayout {
   readonly leader?: boolean;
   readonly readySeconds?: number;
   readonly oneByOne?: boolean;
+  readonly proxies?: boolean;
 }
 
 const settingsSchema: Schema<Settings> = {
@@ -88,6 +85,7 @@ const settingsSchema: Schema<Settings> = {
   leader: 'a boolean',
   readySeconds: integerUpTo(3_600),
   oneByOne: 'a boolean',
+  proxies: 'a boolean',
 };
 const clusterFields = [
   ...Object.keys(settingsSchema),
@@ -101,14 +99,22 @@ const clusterFields = [
   'files',
   'init',
   'flags',
+  ...tlsFields,
 ];
 const helperFields = ['count', 'command', 'files', 'stopSignal', 'ready'] as const;
 const companionFields = ['command', 'environment', 'stopSignal', 'prepare', 'ready'] as const;
 
-const runningFields = ['name', 'urls', 'control', ...Object.keys(controllers), 'sidecar'] as const;
+const runningFields = [
+  'name',
+  'urls',
+  'control',
+  ...Object.keys(controllers),
+  'sidecar',
+  ...tlsFields,
+] as const;
 
 /** A store that is already running: its URLs and the commands that control its members. */
-export interface RunningDocument {
+export interface RunningDocument extends ClientTls {
   readonly name: string;
   readonly urls: readonly string[];
   /** Commands that stop and start each member, in member order. */
@@ -128,7 +134,8 @@ export function runningDocument(file: string, raw: unknown): RunningDocument {
     ]);
     return Object.fromEntries(expandedCommands) as ControlCommands;
   });
-  return { name: fields.text('name') ?? file, urls, commands, sidecars: sidecarsIn(fields, urls) };
+  const sidecars = sidecarsIn(fields, urls);
+  return { name: fields.text('name') ?? file, urls, commands, sidecars, ...clientTlsIn(fields) };
 }
 
 function variablesAt(ordinal: number): Variables {
@@ -170,11 +177,14 @@ export function clusterDocument(file: string, raw: unknown): ClusterDocument {
   const cluster = fields.text('cluster');
   const program = { ...programOf(fields), files: fields.stringMap('files') };
   const helpers = helpersOf(file, settings.helpers ?? {});
+  const tls = clientTlsIn(fields);
   const hasPeers =
     cluster !== undefined || PEER_PLACEHOLDER.test(JSON.stringify([program, helpers]));
   return {
     ...program,
+    ...tls,
     hasPeers,
+    hasProxies: hasPeers && settings.proxies !== false,
     helpers,
     ...layoutOf(settings),
     init: fields.command('init'),
@@ -191,6 +201,12 @@ export function clusterDocument(file: string, raw: unknown): ClusterDocument {
   };
 }
 
+function clientTlsIn(fields: FieldReader): ClientTls {
+  const tls: ClientTls = Object.fromEntries(tlsFields.map((name) => [name, fields.text(name)]));
+  if ((tls.cert === undefined) === (tls.key === undefined)) return tls;
+  throw fields.error('cert', 'and "key" must be used together');
+}
+
 function programOf(fields: FieldReader): ProgramDocument {
   const command = fields.command('command');
   if (command === undefined) throw fields.error('command', 'is missing; name a program to run');
@@ -205,8 +221,10 @@ function programOf(fields: FieldReader): ProgramDocument {
   };
 }
 
-function flagsOf(fields: FieldReader, command: CommandText): readonly string[] {
-  const flags = fields.list('flags').map((flag) => fields.word('flags', flag));
+function flagsOf(fields: FieldReader, command: CommandText): ClusterDocument['flags'] {
+  const flags = fields
+    .list('flags')
+    .map((group) => [group].flat().map((flag) => fields.word('flags', flag)));
   if (flags.length === 0 || command.includes(FLAGS_PLACEHOLDER)) return flags;
   throw fields.error('flags', `needs the word ${FLAGS_PLACEHOLDER} in "command"`);
 }
@@ -243,88 +261,4 @@ function companionsOf(file: string, fields: FieldReader): readonly CompanionDocu
     const ready = reader.command('ready');
     return { ...programOf(reader), name, prepare, ready };
   });
-}
-
-/** Reads typed fields from an object, with errors that name the invalid field. */
-class FieldReader {
-  private readonly fields: Fields;
-
-  constructor(
-    private readonly file: string,
-    private readonly path: string,
-    raw: unknown,
-    valid: readonly string[],
-  ) {
-    if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) {
-      const what = path === '' ? 'the file' : path.slice(0, -1);
-      throw new ClusterFileError(`${file}: ${what} must have fields (${valid.join(', ')})`);
-    }
-    this.fields = raw as Fields;
-    const invalid = Object.keys(raw).find((name) => !valid.includes(name));
-    if (invalid !== undefined) {
-      throw this.error(invalid, `is an unknown field; valid fields: ${valid.join(', ')}`);
-    }
-  }
-
-  error(name: string, problem: string): ClusterFileError {
-    return new ClusterFileError(`${this.file}: "${this.path}${name}" ${problem}`);
-  }
-
-  text(name: string): string | undefined {
-    const value = this.fields[name];
-    if (value === undefined || (typeof value === 'string' && value !== '')) return value;
-    throw this.error(name, `must be a string, got ${JSON.stringify(value)}`);
-  }
-
-  /** Returns the fields that the schema lists, and leaves out those that are empty. */
-  read<Values>(schema: Schema<Values>): Values {
-    const entries = (Object.keys(schema) as (keyof Values & string)[]).flatMap((name) => {
-      const value = schema[name] === 'a string' ? this.fields[name] : this.scalar(name);
-      if (value === undefined || value === null) return [];
-      const problem = problemWith(value, schema[name]);
-      if (problem !== undefined) throw this.error(name, problem);
-      return [[name, value]];
-    });
-    return Object.fromEntries(entries) as Values;
-  }
-
-  command(name: string): CommandText | undefined {
-    const value = this.fields[name];
-    if (value === undefined || (typeof value === 'string' && value.trim() !== '')) return value;
-    if (Array.isArray(value) && value.length > 0) return value.map((word) => this.word(name, word));
-    throw this.error(name, 'must be a shell command, or a list of a program and its arguments');
-  }
-
-  /** Converts an item of a list or a mapping to text, unless it has a structure of its own. */
-  word(name: string, value: unknown): string {
-    if (typeof value !== 'object' || value === null) return String(value);
-    throw this.error(name, `has ${JSON.stringify(value)}, which is not text; put it in quotes`);
-  }
-
-  list(name: string): readonly unknown[] {
-    const value = this.fields[name] ?? [];
-    if (Array.isArray(value)) return value as readonly unknown[];
-    throw this.error(name, `must be a list, got ${JSON.stringify(value)}`);
-  }
-
-  map(name: string): Fields {
-    const value = this.fields[name] === '' ? {} : (this.fields[name] ?? {});
-    if (typeof value === 'object' && !Array.isArray(value)) return value as Fields;
-    throw this.error(name, 'must be a mapping from names to values');
-  }
-
-  stringMap(name: string): Readonly<Record<string, string>> {
-    const entries = Object.entries(this.map(name));
-    return Object.fromEntries(
-      entries.map(([key, value]) => [key, this.word(`${name}.${key}`, value)]),
-    );
-  }
-
-  /** YAML arrives as it was typed, so only the reader of a field knows that it is not text. */
-  private scalar(name: string): unknown {
-    const value = this.fields[name];
-    if (typeof value !== 'string' || value.trim() === '') return value;
-    if (/^(?:true|false)$/i.test(value)) return value.toLowerCase() === 'true';
-    return Number.isFinite(Number(value)) ? Number(value) : value;
-  }
 }

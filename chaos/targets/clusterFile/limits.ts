@@ -1,6 +1,7 @@
 /** Limits the whole of a cluster file, since aliases, placeholders and counts multiply. */
 import { sum } from '../../../src/basics/lists';
-import { ClusterFileError, type ClusterDocument, type RunningDocument } from './document';
+import { type ClusterDocument, type RunningDocument } from './document';
+import { ClusterFileError } from './fieldReader';
 
 /** docs/reference/formats.md lists these limits. */
 export const clusterLimits = {

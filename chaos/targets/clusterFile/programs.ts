@@ -6,7 +6,8 @@ import type { MemberProgram, Placement } from '../clusterOptions';
 import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
 import { programEnvironment } from '../programEnvironment';
 import { expandCommand } from './companions';
-import { FLAGS_PLACEHOLDER, type ClusterDocument, type CommandText } from './document';
+import { FLAGS_PLACEHOLDER, type ClusterDocument } from './document';
+import { type CommandText } from './fieldReader';
 import { expandTemplate, type Variables } from './template';
 
 function prefixed(prefix: string, values: Variables): Variables {
@@ -21,8 +22,15 @@ function peerVariables({ host, port, ports }: Address): Variables {
   return { host, peerPort: port, ...prefixed('ports.', ports) };
 }
 
-export function clientUrlOf({ url }: ClusterDocument, location: MemberLocation): string {
-  return expandTemplate(url, identityOf(location));
+export function clientUrlOf(
+  { url }: ClusterDocument,
+  location: MemberLocation,
+  hasTls = false,
+): string {
+  return expandTemplate(
+    hasTls ? url.replace(/^(?:http:\/\/|(?!https:))/, 'https://') : url,
+    identityOf(location),
+  );
 }
 
 function variablesOf({ cluster }: ClusterDocument, here: string, place: Placement): Variables {

@@ -59,14 +59,14 @@ export class MemberContainer extends MemberUnit {
   ) {
     super(options.name, options.logFile);
     this.log = openSync(options.logFile, 'a');
-    this.logSupervision = superviseLog(options.logFile);
+    this.logSupervision = superviseLog(options.logFile, () => this.survivedPanics?.poll());
     this.command = options.command;
   }
 
   /** Creates or restarts the container, and resolves once it is running. */
   async start(): Promise<void> {
     this.assertState('start', 'down');
-    this.exitIsExpected = false;
+    this.beginProcess();
     const { container } = this;
     await this.call('start', container ? this.startAgain(container) : this.create());
     this.state = 'running';

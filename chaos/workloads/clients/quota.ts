@@ -20,6 +20,7 @@ interface Waiter {
 export class Quota implements Disposable {
   /** The number of operations that got a response. */
   answered = 0;
+  unanswered = 0;
   private inFlight = 0;
   /** Clients wait while this many operations are answered or in flight. */
   private limit = 0;
@@ -43,6 +44,7 @@ export class Quota implements Disposable {
   settle(hasResponse: boolean): void {
     this.inFlight -= 1;
     if (hasResponse) this.answered += 1;
+    else this.unanswered += 1;
     this.wake();
   }
 

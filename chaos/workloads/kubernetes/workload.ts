@@ -7,7 +7,8 @@
 import {
   Compactor,
   oncePerInterval,
-  allObjects,
+  resourceRange,
+  resources,
   ObjectReader,
   ObjectWriter,
   type Draw,
@@ -67,19 +68,20 @@ function roleClientOf(options: GeneratorOptions): KubernetesClient {
 }
 
 export function kubernetesWorkload(): Workload {
-  const { key, end } = allObjects;
+  const lists = resources.map(resourceRange);
   return {
     name: 'kubernetes',
     property: 'Lists, watches and conditional writes are as consistent as Kubernetes requires',
     vocabulary: 'kubernetes',
     needs: [],
-    keys: [key],
+    keys: lists.map(({ key }) => key),
+    lists,
     compacts: true,
     demands: ['kubernetes'],
     leaseOutliveMsMax: OUTLIVE_MS,
     restMs: 2 * TTL_SECONDS * 1_000 + OUTLIVE_MS + 1_000,
     generator: clientOf,
     watch: (options) => new Informers(options),
-    finalReads: () => [{ f: 'range', key, value: { end } }],
+    finalReads: () => lists.map(({ key, end }) => ({ f: 'range', key, value: { end } })),
   };
 }

@@ -16,7 +16,7 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
   'Test a store': {
     verify: 'test a store with requests, workloads and faults',
     chaos: 'run long fault scenarios: kill, partition, lag, memory and more',
-    validate: 'show which calls and options of the etcd API a store supports',
+    validate: 'make a conformance table: what works of the etcd API, and what does not',
     check: 'check recorded histories, including those of other tools',
     report: 'show a stored run, merge runs, or summarize nightly runs',
   },

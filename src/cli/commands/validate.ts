@@ -1,44 +1,55 @@
-/** `crucible validate`: sends each etcd API call and option once, and compares with etcd. */
+/** `crucible validate`: makes the conformance table of a store. */
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { makeTarget, validate } from '../../../chaos';
 import { validateWithBaseline, type ComparedTable } from '../../../chaos/baseline/validation';
-import { apiPage, apiText, type ApiTable } from '../../../reports';
+import { apiMarkdown, apiPage, apiText, type ApiTable, type ApiTableRow } from '../../../reports';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
+import { orUsageError } from '../../runtime/command/usageError';
 import { checkBinaries } from '../verify/binaryCheck';
-import { settleTarget, targetFromOptions, targetFlags } from '../verify/targetOptions';
+import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
 import { columnsOf } from '../../basics/wrap';
 import { examples, paragraph } from '../help/layout';
-import { htmlFlag, jsonFlag, newCommand, type OptionsOf } from '../flags';
+import { htmlFlag, jsonFlag, newCommand, type Flags, type OptionsOf } from '../flags';
+import { writeMarkdownSection } from '../markdownSection';
 import { allowHelp } from '../verify/storeInUse';
 import { scratchDirectory } from '../scratchDirectory';
 import { printJson, printWarning } from '../output';
 import { withoutSecretsIn } from '../../runtime/secrets';
 
-const flags = { ...targetFlags, ...baselineFlags, ...htmlFlag, ...jsonFlag };
+const flags = {
+  ...targetFlags,
+  ...profileFlag,
+  ...baselineFlags,
+  '--markdown <file>': 'add the table to a README or another Markdown file, or update it there',
+  ...htmlFlag,
+  ...jsonFlag,
+} satisfies Flags;
 
 const helpSections = [
   examples(
     ['The etcd on PATH', 'crucible validate etcd'],
     [
-      'kine (the etcd API on SQL), as a page',
-      'crucible validate cluster:kine-sqlite --html api.html',
+      'What Kubernetes needs of kine (the etcd API on SQL), for a README',
+      'crucible validate cluster:kine-sqlite --profile kubernetes --markdown README.md',
     ],
+    ['The progress between two commits', 'crucible validate new.yaml --baseline old.yaml'],
     [
       "A live cluster: only calls that stay within the run's own keys",
       'crucible validate --endpoints 127.0.0.1:2379',
     ],
   ),
   paragraph(
-    'Exit codes: 0 every call matches etcd or is rejected, 1 a response differs or is missing, ' +
-      '64 bad usage. With --baseline: 0 no regression, 1 a regression, 2 not all was compared.',
+    'Exit codes: 0 every row works or is unsupported; 1 a row is wrong or gets no response, a ' +
+      'member hangs or crashes, or Kubernetes needs a row that is unsupported; 64 bad usage. ' +
+      'With --baseline: 0 no regression, 1 a regression, 2 not all was compared.',
   ),
 ];
 
 export function validateCommand(): Command {
-  const groups = { 'Common options': '--target --endpoints --html --json' };
+  const groups = { 'Common options': '--target --endpoints --profile --markdown --html --json' };
   return newCommand('validate', flags, [allowHelp, ...helpSections], groups)
     .argument('[target]', 'the same as --target')
     .allowExcessArguments()
@@ -57,12 +68,14 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
   const table: ApiTable & Partial<ComparedTable> = baseline
     ? await validateWithBaseline({
         targets: { target, baseline: baseline.target },
+        profile: options.profile,
         directory: directory.path,
         signal,
         onProgress,
       })
     : await validate({
         cluster: await makeTarget(target, directory.path, {}, signal),
+        profile: options.profile,
         signal,
         onProgress: (done, total, call) => onProgress(`${done} of ${total}: ${call}`),
       });
@@ -72,13 +85,23 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
   else process.stdout.write(apiText(api, columnsOf(process.stdout)));
   if (api.doubt !== undefined) printWarning(`The comparison is incomplete: ${api.doubt}`);
   if (options.html !== undefined) writeFileSync(options.html, apiPage(api));
+  // An interrupted run must not replace a published table with a partial one.
+  if (options.markdown !== undefined && !signal.aborted) publish(options.markdown, api);
   if (signal.aborted) process.exitCode = exitCodes.interrupted;
   else if (hasFailed(api, baseline?.failsOnChange)) process.exitCode = exitCodes.violated;
   else if (api.doubt !== undefined) process.exitCode = exitCodes.undecided;
 }
 
-function hasFailed({ findings, baseline }: ApiTable, failsOnChange = false): boolean {
-  if (baseline === undefined) return findings.some(({ answer }) => answer === 'other');
+function publish(file: string, api: ApiTable): void {
+  const name = `the ${api.profile} table of crucible validate`;
+  orUsageError(`--markdown ${file}`, () => writeMarkdownSection(file, name, apiMarkdown(api)));
+}
+
+function hasFailed(api: ApiTable, failsOnChange = false): boolean {
+  const { findings, incidents, profile, baseline } = api;
+  const isFailure = ({ answer, isOptional }: ApiTableRow): boolean =>
+    answer === 'other' || (answer === 'refused' && profile === 'kubernetes' && !isOptional);
+  if (baseline === undefined) return incidents.length > 0 || findings.some(isFailure);
   const hasRegression = baseline.findings.some(({ outcome }) => outcome === 'regression');
   return hasRegression || (failsOnChange && baseline.responses.length > 0);
 }

@@ -11,6 +11,7 @@ import {
   workloadNames,
   type Amounts,
 } from '../../../chaos';
+import { API } from '../../../chaos/verify/apiJob';
 import { quickSteps } from '../../../chaos/verify/quick';
 import { startTask } from '../../runtime/command/interrupt';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
@@ -31,7 +32,7 @@ import { Mistake, withoutOperand } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
 
-const partNames = ['simulation', EXPLORE, 'requests', 'situations', 'workloads'];
+const partNames = ['simulation', API, EXPLORE, 'requests', 'situations', 'workloads'];
 const situationNames = situations.map(({ name }) => name);
 
 const helpSections = [
@@ -79,7 +80,9 @@ const flags = {
   ...rowsFlags,
   '--auth': 'enable authentication; workloads run as an etcd user other than root',
   '--quick': {
-    help: 'run only four steps: fast-check against the model, kills, a lagging follower and memory',
+    help:
+      'run only short steps: the conformance table, random requests, kills, a lagging ' +
+      'follower, memory and a few generated cases',
     conflicts: [...selections, ...amounts],
   },
   '--step <names>': {
@@ -94,7 +97,7 @@ const flags = {
   '--clients <n>': { help: 'concurrent clients', parse: positiveInteger, default: 10 },
   '--minutes <time>': {
     help:
-      'deadline of the run; leaves out situations that do not fit, and fills spare time ' +
+      'deadline of the run; starts every part first, shrinks last, and fills spare time ' +
       '(default: none, and a fixed amount of work, which takes several minutes)',
     parse: duration('minutes'),
   },
@@ -198,6 +201,7 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
     baseline,
     isQuick: options.quick === true,
     steps: options.step,
+    hasTable: isSelected(options, API),
     amounts: amountsOf(options),
     situations: options.situation,
     profile,

@@ -36,6 +36,7 @@ async function verify(
         situations: nothing,
         workloads: { count },
       },
+      hasTable: false,
       workloads: [workload],
       clients: 4,
       seed: 'defects',

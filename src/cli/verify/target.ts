@@ -9,6 +9,7 @@ import {
   type MemberRuntime,
   type TargetChoice,
 } from '../../../chaos';
+import { readClientTls } from '../../../chaos/targets/clusterFile/clientTls';
 import { requireMemberProcesses } from '../platform';
 import { UsageError, orUsageError } from '../../runtime/command/usageError';
 import { canonicalTarget, endpointsIn } from './targetSpelling';
@@ -31,9 +32,12 @@ export function withAccess(target: TargetChoice, options: AccessOptions): Target
   const { cacert, cert, key, serverName, user, password } = options;
   // A password alone is ignored, because it may come from ETCDCTL_PASSWORD.
   if ([cacert, cert, key, serverName, user].every((value) => value === undefined)) return target;
-  if (target.kind !== 'endpoints') {
+  if (target.kind !== 'endpoints' && (target.kind !== 'cluster' || user !== undefined)) {
     const names = '--cacert, --cert, --key, --server-name and --user';
-    throw new UsageError(`${names} apply only to a live cluster: add --endpoints HOST:PORT`);
+    const exception = 'A cluster file takes all but --user.';
+    throw new UsageError(
+      `${names} apply only to a live cluster: add --endpoints HOST:PORT. ${exception}`,
+    );
   }
   if ((cert === undefined) !== (key === undefined)) {
     throw new UsageError('--cert and --key must be used together');
@@ -46,10 +50,11 @@ export function withAccess(target: TargetChoice, options: AccessOptions): Target
     ...(key === undefined ? {} : { privateKey: fileOf('--key', key) }),
     ...(serverName === undefined ? {} : { serverName }),
   };
+  if (target.kind === 'cluster') return { ...target, clientTls: tls };
   const hasTls = Object.keys(tls).length > 0;
   return {
     ...target,
-    ...(hasTls ? { tls } : {}),
+    ...(hasTls ? { tls: { ...target.tls, ...tls } } : {}),
     ...(user === undefined ? {} : { user: userOf(user, password) }),
   };
 }
@@ -72,7 +77,8 @@ function clusterTarget(name: string): TargetChoice {
     if (!('urls' in document)) return { kind: 'cluster', file };
     const { urls, commands, sidecars } = document;
     const control = { directory: dirname(resolve(file)), commands, sidecars };
-    return { kind: 'endpoints', urls, control };
+    const tls = readClientTls(file, document);
+    return { kind: 'endpoints', urls, control, ...(tls && { tls }) };
   } catch (error) {
     if (error instanceof ClusterFileError) throw new UsageError(error.message);
     throw error;

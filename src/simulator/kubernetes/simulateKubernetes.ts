@@ -7,7 +7,7 @@ import type { History } from '../../history';
 import {
   Compactor,
   oncePerInterval,
-  allObjects,
+  ROOT,
   ObjectReader,
   ObjectWriter,
   type Draw,
@@ -135,7 +135,7 @@ class KubernetesRun {
 
   /** Lists all objects, retrying on each member. Returns the revision; 0 if no member responds. */
   private readAll(fromMs: number): number {
-    const { key, end } = allObjects;
+    const [key, end] = [ROOT, `${ROOT.slice(0, -1)}0`];
     let revision = 0;
     let isPending = false;
     let attempt = 0;

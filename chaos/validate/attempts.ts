@@ -1,0 +1,78 @@
+/** Runs the probe of one row, with its own connection, keys and lease. */
+import { withSteps, type ApiResult } from '../../reports';
+import { HistoryRecorder } from '../../src/history';
+import { hasResponse, type Stage } from '../stage';
+import { RequestLog } from '../stage/requestLog';
+import { traceOf } from '../stage/trace';
+import { unsupportedReason } from '../target';
+import {
+  ProbeContext,
+  RequestFailed,
+  type Probe,
+  type ProbePlan,
+  type WriteMode,
+} from './probeContext';
+
+export interface Attempt {
+  readonly result: ApiResult;
+  /** How the response differs, or why the request was rejected or not sent. */
+  readonly how?: string;
+  readonly plan?: ProbePlan | undefined;
+  /** The requests and their responses, if the row did not work. */
+  readonly lines?: readonly string[];
+}
+
+const WITHHELD_REASON = 'on a live cluster, requests may touch only the keys of this run';
+const LEASE_ROOT_DEFAULT = 1_000n;
+
+export class Attempts {
+  /** How many attempts have begun since the store last responded to any request. */
+  unansweredCount = 0;
+  private count = 0;
+
+  constructor(
+    private readonly stage: Stage,
+    public writeMode: WriteMode,
+  ) {}
+
+  async run({ run, needs }: Pick<Probe, 'run' | 'needs'>): Promise<Attempt> {
+    const { stage, writeMode } = this;
+    const { part, access } = stage.cluster;
+    const how = needs && unsupportedReason([needs], stage.target);
+    if (how !== undefined) return { result: 'notTested', how };
+    const number = ++this.count;
+    const key = writeMode === 'kubernetes' ? `/registry/probe${number}s/` : `validate/${number}/`;
+    // On a live cluster, lease ids are in the run's range.
+    const leaseId = String((part?.leaseRoot ?? LEASE_ROOT_DEFAULT) + BigInt(number));
+    // A request that blocks its connection must not block those of other rows.
+    const client = stage.connect();
+    this.unansweredCount += 1;
+    const recorder = new HistoryRecorder({ clock: stage.recordings.clock });
+    new RequestLog().observe(client, recorder, stage.names);
+    client.observe(() => (_, outcome) => {
+      if (hasResponse(outcome)) this.unansweredCount = 0;
+    });
+    const evidence = (): Pick<Attempt, 'plan' | 'lines'> => {
+      const trace = traceOf(recorder.history(), [], { from: 0, namesMembers: false });
+      return { plan: ctx.plan, lines: withSteps(trace).lines };
+    };
+    const settings = { writeMode, latencyMs: access.latency?.ms ?? 0, isLive: part !== undefined };
+    const ctx = new ProbeContext(client, stage.storeKey(key), leaseId, settings);
+    try {
+      const difference = await run(ctx);
+      if (difference === undefined) return { result: 'works' };
+      return { result: 'wrong', how: difference, ...evidence() };
+    } catch (error) {
+      return { ...attemptOf(error as Error), ...evidence() };
+    } finally {
+      client.close();
+    }
+  }
+}
+
+function attemptOf(error: Error): Attempt {
+  if (!(error instanceof RequestFailed)) return { result: 'wrong', how: error.message };
+  // Our own client blocked this request to protect a live cluster; the store never saw it.
+  if (error.reason === 'blocked') return { result: 'notTested', how: WITHHELD_REASON };
+  return { result: error.isRejection ? 'unsupported' : 'noResponse', how: error.message };
+}

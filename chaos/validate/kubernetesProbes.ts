@@ -1,0 +1,280 @@
+/**
+ * Probes of what a Kubernetes API server asks of objects, lists and compactions. They send only its
+ * requests. The keys of a probe are the objects of one namespace of a resource of its own.
+ */
+import { toBuffer } from '../../src/client';
+import { kvsOf, op, type RangeInput, type RequestOf } from '../../src/history';
+import { COMPACTION_KEY, trustsProgress } from '../../src/kubernetes';
+import { compactionClaim } from '../../src/kubernetes/compactor';
+import { create, get, remove, update } from '../../src/kubernetes/requests';
+import { expiresInTime, LONG_SECONDS } from './leaseProbes';
+import { modelProbe, readAll } from './modelProbe';
+import {
+  differs,
+  RequestFailed,
+  unless,
+  type Probe,
+  type ProbeContext,
+  type ProbeResult,
+  type Probes,
+} from './probeContext';
+
+const FAR_AHEAD = 1_000_000;
+const FUTURE_ERROR = 'etcdserver: mvcc: required revision is a future revision';
+const COMPACTED_ERROR = 'etcdserver: mvcc: required revision has been compacted';
+
+/** Kubernetes lets the store choose the id. A live cluster accepts only those of the run. */
+export async function leaseOf(ctx: ProbeContext, ttlSeconds: number): Promise<string> {
+  const id = ctx.isLive && { lease: String(BigInt(ctx.leaseId) + BigInt(ttlSeconds) * 1_000n) };
+  return (await ctx.send({ f: 'leaseGrant', value: { ttlSeconds, ...id } })).lease;
+}
+
+/** Writes the objects in `setup` without a lease, and then the object `a` with a short one. */
+function expiring(setup: string): Probe['run'] {
+  return async (ctx) => {
+    if (setup !== '') await ctx.write(setup);
+    const startMs = performance.now();
+    await ctx.write('a=2', { lease: await leaseOf(ctx, ctx.shortSeconds) });
+    return expiresInTime(ctx, `${ctx.key}a`, startMs);
+  };
+}
+
+/** Deletes an object, and expects a write with its old revision to fail and to find nothing. */
+function afterDeletion(write: (key: string, mod: number) => RequestOf<'txn'>): Probe['run'] {
+  return async (ctx) => {
+    const [key, mod] = [`${ctx.key}a`, await ctx.write('a=1')];
+    if (!(await ctx.send(remove(key, mod))).succeeded) return 'the first deletion fails';
+    const { succeeded, results } = await ctx.send(write(key, mod));
+    return differs(
+      { succeeded, objects: kvsOf(results[0]).length },
+      { succeeded: false, objects: 0 },
+    );
+  };
+}
+
+export const objectProbes: Probes = {
+  'create, then get': { source: 'RunTestCreate', run: modelProbe('', create('a', '1'), get('a')) },
+  'create: an object that exists is kept': {
+    source: 'RunTestCreateWithKeyExist',
+    category: 'data',
+    run: modelProbe('a=1', create('a', '2'), get('a')),
+  },
+  'create: the response has the revision of the object': {
+    source: 'RunTestCreate',
+    run: async (ctx) => {
+      const revision = await ctx.write('a=1');
+      return differs((await ctx.send(get(`${ctx.key}a`))).kvs[0]?.mod, revision);
+    },
+  },
+  'create: a binary object of 1 MiB': {
+    source: 'limits: request size limit',
+    needs: 'ownStore',
+    run: async (ctx) => {
+      const [key, value] = [`${ctx.key}a`, 'k8s\0\udcff\udc80'.padEnd(1_048_576, 'x')];
+      await ctx.send(create(key, value));
+      const [kv] = (await ctx.send(get(key))).kvs;
+      return unless(toBuffer(kv?.value).equals(toBuffer(value)), 'a get returns other bytes');
+    },
+  },
+  'create: an object with a TTL expires': {
+    source: 'RunTestCreateWithTTL',
+    category: 'locks',
+    run: expiring(''),
+  },
+  'get: a missing object has the current revision': {
+    source: 'RunTestConsistentList',
+    run: async (ctx) => {
+      const read = () => ctx.served(ctx.client.send(get(`${ctx.key}b`), ctx.options));
+      const before = (await read()).revision;
+      const written = await ctx.write('a=1');
+      const { revision } = await read();
+      const isCurrent = revision > before && revision >= written;
+      return unless(isCurrent, 'the revision is older than an acknowledged write');
+    },
+  },
+  'get: a past revision': {
+    source: 'RunTestGetListNonRecursive',
+    run: modelProbe('a=1 a=2', get('a', 2)),
+  },
+  update: {
+    source: 'RunTestGuaranteedUpdate',
+    run: modelProbe('a=1', update('a', 2, '2'), get('a')),
+  },
+  'update: revision 0 creates a missing object': {
+    source: 'RunTestGuaranteedUpdate',
+    run: modelProbe('', update('a', 0, '1'), update('a', 0, '2'), get('a')),
+  },
+  'update: a conflict returns the current object': {
+    source: 'RunTestGuaranteedUpdateWithConflict',
+    category: 'data',
+    run: modelProbe('a=1 a=2', update('a', 2, '3'), get('a')),
+  },
+  'update: a deleted object is not found': {
+    source: 'RunTestGuaranteedUpdateWithSuggestionAndConflict',
+    run: afterDeletion((key, mod) => update(key, mod, '2')),
+  },
+  'update: a TTL makes the object expire': {
+    source: 'RunTestGuaranteedUpdateWithTTL',
+    category: 'locks',
+    run: expiring('a=1'),
+  },
+  'update: a new lease replaces the old one': {
+    source: 'apiserver: etcd3/lease_manager.go',
+    category: 'locks',
+    run: async (ctx) => {
+      const startMs = performance.now();
+      const newLease = await leaseOf(ctx, LONG_SECONDS);
+      const lease = await leaseOf(ctx, 2 * ctx.shortSeconds);
+      await ctx.write('a=1', { lease });
+      await ctx.write('a=3', { lease: newLease });
+      // The object `b` was written last, so its expiry shows that the old lease is over.
+      await ctx.write('b=1', { lease });
+      const problem = await expiresInTime(ctx, `${ctx.key}b`, startMs);
+      return problem ?? differs(ctx.formatKvs(await ctx.read(ctx.all)), 'a=3');
+    },
+  },
+  delete: {
+    source: 'RunTestUnconditionalDelete',
+    run: modelProbe('a=1 b=1', remove('a', 2), readAll(), create('a', '2'), get('a')),
+  },
+  'delete: a conflict returns the current object': {
+    source: 'RunTestDeleteWithSuggestionAndConflict',
+    category: 'data',
+    run: modelProbe('a=1 a=2', remove('a', 2), get('a')),
+  },
+  'delete: a deleted object is not found': {
+    source: 'RunTestDeleteWithSuggestionOfDeletedObject',
+    run: afterDeletion(remove),
+  },
+};
+
+/** The order of these names differs between bytes, most collations, and numbers. */
+const NAMES = 'b=1 a9=2 a-b=3 a10=4 a.b=5 B=6';
+
+export const listProbes: Probes = {
+  'in the order of bytes': { source: 'RunTestList', run: modelProbe(NAMES, readAll()) },
+  'one namespace, beside others with a similar name': {
+    source: 'RunTestGetListRecursivePrefix',
+    run: modelProbe('a/x=1 a-b/x=2 a0/x=3 ab/x=4', op.range('a/', { end: 'a0' })),
+  },
+  'a page has the count of all objects': {
+    source: 'RunTestListPaging',
+    run: modelProbe('a=1 b=2 c=3 d=4', readAll({ limit: 2 }), readAll({ limit: 4 })),
+  },
+  'the next page is read at the revision of the first': {
+    source: 'RunTestListContinuation',
+    run: async (ctx) => {
+      const revision = await ctx.write('a=1 b=1 c=1 d=1');
+      await ctx.write('b=2 bb=2');
+      await ctx.remove('c');
+      const page = op.range(`${ctx.key}a\0`, { end: ctx.all.end, limit: 2, revision });
+      const { kvs, more, count } = await ctx.send(page);
+      return differs(
+        { page: ctx.formatKvs(kvs), more, count },
+        { page: 'b=1 c=1', more: true, count: 3 },
+      );
+    },
+  },
+  'a past revision': {
+    source: 'RunTestListResourceVersionMatch',
+    run: modelProbe('a=1 b=2 a=9 c=3', readAll({ revision: 3 })),
+  },
+  'a future revision is rejected': {
+    source: 'RunTestList',
+    run: async (ctx) => {
+      const revision = (await ctx.write('a=1')) + FAR_AHEAD;
+      return ctx.rejects(FUTURE_ERROR, ctx.client.range({ ...ctx.all, revision }, ctx.options));
+    },
+  },
+  count_only: {
+    source: 'RunTestStats',
+    run: async (ctx) => {
+      await ctx.write('a=1 b=2 a=3');
+      return differs(
+        (await ctx.send(op.range(ctx.key, { end: ctx.all.end, countOnly: true }))).count,
+        2,
+      );
+    },
+  },
+  keys_only: {
+    source: 'RunTestStats',
+    run: async (ctx) => {
+      await ctx.write('a=1 b=2');
+      // Kubernetes ignores the values, so a store may send them.
+      const kvs = await ctx.read({ ...ctx.all, keysOnly: true });
+      return differs(
+        kvs.map(({ key }) => key.slice(ctx.key.length)),
+        ['a', 'b'],
+      );
+    },
+  },
+  'RangeStream (optional)': {
+    source: 'apiserver: etcd3/store.go',
+    isOptional: true,
+    run: async (ctx) => {
+      await ctx.write('a=1 b=2 c=3');
+      const pending = ctx.client.rangeStream({ ...ctx.all, limit: 2 }, ctx.options);
+      const { kvs, count } = (await ctx.served(pending)).value;
+      return differs(`${ctx.formatKvs(kvs)}, count ${count}`, 'a=1 b=2, count 3');
+    },
+  },
+};
+
+/** Reads at a compacted revision. A store that still has it may return the right objects. */
+async function compactedOr(
+  ctx: ProbeContext,
+  list: RangeInput,
+  expected: string,
+): Promise<ProbeResult> {
+  try {
+    return differs(ctx.formatKvs(await ctx.read({ ...ctx.all, ...list })), expected);
+  } catch (error) {
+    if (!(error instanceof RequestFailed) || !error.isRejection) throw error;
+    return unless(
+      error.message.endsWith(COMPACTED_ERROR),
+      `rejected with "${error.message}"; etcd returns "${COMPACTED_ERROR}"`,
+    );
+  }
+}
+
+export const compactionProbes: Probes = {
+  'one API server wins each round on compact_rev_key': {
+    source: 'RunTestCompactRevision',
+    needs: 'ownStore',
+    mayDestroy: 'recent revisions',
+    run: async (ctx) => {
+      const current = async (): Promise<number> =>
+        (await ctx.read({ key: COMPACTION_KEY }))[0]?.version ?? 0;
+      const version = await current();
+      const winner = await ctx.send(compactionClaim(version, 0));
+      const { succeeded, results } = await ctx.send(compactionClaim(version, 0));
+      const seen = {
+        winner: winner.succeeded,
+        loser: succeeded,
+        version: kvsOf(results[0])[0]?.version,
+      };
+      return differs(seen, { winner: true, loser: false, version: version + 1 });
+    },
+  },
+  'a compacted list is rejected or still right, and current objects stay': {
+    source: 'RunTestListInconsistentContinuation',
+    needs: 'compaction',
+    mayDestroy: 'recent revisions',
+    run: async (ctx) => {
+      const revision = await ctx.write('a=1 b=1');
+      await ctx.send({ f: 'compact', value: { revision: await ctx.write('a=2 a=3') } });
+      const problem = await compactedOr(ctx, { revision }, 'a=1 b=1');
+      return problem ?? differs(ctx.formatKvs(await ctx.read(ctx.all)), 'a=3 b=1');
+    },
+  },
+  'the status has a version whose watch progress Kubernetes trusts': {
+    source: 'apiserver: feature/feature_support_checker.go',
+    isOptional: true,
+    run: async (ctx) => {
+      const { version } = (await ctx.served(ctx.client.status(ctx.options))).value;
+      if (/^\d+\.\d+\.\d+/.test(version) && trustsProgress(version)) return undefined;
+      const error = `with version "${version}", consistent lists bypass the watch cache`;
+      throw new RequestFailed({ code: 'unimplemented', error });
+    },
+  },
+};

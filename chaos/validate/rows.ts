@@ -1,0 +1,50 @@
+/** The rows of the conformance table of each profile, in display order. */
+import type { Category } from '../../models/check';
+import type { ProfileName } from '../profile';
+import { clusterProbes } from './clusterProbes';
+import { compactionProbes, listProbes, objectProbes } from './kubernetesProbes';
+import { informerProbes } from './kubernetesWatchProbes';
+import { kvProbes } from './kvProbes';
+import { leaseProbes } from './leaseProbes';
+import type { Probe, Probes } from './probeContext';
+import { probeIds } from './probeIds';
+import { txnProbes } from './txnProbes';
+import { watchProbes } from './watchProbes';
+
+export interface Row extends Probe {
+  readonly area: string;
+  /** The stable id. */
+  readonly what: string;
+  readonly title: string;
+  readonly category: Category;
+}
+
+type Area = readonly [name: string, probes: Probes, category?: Category];
+
+/** Kubernetes relies on each of its rows, so a wrong one is more than a difference of the API. */
+const areas: Readonly<Record<ProfileName, readonly Area[]>> = {
+  etcd: [
+    ['keys and values', kvProbes],
+    ['transactions', txnProbes],
+    ['watches', watchProbes],
+    ['leases', leaseProbes],
+    ['members, maintenance, users', clusterProbes],
+  ],
+  kubernetes: [
+    ['objects', objectProbes, 'reads'],
+    ['lists', listProbes, 'reads'],
+    ['watches', informerProbes, 'events'],
+    ['compaction and status', compactionProbes],
+  ],
+};
+
+/** The areas about keys and transactions, whose rows come first. */
+export const keyAreas = areas.etcd.slice(0, 2).map(([name]) => name);
+
+export function rowsOf(profile: ProfileName): readonly Row[] {
+  return areas[profile].flatMap(([area, probes, category = 'api']) =>
+    Object.entries(probes).map(([title, probe]) => {
+      return { category, ...probe, area, title, what: probeIds[title] ?? title };
+    }),
+  );
+}

@@ -1,0 +1,54 @@
+/** The data of a conformance table: how a store meets each documented behaviour of the etcd API. */
+
+/** `unsupported`: the store rejects the request. `wrong` includes a crash. */
+export type ApiResult = 'works' | 'unsupported' | 'wrong' | 'noResponse' | 'notTested';
+
+/** The field `answer` for each result. Programs read it, and it is older than `result`. */
+export const answers = {
+  works: 'etcd',
+  unsupported: 'refused',
+  wrong: 'other',
+  noResponse: 'other',
+  notTested: 'notAsked',
+} as const satisfies Record<ApiResult, string>;
+
+export interface ApiSource {
+  readonly name: string;
+  readonly url: string;
+}
+
+export interface ApiTableRow {
+  readonly area: string;
+  /** The stable id of the behaviour that this row tests. */
+  readonly what: string;
+  readonly title: string;
+  readonly result: ApiResult;
+  readonly answer: (typeof answers)[ApiResult];
+  /** How the response differs, or why the request was rejected or not sent. */
+  readonly how?: string;
+  /** Where the behaviour is documented. */
+  readonly source: ApiSource;
+  /** Set if Kubernetes works without this behaviour. */
+  readonly isOptional?: true;
+  /** The result of the baseline. Set by `--baseline`. */
+  readonly before?: ApiResult;
+}
+
+/** A hang or a crash that no single row causes. */
+export interface ApiIncident {
+  readonly kind: string;
+  readonly observed: string;
+  /** The requests before it, and the log of a crash. */
+  readonly lines: readonly string[];
+}
+
+export interface ApiRows {
+  readonly target: string;
+  /** The version that the store reports; empty if it reports none. */
+  readonly version: string;
+  readonly profile: 'etcd' | 'kubernetes';
+  readonly findings: readonly ApiTableRow[];
+  readonly incidents: readonly ApiIncident[];
+  /** Why rows were left untested that the target would have allowed. */
+  readonly stopReason?: string;
+}

@@ -1,0 +1,36 @@
+/** Tests that a generated section never costs a user's Markdown file its own text. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { writeMarkdownSection } from './markdownSection';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-section-'));
+const file = join(directory, 'README.md');
+const sectionOf = (text: string) => `<!-- table -->\n\n${text}\n<!-- end of table -->`;
+
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+it.each([
+  ['fills an empty file', '', `${sectionOf('new')}\n`],
+  [
+    'appends to a file without the section',
+    '# Caf\xe9\r\n',
+    `# Caf\xe9\r\n\n${sectionOf('new')}\n`,
+  ],
+  ['replaces only the section', `a\n${sectionOf('old')}\nb`, `a\n${sectionOf('new')}\nb`],
+])('%s', (_, before, after) => {
+  writeFileSync(file, before, 'latin1');
+  writeMarkdownSection(file, 'table', 'new');
+  expect(readFileSync(file, 'latin1')).toBe(after);
+});
+
+it.each([
+  ['a section without an end', Buffer.from('<!-- table -->\nmine'), 'must be followed by'],
+  ['an end without a start', Buffer.from('mine\n<!-- end of table -->'), 'must be followed by'],
+  ['UTF-16', Buffer.from('mine', 'utf16le'), 'not UTF-8'],
+])('leaves a file with %s unchanged', (_, before, message) => {
+  writeFileSync(file, before);
+  expect(() => writeMarkdownSection(file, 'table', 'new')).toThrow(message);
+  expect(readFileSync(file)).toEqual(before);
+});
