@@ -63,8 +63,8 @@ export class RequestFailed extends Error {
 
   constructor(failure: WatchEnd, prefix = '') {
     // The text of a timeout has times and ports, which would make two tables differ.
-    const text =
-      failure.code === 'deadlineExceeded' ? 'timed out' : `${failure.code}: ${failure.error}`;
+    const { code, error } = failure;
+    const text = code === 'deadlineExceeded' ? 'timed out' : `${code}: ${error || 'no message'}`;
     super(prefix + (isRejection(failure) ? text : `no response (${text})`));
     this.reason = failure.reason;
     this.code = failure.code;
@@ -153,7 +153,8 @@ export class ProbeContext {
     if (outcome.type === 'ok') return `succeeds; etcd rejects it (${text})`;
     if (outcome.error.includes(text)) return undefined;
     const wasBlocked = outcome.reason === 'blocked';
-    if (wasBlocked || isUnsupported(outcome) || !isRejection(outcome))
+    // An error without a message does not show that the store understood the request.
+    if (wasBlocked || isUnsupported(outcome) || !isRejection(outcome) || outcome.error === '')
       throw new RequestFailed(outcome);
     return `rejected with "${outcome.error}"; etcd returns "${text}"`;
   }
@@ -202,7 +203,7 @@ export class ProbeContext {
 
   /** Formats key-value pairs as `a=1 b=2`, without the probe's prefix. */
   formatKvs(kvs: readonly EtcdKeyValue[]): string {
-    return kvs.map(({ key, value }) => `${key.slice(this.key.length)}=${value}`).join(' ');
+    return kvs.map(({ key, value }) => `${key.slice(this.key.length) || 'key'}=${value}`).join(' ');
   }
 }
 

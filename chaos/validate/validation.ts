@@ -110,7 +110,9 @@ export class Validation {
       await Promise.race([...(ended ? [ended] : []), pause(OVERLAP_MS)]);
     }
     await Promise.all(running);
-    const hasCrashed = (await this.inspect()).some(({ finding }) => finding.crash !== undefined);
+    const hasCrashed = (await this.inspect()).some(
+      ({ finding, needsRestart }) => needsRestart && finding.crash,
+    );
     const hadSilence = [...recent.values()].some(({ result }) => result === 'noResponse');
     const isDoubtful = ({ result }: Attempt): boolean =>
       hasCrashed || (result !== 'works' && (hadSilence || this.isFresh));
