@@ -195,7 +195,8 @@ async function filterSupported(
   situations: readonly Situation[],
   options: SituationsOptions,
 ): Promise<readonly Situation[]> {
-  const { makeCluster, directory } = options;
+  const { makeCluster, directory, seed, profile = 'etcd' } = options;
+  const settings = { seed, profile, seconds: 0, isShort: false };
   const targets = new Map<string, Cluster | undefined>();
   const supported: Situation[] = [];
   for (const test of situations) {
@@ -205,12 +206,6 @@ async function filterSupported(
     if (!targets.has(key))
       targets.set(key, await makeCluster(join(directory, name), cluster).catch(() => undefined));
     const target = targets.get(key);
-    const settings = {
-      seed: options.seed,
-      seconds: 0,
-      isShort: false,
-      profile: options.profile ?? 'etcd',
-    };
     const reason =
       target && (unsupportedReason(needs, target) ?? test.skipReason?.(target, settings));
     if (reason === undefined) supported.push(test);

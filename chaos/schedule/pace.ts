@@ -28,7 +28,7 @@ export class Pace {
     this.ended.observed += seconds;
   }
 
-  /** How many times as long as usual the jobs take. One that is overdue counts before it ends. */
+  /** How many times as long as usual the jobs take. Overdue jobs count while they still run. */
   get factor(): number {
     const overdue = [...this.running].filter(
       ([job, state]) => !job.isElastic && elapsedSecondsOf(state) > job.seconds,

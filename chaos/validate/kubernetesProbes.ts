@@ -8,7 +8,7 @@ import { COMPACTION_KEY, trustsProgress } from '../../src/kubernetes';
 import { compactionClaim } from '../../src/kubernetes/compactor';
 import { create, get, remove, update } from '../../src/kubernetes/requests';
 import { expiresInTime, LONG_SECONDS } from './leaseProbes';
-import { modelProbe, readAll } from './modelProbe';
+import { FAR_AHEAD, modelProbe, readAll } from './modelProbe';
 import {
   differs,
   RequestFailed,
@@ -19,7 +19,6 @@ import {
   type Probes,
 } from './probeContext';
 
-const FAR_AHEAD = 1_000_000;
 const FUTURE_ERROR = 'etcdserver: mvcc: required revision is a future revision';
 const COMPACTED_ERROR = 'etcdserver: mvcc: required revision has been compacted';
 

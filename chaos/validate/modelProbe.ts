@@ -17,7 +17,7 @@ type Request = TxnOperation | RequestOf<'compact'>;
 /** The range end that stands for the end of the probe's keys. */
 const END = '~';
 /** Other clients cannot reach a revision this far ahead during a probe. */
-const FAR_AHEAD = 1_000_000;
+export const FAR_AHEAD = 1_000_000;
 
 export const readAll = (options?: RangeInput): Request => op.range('', { end: END, ...options });
 

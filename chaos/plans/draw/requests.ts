@@ -5,7 +5,7 @@ import * as oracle from '../../../models/oracle/requests';
 import { weighted } from '../../../models/oracle/requests';
 import { MIB } from '../../../src/basics/sizes';
 import { mapFields, op, type TxnOperation } from '../../../src/history';
-import { remove, update } from '../../../src/kubernetes/requests';
+import { create, remove, update } from '../../../src/kubernetes/requests';
 import { rpcs, rpcsByService } from '../calls/rpcs';
 import { extremeMessages, simplerMessages } from '../calls/text';
 import { alarmNames, inspections } from '../format/requestShapes';
@@ -238,11 +238,6 @@ export const objectList = op.range('objects/', { end: 'objects0' });
 const objectKey = fc.constantFrom('objects/a', 'objects/a', 'objects/b', 'objects/c');
 const recent = fc.constantFrom(-1, -1, -2, -3);
 
-export function createRequest(name: string, text: string, leaseId?: string): TxnOperation {
-  const put = op.put(name, text, leaseId === undefined ? {} : { lease: leaseId });
-  return op.txn({ compare: [op.compare(name, 'mod', 0)], success: [put] });
-}
-
 const listOf = (key: string, options: object): Request =>
   op.range(key, { ...objectList.value, ...oracle.withoutDefaults(options) });
 
@@ -251,7 +246,7 @@ export const objectRequests: Requests = fc
   .tuple(objectKey, value, recent, fc.nat(2))
   .chain(([name, text, mod, limit]) =>
     fc.constantFrom<Request>(
-      ...[1, 2].flatMap(() => [createRequest(name, text), update(name, mod, text)]),
+      ...[1, 2].flatMap(() => [create(name, text), update(name, mod, text)]),
       remove(name, mod),
       op.range(name),
       listOf(objectList.key, { limit }),
@@ -279,7 +274,7 @@ export const objectCompactions: Requests = recent.map((at) => ({
 export const leasedObjects: Requests = fc
   .tuple(objectKey, value, recent, lease)
   .chain(([name, text, mod, id]) =>
-    fc.constantFrom<Request>(createRequest(name, text, id), update(name, mod, text, id)),
+    fc.constantFrom<Request>(create(name, text, id), update(name, mod, text, id)),
   );
 
 /** A watch of Kubernetes always names its first revision. */

@@ -2,7 +2,7 @@
 import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
 import { ROOT } from '../../../src/kubernetes';
-import { createRequest } from '../draw/requests';
+import { create } from '../../../src/kubernetes/requests';
 import { CaseFailure } from './failure';
 import type { Scene } from './scene';
 import { backgroundKeys } from './sender';
@@ -48,7 +48,7 @@ export class Background {
       while (count < 2 * LOAD_WRITES) {
         if (++count === LOAD_WRITES) (acting = act()).catch(() => undefined);
         const key = `${this.loadPrefix}${++this.writeCount}`;
-        const reply = await scene.send(member, createRequest(key, '1'), WRITE_MS);
+        const reply = await scene.send(member, create(key, '1'), WRITE_MS);
         if (reply.type !== 'served') return;
         if ('succeeded' in reply.value && reply.value.succeeded === true)
           this.acknowledged.push(key);

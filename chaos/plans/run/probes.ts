@@ -5,9 +5,9 @@
 import { findingKinds } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { op, type OutputOf } from '../../../src/history';
+import { create } from '../../../src/kubernetes/requests';
 import { kinds } from '../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
-import { createRequest } from '../draw/requests';
 import { describePlanned } from '../format/traits';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
@@ -80,7 +80,7 @@ export class Probes {
     const leasedKey = scene.uses(...leaseFeatures, ...loadingFeatures) && (await this.leaseKey());
     for (const member of members.serving) {
       const key = this.newKey();
-      await this.send(createRequest(key, '1'), member);
+      await this.send(create(key, '1'), member);
       if (used.has('watches')) await this.probeWatch(key, member);
       if (used.has('auth')) await this.probeLogin(member);
     }
@@ -109,7 +109,7 @@ export class Probes {
     const { lease, ttlSeconds } = grant;
     const key = this.newKey();
     // On a busy machine, the lease may expire before it gets its key.
-    await this.send(createRequest(key, '1', lease), serving[0]!, /lease not found/);
+    await this.send(create(key, '1', lease), serving[0]!, /lease not found/);
     const { used, sender } = this.scene;
     for (const member of used.has('leases') && !sender.isKubernetes ? serving : []) {
       await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, /lease not found/);

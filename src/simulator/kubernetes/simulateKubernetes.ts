@@ -4,6 +4,7 @@
  * expiry, everything is read again and every informer must catch up.
  */
 import type { History } from '../../history';
+import { prefixEnd } from '../../history/watches';
 import {
   Compactor,
   oncePerInterval,
@@ -135,7 +136,7 @@ class KubernetesRun {
 
   /** Lists all objects, retrying on each member. Returns the revision; 0 if no member responds. */
   private readAll(fromMs: number): number {
-    const [key, end] = [ROOT, `${ROOT.slice(0, -1)}0`];
+    const [key, end] = [ROOT, prefixEnd(ROOT)];
     let revision = 0;
     let isPending = false;
     let attempt = 0;
