@@ -1,20 +1,23 @@
 /**
  * A deliberately slow, obviously correct etcd: each revision is a full sorted array of keys.
  *
- * Written from etcd's documentation and observed behavior, independently of the state machine that
- * it checks. Strings are ordered by code unit, which is byte order for ASCII and escaped bytes.
+ * Written from etcd's documentation, independently of the state machine that it checks. Where the
+ * documentation allows several responses, it follows the one that a store has given. Strings are
+ * ordered by code unit, which is byte order for ASCII and escaped bytes.
  */
 import {
   covers,
+  kvsOf,
+  leavesOf,
   type Compare,
   type EtcdKeyValue,
   type EtcdOutput,
   type OutputOf,
-  type PutInput,
   type RangeOutput,
   type RequestOf,
   type TxnInput,
   type TxnOperation,
+  type TxnOutput,
   type Write,
 } from '../../src/history';
 import { noOperation } from './requests';
@@ -25,10 +28,18 @@ type State = readonly EtcdKeyValue[];
 export class OracleRejection extends Error {
   constructor(
     readonly code: string,
-    message: string,
+    /** The message of each error that applies. The API does not say which one a store reports. */
+    readonly messages: readonly string[],
   ) {
-    super(message);
+    super(messages[0]);
   }
+}
+
+export interface ApplyOptions {
+  /** The store's response, which decides what the documentation leaves open. Default: as etcd. */
+  readonly claimed?: object | undefined;
+  /** Whether a transaction may write a key twice. Default false. */
+  readonly allowsOverlaps?: boolean;
 }
 
 export type OracleResponse = OutputOf | EtcdOutput | OracleRejection;
@@ -40,15 +51,26 @@ export interface OracleEvent {
   readonly prevKv?: EtcdKeyValue | undefined;
 }
 
-const reject = (code: string, message: string): never => {
-  throw new OracleRejection(code, `etcdserver: ${message}`);
-};
-const rejectCompacted = (): never =>
-  reject('outOfRange', 'mvcc: required revision has been compacted');
-const rejectFuture = (): never =>
-  reject('outOfRange', 'mvcc: required revision is a future revision');
-const rejectNoLease = (): never => reject('notFound', 'requested lease not found');
-const rejectNoKey = (): never => reject('invalidArgument', 'key not found');
+type OracleError = readonly [code: string, message: string];
+
+const errors = {
+  compacted: ['outOfRange', 'mvcc: required revision has been compacted'],
+  future: ['outOfRange', 'mvcc: required revision is a future revision'],
+  largeTtl: ['outOfRange', 'too large lease TTL'],
+  noLease: ['notFound', 'requested lease not found'],
+  leaseExists: ['failedPrecondition', 'lease already exists'],
+  noKey: ['invalidArgument', 'key not found'],
+  emptyKey: ['invalidArgument', 'key is not provided'],
+  hasValue: ['invalidArgument', 'value is provided'],
+  hasLease: ['invalidArgument', 'lease is provided'],
+  duplicate: ['invalidArgument', 'duplicate key given in txn request'],
+} as const satisfies Record<string, OracleError>;
+
+/** Returns the errors whose condition holds. */
+function errorsIf(conditions: Partial<Record<keyof typeof errors, unknown>>): OracleError[] {
+  const names = Object.keys(conditions) as (keyof typeof errors)[];
+  return names.filter((name) => conditions[name]).map((name) => errors[name]);
+}
 
 export class NaiveModel {
   /** The state at each revision; index 0 is never used. */
@@ -78,141 +100,144 @@ export class NaiveModel {
     return copy;
   }
 
-  apply(request: Write | TxnOperation): OracleResponse {
-    const draft: Draft = { state: this.current, events: [], revision: this.revision + 1 };
-    try {
-      const result = this.execute(request, draft);
-      if (draft.events.length > 0) {
-        this.states.push(draft.state);
-        this.events.push(draft.events);
-      }
-      return result;
-    } catch (error) {
-      if (!(error instanceof OracleRejection)) throw error;
-      return error;
+  apply(request: Write | TxnOperation, options: ApplyOptions = {}): OracleResponse {
+    const draft: Draft = { state: this.current, events: [], revision: this.revision + 1, ran: [] };
+    const found = this.errorsBefore(request, options);
+    const output = this.execute(request, draft, options.claimed);
+    found.push(...this.errorsOfOperations(draft, request.f === 'txn'));
+    const messages = [...new Set(found)].map(([, message]) => `etcdserver: ${message}`);
+    if (found.length > 0) return new OracleRejection(found[0]![0], messages);
+    if (request.f === 'compact') this.compacted = request.value.revision;
+    if (request.f === 'leaseGrant') this.leases.add(request.value.lease!);
+    if (request.f === 'leaseRevoke') this.leases.delete(request.value.lease);
+    if (draft.events.length > 0) {
+      this.states.push(draft.state);
+      this.events.push(draft.events);
     }
+    return output;
   }
 
   leaseKeys(id: string): readonly string[] {
     return this.current.filter((kv) => kv.lease === id).map((kv) => kv.key);
   }
 
-  private execute(request: Write | TxnOperation, draft: Draft): OracleResponse {
+  /** Returns the errors that do not depend on the branch that a transaction takes. */
+  private errorsBefore(request: Write | TxnOperation, options: ApplyOptions): OracleError[] {
     switch (request.f) {
-      case 'range':
-      case 'put':
-      case 'delete':
-        checkOp(request);
-        if (request.f === 'range') this.checkRevision(request.value.revision);
-        return this.runOp(request, draft);
-      case 'txn':
-        checkTxn(request.value);
-        return this.txn(request.value, draft);
       case 'compact': {
         const { revision } = request.value;
-        if (revision <= this.compacted) rejectCompacted();
-        if (revision > this.revision) rejectFuture();
-        this.compacted = revision;
-        return {};
+        return errorsIf({
+          compacted: revision <= this.compacted,
+          future: revision > this.revision,
+        });
       }
       case 'leaseGrant': {
         const { lease = '0', ttlSeconds } = request.value;
-        if (ttlSeconds > 9e9) reject('outOfRange', 'too large lease TTL');
-        if (lease === '0') rejectNoLease();
-        if (this.leases.has(lease)) reject('failedPrecondition', 'lease already exists');
-        this.leases.add(lease);
-        return { lease, ttlSeconds };
+        const leaseExists = this.leases.has(lease);
+        return errorsIf({ largeTtl: ttlSeconds > 9e9, noLease: lease === '0', leaseExists });
       }
-      case 'leaseRevoke': {
-        const { lease } = request.value;
-        if (!this.leases.delete(lease)) rejectNoLease();
-        for (const key of this.leaseKeys(lease)) removeKey(draft, key);
-        return {};
+      case 'leaseRevoke':
+        return errorsIf({ noLease: !this.leases.has(request.value.lease) });
+      default: {
+        const duplicate = !options.allowsOverlaps && hasOverlap(request);
+        return [...errorsOfForm(request), ...errorsIf({ duplicate })];
       }
     }
   }
 
-  private runOp(op: RequestOf<'range' | 'put' | 'delete'>, draft: Draft): EtcdOutput {
+  /** The order is etcd's, which the reference store keeps: puts come before reads. */
+  private errorsOfOperations({ ran }: Draft, isInTxn: boolean): OracleError[] {
+    const lacksKey = (op: TxnOperation, state: State): boolean =>
+      op.f === 'put' &&
+      Boolean(op.value.ignoreValue || op.value.ignoreLease) &&
+      !state.some(({ key }) => key === op.key);
+    const ofPuts = ran.flatMap(({ op }) => {
+      const { lease = '0' } = op.f === 'put' ? op.value : {};
+      const [noKey, noLease] = [
+        lacksKey(op, this.current),
+        lease !== '0' && !this.leases.has(lease),
+      ];
+      return errorsIf(isInTxn ? { noKey, noLease } : { noLease, noKey });
+    });
+    const wasDeleted = ran.some(({ op, state }) => lacksKey(op, state));
+    const ofReads = ran.flatMap(({ op }) => {
+      const { revision: at = 0 } = op.f === 'range' ? op.value : {};
+      return errorsIf({ future: at > this.revision, compacted: at > 0 && at < this.compacted });
+    });
+    return [...ofPuts, ...ofReads, ...errorsIf({ noKey: wasDeleted })];
+  }
+
+  private execute(
+    request: Write | TxnOperation,
+    draft: Draft,
+    claimed?: object,
+  ): OutputOf | EtcdOutput {
+    switch (request.f) {
+      case 'compact':
+        return {};
+      case 'leaseGrant':
+        return { lease: request.value.lease!, ttlSeconds: request.value.ttlSeconds };
+      case 'leaseRevoke':
+        for (const key of this.leaseKeys(request.value.lease)) removeKey(draft, key);
+        return {};
+      default:
+        return this.run(request, draft, claimed);
+    }
+  }
+
+  private run(op: TxnOperation, draft: Draft, claimed?: object): EtcdOutput {
+    draft.ran.push({ op, state: draft.state });
+    if (op === noOperation) return {};
     switch (op.f) {
       case 'range': {
         const { revision = 0 } = op.value;
-        return executeRange(revision > 0 ? this.states[revision]! : draft.state, op);
+        const state = revision > 0 ? (this.states[revision] ?? []) : draft.state;
+        return executeRange(state, op, kvsOf(claimed));
       }
       case 'put':
-        return this.put(op, draft);
+        return put(op, draft);
       case 'delete': {
         const prevKvs = draft.state.filter((kv) => covers(keySpanOf(op), kv.key));
         for (const kv of prevKvs) removeKey(draft, kv.key);
         const deleted = prevKvs.length;
         return op.value.prevKv && deleted > 0 ? { deleted, prevKvs } : { deleted };
       }
+      case 'txn': {
+        const { results: theirs, succeeded: choice } = (claimed ?? {}) as Partial<TxnOutput>;
+        // A nested comparison may see the state before the transaction, or its earlier writes.
+        const allowed = [this.current, draft.state].flatMap((state) => verdictsOf(state, op.value));
+        const succeeded = allowed.find((one) => one === choice) ?? allowed[0]!;
+        const branch = succeeded ? op.value.success : op.value.failure;
+        return { succeeded, results: branch.map((one, i) => this.run(one, draft, theirs?.[i])) };
+      }
     }
   }
+}
 
-  private put({ key, value: request }: RequestOf<'put'>, draft: Draft): EtcdOutput {
-    const prev = draft.state.find((kv) => kv.key === key);
-    this.checkLease(request);
-    if ((request.ignoreValue || request.ignoreLease) && prev === undefined) rejectNoKey();
-    const { lease = '0' } = request.ignoreLease ? prev! : request;
-    const kv: EtcdKeyValue = {
-      key,
-      value: request.ignoreValue ? prev!.value : request.value,
-      mod: draft.revision,
-      create: prev?.create ?? draft.revision,
-      version: (prev?.version ?? 0) + 1,
-      ...(lease !== '0' && { lease }),
-    };
-    draft.state = [...draft.state.filter((other) => other.key !== kv.key), kv].sort((a, b) =>
-      a.key < b.key ? -1 : 1,
-    );
-    draft.events.push({ type: 'put', kv, prevKv: prev });
-    return request.prevKv && prev ? { prevKv: prev } : {};
-  }
-
-  private checkLease({ lease = '0' }: PutInput): void {
-    if (lease !== '0' && !this.leases.has(lease)) rejectNoLease();
-  }
-
-  /** In a transaction, etcd checks the key before the lease; a plain put does the reverse. */
-  private checkPutInTxn({ key, value: request }: RequestOf<'put'>, before: State): void {
-    const exists = before.some((kv) => kv.key === key);
-    if ((request.ignoreValue || request.ignoreLease) && !exists) rejectNoKey();
-    this.checkLease(request);
-  }
-
-  /** Comparisons and validation, even when nested, see the state before the transaction. */
-  private txn(request: TxnInput, draft: Draft): EtcdOutput {
-    const before = this.current;
-    const branchOf = (txn: TxnInput): readonly TxnOperation[] =>
-      txn.compare.every((compare) => isSatisfied(before, compare)) ? txn.success : txn.failure;
-    const executedOps = (txn: TxnInput): TxnOperation[] =>
-      branchOf(txn).flatMap((op) => (op.f === 'txn' ? executedOps(op.value) : [op]));
-    for (const op of executedOps(request)) if (op.f === 'put') this.checkPutInTxn(op, before);
-    for (const op of executedOps(request)) {
-      if (op.f !== 'range') continue;
-      const { revision = 0 } = op.value;
-      // Unlike a plain range, a range in a txn can reject a negative revision as compacted.
-      if (revision < 0 && revision < this.compacted) rejectCompacted();
-      this.checkRevision(revision);
-    }
-    const run = (txn: TxnInput): EtcdOutput => ({
-      succeeded: txn.compare.every((compare) => isSatisfied(before, compare)),
-      results: branchOf(txn).map((op) => (op.f === 'txn' ? run(op.value) : this.runOp(op, draft))),
-    });
-    return run(request);
-  }
-
-  private checkRevision(revision = 0): void {
-    if (revision <= 0) return;
-    if (revision > this.revision) rejectFuture();
-    if (revision < this.compacted) rejectCompacted();
-  }
+function put({ key, value: request }: RequestOf<'put'>, draft: Draft): EtcdOutput {
+  const prev = draft.state.find((kv) => kv.key === key);
+  const { lease = '0' } = (request.ignoreLease && prev) || request;
+  const kv: EtcdKeyValue = {
+    key,
+    value: ((request.ignoreValue && prev) || request).value,
+    mod: draft.revision,
+    create: prev?.create ?? draft.revision,
+    version: (prev?.version ?? 0) + 1,
+    ...(lease !== '0' && { lease }),
+  };
+  draft.state = [...draft.state.filter((other) => other.key !== kv.key), kv].sort((a, b) =>
+    a.key < b.key ? -1 : 1,
+  );
+  draft.events.push({ type: 'put', kv, prevKv: prev });
+  return request.prevKv && prev ? { prevKv: prev } : {};
 }
 
 interface Draft {
   state: State;
   readonly events: OracleEvent[];
   readonly revision: number;
+  /** The operations so far, each with the state that it met. */
+  readonly ran: { readonly op: TxnOperation; readonly state: State }[];
 }
 
 function removeKey(draft: Draft, key: string): void {
@@ -228,23 +253,27 @@ export function keySpanOf({ f, key, value }: RequestOf<'range' | 'put' | 'delete
   return { key, end: f === 'put' ? '' : (value.end ?? '') };
 }
 
-function executeRange(state: State, request: RequestOf<'range'>): RangeOutput {
+function executeRange(state: State, request: RequestOf<'range'>, claimed: State): RangeOutput {
   const { limit = 0, sortOrder = 'none', sortTarget = 'key', countOnly, keysOnly } = request.value;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request.value;
   const inRange = state.filter((kv) => covers(keySpanOf(request), kv.key));
   if (countOnly) return { kvs: [], more: false, count: inRange.length };
   const within = (value: number, min = 0, max = 0): boolean =>
     (min === 0 || value >= min) && (max === 0 || value <= max);
-  const hasFilter = minModRevision || maxModRevision || minCreateRevision || maxCreateRevision;
   let kvs = inRange.filter(
     (kv) =>
       within(kv.mod, minModRevision, maxModRevision) &&
       within(kv.create!, minCreateRevision, maxCreateRevision),
   );
-  // Without an explicit sort order, etcd applies the limit before sorting.
-  if (sortOrder === 'none' && !hasFilter && limit > 0) kvs = kvs.slice(0, limit + 1);
+  const rankOf = ({ key }: EtcdKeyValue): number => {
+    const at = claimed.findIndex((kv) => kv.key === key);
+    return at < 0 ? claimed.length : at;
+  };
+  // The order `none` is documented as "no sorting", but etcd sorts by the target all the same.
+  const isUnsorted = claimed.length > 0 && claimed.every(({ key }, i) => key === kvs[i]?.key);
   const sign = sortOrder === 'descend' ? -1 : 1;
-  kvs.sort((a, b) => sign * orderOf(a[sortTarget], b[sortTarget]));
+  if (sortOrder !== 'none' || !isUnsorted)
+    kvs.sort((a, b) => sign * orderOf(a[sortTarget], b[sortTarget]) || rankOf(a) - rankOf(b));
   const more = limit > 0 && kvs.length > limit;
   if (more) kvs = kvs.slice(0, limit);
   if (keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: '' }));
@@ -253,11 +282,19 @@ function executeRange(state: State, request: RequestOf<'range'>): RangeOutput {
 
 const orderOf = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** Evaluates a compare. A missing key has all numbers 0 and fails every value compare. */
-function isSatisfied(state: State, compare: Compare): boolean {
-  const kvs = state.filter((kv) => covers(compare, kv.key));
-  if (kvs.length === 0) return compare.target !== 'value' && compareValue(0, compare);
-  return kvs.every((kv) => compareValue(kv[compare.target] ?? 0, compare));
+/**
+ * Returns the results that the comparisons of a transaction may have, etcd's first. A missing key
+ * has all numbers 0. Its value either fails every comparison, or is empty.
+ */
+function verdictsOf(state: State, { compare }: TxnInput): readonly boolean[] {
+  const isSatisfied = (one: Compare, isEmptyIfMissing: boolean): boolean => {
+    const kvs = state.filter((kv) => covers(one, kv.key));
+    if (kvs.length > 0) return kvs.every((kv) => compareValue(kv[one.target] ?? 0, one));
+    return one.target === 'value'
+      ? isEmptyIfMissing && compareValue('', one)
+      : compareValue(0, one);
+  };
+  return [false, true].map((isEmpty) => compare.every((one) => isSatisfied(one, isEmpty)));
 }
 
 function compareValue(actual: number | string, compare: Compare): boolean {
@@ -273,57 +310,39 @@ function compareValue(actual: number | string, compare: Compare): boolean {
   return outcomes[compare.result];
 }
 
-function checkOp(op: TxnOperation): void {
-  if (op === noOperation) rejectNoKey();
-  else if (op.f === 'txn') checkLists(op.value);
-  else if (op.key === '') reject('invalidArgument', 'key is not provided');
-  else if (op.f === 'put') {
-    const { ignoreValue, ignoreLease, value, lease = '0' } = op.value;
-    if (ignoreValue && value.length > 0) reject('invalidArgument', 'value is provided');
-    if (ignoreLease && lease !== '0') reject('invalidArgument', 'lease is provided');
+function errorsOfForm(op: TxnOperation): OracleError[] {
+  if (op === noOperation) return [errors.noKey];
+  if (op.f === 'txn') {
+    const { compare, success, failure } = op.value;
+    const emptyKey = compare.some(({ key }) => key === '');
+    return [...errorsIf({ emptyKey }), ...[...success, ...failure].flatMap(errorsOfForm)];
   }
+  const { ignoreValue, ignoreLease, value, lease = '0' } = op.f === 'put' ? op.value : {};
+  return errorsIf({
+    emptyKey: op.key === '',
+    hasValue: ignoreValue && value,
+    hasLease: ignoreLease && lease !== '0',
+  });
 }
 
-function checkTxn(txn: TxnInput): void {
-  checkLists(txn);
-  writesOf(txn.success);
-  writesOf(txn.failure);
+export type WriteOperation = RequestOf<'put' | 'delete'>;
+
+/** Whether the second write is a put of a key that the first one covers. */
+export function hitsPut(write: WriteOperation, other: WriteOperation): boolean {
+  return other.f === 'put' && covers(keySpanOf(write), other.key);
 }
 
-function checkLists(txn: TxnInput): void {
-  for (const { key } of txn.compare)
-    if (key === '') reject('invalidArgument', 'key is not provided');
-  for (const op of [...txn.success, ...txn.failure]) checkOp(op);
-}
-
-interface Writes {
-  readonly puts: readonly string[];
-  readonly deletes: readonly KeySpan[];
-}
-
-/**
- * Returns a txn branch's writes, and rejects duplicate keys as etcd does: in nested txns first,
- * then in the branch's own puts. A put also conflicts with a delete, unless that is open-ended.
- */
-function writesOf(ops: readonly TxnOperation[]): Writes {
-  const duplicate = (): never => reject('invalidArgument', 'duplicate key given in txn request');
-  let deletes = ops.flatMap((op): KeySpan[] => (op.f === 'delete' ? [keySpanOf(op)] : []));
-  let puts: string[] = [];
-  const isDeleted = (key: string): boolean =>
-    deletes.some((span) => span.end !== '\0' && covers(span, key));
-  for (const op of ops) {
-    if (op.f !== 'txn') continue;
-    const onSuccess = writesOf(op.value.success);
-    const onFailure = writesOf(op.value.failure);
-    const nestedPuts = [...new Set([...onSuccess.puts, ...onFailure.puts])];
-    if (nestedPuts.some((key) => puts.includes(key) || isDeleted(key))) duplicate();
-    puts = [...puts, ...nestedPuts];
-    deletes = [...deletes, ...onSuccess.deletes, ...onFailure.deletes];
-  }
-  for (const op of ops) {
-    if (op.f !== 'put') continue;
-    if (puts.includes(op.key) || isDeleted(op.key)) duplicate();
-    puts.push(op.key);
-  }
-  return { puts, deletes };
+/** Whether two writes that can both run hit each other. The branches of a `txn` never both run. */
+export function hasOverlap(request: TxnOperation, hits = hitsPut): boolean {
+  if (request.f !== 'txn') return false;
+  const isWrite = (leaf: { f: string }): leaf is WriteOperation => /^(?:put|delete)$/.test(leaf.f);
+  return [request.value.success, request.value.failure].some((branch) => {
+    const writes = branch.flatMap((op, at) =>
+      leavesOf(op).flatMap((leaf) => (isWrite(leaf) ? { leaf, at } : [])),
+    );
+    return (
+      writes.some((a) => writes.some((b) => a.at !== b.at && hits(a.leaf, b.leaf))) ||
+      branch.some((op) => hasOverlap(op, hits))
+    );
+  });
 }

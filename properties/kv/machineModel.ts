@@ -74,7 +74,7 @@ export class MachineModel {
   }
 
   private applyToOracle(command: ClientCommand | kv.RequestOp): kv.CommandResult | KvError {
-    const response = this.oracle.apply(requestOf(command));
+    const response = this.oracle.apply(requestOf(command), { allowsOverlaps: true });
     if (response instanceof OracleRejection)
       return new KvError(response.code as kv.StatusCode, response.message);
     if (command.kind === 'compact') return { kind: 'compact' };

@@ -3,6 +3,10 @@
  * They must fail only if, at any depth, two writes overlap or a read's revision is compacted.
  */
 import fc from 'fast-check';
+import { assertSame } from '../../models/oracle/assertions';
+import { hasOverlap } from '../../models/oracle/naiveModel';
+import { op } from '../../src/history';
+import { checkTxn } from '../../src/reference/kv/validate';
 import {
   StateMachine,
   type KeyCommand,
@@ -11,7 +15,7 @@ import {
 } from '../../src/reference/kv';
 import { propertyCheck } from '../checks/check';
 import { everything } from './commands';
-import { MachineModel } from './machineModel';
+import { MachineModel, oracleTxnOf } from './machineModel';
 import { compareWithModel } from './sequentialModel';
 
 const claim = {
@@ -52,7 +56,19 @@ const inputs = txnsOf(fc.oneof(nested, nested, ops));
 
 export const checkTransactions = propertyCheck(claim, inputs, run, RUNS);
 
+/** The server rejects overlapping writes before they reach the log. */
+function isRejected(request: TxnRequest): boolean {
+  try {
+    checkTxn(request);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
 function run(request: TxnRequest): void {
+  const overlaps = hasOverlap(op.txn(oracleTxnOf(request)));
+  assertSame('the rejection for overlapping writes', isRejected(request), overlaps);
   const [machine, model] = [new StateMachine(), new MachineModel()];
   for (const command of [...setup, { kind: 'txn', request } as const]) {
     compareWithModel(

@@ -122,8 +122,8 @@ export class RangeCollector {
   private last: Key | undefined;
   private readonly scanKeysMax: number;
   private readonly filter: ((kv: KeyValue) => boolean) | undefined;
-  /** Whether the limit applies to the first keys of the range, before any sorting. */
-  private readonly limitsBeforeSort: boolean;
+  /** Whether the response holds the first keys of the range in order, so that paging can go on. */
+  readonly isPage: boolean;
   private readonly isWithoutValues: boolean;
   private count = 0;
 
@@ -136,15 +136,14 @@ export class RangeCollector {
     private readonly knownCount: number | undefined,
     private readonly sink?: KeySink,
   ) {
-    const { limit, sortOrder } = request;
+    const { limit, sortOrder, sortTarget } = request;
     this.filter = filterOf(request);
     this.isWithoutValues = request.keysOnly && !needsValues(request);
-    // With an explicit order or a filter, all keys are read before the limit applies. Without
-    // `sortOrder`, etcd takes the first keys and sorts only those.
-    this.limitsBeforeSort = sortOrder === 'none' && this.filter === undefined && limit > 0;
-    this.scanKeysMax = request.countOnly ? 0 : this.limitsBeforeSort ? limit + 1 : Infinity;
-    this.isStreaming =
-      sink !== undefined && request.sortTarget === 'key' && sortOrder !== 'descend';
+    // With an order or a filter, all keys are read before the limit applies.
+    const isInKeyOrder = sortOrder === 'none' && sortTarget === 'key';
+    this.isPage = isInKeyOrder && this.filter === undefined && limit > 0;
+    this.scanKeysMax = request.countOnly ? 0 : this.isPage ? limit + 1 : Infinity;
+    this.isStreaming = sink !== undefined && sortTarget === 'key' && sortOrder !== 'descend';
     sink?.begin();
   }
 
@@ -162,11 +161,6 @@ export class RangeCollector {
   /** Whether visiting more keys can no longer change the response. */
   get isComplete(): boolean {
     return this.knownCount !== undefined && this.matchCount >= this.scanKeysMax;
-  }
-
-  /** Whether the response holds the first keys of the range in order, so that paging can go on. */
-  get isPage(): boolean {
-    return this.limitsBeforeSort && this.request.sortTarget === 'key';
   }
 
   readonly visit: VisitVersion = (prefix, storeKey, load, head) => {

@@ -75,7 +75,7 @@ import {
   type TxnResult,
   type UserCommand,
 } from './types';
-import { checkDeleteRange, checkLeaseGrant, checkPut, checkRange, checkTxn } from './validate';
+import { checkDeleteRange, checkLeaseGrant, checkPut, checkRange, checkTxnLists } from './validate';
 import { WriteSet } from './writeSet';
 import type { ConfState, Index } from '../raft/types';
 
@@ -227,7 +227,7 @@ export class StateMachine {
 
   /** Runs a read-only transaction (see `isReadOnlyTxn`) without the log. Throws KvError. */
   readTxn(request: TxnRequest): TxnResult {
-    checkTxn(request, Infinity);
+    checkTxnLists(request, Infinity);
     return runTxn(this.txnBase(), readActions(this.txnBase()), request);
   }
 
@@ -352,7 +352,7 @@ export class StateMachine {
         checkDeleteRange(command.request);
         return writes.deleteRange(command.request);
       case 'txn':
-        checkTxn(command.request, Infinity);
+        checkTxnLists(command.request, Infinity);
         return runTxn(this.txnBase(), writeActions(this.txnBase(), writes), command.request);
       case 'compact':
         return this.compact(command.request.revision);

@@ -69,8 +69,8 @@ export function checkRevision(state: Revisions, revision: Revision): void {
 }
 
 /**
- * Checks the revision of a range inside a transaction. There, etcd takes a negative revision
- * literally and rejects it after any compaction; elsewhere it means the newest revision.
+ * Checks the revision of a range inside a transaction. The server no longer logs negative ones,
+ * but those in the logs of earlier releases must stay rejected after a compaction.
  */
 function checkRevisionInTxn(state: Revisions, revision: Revision): void {
   if (revision === 0) return;

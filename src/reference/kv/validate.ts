@@ -2,8 +2,8 @@
  * Validates requests without looking at the state, in the same order as etcd. An invalid request
  * gets the same error as from etcd, before it reaches the log.
  *
- * The state machine repeats these checks at apply time, except for the operation limit: members may
- * be configured with different limits, but a log entry must have the same effect on all of them.
+ * The state machine repeats only `checkTxnLists` without a limit, because a log entry must keep its
+ * effect: members may have different limits, and earlier releases logged some overlapping writes.
  */
 
 import { kvErrors } from './kvErrors';
@@ -51,11 +51,11 @@ export function checkLeaseGrant(ttlSeconds: number): void {
  */
 export function checkTxn(request: TxnRequest, opsMax: number = TXN_OPS_MAX): void {
   checkTxnLists(request, opsMax);
-  checkIntervals(request.success);
-  checkIntervals(request.failure);
+  writtenBy({ kind: 'txn', request });
 }
 
-function checkTxnLists(request: TxnRequest, opsMax: number): void {
+/** Throws KvError if a list is too long, or has an invalid operation. */
+export function checkTxnLists(request: TxnRequest, opsMax: number): void {
   const ops = Math.max(request.compare.length, request.success.length, request.failure.length);
   if (ops > opsMax) throw kvErrors.tooManyOps();
   for (const compare of request.compare) if (compare.key === '') throw kvErrors.emptyKey();
@@ -79,56 +79,39 @@ function checkOp(op: RequestOp, opsMax: number): void {
 }
 
 interface WrittenKeys {
-  readonly puts: Set<Key>;
-  readonly deletes: Interval[];
+  readonly puts: readonly Key[];
+  readonly deletes: readonly DeleteRangeRequest[];
 }
 
-/** The half-open key range [from, to). */
-interface Interval {
-  readonly from: Key;
-  readonly to: Key;
+/** Returns the keys that an operation may write. The branches of a transaction may share keys. */
+function writtenBy(op: RequestOp): WrittenKeys {
+  if (op.kind === 'put') return { puts: [op.request.key], deletes: [] };
+  if (op.kind !== 'txn')
+    return { puts: [], deletes: op.kind === 'deleteRange' ? [op.request] : [] };
+  const branches = [op.request.success, op.request.failure].map(writtenByBranch);
+  return {
+    puts: branches.flatMap(({ puts }) => puts),
+    deletes: branches.flatMap(({ deletes }) => deletes),
+  };
 }
 
-/**
- * Rejects operations in which two puts, or a put and a delete, may touch the same key. The two
- * branches of a nested transaction are mutually exclusive, so they may share keys. Two etcd quirks
- * are kept: a nested put is not checked against the deletes of later nested transactions, and a
- * delete with the range end '\0' conflicts with nothing, because the end is compared literally. A
- * key can therefore still change twice in one revision.
- */
-function checkIntervals(ops: readonly RequestOp[]): WrittenKeys {
-  const deletes: Interval[] = [];
-  for (const op of ops) if (op.kind === 'deleteRange') deletes.push(intervalOf(op.request));
+/** Rejects operations of which two put the same key, or one puts a key that another deletes. */
+function writtenByBranch(ops: readonly RequestOp[]): WrittenKeys {
   const puts = new Set<Key>();
-  for (const op of ops) {
-    if (op.kind !== 'txn') continue;
-    const onSuccess = checkIntervals(op.request.success);
-    const onFailure = checkIntervals(op.request.failure);
-    for (const key of onSuccess.puts) addPut(key, puts, deletes);
-    for (const key of onFailure.puts) {
-      if (onSuccess.puts.has(key)) rejectIfDeleted(key, deletes);
-      else addPut(key, puts, deletes);
-    }
-    deletes.push(...onSuccess.deletes, ...onFailure.deletes);
+  const deletes: DeleteRangeRequest[] = [];
+  for (const written of ops.map(writtenBy)) {
+    const isDuplicate =
+      written.puts.some((key) => puts.has(key) || deletes.some((one) => isDeleted(key, one))) ||
+      written.deletes.some((one) => [...puts].some((key) => isDeleted(key, one)));
+    if (isDuplicate) throw kvErrors.duplicateKey();
+    for (const key of written.puts) puts.add(key);
+    deletes.push(...written.deletes);
   }
-  for (const op of ops) if (op.kind === 'put') addPut(op.request.key, puts, deletes);
-  return { puts, deletes };
+  return { puts: [...puts], deletes };
 }
 
-function addPut(key: Key, puts: Set<Key>, deletes: readonly Interval[]): void {
-  if (puts.has(key)) throw kvErrors.duplicateKey();
-  rejectIfDeleted(key, deletes);
-  puts.add(key);
-}
-
-function rejectIfDeleted(key: Key, deletes: readonly Interval[]): void {
-  for (const { from, to } of deletes) {
-    if (from <= key && key < to) throw kvErrors.duplicateKey();
-  }
-}
-
-function intervalOf({ key, rangeEnd }: DeleteRangeRequest): Interval {
-  return { from: key, to: rangeEnd === '' ? `${key}\0` : rangeEnd };
+function isDeleted(key: Key, { key: from, rangeEnd: end }: DeleteRangeRequest): boolean {
+  return end === '' ? key === from : key >= from && (end === '\0' || key < end);
 }
 
 /** Whether a transaction has only range operations (no nested ones), so it can skip the log. */

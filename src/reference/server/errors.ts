@@ -30,8 +30,7 @@ const rejectionCodes: Readonly<Record<StatusCode, Status>> = {
 const notServedStatuses: Readonly<Record<NotServedReason, GrpcStatus>> = {
   noLeader: { code: Status.UNAVAILABLE, details: 'etcdserver: no leader' },
   notCapable: { code: Status.UNAVAILABLE, details: 'etcdserver: not capable' },
-  // etcd declares `resourceExhausted` for this error, but actually sends `unknown`.
-  tooManyRequests: { code: Status.UNKNOWN, details: 'etcdserver: too many requests' },
+  tooManyRequests: { code: Status.RESOURCE_EXHAUSTED, details: 'etcdserver: too many requests' },
   tooLarge: { code: Status.INVALID_ARGUMENT, details: 'etcdserver: request is too large' },
   timeout: { code: Status.UNAVAILABLE, details: 'etcdserver: request timed out' },
   transferTimeout: {

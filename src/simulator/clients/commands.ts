@@ -112,7 +112,7 @@ export function toRangeRequest(key: string, input: RangeInput = {}): kv.RangeReq
     key: toStoreKey(key),
     rangeEnd: toStoreKey(input.end),
     limit: input.limit ?? 0,
-    revision: input.revision ?? 0,
+    revision: Math.max(0, input.revision ?? 0),
     sortOrder: input.sortOrder ?? 'none',
     sortTarget: input.sortTarget ?? 'key',
     keysOnly: input.keysOnly ?? false,

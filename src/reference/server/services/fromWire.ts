@@ -72,7 +72,7 @@ export function rangeFromWire(request: WireRange): RangeRequest {
     key: toKey(request.key),
     rangeEnd: toKey(request.rangeEnd),
     limit: toNumber(request.limit),
-    revision: toNumber(request.revision),
+    revision: Math.max(0, toNumber(request.revision)),
     sortOrder,
     sortTarget,
     keysOnly: request.keysOnly,
@@ -161,9 +161,11 @@ function compareFromWire(compare: WireCompare): Compare {
   }
 }
 
-/** Whether a transaction has only serializable ranges, so that etcd would serve it locally. */
+/** Whether a transaction has serializable ranges and nothing else, so it is served locally. */
 export function isSerializableTxn(request: WireTxn): boolean {
-  return [...request.success, ...request.failure].every(
-    ({ request: op }) => op?.$case === 'requestRange' && op.value.serializable,
+  const ops = [...request.success, ...request.failure];
+  return (
+    ops.length > 0 &&
+    ops.every(({ request: op }) => op?.$case === 'requestRange' && op.value.serializable)
   );
 }

@@ -98,7 +98,6 @@ describe('the gRPC services', () => {
     ['noLeader', 'info', 'unavailable', 'etcdserver: no leader'],
     ['timeout', 'info', 'unavailable', 'etcdserver: request timed out'],
     ['stopped', 'info', 'unavailable', 'etcdserver: server stopped'],
-    // The server sends this error as UNKNOWN, like etcd; the client classifies it by its text.
     ['tooManyRequests', 'fail', 'resourceExhausted', 'etcdserver: too many requests'],
     ['tooLarge', 'fail', 'invalidArgument', 'etcdserver: request is too large'],
   ] as const)("map the failure %s to etcd's error", async (reason, type, code, error) => {

@@ -74,9 +74,27 @@ async function alarm(
   }
   // Raising or disarming the alarm type NONE has no effect.
   if (requestedType === undefined) return { header: headerAt(context), alarms: [] };
-  const command = { kind: 'alarm', raised, alarm: { memberId, alarm: requestedType } } as const;
-  const { result, revision } = await proposeCommand(context, command, 0, login);
-  return { header: headerAt(context, revision), alarms: result.alarms.map(alarmToWire) };
+  const memberIds =
+    raised || memberId !== 0n ? [memberId] : await membersWith(context, requestedType);
+  const alarms: AlarmMember[] = [];
+  for (const id of memberIds) {
+    const command = {
+      kind: 'alarm',
+      raised,
+      alarm: { memberId: id, alarm: requestedType },
+    } as const;
+    alarms.push(...(await proposeCommand(context, command, 0, login)).result.alarms);
+  }
+  return { header: headerAt(context), alarms: alarms.map(alarmToWire) };
+}
+
+/** Returns the ids under which an alarm is raised, since disarming id 0 covers all members. */
+async function membersWith(
+  { backend }: ServiceContext,
+  type: AlarmMember['alarm'],
+): Promise<readonly bigint[]> {
+  await backend.linearizableRead();
+  return backend.raisedAlarms().flatMap((one) => (one.alarm === type ? one.memberId : []));
 }
 
 function alarmType(type: AlarmType): AlarmMember['alarm'] | undefined {
@@ -104,9 +122,10 @@ async function sendSnapshot(
 ): Promise<void> {
   const file = await context.backend.snapshotFile();
   try {
+    const header = headerAt(context);
     for (let chunk = file.next(); chunk !== undefined && !call.cancelled; chunk = file.next()) {
       const { blob, remaining } = chunk;
-      const response = { header: undefined, remainingBytes: BigInt(remaining), blob, version: '' };
+      const response = { header, remainingBytes: BigInt(remaining), blob, version: '' };
       await writeAndFlush(call, response);
     }
   } finally {

@@ -10,7 +10,7 @@ import { KVService, LeaseService, MaintenanceService, type ResponseHeader } from
 import { EtcdClient, FROM_KEY, type RequestOutcome } from '../../../../client';
 import { EtcdProcess } from '../../../../client/testing/etcdProcess';
 import { MemberCluster, untilOk } from '../../testing/memberCluster';
-import { isNested, mayCrashEtcd, type RelativeRequest, type ApiRequest } from './etcdRequests';
+import { isNested, meetsEtcdDefect, type RelativeRequest, type ApiRequest } from './etcdRequests';
 import { mutate, type Mutation } from './wireMutations';
 
 /** Election timing of both servers, which also determines their minimum lease TTL. */
@@ -94,7 +94,7 @@ export class EtcdPair {
     const bytes = mutationsToApply.reduce(mutate, encode(input));
     const request = decode(input.call, bytes);
     if (request !== undefined) {
-      if (mayCrashEtcd(request) || (this.alarmRaised && isNested(request))) return;
+      if (meetsEtcdDefect(request) || (this.alarmRaised && isNested(request))) return;
       if (request.call === 'alarm') this.alarmRaised = true;
     }
     const outcomes = await Promise.all(

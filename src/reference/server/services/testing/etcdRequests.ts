@@ -281,26 +281,25 @@ export const request: fc.Arbitrary<RelativeRequest> = fc.oneof(
   })),
 );
 
-/**
- * Whether a request may make etcd panic, which leaves no response to compare:
- * - raising an alarm of type NONE;
- * - a transaction with `ignoreValue` or `ignoreLease` and an open-ended delete: etcd checks that
- *   the key exists, misses that the delete removes it, and then finds nothing to keep.
- */
-export function mayCrashEtcd(request: ApiRequest): boolean {
+/** Whether etcd may panic on a request or, unlike the reference, depart from its documentation. */
+export function meetsEtcdDefect(request: ApiRequest): boolean {
+  const hasUnorderedLimit = ({ limit, sortOrder, sortTarget }: RangeRequest): boolean =>
+    limit > 0n && !sortOrder && Boolean(sortTarget);
+  if (request.call === 'range') return hasUnorderedLimit(request.request);
   if (request.call === 'alarm') {
-    const { action, alarm } = request.request;
+    const { action, alarm, memberID } = request.request;
+    if (action === AlarmRequest_AlarmAction.DEACTIVATE) return memberID === 0n;
     return action === AlarmRequest_AlarmAction.ACTIVATE && alarm === AlarmType.NONE;
   }
   if (request.call !== 'txn') return false;
   const ops = opsOf(request.request);
-  const hasIgnoreFlag = ops.some(
-    (op) => op?.$case === 'requestPut' && (op.value.ignoreValue || op.value.ignoreLease),
-  );
-  const hasOpenEndedDelete = ops.some(
-    (op) => op?.$case === 'requestDeleteRange' && op.value.rangeEnd.equals(latin1Bytes('\0')),
-  );
-  return hasIgnoreFlag && hasOpenEndedDelete;
+  const hasPut = ops.some((op) => op?.$case === 'requestPut');
+  return ops.some((op) => {
+    if (op?.$case === 'requestRange') return op.value.revision < 0n || hasUnorderedLimit(op.value);
+    // etcd misses that such a delete overlaps a put.
+    if (op?.$case !== 'requestDeleteRange' || !hasPut) return false;
+    return isNested(request) || op.value.rangeEnd.equals(latin1Bytes('\0'));
+  });
 }
 
 /** Whether the request is a transaction that contains a nested transaction. */
