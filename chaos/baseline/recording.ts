@@ -9,7 +9,7 @@ import { ROOT_ROLE } from '../../models/etcd/permissions';
 import { groupBy } from '../../src/basics/lists';
 import { isInternalError } from '../../src/basics/internalError';
 import { plainMessage, type Failure } from '../../src/client';
-import type { WireTap } from '../../src/client/wireTap';
+import { rpcOf, type WireTap } from '../../src/client/wireTap';
 import { mapFields, op } from '../../src/history';
 import {
   isOpaque,
@@ -102,7 +102,7 @@ class Recorder {
 
   readonly tap: WireTap = ({ path }) => {
     if (this.current === undefined) return undefined;
-    const rpc = path.slice(path.lastIndexOf('/') + 1);
+    const rpc = rpcOf(path);
     let key = `${this.current.key} ${rpc}`;
     while (this.calls.has(key)) key += ' again';
     const call: Call = { ...this.current, rpc, messages: [] };

@@ -17,7 +17,7 @@ import { packageDirectory } from '../../src/runtime/packageDirectory';
 import { withoutSecrets } from '../../src/runtime/secrets';
 import { storeVariables, withoutNamedVariables } from '../targets/programEnvironment';
 import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
-import { gatewayPath, gatewayValue } from './gateway';
+import { gatewayPath, gatewayValue } from '../../src/client/gateway';
 import { binaryOf, companionLines, programWords } from './programs';
 import {
   isRead,

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../src/basics/lists';
 import { isUnsupported, type Failure } from '../../src/client';
 import type { Correct } from './correct';
-import { gatewayValue } from './gateway';
+import { gatewayValue } from '../../src/client/gateway';
 import type { Message, RecordedAction, RecordedCall, Transcript } from './transcript';
 
 /** What showed a defect. Times are those of `performance`. */

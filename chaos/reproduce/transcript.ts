@@ -5,7 +5,7 @@
 import { sum } from '../../src/basics/lists';
 import { MIB } from '../../src/basics/sizes';
 import type { Failure } from '../../src/client';
-import type { WireTap } from '../../src/client/wireTap';
+import { rpcOf, type WireTap } from '../../src/client/wireTap';
 
 export type Message = Readonly<Record<string, unknown>>;
 
@@ -105,7 +105,7 @@ export class Transcript {
   readonly tap: WireTap = ({ endpoint, path, token }) => {
     const member = this.members.find(({ clientUrl }) => clientUrl === endpoint)?.name;
     if (this.end !== undefined || member === undefined) return undefined;
-    const rpc = path.slice(path.lastIndexOf('/') + 1);
+    const rpc = rpcOf(path);
     const call: RecordedCall = { member, rpc, token, requests: [], responses: [], endMs: Infinity };
     this.calls.add(call);
     return {

@@ -11,7 +11,7 @@ import { plainMessage } from '../../src/client';
 import { withoutSecrets } from '../../src/runtime/secrets';
 import type { Correct } from './correct';
 import { NotExpressible } from './etcdctl';
-import { gatewayValue } from './gateway';
+import { gatewayValue } from '../../src/client/gateway';
 import { isServed, isUnanswered, type Exchange } from './steps';
 import type { Message } from './transcript';
 import type { Variables } from './variables';

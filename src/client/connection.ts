@@ -19,10 +19,11 @@ import {
   type ClientDuplexStream,
 } from '@grpc/grpc-js';
 import type { ResponseHeader } from '../api';
+import { callGateway } from './gateway';
 import { failure, RESPONSE_BYTES_MAX, type Ok, type RequestOutcome } from './outcome';
 import { tlsCredentials, type TlsOptions } from './tlsCredentials';
 import { fromInt64 } from './wire';
-import { tapStream, type TappedCall, type WireTap } from './wireTap';
+import { rpcOf, tapStream, type TappedCall, type WireTap } from './wireTap';
 
 export interface ConnectionOptions {
   /** `host:port`, `http://host:port` or `https://host:port`. */
@@ -50,6 +51,7 @@ export interface StreamSettings {
 
 export interface CallSettings extends StreamSettings {
   readonly timeoutMs: number;
+  readonly viaGateway?: boolean | undefined;
 }
 
 export interface OpenStream<Request, Response> {
@@ -83,6 +85,7 @@ export class Connection {
     const tracker = sendTracker(settings.metadata);
     const tapped = this.tap(method.path, settings);
     tapped?.onRequest(request);
+    if (settings.viaGateway) return this.post(method.path, request, settings, tapped);
     return new Promise((resolve) => {
       withoutStackTraces(() =>
         client.makeUnaryRequest(
@@ -142,6 +145,21 @@ export class Connection {
   close(): void {
     this.isClosed = true;
     this.client.close();
+  }
+
+  private async post<Response extends AnyResponse>(
+    path: string,
+    request: unknown,
+    { metadata, timeoutMs }: CallSettings,
+    tapped: TappedCall | undefined,
+  ): Promise<RequestOutcome<Response>> {
+    const token = metadata.get('token')[0]?.toString();
+    const headers = token === undefined ? {} : { authorization: token };
+    const options = { tls: this.options.tls, timeoutMs, headers };
+    const result = await callGateway(this.endpoint, rpcOf(path), request, options);
+    if ('response' in result) tapped?.onResponse(result.response);
+    tapped?.onEnd('response' in result ? undefined : result, true);
+    return 'response' in result ? ok(result.response as Response) : result;
   }
 
   private tap(path: string, { metadata }: StreamSettings): TappedCall | undefined {

@@ -83,6 +83,10 @@ export interface RequestOptions {
   readonly token?: string;
   /** Makes the member reject the request if it has no leader. Default false. */
   readonly requireLeader?: boolean;
+  /** Further gRPC metadata, such as `client-api-version`. Default none. */
+  readonly metadata?: Readonly<Record<string, string>>;
+  /** Sends a unary request of the KV or Lease service as JSON over HTTP. Default false. */
+  readonly viaGateway?: boolean;
   /** Maps the keys and leases in requests and responses, for example to add a prefix. */
   readonly namespace?: Namespace;
 }
@@ -364,8 +368,10 @@ export class EtcdClient {
     const metadata = new Metadata();
     if (token !== undefined) metadata.set('token', token);
     if (options?.requireLeader === true) metadata.set('hasleader', 'true');
-    const timeoutMs = options?.timeoutMs ?? this.options.timeoutMs ?? TIMEOUT_MS_DEFAULT;
-    return { timeoutMs: this.options.latency?.extend(timeoutMs) ?? timeoutMs, metadata };
+    for (const [name, value] of Object.entries(options?.metadata ?? {})) metadata.set(name, value);
+    const usualMs = options?.timeoutMs ?? this.options.timeoutMs ?? TIMEOUT_MS_DEFAULT;
+    const timeoutMs = this.options.latency?.extend(usualMs) ?? usualMs;
+    return { timeoutMs, metadata, viaGateway: options?.viaGateway };
   }
 }
 

@@ -31,6 +31,8 @@ export interface Failure {
   readonly error: string;
   /** What the message says, if it is one that tests react to. */
   readonly reason?: FailureReason;
+  /** Set if an error of the API came as UNKNOWN, so that `code` is not the one on the wire. */
+  readonly lacksCode?: true;
 }
 
 export type RequestOutcome<T> = Ok<T> | Failure;
@@ -83,11 +85,13 @@ function isRejectedByServer(code: Status, error: string): boolean {
 export function failure(code: Status, error: string, sent: boolean): Failure {
   const etcdError = etcdErrors.get(error);
   const isRejection = etcdError?.isRejection ?? isRejectedByServer(code, error);
+  const lacksCode = etcdError !== undefined && code === Status.UNKNOWN;
   return {
     type: !sent || isRejection ? 'fail' : 'info',
-    code: etcdError !== undefined && code === Status.UNKNOWN ? etcdError.code : failureCode(code),
+    code: lacksCode ? etcdError.code : failureCode(code),
     error,
     ...reasonIn(error),
+    ...(lacksCode && error.startsWith('etcdserver:') && { lacksCode }),
   };
 }
 

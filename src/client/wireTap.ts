@@ -19,6 +19,22 @@ export interface CallStart {
 /** Called when a call begins. It returns nothing if it has no interest in that call. */
 export type WireTap = (start: CallStart) => TappedCall | undefined;
 
+/** Returns the name of a gRPC method, such as `Put`. */
+export function rpcOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
+export function bothTaps(one: WireTap | undefined, other: WireTap): WireTap {
+  return (start) => {
+    const calls = [one?.(start), other(start)];
+    return {
+      onRequest: (message) => calls.forEach((call) => call?.onRequest(message)),
+      onResponse: (message) => calls.forEach((call) => call?.onResponse(message)),
+      onEnd: (error, isSent) => calls.forEach((call) => call?.onEnd(error, isSent)),
+    };
+  };
+}
+
 export function tapStream<Request, Response>(
   stream: ClientDuplexStream<Request, Response>,
   call: TappedCall,

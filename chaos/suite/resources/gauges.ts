@@ -1,6 +1,6 @@
 /** Reads the gauges that a member exposes at /metrics. */
 import type { Scrape } from '../../../src/advice';
-import { metricsUrl, MetricsTimeout } from '../../../src/client';
+import { metricsUrl, HttpTimeout } from '../../../src/client';
 import { Undecided, Unsupported, type Stage } from '../../stage';
 import { scrapeMetrics } from '../../stage/gauges/scrapeMetrics';
 
@@ -21,7 +21,7 @@ export async function gaugesOf({ cluster, signal }: Stage, endpoint: number): Pr
     } catch (error) {
       const { message } = error as Error;
       const reason = `the metrics of ${name} cannot be read: ${message}`;
-      if (!(error instanceof MetricsTimeout)) throw new Unsupported(reason);
+      if (!(error instanceof HttpTimeout)) throw new Unsupported(reason);
       if (attempt === ATTEMPTS) throw new Undecided(reason);
     }
   }
