@@ -177,6 +177,8 @@ export interface ClusterDescription {
 export interface FlagChoices {
   /** The output of `--help` of each program that members may run, if these take etcd's flags. */
   readonly helpTexts: readonly string[];
+  /** Whether all those programs accept a flag that their help omits. Default: they do not. */
+  readonly accepts?: (flag: string) => boolean;
   /** The flags that the user listed for tests to draw from. */
   readonly listed: readonly string[];
   /** Groups of those flags, of which a member accepts only one. Default none. */
@@ -283,8 +285,8 @@ export interface RunningCluster extends AsyncDisposable {
   log(name: string): string | undefined;
   /** Kills the process immediately (SIGKILL). */
   kill(name: string): Promise<void>;
-  /** Stops the process gracefully and waits for it to exit. */
-  stop(name: string): Promise<void>;
+  /** Stops the process gracefully and waits for it to exit. After `limitMs`, it is killed. */
+  stop(name: string, limitMs?: number): Promise<void>;
   /** Restarts a stopped member with its data. Resolves once the process is running. */
   start(name: string): Promise<void>;
   /** Suspends the process (SIGSTOP) and waits until it is suspended. */

@@ -62,6 +62,20 @@ export function helpOf(command: string, argvPrefix: readonly string[]): string {
   return stdout + stderr;
 }
 
+/** Whether each etcd has accepted a flag. */
+const acceptances = new Map<string, boolean>();
+
+/** etcd's help is written by hand and omits some flags, but it parses all before `--version`. */
+export function acceptsFlag(command: string, flag: string): boolean {
+  const accepts = (one: string): boolean => {
+    const key = `${command} ${one}`;
+    if (!acceptances.has(key))
+      acceptances.set(key, VERSION_PATTERN.test(query(command, [one, '--version']).stdout));
+    return acceptances.get(key)!;
+  };
+  return !accepts('--no-such-flag=1') && accepts(flag);
+}
+
 /** Throws TargetError `notCapable` if the two versions cannot run in one cluster. */
 export function assertMixable(older: VersionedBinary, newer: VersionedBinary): void {
   const [major, minor, patch] = numbersOf(older.version);

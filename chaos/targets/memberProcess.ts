@@ -154,7 +154,7 @@ export class MemberProcess extends MemberUnit {
   }
 
   /** Sends the stop signal, and SIGKILL after the time limit. */
-  async stop(): Promise<void> {
+  async stop(limitMs = STOP_LIMIT_MS): Promise<void> {
     const { stopSignal = 'SIGTERM' } = this.options;
     const child = this.childToSignal('stop', stopSignal);
     this.exitIsExpected = true;
@@ -162,7 +162,7 @@ export class MemberProcess extends MemberUnit {
     // Signal the wrapper scripts and the store. The store stops its own child processes.
     const recipients = canSeeProcesses() ? chainFrom(this.first ?? child.pid!) : [-child.pid!];
     signalAll(recipients, stopSignal);
-    await this.untilDown('stop', STOP_LIMIT_MS).catch(() => this.killFamily(child.pid!));
+    await this.untilDown('stop', limitMs).catch(() => this.killFamily(child.pid!));
   }
 
   /** Sends SIGSTOP and resolves once the kernel reports the process as stopped. */

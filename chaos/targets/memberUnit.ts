@@ -33,7 +33,7 @@ export abstract class MemberUnit {
 
   abstract start(): Promise<void>;
   abstract kill(): Promise<void>;
-  abstract stop(): Promise<void>;
+  abstract stop(limitMs?: number): Promise<void>;
   abstract pause(): Promise<void>;
   abstract resume(): Promise<void>;
 
@@ -66,10 +66,10 @@ export abstract class MemberUnit {
 /** Members or companions, which are controlled by name. */
 export abstract class UnitGroup {
   start = (name: string): Promise<void> => this.act(name, 'start');
-  stop = (name: string): Promise<void> => this.act(name, 'stop');
+  stop = (name: string, limitMs?: number): Promise<void> => this.act(name, 'stop', limitMs);
   kill = (name: string): Promise<void> => this.act(name, 'kill');
   pause = (name: string): Promise<void> => this.act(name, 'pause');
   resume = (name: string): Promise<void> => this.act(name, 'resume');
 
-  protected abstract act(name: string, action: UnitAction): Promise<void>;
+  protected abstract act(name: string, action: UnitAction, limitMs?: number): Promise<void>;
 }

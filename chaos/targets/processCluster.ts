@@ -22,7 +22,7 @@ import {
   untilReady,
   type ClusterLayout,
 } from './clusterStart';
-import { helpOf } from './binaryVersions';
+import { acceptsFlag, helpOf } from './binaryVersions';
 import { RunningCompanions } from './clusterFile/companions';
 import type { ProcessClusterOptions } from './clusterOptions';
 import { hasLostPort } from './exitReason';
@@ -60,7 +60,10 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
     const { argvPrefix = [], argvExtra: fixed = [], listedFlags: exclusive = [] } = this.options;
     const commands = this.isCustom ? [] : commandsOf(this.options);
     const helpTexts = commands.map((one) => helpOf(one, argvPrefix));
-    return { helpTexts, listed: exclusive.flat(), exclusive, fixed };
+    // The reference store has a prefix, and a complete help.
+    const accepts = (flag: string): boolean =>
+      argvPrefix.length === 0 && commands.every((one) => acceptsFlag(one, flag));
+    return { helpTexts, accepts, listed: exclusive.flat(), exclusive, fixed };
   }
 
   async start(signal?: AbortSignal): Promise<RunningCluster> {

@@ -216,13 +216,14 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     });
   }
 
-  protected async act(name: string, action: UnitAction): Promise<void> {
+  protected async act(name: string, action: UnitAction, limitMs?: number): Promise<void> {
     // A test that timed out may still be running, and must not start a member that would leak.
     if (action === 'start' && this.disposal)
       throw new TargetError('wrongState', `cannot start ${name}: cluster closed`);
     if (action === 'start' && this.members().every(({ state }) => state === 'down'))
       this.coldStartsMs.push(performance.now());
-    await this.memberNamed(name).unit[action]();
+    const { unit } = this.memberNamed(name);
+    await (action === 'stop' ? unit.stop(limitMs) : unit[action]());
   }
 
   protected memberNamed(name: string): Placed {

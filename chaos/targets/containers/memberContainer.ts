@@ -89,13 +89,13 @@ export class MemberContainer extends MemberUnit {
   }
 
   /** Sends SIGTERM, and SIGKILL after the time limit. */
-  async stop(): Promise<void> {
+  async stop(limitMs = STOP_LIMIT_MS): Promise<void> {
     this.assertState('stop', 'running', 'paused');
     this.exitIsExpected = true;
     if (this.state === 'paused') await this.thaw();
-    const t = Math.ceil(STOP_LIMIT_MS / 1_000);
+    const t = Math.ceil(limitMs / 1_000);
     await this.call('stop', this.container!.stop({ t }));
-    await this.untilDown('stop', STOP_LIMIT_MS + CALL_LIMIT_MS);
+    await this.untilDown('stop', limitMs + CALL_LIMIT_MS);
   }
 
   async pause(): Promise<void> {
