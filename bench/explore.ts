@@ -41,6 +41,7 @@ function explore(target: string): string {
     SCRIPT,
     'chaos',
     'explore',
+    '--blind',
     ...options,
     '--profile',
     flags.profile,

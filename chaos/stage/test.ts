@@ -51,6 +51,8 @@ export interface EarlierDefects {
   readonly crashes: readonly string[];
   /** All names in known.yaml. A finding with one of them gets no control runs. Default none. */
   readonly accepted?: readonly string[] | undefined;
+  /** Whether no case is derived from these plans, or from the saved ones. Default false. */
+  readonly isBlind?: boolean | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;
 }
 

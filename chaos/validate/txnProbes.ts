@@ -1,5 +1,5 @@
 /** Probes of transactions: each kind of comparison, both branches, and nesting. */
-import { op, type Compare, type TxnOperation } from '../../src/history';
+import { kvsOf, op, type Compare, type TxnOperation } from '../../src/history';
 import { modelProbe, readAll } from './modelProbe';
 import { differs, type Probe, type Probes } from './probeContext';
 
@@ -58,6 +58,20 @@ export const txnProbes: Probes = {
   'a read sees the writes before it': {
     source: 'TxnRequest.success',
     run: modelProbe('', txn(op.put('a', 'x'), op.range('a'))),
+  },
+  'a negative revision means the newest': {
+    source: 'RangeRequest.revision',
+    run: async (ctx) => {
+      await ctx.write('a=1');
+      const outcome = await ctx.client.txn(
+        { success: [op.range(`${ctx.key}a`, { revision: -2 })] },
+        ctx.options,
+      );
+      if (outcome.type !== 'ok' && outcome.reason === 'compacted')
+        return `rejected (${outcome.error})`;
+      const { value } = await ctx.served(Promise.resolve(outcome));
+      return differs(ctx.formatKvs(kvsOf(value.results[0])), 'a=1');
+    },
   },
   'a range delete together with a put': {
     source: 'RequestOp.request_delete_range',

@@ -139,13 +139,15 @@ it.concurrent('validate distinguishes a timeout from a rejection', async () => {
 }, 120_000);
 
 describeWithEtcd('the API table of a real etcd', () => {
-  it('has no unexpected response for any API call', async () => {
+  it('has only the one row in which etcd departs from its documentation', async () => {
     const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
     const { findings, version } = await validate({ cluster });
     expect(version).toMatch(/^3\./);
-    expect(findings.filter(({ answer }) => answer === 'other')).toEqual([]);
+    expect(findings.filter(({ answer }) => answer === 'other')).toMatchObject([
+      { title: 'a negative revision means the newest' },
+    ]);
     const unsupported = findings
-      .filter(({ answer }) => answer !== 'etcd')
+      .filter(({ answer }) => answer !== 'etcd' && answer !== 'other')
       .map(({ title }) => title);
     // Features that are newer than the installed version.
     const newerFeatures = ['RangeStream (since etcd 3.7)', 'auth status'];

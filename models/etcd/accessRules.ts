@@ -59,6 +59,11 @@ export function rulesAfter(rules: AccessRules, request: RuleChange): AccessRules
     const hasRoot = rules.rolesByUser.get(ROOT_ROLE)?.includes(ROOT_ROLE) === true;
     return hasRoot ? { ...rules, isEnabled: true } : undefined;
   }
+  // While authentication is on, root must keep its role.
+  const isOfRoot = { deleteUser: [user], deleteRole: [role], revokeRole: [user, role] }[
+    change as string
+  ]?.every((name) => name === ROOT_ROLE);
+  if (rules.isEnabled && isOfRoot) return undefined;
   const version = rules.version + 1;
   if (change === 'disable') {
     return rules.isEnabled ? { ...rules, isEnabled: false, version } : rules;
@@ -76,7 +81,7 @@ interface Draft {
   readonly grantsByRole: Map<string, readonly Grant[]>;
 }
 
-/** Makes the change, and returns whether it is valid. Plans never take anything from root. */
+/** Makes the change, and returns whether it is valid. */
 function edit({ rolesByUser, grantsByRole }: Draft, request: RuleChange): boolean {
   const { change, user = '', role = '', permission } = request;
   const roles = rolesByUser.get(user);

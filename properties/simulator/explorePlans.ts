@@ -35,6 +35,13 @@ const needServer = [
   'fileCalls',
   'messages',
   'damage',
+  'tampering',
+  'unsafeChanges',
+  'inspection',
+  'slowWatches',
+  'manyLeases',
+  'metadata',
+  'gateway',
 ];
 const simulated = featureNames.filter((name) => !needServer.includes(name));
 

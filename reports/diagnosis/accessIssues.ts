@@ -94,4 +94,12 @@ export const accessIssues: readonly UpstreamIssue[] = [
     isSentByKubernetes: false,
     fixedIn: [],
   },
+  {
+    id: 'etcd-io/etcd#13577',
+    title: 'Requests with a token are rejected after authentication was disabled',
+    checks: [{ check: 'generated-cases', traits: ['token rejected without authentication'] }],
+    trigger: 'administrator',
+    isSentByKubernetes: false,
+    fixedIn: ['3.4.28', '3.5.10'],
+  },
 ];

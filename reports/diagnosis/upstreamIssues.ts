@@ -7,13 +7,11 @@
  * source code of the releases.
  */
 import { accessIssues } from './accessIssues';
-import { generatedSymptoms, overlapTraits } from './generatedSymptoms';
+import { generatedSymptoms } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
 import { leaseIssues } from './leaseIssues';
-import type { Symptom, UpstreamIssue } from './upstreamIssue';
-
-/** A crash during the random request test. Only its panic can identify the issue. */
-const requestCrash: Symptom = { check: 'requests-alive', kinds: [] };
+import { requestCrash, requestIssues } from './requestIssues';
+import type { UpstreamIssue } from './upstreamIssue';
 
 /** A member applied entries a second time after a crash during defragmentation. */
 const reappliedTraits = ['reapplied', 'defragmentation'];
@@ -105,53 +103,7 @@ const issues: readonly UpstreamIssue[] = [
     isSentByKubernetes: true,
     fixedIn: [],
   },
-  {
-    id: 'etcd-io/etcd#22376',
-    title: 'A compaction loses a key that one transaction deleted and put, and a read then crashes',
-    category: 'data',
-    checks: [requestCrash],
-    panics: [
-      {
-        reason: /range failed to find revision pair/,
-        isShared: true,
-        traits: [...overlapTraits, 'compact'],
-      },
-    ],
-    trigger: 'client',
-    isSentByKubernetes: false,
-    introducedIn: ['3.4.34', '3.5.16'],
-    fixedIn: [],
-  },
-  {
-    id: 'etcd-io/etcd#22445',
-    title: 'A member crashes if a transaction deletes an open-ended range and puts a key in it',
-    checks: [requestCrash],
-    panics: [
-      { reason: /unexpected error during txn: etcdserver: key not found/ },
-      {
-        reason: /unexpected error during txn(?: with writes|$)/,
-        isShared: true,
-        traits: overlapTraits,
-      },
-      { reason: /index out of range \[0\] with length 0/, function: /^txn\.put$/ },
-    ],
-    crashTriggers: ['ignoreValue', 'ignoreLease'].map((option) => [
-      ...overlapTraits,
-      `txn: put with ${option}`,
-    ]),
-    trigger: 'client',
-    isSentByKubernetes: false,
-    fixedIn: [],
-  },
-  {
-    id: 'etcd-io/etcd#13554',
-    title: 'A range request with an invalid sort target crashes a member',
-    checks: [requestCrash],
-    panics: [{ reason: /nil pointer/, function: /^etcdserver\.\(\*applierV3backend\)\.Range$/ }],
-    trigger: 'client',
-    isSentByKubernetes: false,
-    fixedIn: ['3.6.0'],
-  },
+  ...requestIssues,
   {
     id: 'etcd-io/etcd#18810',
     formerId: 'etcd-io/etcd#18842',

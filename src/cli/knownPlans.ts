@@ -23,11 +23,13 @@ import { printWarning } from './output';
 export const earlierFlag = {
   '--earlier <dir>':
     'folder of earlier runs, whose findings are replayed first and keep their names; it may be new',
+  '--blind': 'derive no generated case from a saved or accepted plan, as benchmarks require',
 } satisfies Flags;
 
 interface Sources {
   readonly known?: { readonly path: string; readonly entries: readonly KnownFailure[] };
   readonly earlier?: string;
+  readonly blind?: boolean;
 }
 
 /** Returns `known.plans` for `known.yaml`. */
@@ -37,7 +39,7 @@ export function planFolderOf(knownFile: string): string {
 }
 
 /** Reads the defects that a run knows from the start. @throws UsageError for a damaged plan. */
-export function earlierDefects({ known, earlier }: Sources): EarlierDefects {
+export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefects {
   const accepted = known === undefined ? [] : readPlans(planFolderOf(known.path), known.entries);
   const seen =
     earlier === undefined || !existsSync(earlier)
@@ -50,6 +52,7 @@ export function earlierDefects({ known, earlier }: Sources): EarlierDefects {
     plans: [...accepted, ...seen],
     crashes: names.filter((name) => name.startsWith('crash:')),
     accepted: names,
+    isBlind: blind,
   };
 }
 

@@ -4,9 +4,11 @@ import { join } from 'node:path';
 
 import fc from 'fast-check';
 import { isSentByKubernetes } from '../../../models';
-import { leavesOf } from '../../../src/history';
+import { leavesOf, op } from '../../../src/history';
 import { rpcs } from '../calls/rpcs';
 import { isEtcdRequest } from '../format/requestShapes';
+import { Coverage } from '../search/coverage';
+import { derivedPlans } from './derive';
 import { plans, type Scope } from './drawPlan';
 import { featureNames, features } from './features';
 import { limitsOf, offeredFlags, respelled } from '../format/flags';
@@ -74,6 +76,31 @@ describe('generated plans', () => {
     expect(new Set(called)).toEqual(new Set(Object.keys(rpcs)));
   });
 
+  it('often restart a member after a change of the membership', () => {
+    const coverage = new Coverage();
+    for (const plan of drawn) coverage.add(plan.steps, new Set(featuresOf(plan)));
+    const [names, ...rows] = coverage
+      .table()
+      .split('\n')
+      .map((line) => line.split('\t'));
+    const row = rows.find(([name]) => name === 'membership')!;
+    const [before, all] = ['kill', 'membership'].map((name) => Number(row[names!.indexOf(name)]));
+    expect(before).toBeGreaterThan(all! / 2);
+  });
+
+  it('are derived from an accepted plan by adding steps, and never on a live cluster', () => {
+    const steps = ['x', 'y'].map((key) => op.put(key, 'accepted'));
+    const accepted = [{ cluster: { members: 3 }, steps }];
+    const derived = fc.sample(derivedPlans(accepted, scopeOf())!, { seed: 1, numRuns: 12 });
+    const own = derived.filter((plan) =>
+      plan.steps.some((step) => 'key' in step && step.key === 'x'),
+    );
+    expect([own.length > 0, own.length < derived.length]).toEqual([true, true]);
+    for (const plan of own) expect(plan.steps).toEqual(expect.arrayContaining(steps));
+    expect(Math.min(...own.map((plan) => plan.steps.length))).toBeGreaterThan(steps.length);
+    expect(derivedPlans(accepted, scopeOf([], { isLive: true }))).toBeUndefined();
+  });
+
   it('have no fault and no user if the store has neither', () => {
     const none = offeredFlags({ helpTexts: [], listed: [], fixed: [] });
     const scope = scopeOf(['leases', 'watches', 'transactions'], { flags: none });
@@ -138,6 +165,14 @@ describe('the flags of a plan', () => {
       '--log-level=debug',
       '--feature-gates=Check=true',
       '--feature-gates=Check=true,CheckMore=true',
+    ]);
+  });
+
+  it('include those that the help omits, if the store accepts them', () => {
+    const accepts = (flag: string) => flag === '--experimental-downgrade-check-time=200ms';
+    const { tuning } = offeredFlags({ helpTexts: [help], accepts, listed: [], fixed: [] });
+    expect(tuning.filter((flag) => !flags.tuning.includes(flag))).toEqual([
+      '--experimental-downgrade-check-time=200ms',
     ]);
   });
 

@@ -6,9 +6,24 @@ import type { FlagChoices } from '../../target';
 import { faultsOf } from '../faults/draw';
 import { isEtcdRequest } from '../format/requestShapes';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
-import { featureNames, features, type Episode, type FeatureName, type Setting } from './features';
+import {
+  featureNames,
+  features,
+  roundEnd,
+  type Episode,
+  type FeatureName,
+  type Setting,
+} from './features';
 import { areExclusive, limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
-import { isFault, isRequest, type ClusterPlan, type Plan, type Step } from '../format/plan';
+import {
+  FORGER,
+  isFault,
+  isRequest,
+  type ClusterPlan,
+  type Plan,
+  type RequestStep,
+  type Step,
+} from '../format/plan';
 import * as drawn from './requests';
 import { featuresOfFault, featuresOfStep } from '../format/traits';
 
@@ -27,13 +42,18 @@ export interface Scope {
  * The most features that a case has of each cost. One that pays for peers always uses them, and
  * has more of the others too, since they add little to its cost.
  */
-const featuresMax = (members: number) => ({ low: 8, usual: members > 1 ? 8 : 4, peers: 3 });
+const featuresMax = (members: number) => ({ low: 10, usual: members > 1 ? 8 : 5, peers: 3 });
 /** How many tuning flags a case draws. Some are drawn twice. */
 const TUNING_DRAWS = 12;
 const QUICK_OPERATIONS_MAX = 20;
 const contender = { clients: 3, times: 12 };
-/** How many times a case draws from the generators of its features. */
-const drawCounts = { minLength: 8, maxLength: 26, size: 'max' } as const;
+/** How many times a case, or one of its rounds, draws from the generators of its features. */
+const drawCounts = {
+  whole: { minLength: 8, maxLength: 26, size: 'max' },
+  round: { minLength: 5, maxLength: 14, size: 'max' },
+} as const;
+/** A larger cluster costs more to start, so more of its cases go on for several rounds. */
+const roundCounts = (members: number) => (members > 1 ? [1, 1, 2, 3] : [1, 1, 1, 2, 4]);
 /** A case on three members costs five times as much as on one, so they get most of the time. */
 const weightsOfSizes: Readonly<Record<number, number>> = { 1: 76, 3: 23, 5: 1 };
 
@@ -41,7 +61,7 @@ const weightsOfSizes: Readonly<Record<number, number>> = { 1: 76, 3: 23, 5: 1 };
  * Capabilities depend on the machine and the user. So plans are drawn as if the target had them
  * all, and then lose what it cannot do, and a seed gives the same cases for one store.
  */
-export function plans(scope: Scope): fc.Arbitrary<Plan> {
+export function plans(scope: Scope, mayBeLong = true): fc.Arbitrary<Plan> {
   const drawable = [...scope.features].map(([size, possible]) => {
     const isDrawn = (name: FeatureName): boolean => {
       const { needs, cost } = features[name];
@@ -51,7 +71,7 @@ export function plans(scope: Scope): fc.Arbitrary<Plan> {
     return [size, featureNames.filter(isDrawn)] as const;
   });
   const all = new Map(drawable);
-  return plansOf({ ...scope, features: all }).map(({ cluster, steps }) => {
+  return plansOf({ ...scope, features: all }, mayBeLong).map(({ cluster, steps }) => {
     const possible = scope.features.get(cluster.members)!;
     const lacking = all.get(cluster.members)!.filter((name) => !possible.includes(name));
     return { cluster, steps: steps.flatMap((step) => withoutFeatures(step, lacking)) };
@@ -79,18 +99,22 @@ function withoutFeatures(step: Step, lacking: readonly FeatureName[]): readonly 
 }
 
 /** Draws from exactly the features of the scope. */
-export function plansOf(scope: Scope): fc.Arbitrary<Plan> {
+export function plansOf(scope: Scope, mayBeLong = false): fc.Arbitrary<Plan> {
   const sizes = [...scope.features.keys()].map(
     (size) => [weightsOfSizes[size] ?? 1, fc.constant(size)] as const,
   );
   const plan = weighted(...sizes).chain((members) => {
-    return someOf(scope.features.get(members)!, members).chain((names) =>
+    const possible = scope.features.get(members)!;
+    const canRestart = mayBeLong && possible.includes('kill');
+    const rounds = fc.constantFrom(...(canRestart ? roundCounts(members) : [1]));
+    return fc.tuple(someOf(possible, members), rounds).chain(([names, roundCount]) =>
       clusters(members, names, scope).chain((cluster) => {
         const has = (name: FeatureName): boolean => names.includes(name);
         const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
-        return stepLists(names, setting).map((steps) => ({
+        const end: readonly Step[] = possible.includes('inspection') ? [{ f: 'inspect' }] : [];
+        return stepsInRounds(roundCount, names, setting).map((steps) => ({
           cluster,
-          steps: scope.isLive ? steps.flatMap(harmless) : steps,
+          steps: scope.isLive ? steps.flatMap(harmless) : [...steps, ...end],
         }));
       }),
     );
@@ -139,7 +163,31 @@ function clusters(
   });
 }
 
-function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrary<readonly Step[]> {
+/** Each of several rounds has some of the episodes, and ends in a restart or a snapshot. */
+function stepsInRounds(
+  count: number,
+  names: readonly FeatureName[],
+  setting: Setting,
+): fc.Arbitrary<readonly Step[]> {
+  if (count === 1) return stepLists(names, setting, 'whole');
+  // These two end the work of the model, so they wait for the last round.
+  const lasting = names.filter((name) => name !== 'calls' && name !== 'contention');
+  const rounds = Array.from({ length: count }, (_, i) => {
+    const own = fc.tuple(
+      ...(i < count - 1 ? lasting : names).map((name) =>
+        fc.constantFrom([name], features[name].episode ? [] : [name]),
+      ),
+    );
+    return [own.chain((some) => stepLists(some.flat(), setting, 'round')), roundEnd(setting)];
+  });
+  return fc.tuple(...rounds.flat()).map((parts) => parts.flat());
+}
+
+function stepLists(
+  names: readonly FeatureName[],
+  setting: Setting,
+  size: keyof typeof drawCounts,
+): fc.Arbitrary<readonly Step[]> {
   const basic = setting.isKubernetes ? drawn.objectRequests : drawn.keyRequests;
   const own = names.flatMap((name) => features[name].steps?.(setting) ?? []);
   const draws = weighted<readonly Step[]>(
@@ -149,13 +197,13 @@ function stepLists(names: readonly FeatureName[], setting: Setting): fc.Arbitrar
   const places = fc.array(fc.nat(99), { minLength: 5, maxLength: 5 });
   const episodes = [
     ...names.flatMap((name) => features[name].episode?.(setting) ?? []),
-    ...(setting.has('contention') ? [contentionOf(draws)] : []),
+    ...(names.includes('contention') ? [contentionOf(draws)] : []),
   ]
     // An episode sometimes happens twice, since the first may leave something behind.
     .flatMap((episode) => [episode, weighted<Episode>([4, fc.constant([])], [1, episode])])
     .map((episode) => fc.tuple(episode, places));
   return fc
-    .tuple(fc.array(draws, drawCounts), fc.tuple(...episodes))
+    .tuple(fc.array(draws, drawCounts[size]), fc.tuple(...episodes))
     .map(([groups, placed]) => interleave(groups, placed))
     .chain((steps) => fc.tuple(...steps.map((step) => withFault(step, setting))));
 }
@@ -203,17 +251,27 @@ function withDelivery(step: Step, { members, has }: Setting): fc.Arbitrary<Step>
   if (!isRequest(step)) return afterMs.map((ms) => withoutGaps({ ...step, afterMs: ms }));
   // Root makes most changes of the state that later steps meet, or they would mostly be denied.
   const isAdministrative = ['access', 'alarmRaise', 'alarmDisarm', 'call'].includes(step.f);
-  const users = weighted([5, drawn.userNames], [1, fc.constant('')]);
+  const users = weighted([10, drawn.userNames], [2, fc.constant('')], [1, fc.constant(FORGER)]);
+  const ways = [
+    ...(has('metadata') ? ['requireLeader', 'apiVersion'] : []),
+    ...(has('gateway') && !has('tls') && isForGateway(step) ? ['gateway', 'gateway'] : []),
+  ];
   const delivery = fc.record({
     member: fc.nat(members - 1).map((member) => step.member ?? (member || undefined)),
     user: sometimes(has('auth') && step.f !== 'scan', isAdministrative ? 10 : 2, users),
     cancelMs: sometimes(has('cancellation'), step.f === 'scan' ? 2 : 8, cancelTimes),
+    via: sometimes(ways.length > 0, 2, fc.constantFrom(undefined, ...ways)),
     afterMs,
     times: sometimes(has('repetition') && isQuick(step), 5, fc.constantFrom(2, 6, 12)).map(
       (times) => step.times ?? times,
     ),
   });
   return delivery.map((fields) => withoutGaps({ ...step, ...fields }));
+}
+
+/** The gateway has no streams of ranges or renewals, and its own limit on the size of a body. */
+function isForGateway(step: RequestStep): boolean {
+  return isEtcdRequest(step) && !/^(?:rangeStream|leaseKeepAlive)$/.test(step.f) && !step.padding;
 }
 
 const cancelTimes = fc.constantFrom(1, 2, 4, 8, 16, 32, 64);

@@ -16,6 +16,7 @@ import {
   type FaultName,
   type MemberChoice,
   type Request,
+  type RequestStep,
   type Step,
 } from '../format/plan';
 import * as drawn from './requests';
@@ -40,7 +41,7 @@ export interface Feature {
   /** The purposes of flags that make it quicker. */
   readonly usefulFlags?: readonly (keyof OfferedFlags)[];
   /** A request that only a store with this feature serves. */
-  readonly sample?: Request;
+  readonly sample?: RequestStep;
   /** Whether the feature cannot harm a live cluster. Default false. */
   readonly isSafe?: boolean;
   /** Whether a store for Kubernetes must have it. Default false. */
@@ -130,6 +131,39 @@ function snapshotEpisode(setting: Setting): fc.Arbitrary<Episode> {
   return fc.constantFrom('kill', ...others).chain((f) => faultEpisode(f, setting, true));
 }
 
+/** Restarts one member or all, or lets one catch up from a snapshot. */
+export function roundEnd(setting: Setting): fc.Arbitrary<readonly Step[]> {
+  const bySnapshot = fc.constantFrom(false, setting.has('snapshot'));
+  return fc
+    .tuple(fc.constantFrom('kill', setting.has('stop') ? 'stop' : 'kill'), bySnapshot)
+    .chain(([f, isBehind]) => faultEpisode(f, setting, isBehind))
+    .map((parts) => parts.flat());
+}
+
+/** Many watches on a stream whose client stops reading, until the store must hold events back. */
+function slowWatchEpisode(): fc.Arbitrary<Episode> {
+  const stream = 'slow';
+  return fc.tuple(drawn.watchRequests, drawn.plainPut).map(([watch, put]) => [
+    [
+      { ...watch, value: { ...watch.value, stream }, times: 6 },
+      { f: 'watch', key: put.key, value: { stream }, times: 18 },
+      { f: 'stall', stream },
+      { ...put, padding: 2_000, times: 20 },
+    ],
+    [{ f: 'resume', stream }],
+  ]);
+}
+
+/** The unsafe changes come beside those of `membership`, and while a member is down. */
+function unsafeEpisode(setting: Setting): fc.Arbitrary<Episode> {
+  return fc
+    .tuple(anyMember(setting), anyMember(setting), fc.boolean())
+    .map(([member, other, isDown]) => {
+      const step = { f: 'unsafeChanges', member } as const;
+      return [isDown ? [{ f: 'kill', member: other }, step, { f: 'recover' }] : [step]];
+    });
+}
+
 function historySteps({ has, isKubernetes }: Setting): fc.Arbitrary<readonly Step[]> {
   if (isKubernetes) return singly(drawn.pastObjectReads);
   const weight = has('transactions') ? 1 : 0;
@@ -202,20 +236,33 @@ export const features = tableOf({
     needs: ['defragment', 'hash'],
     steps: () => singly(drawn.maintenanceRequests),
   },
+  inspection: {
+    cost: 'low',
+    sample: { f: 'alarmList' },
+    steps: () => fc.constant([{ f: 'inspect' }]),
+  },
+  slowWatches: { episode: slowWatchEpisode },
+  manyLeases: {
+    sample: { f: 'leaseLeases', value: {} },
+    episode: () => fc.constantFrom(12, 12, 200).map((count) => [[{ f: 'manyLeases', count }]]),
+  },
   // The calls are cheap, but end the work of the model, so there are many and they come late.
   calls: { episode: () => drawn.rawCalls.map((calls) => [[], calls]) },
-  // `drawPlan` applies these four features to the steps of the others.
+  // `drawPlan` applies these six features to the steps of the others.
   concurrency: { cost: 'low', isSafe: true, isForKubernetes: true },
   cancellation: { isForKubernetes: true },
   repetition: { isForKubernetes: true },
   contention: {},
+  metadata: { cost: 'low' },
+  gateway: { cost: 'low', excludes: 'tls', sample: { ...op.range('a'), via: 'gateway' } },
   limits: {
     flags: ['txnOps', 'requestBytes'],
     steps: ({ limits }) => drawn.requestsAtLimits(limits),
   },
   data: {
     sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
-    steps: () => singly(weighted<Step>([2, drawn.scans], [1, drawn.largePuts])),
+    steps: () =>
+      singly(weighted<Step>([2, drawn.scans], [1, drawn.largePuts], [1, drawn.manyPuts])),
   },
   flags: { cost: 'low', isForKubernetes: true, flags: ['tuning'] },
   tls: { isForKubernetes: true },
@@ -243,6 +290,12 @@ export const features = tableOf({
     episode: (setting: Setting): fc.Arbitrary<Episode> =>
       damageSteps(setting).map((step) => [[step]]),
   },
+  tampering: {
+    cost: 'peers',
+    needs: ['files', 'kill', 'rejoin', 'hash', 'defragment', 'compaction'],
+    usefulFlags: ['quickChanges', 'corruptionChecks', 'quickChecks'],
+    episode: (setting) => anyMember(setting).map((member) => [[{ f: 'tamper', member }]]),
+  },
   load: { needs: ['kill'], isForKubernetes: true },
   snapshot: {
     cost: 'peers',
@@ -264,6 +317,12 @@ export const features = tableOf({
     isForKubernetes: true,
     usefulFlags: ['quickChanges'],
     episode: membershipEpisode,
+  },
+  unsafeChanges: {
+    cost: 'peers',
+    needs: ['kill', 'rejoin'],
+    usefulFlags: ['strictChanges'],
+    episode: unsafeEpisode,
   },
 });
 

@@ -1,6 +1,7 @@
 /** Generators of requests. They share a few keys, leases and users, so that they collide. */
 import fc from 'fast-check';
 import type { RuleChange } from '../../../models/etcd/accessRules';
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import * as oracle from '../../../models/oracle/requests';
 import { weighted } from '../../../models/oracle/requests';
 import { MIB } from '../../../src/basics/sizes';
@@ -9,16 +10,18 @@ import { create, remove, update } from '../../../src/kubernetes/requests';
 import { rpcs, rpcsByService } from '../calls/rpcs';
 import { extremeMessages, simplerMessages } from '../calls/text';
 import { alarmNames, inspections } from '../format/requestShapes';
-import { withoutLeadBytes } from './sequences';
-import { hasOperations, newestRanges, withoutOverlaps } from './transactions';
+import { reads, withoutLeadBytes } from './sequences';
+import { newestRanges, withoutOverlaps } from './transactions';
 import type { Limits } from '../format/flags';
 import {
   passwords,
   LONG_TTL_SECONDS,
+  NOBODY,
   SHORT_LEASE,
   type Request,
   type RequestStep,
   type Step,
+  type StepOf,
 } from '../format/plan';
 
 type Requests = fc.Arbitrary<Request>;
@@ -58,10 +61,20 @@ const richOperation = weighted<TxnOperation>(
 
 const operation = weighted([3, plainOperation], [2, richOperation]);
 
+const newestReads = reads.filter(({ value: options }) => options.revision === undefined);
+
+/** A streamed range has no sort order and no filters. */
+const streamedRanges: Requests = fc
+  .record({ span, limit: fc.constantFrom(0, 0, 1, 2, 15), keysOnly: oneIn(4), countOnly: oneIn(6) })
+  .map(({ span: { key: from, end }, ...options }) => {
+    return { f: 'rangeStream', key: from, value: oracle.withoutDefaults({ end, ...options }) };
+  });
+
 export const keyRequests: Requests = weighted<Request>(
   [20, operation],
-  [1, span.map(({ key: from, end }) => ({ f: 'rangeStream', key: from, value: { end } }))],
-  [1, key.map((name) => op.range(name, { serializable: true }))],
+  [4, newestReads],
+  [1, streamedRanges],
+  [1, span.map(({ key: from, end }) => op.range(from, { end, serializable: true }))],
 );
 
 const compare = oracle.compares.map((one) =>
@@ -71,9 +84,11 @@ const compare = oracle.compares.map((one) =>
 /** Generates transactions. Half only wrap an operation, which must not change its effect. */
 function transactionsOf(operations: fc.Arbitrary<TxnOperation>): fc.Arbitrary<TxnOperation> {
   const list = (maxLength: number) => fc.array(operations, { maxLength });
-  const whole = fc
-    .record({ compare: fc.array(compare, { maxLength: 1 }), success: list(3), failure: list(2) })
-    .filter(hasOperations);
+  const whole = fc.record({
+    compare: fc.array(compare, { maxLength: 1 }),
+    success: list(3),
+    failure: list(2),
+  });
   return weighted(
     [4, operations.map((only) => op.txn({ success: [only] }))],
     [3, whole.map((txn) => op.txn(withoutOverlaps(txn)))],
@@ -124,7 +139,7 @@ export const shortLeaseRequests: Requests = weighted(
   [1, leaseCalls(fc.constant(SHORT_LEASE))],
 );
 
-export const watchRequests: Requests = fc
+export const watchRequests: fc.Arbitrary<StepOf<'watch'>> = fc
   .record({
     span,
     revision: fc.oneof(fc.constant(0), revision),
@@ -150,8 +165,10 @@ export const grants: Requests = fc
   .tuple(userNames, permission)
   .map(([role, granted]) => access({ change: 'grantPermission', role, permission: granted }));
 
+const anyNames = weighted([4, userNames], [1, fc.constant(NOBODY)]);
+
 export const accessRequests: Requests = fc
-  .record({ user: userNames, role: userNames, permission, password: fc.constantFrom(...passwords) })
+  .record({ user: anyNames, role: anyNames, permission, password: fc.constantFrom(...passwords) })
   .chain(({ user, role, password, ...rest }) =>
     fc.constantFrom<Request>(
       access({ change: 'grantPermission', role, ...rest }),
@@ -163,6 +180,8 @@ export const accessRequests: Requests = fc
       access({ change: 'deleteUser', user }),
       access({ change: 'addRole', role }),
       access({ change: 'deleteRole', role }),
+      access({ change: 'revokeRole', user: ROOT_ROLE, role: ROOT_ROLE }),
+      access({ change: 'deleteUser', user: ROOT_ROLE }),
       { f: 'login', value: { name: user, password } },
       { f: 'userGet', value: { name: user } },
       { f: 'roleGet', value: { name: role } },
@@ -203,6 +222,11 @@ export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary
 export const largePuts: fc.Arbitrary<RequestStep> = fc
   .tuple(plainPut, fc.constantFrom(5_000, 200_000))
   .map(([request, padding]) => ({ ...request, padding }));
+
+/** Writes more keys than a store reads, sorts or streams in one batch. */
+export const manyPuts: Requests = value.map((text) =>
+  op.txn({ success: Array.from({ length: 30 }, (_, i) => op.put(`b${i}`, i % 3 ? text : '0')) }),
+);
 
 /** Generates a call of these RPCs: at random, with few fields, or with one at an extreme. */
 const callsOf = (names: readonly string[]): Requests =>

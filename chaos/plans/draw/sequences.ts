@@ -97,7 +97,7 @@ export function writesAndReadsThePast(request: Write): boolean {
 }
 
 /** Range reads with at most two options, since more would usually filter out every key. */
-const reads: fc.Arbitrary<Step> = fc
+export const reads = fc
   .record({
     interval: fc.oneof(
       { weight: 3, arbitrary: fc.constant({ key: '\0', end: '\0' }) },

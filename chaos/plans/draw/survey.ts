@@ -6,6 +6,7 @@ import type { Cluster, FlagChoices } from '../../target';
 import { suits, type Scope } from './drawPlan';
 import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
+import { requestOf } from '../format/plan';
 import type { GroundOptions } from '../run/ground';
 import { Sender } from '../run/sender';
 
@@ -34,8 +35,15 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
   const isSupported = async (name: FeatureName): Promise<boolean> => {
     if (!suits(name, { flags, isKubernetes, isLive })) return false;
     const { sample } = features[name];
-    const reply = sample && (await sender.send({ request: sample, user: ROOT_ROLE }, 0, SAMPLE_MS));
-    return reply?.type !== 'rejected' && !(reply && 'isUnsupported' in reply);
+    if (sample === undefined) return true;
+    const { via } = sample;
+    const reply = await sender.send(
+      { request: requestOf(sample), user: ROOT_ROLE, via },
+      0,
+      SAMPLE_MS,
+    );
+    // A port without the gateway may not speak HTTP/1 at all.
+    return via ? reply.type === 'served' : reply.type !== 'rejected' && !('isUnsupported' in reply);
   };
   const support = await Promise.all(featureNames.map(isSupported));
   const supported = featureNames.filter((_, i) => support[i]);

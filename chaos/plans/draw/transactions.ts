@@ -90,7 +90,7 @@ function overlapsAny(leaf: Leaf, others: readonly Leaf[]): boolean {
   return others.some((one) => covers(keySpanOf(one), leaf.key) || covers(keySpanOf(leaf), one.key));
 }
 
-/** Whether a transaction is not empty. An empty one may be served from stale state. */
+/** Whether a transaction has an operation in either branch. */
 export function hasOperations({ success, failure }: TxnInput): boolean {
   return success.length + failure.length > 0;
 }

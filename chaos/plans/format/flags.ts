@@ -1,5 +1,5 @@
 /**
- * The server flags that plans draw from. A flag is offered if the store's own help lists it, so no
+ * The server flags that plans draw from. A flag is offered if the store lists or accepts it, so no
  * table of versions is needed. None of them may change a response, except through `limitsOf`.
  */
 import type { FlagChoices } from '../../target';
@@ -44,6 +44,9 @@ const tuningFlags = [
   '--warning-apply-duration=1ns',
   '--warning-unary-request-duration=1ns',
   '--enable-v2=true',
+  '--max-concurrent-streams=200',
+  '--raft-read-timeout=5s',
+  '--socket-reuse-address=true',
 ];
 
 /** The flags that features set, by their purpose. */
@@ -55,11 +58,13 @@ const featureFlags = {
   snapshots: ['--snapshot-count=10'],
   shortLog: ['--snapshot-catchup-entries=1'],
   quickChanges: ['--strict-reconfig-check=false'],
+  strictChanges: ['--strict-reconfig-check=true'],
+  quickChecks: ['--compact-hash-check-time=200ms'],
   tls: ['--cert-file'],
 };
 
 export type OfferedFlags = Readonly<
-  Record<keyof typeof featureFlags | 'tuning', readonly string[]>
+  Record<keyof typeof featureFlags | 'tuning' | 'corruptionChecks', readonly string[]>
 >;
 
 export function nameOfFlag(flag: string): string {
@@ -88,13 +93,16 @@ export function areExclusive(
   );
 }
 
-export function offeredFlags({ helpTexts, listed, fixed }: FlagChoices): OfferedFlags {
+export function offeredFlags({ helpTexts, accepts, listed, fixed }: FlagChoices): OfferedFlags {
   const isInHelp = (flag: string): boolean => {
     const entry = new RegExp(`^\\s+${flag.split('=', 1)[0]}\\s`, 'm');
     return helpTexts.length > 0 && helpTexts.every((help) => entry.test(help));
   };
-  const spelled = (flag: string): string | undefined =>
-    [flag, flag.replace('--', '--experimental-')].find(isInHelp);
+  const spelled = (flag: string): string | undefined => {
+    const spellings = [flag, flag.replace('--', '--experimental-')];
+    const isHidden = (one: string): boolean => helpTexts.length > 0 && accepts?.(one) === true;
+    return spellings.find(isInHelp) ?? spellings.find(isHidden);
+  };
   const offered = (flags: readonly string[]): readonly string[] => [
     ...flags.flatMap((flag) => spelled(flag) ?? []),
     ...listed.filter((flag) => flags.some((other) => nameOfFlag(other) === nameOfFlag(flag))),
@@ -103,7 +111,8 @@ export function offeredFlags({ helpTexts, listed, fixed }: FlagChoices): Offered
   const all = [...offered(tuningFlags), ...flippedGates(helpTexts), ...listed];
   const isFree = (flag: string): boolean => !fixed.some((other) => areExclusive(flag, other));
   const tuning = [...new Set(all)].filter(isFree);
-  return { ...Object.fromEntries(byPurpose), tuning } as OfferedFlags;
+  const corruptionChecks = tuning.filter((flag) => corruptionChecksOf([flag]).length > 0);
+  return { ...Object.fromEntries(byPurpose), tuning, corruptionChecks } as OfferedFlags;
 }
 
 /** Returns a flag as this store spells it, if it is offered with this value or with any number. */
@@ -131,6 +140,17 @@ function flippedGates([help = '', ...others]: readonly string[]): readonly strin
   return gates.map((gate) => `--feature-gates=${withBases(gate)}`);
 }
 
+const corruptionFlags = {
+  initial: /initial-?corrupt-?check=true/i,
+  periodic: /corrupt-check-time=1s/,
+  compaction: /compact-?hash-?check(?:-enabled)?=true/i,
+};
+
+function corruptionChecksOf(flags: readonly string[]): Limits['corruptionChecks'] {
+  const names = Object.keys(corruptionFlags) as (keyof typeof corruptionFlags)[];
+  return names.filter((name) => flags.some((flag) => corruptionFlags[name].test(flag)));
+}
+
 /** What the model must know about the flags of a cluster. */
 export interface Limits {
   readonly txnOps: number;
@@ -140,6 +160,18 @@ export interface Limits {
   readonly hasSmallQuota: boolean;
   /** Whether the store may compact revisions without a request of ours. */
   readonly compactsItself: boolean;
+  /** Whether the flags make a physical compaction of many keys take long. */
+  readonly compactsSlowly: boolean;
+  /** The checks by which the store looks for corruption. */
+  readonly corruptionChecks: readonly (keyof typeof corruptionFlags)[];
+  /** Whether the check after a compaction comes within a case. */
+  readonly checksOften: boolean;
+  /** Whether the store must reject a membership change that would cost its quorum. */
+  readonly isStrict: boolean;
+  /** Whether idle watches get their progress notifications within a case. */
+  readonly notifiesOften: boolean;
+  /** Whether a token expires after a second without use. */
+  readonly hasBriefTokens: boolean;
   /** Whether the store may still serve revisions that were compacted. Default false. */
   readonly mayKeepPast?: boolean;
 }
@@ -160,5 +192,15 @@ export function limitsOf(flags: readonly string[]): Limits {
     requestBytes: valueOf('max-request-bytes') ?? 1.5 * 1024 * 1024,
     hasSmallQuota: quotaBytes < SMALL_QUOTA_BYTES,
     compactsItself: valueOf('auto-compaction-retention') !== undefined,
+    compactsSlowly: text.includes('compaction-batch-limit'),
+    corruptionChecks: corruptionChecksOf(flags),
+    hasBriefTokens: valueOf('auth-token-ttl') === 1 && !text.includes('--auth-token=jwt'),
+    checksOften: /compact-hash-check-time=\d{1,3}ms/.test(text),
+    isStrict:
+      text
+        .match(/--strict-reconfig-check=\w+/g)
+        ?.at(-1)
+        ?.endsWith('true') === true,
+    notifiesOften: /watch-progress-notify-interval=\d{1,3}ms/.test(text),
   };
 }

@@ -67,6 +67,47 @@ export const kinds = {
     failureTitle: 'The store rejected a request that etcd accepts',
     category: 'api',
   },
+  wrongField: {
+    kind: 'wrong-field',
+    failureTitle: 'A field of a response contradicts the documentation of the API',
+    category: 'api',
+  },
+  writtenTwice: {
+    kind: 'written-twice',
+    failureTitle: 'A transaction changed one key twice, which the API forbids',
+    category: 'api',
+    effect: 'Watchers get two events for one key in one revision.',
+  },
+  needlessToken: {
+    kind: 'needless-token',
+    failureTitle: 'A request was rejected for its token although authentication is off',
+    category: 'api',
+    effect: 'Clients that have logged in fail after authentication is disabled.',
+  },
+  hangingRequest: {
+    kind: 'hanging-request',
+    failureTitle: 'A request got no response from a healthy member',
+    category: 'outage',
+    effect: 'The client waits until it times out.',
+  },
+  endlessStop: {
+    kind: 'endless-stop',
+    failureTitle: 'A member did not exit after the signal for a graceful stop',
+    category: 'outage',
+    effect: 'A rolling restart stalls until the member is killed.',
+  },
+  silentSafeguard: {
+    kind: 'silent-safeguard',
+    failureTitle: 'A safeguard of the store missed what it guards against',
+    category: 'other',
+    effect: 'Operators rely on a check that does not warn them.',
+  },
+  noisySafeguard: {
+    kind: 'noisy-safeguard',
+    failureTitle: 'A safeguard of the store objected without a cause',
+    category: 'other',
+    effect: 'Operators and probes act on a warning about a healthy cluster.',
+  },
   changedByRestart: {
     kind: 'changed-by-restart',
     failureTitle: 'The data after a restart differed from the data before it',

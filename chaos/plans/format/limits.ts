@@ -53,7 +53,9 @@ export function workOf({ cluster, steps }: Plan): Amounts {
   const waits = steps.map((step) => (step.afterMs ?? 0) + ('ms' in step ? step.ms : 0));
   return {
     flags: cluster.flags?.length ?? 0,
-    requests: total((step) => (step.f === 'scan' ? step.value.times : 1)),
+    requests:
+      total((step) => (step.f === 'scan' ? step.value.times : 1)) +
+      sum(steps.map((step) => (step.f === 'manyLeases' ? step.count : 0))),
     'other clients': sum(requests.map(({ clients = 0 }) => clients)),
     'bytes to send':
       total((step) => JSON.stringify(step, encode).length + (step.padding ?? 0)) +

@@ -84,6 +84,8 @@ const delivery = {
   user: text,
   /** The member that gets the request. Default 0. */
   member,
+  /** The request goes through the HTTP gateway, or has this gRPC metadata. */
+  via: oneOf('gateway', 'requireLeader', 'apiVersion'),
   /** For a put: how many bytes are appended to its value. */
   padding: count,
   /** If set, this many other clients send the request, and the later steps do not wait for them. */
@@ -107,6 +109,16 @@ const clusterSteps = {
   damage,
   /** The leader gets the request, unless it is the changed member or `atFollower` is set. */
   ...each(membershipChanges, record({}, { member, atFollower: flag })),
+  /** Asks this member for membership changes that it must reject. */
+  unsafeChanges: record({}, { member }),
+  /** Alters a value in a member's files, expects the store to notice, and replaces the member. */
+  tamper: record({}, { member }),
+  /** Checks what each member reports: its status, its hashes and its HTTP endpoints. */
+  inspect: record({}),
+  /** Grants this many leases, of which every second one expires within seconds. */
+  manyLeases: record({ count: within('a number from 1 to 5000', 1, 5_000) }),
+  /** Stops reading the watch stream with this name, or goes on with it. */
+  ...each(['stall', 'resume'], record({ stream: text })),
   lead: record({}, { member }),
   /** Restarts a member with the newer of the target's two versions. */
   upgrade: record({}, { member }),
@@ -159,7 +171,9 @@ export function isFault(step: Step): step is StepOf<FaultName> {
 
 /** Whether a step is a fault, or has one. */
 export function hasFault(step: Step): boolean {
-  return isFault(step) || 'fault' in step || step.f === 'damage' || step.f in ledgerSteps;
+  return (
+    isFault(step) || 'fault' in step || /^(?:damage|tamper)$/.test(step.f) || step.f in ledgerSteps
+  );
 }
 
 /** Returns the request of a step, without the fields that say how it is sent. */
@@ -185,6 +199,13 @@ export const FILLED_KEY = 'full';
 export const SHORT_LEASE = '3';
 export const SHORT_TTL_SECONDS = 1;
 export const LONG_TTL_SECONDS = 600;
+/** The ids of `manyLeases` begin here. The model does not follow those leases. */
+export const FIRST_BULK_LEASE = 1_000_000n;
+export const isBulkLease = (id: bigint): boolean => id / FIRST_BULK_LEASE === 1n;
+/** This user never logs in, but sends a token that the store has not issued. */
+export const FORGER = '(a forged token)';
+/** The user and the role with this name exist only if a step adds them. */
+export const NOBODY = 'nobody';
 /** Users start with the first password, and `changePassword` chooses between the two. */
 export const passwords = ['first', 'second'] as const;
 

@@ -1,8 +1,10 @@
 /** What a step presupposes. A case creates each user and lease when a step first names it. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import {
+  FORGER,
   implicitLeases,
   LONG_TTL_SECONDS,
+  NOBODY,
   SHORT_LEASE,
   SHORT_TTL_SECONDS,
   type Request,
@@ -16,7 +18,7 @@ type Precondition = readonly [name: string, requests: readonly Request[]];
 
 export function preconditionsOf(step: RequestStep): readonly Precondition[] {
   const ofUsers = [step.user, ...usersIn(step)].flatMap((user): Precondition[] => {
-    if (!user) return [];
+    if (!user || user === FORGER || user === NOBODY) return [];
     const role = user === ROOT_ROLE ? [] : [access({ change: 'addRole', role: user })];
     const grant = access({ change: 'grantRole', user, role: user });
     return [[user, [access({ change: 'addUser', user }), ...role, grant]]];

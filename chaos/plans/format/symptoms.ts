@@ -8,7 +8,23 @@
 import { findingKinds } from '../../../models';
 import { requestNames, type Request } from './requestShapes';
 
+/** These name their defect, whatever the plan. Later cases ignore them, and keep their steps. */
+export const selfExplaining = {
+  'unordered-limit': 'limit without a sort order',
+  'stale-comparison': 'txn without operations',
+  'written-twice': 'key written twice',
+  'written-twice-nested': 'key written twice with a nested delete',
+  'written-twice-open': 'key written twice with an open-ended delete',
+  'needless-token': 'token rejected without authentication',
+  'kept-alarms': 'alarms kept after disarming all',
+} as const;
+
 const withoutSubject = {
+  ...selfExplaining,
+  'endless-stop': 'endless stop',
+  'no-token-expiry': 'no token expiry',
+  'no-progress': 'no progress',
+  'wrong-leases': 'leases of many',
   'no-reads': 'no reads',
   'no-valid-token': 'no valid token',
   'no-transfer': 'no transfer',
@@ -67,6 +83,7 @@ const ofRequests = {
   'ignored-CORRUPT': 'served despite CORRUPT of',
   'ignored-validity': 'served despite request of',
   'no-response': 'no',
+  hang: 'hang of',
   uneven: 'uneven',
   'unexpectedly-served': 'served',
   'unexpectedly-rejected': 'rejected',
@@ -86,6 +103,7 @@ const stateParts = [
   'revision',
   'raised-alarms',
   'hash',
+  'past-keys',
 ] as const;
 export type StatePart = (typeof stateParts)[number];
 
@@ -95,8 +113,8 @@ export type Role = (typeof roles)[number];
 /** How a response differs from the model's. With the name of its request, this is a symptom. */
 export type Difference = keyof typeof ofRequests;
 
-/** The subject is declared elsewhere: a kind of finding, a rule, or the signature of a finding. */
-const openFamilies = ['watch', 'rule', 'ledger', 'crash'] as const;
+/** The subject is declared elsewhere: a kind of finding, a rule, a field or a signature. */
+const openFamilies = ['watch', 'rule', 'ledger', 'crash', 'field', 'safeguard'] as const;
 
 export type Symptom =
   | keyof typeof withoutSubject
@@ -104,6 +122,10 @@ export type Symptom =
   | `${'diverged' | 'changed'}:${StatePart}`
   | `uneven-change:from-${Role}-to-${Role}`
   | `${(typeof openFamilies)[number]}:${string}`;
+
+export function isSelfExplaining(symptom: Symptom): boolean {
+  return symptom in selfExplaining || /^field:\w+\.(?:header|code)$/.test(symptom);
+}
 
 export function differenceInField(field: string): Difference {
   return `wrong-${field}` in ofFields ? (`wrong-${field}` as Difference) : 'wrong-answer';
@@ -131,6 +153,7 @@ const declared: readonly Symptom[] = [
 
 /** Returns the symptom with this id or phrase; undefined if there is none. */
 export function symptomNamed(name: string): Symptom | undefined {
-  if (/^(?:rule|ledger|crash)[: ]./.test(name)) return name.replace(/[: ]/, ':') as Symptom;
+  if (/^(?:rule|ledger|crash|field|safeguard)[: ]./.test(name))
+    return name.replace(/[: ]/, ':') as Symptom;
   return declared.find((symptom) => symptom === name || phraseOf(symptom) === name);
 }

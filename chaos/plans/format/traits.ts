@@ -37,6 +37,11 @@ const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   force: 'membership',
   restore: 'membership',
   damage: 'damage',
+  tamper: 'tampering',
+  unsafeChanges: 'unsafeChanges',
+  inspect: 'inspection',
+  manyLeases: 'manyLeases',
+  stall: 'slowWatches',
   activity: 'kill',
   traffic: 'messages',
   diverge: 'messages',
@@ -70,6 +75,7 @@ export function featuresOfStep(step: Step): readonly FeatureName[] {
     (step.f === 'leaseLeases' || leases.some((id) => id !== SHORT_LEASE)) && 'leases',
     leases.includes(SHORT_LEASE) && 'expiry',
     step.afterMs !== undefined && 'concurrency',
+    'via' in step && (step.via === 'gateway' ? 'gateway' : 'metadata'),
     'cancelMs' in step && 'cancellation',
     'clients' in step ? 'contention' : 'times' in step && 'repetition',
   ];
@@ -107,7 +113,7 @@ function traitsWithoutFault(step: Step): readonly string[] {
   if ('atFollower' in step) return [step.f, 'at a follower'];
   if ('isUnderLoad' in step) return [step.f, 'under load'];
   if (!isRequest(step)) return [step.f];
-  const { user, cancelMs, padding, times, clients } = step;
+  const { user, via, cancelMs, padding, times, clients } = step;
   const request = requestOf({ ...step, padding: 0 });
   const details = [
     request.f === 'access' && request.value.change,
@@ -115,6 +121,7 @@ function traitsWithoutFault(step: Step): readonly string[] {
     request.f === 'scan' && request.value.times > 1 && 'in a transaction',
     request.f === 'watch' && request.value.end === '\0' && 'watch to the end',
     user !== undefined && (user === '' ? 'without a login' : 'as a user'),
+    via !== undefined && `via ${via}`,
     cancelMs !== undefined && 'cancelled',
     padding !== undefined && 'large',
     times !== undefined && 'repeated',

@@ -4,7 +4,7 @@ import type { Request } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
 import { emptyState, type Outcome } from './expected';
 import { symptomOf } from './responses';
-import type { Reply } from './sender';
+import type { Reply } from './reply';
 
 function symptom(
   request: Request,
@@ -50,15 +50,18 @@ it('a grant must return the requested id and, if it is alone, the newest revisio
   expect(symptom(grant, grant, served(grant.value, 2), [], false)).toBeUndefined();
 });
 
-it('a read of a compacted revision must fail with the documented error', () => {
-  const compacted = 'required revision has been compacted';
-  const symptomFor = (text: string, error: string) =>
-    symptom(
-      read,
-      { rejection: { ground: 'validity', text } },
-      { type: 'rejected', error, isDenial: false, isCertain: true },
-    );
-  expect(symptomFor(compacted, compacted)).toBeUndefined();
-  expect(symptomFor(compacted, 'no such revision')).toBe('wrong-error:range');
-  expect(symptomFor('no such revision', compacted)).toBeUndefined();
+const COMPACTED = 'etcdserver: mvcc: required revision has been compacted';
+const FUTURE = 'etcdserver: mvcc: required revision is a future revision';
+
+it.each([
+  [[COMPACTED], COMPACTED, 'outOfRange', undefined],
+  [[COMPACTED], 'no such revision', 'outOfRange', 'wrong-error:range'],
+  [[FUTURE], 'no such revision', 'outOfRange', undefined],
+  [[FUTURE], 'no such revision', 'internal', 'wrong-error:range'],
+  [[FUTURE], COMPACTED, 'outOfRange', 'wrong-error:range'],
+  [[FUTURE, COMPACTED], COMPACTED, 'outOfRange', undefined],
+] as const)('where %j apply, "%s" with the code %s is %s', (errors, error, code, expected) => {
+  const rejection = { ground: 'validity', text: errors[0], errors } as const;
+  const reply = { type: 'rejected', error, code, isDenial: false, isCertain: true } as const;
+  expect(symptom(read, { rejection }, reply)).toBe(expected);
 });

@@ -12,7 +12,7 @@ import { CaseFailure } from './failure';
 import type { Model } from './model';
 import { assertExpected, describeReply } from './responses';
 import { REQUEST_MS, type Scene } from './scene';
-import type { Reply } from './sender';
+import type { Reply } from './reply';
 import { Watches } from './watches';
 
 /** How long a client waits after a request that got no response. */
@@ -59,12 +59,12 @@ export class Contention implements AsyncDisposable {
   /** A client waits for a member that is away, so that its requests also meet the recovery. */
   private async repeat({ step, member }: Addressed): Promise<void> {
     const { scene, model } = this;
-    const { user = ROOT_ROLE, times = 1, cancelMs } = step;
+    const { user = ROOT_ROLE, via, times = 1, cancelMs } = step;
     for (let count = 0; count < times && this.phase !== 'ended';) {
       const request = model.requestFor(step);
       using watches = new Watches(scene);
       const startMs = performance.now();
-      const reply = await watches.send({ request, user }, member, cancelMs ?? REQUEST_MS);
+      const reply = await watches.send({ request, user, via }, member, cancelMs ?? REQUEST_MS);
       const exchange = { request, user, reply, startMs, endMs: performance.now() };
       if (!model.isOn) model.observe([exchange]);
       assertExpected(step, exchange);

@@ -3,17 +3,19 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { describeFields, describeKv } from '../../../models/etcd/etcdDescribe';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../../../src/api';
-import { plainMessage } from '../../../src/client';
+import { plainMessage, toText } from '../../../src/client';
 import { mapFields, op, type EtcdKeyValue, type RequestOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';
 import type { FeatureName } from '../draw/features';
 import { kinds } from '../format/kinds';
+import { isBulkLease } from '../format/plan';
 import type { StatePart } from '../format/symptoms';
 import { withoutPadding } from '../format/traits';
 import { CaseFailure } from './failure';
 import { CATCH_UP_MS } from './missedWrites';
 import type { Scene } from './scene';
-import { allAlarms, backgroundKeys, type Reply } from './sender';
+import type { Reply } from './reply';
+import { allAlarms, backgroundKeys } from './sender';
 
 /** The parts that change only by a request, and not by an expiry or a full quota. */
 const lastingParts: readonly StatePart[] = [
@@ -28,6 +30,8 @@ const lastingParts: readonly StatePart[] = [
 
 /** One write that only some members apply can show in any of these parts. */
 const keyParts: readonly StatePart[] = ['keys', 'leased-keys', 'other-keys', 'revision'];
+/** How far back the members are compared too. */
+const PAST_REVISIONS = 3;
 
 /** The parts of a member's state as text. A part that the store lacks is absent. */
 type Parts = Readonly<Partial<Record<StatePart, string>>>;
@@ -139,7 +143,7 @@ export class ContentsReader {
         ...(has('leases', 'expiry') && (await this.leases(member))),
         ...(has('auth', 'users') && (await this.access(member))),
         ...(has('alarms', 'quota') && (await this.alarms(member))),
-        ...(has('membership') && (await this.membership(member))),
+        ...(has('membership', 'unsafeChanges') && (await this.membership(member))),
       };
       return { ...keys, parts };
     } catch (error) {
@@ -156,15 +160,9 @@ export class ContentsReader {
     const reply = await scene.send(member, scene.uses('calls') ? rangeOfAllKeys : own);
     if (reply.type === 'rejected') return { parts: {} };
     if (reply.type !== 'served') throw new NoContents();
-    const textOf = (isLeased: boolean): string => {
-      const kvs = reply.value.kvs.filter(({ lease }) => (lease !== undefined) === isLeased);
-      return (
-        abbreviateHuge(withoutPadding(kvs.map((kv) => describeKv(kv, true)).join(', '))) ||
-        'no keys'
-      );
-    };
-    const keys = { keys: textOf(false), 'leased-keys': textOf(true) };
+    const leased = reply.value.kvs.filter(({ lease }) => lease !== undefined);
     const unleased = reply.value.kvs.filter(({ lease }) => lease === undefined);
+    const keys = { keys: textOfKeys(unleased), 'leased-keys': textOfKeys(leased) };
     if (this.isKubernetes) return { parts: keys, unleased };
     const count = op.range(backgroundKeys.key, { end: backgroundKeys.end, countOnly: true });
     const others = scene.uses('data', 'load') && (await valueOf(scene.send(member, count)));
@@ -173,10 +171,17 @@ export class ContentsReader {
     const revision = BigInt(reply.revision);
     const hash =
       hasHash && (await valueOf(scene.call(member, MaintenanceService.hashKv, { revision })));
+    const at = reply.revision - PAST_REVISIONS;
+    const past =
+      at > 1 && (await scene.send(member, op.range(own.key, { ...own.value, revision: at })));
     const parts = {
       ...keys,
       revision: `revision ${reply.revision}`,
       ...(others && { 'other-keys': `${others.count} other keys` }),
+      ...(past &&
+        past.type === 'served' && {
+          'past-keys': `${textOfKeys(past.value.kvs)} at revision ${at}`,
+        }),
       ...(hash && { hash: `the hash ${hash.hash} from revision ${hash.compactRevision}` }),
     };
     return { parts, unleased, ...(hash && { hashedFrom: hash.compactRevision }) };
@@ -187,13 +192,13 @@ export class ContentsReader {
     const list = await valueOf(scene.call(member, LeaseService.leaseLeases, {}));
     const lasting: string[] = [];
     const short: string[] = [];
-    for (const { ID } of list?.leases ?? []) {
+    for (const { ID } of list?.leases.filter((one) => !isBulkLease(one.ID)) ?? []) {
       const lease = await valueOf(
         scene.call(member, LeaseService.leaseTimeToLive, { ID, keys: true }),
       );
       const { grantedTTL = 0n, keys = [] } = lease ?? {};
       const texts = grantedTTL < LASTING_SECONDS ? short : lasting;
-      texts.push(`${ID} (${grantedTTL} s, ${keys.length} keys)`);
+      texts.push(`${ID} (${grantedTTL} s, ${textOf(keys.map(toText).sort())})`);
     }
     return { leases: sortedList('leases', lasting), 'short-leases': sortedList('leases', short) };
   }
@@ -250,6 +255,11 @@ function differingParts(one: Contents, other: Contents): readonly StatePart[] {
     part in other.parts && (part !== 'hash' || one.hashedFrom === other.hashedFrom);
   const parts = Object.keys(one.parts) as StatePart[];
   return parts.filter((part) => isComparable(part) && one.parts[part] !== other.parts[part]);
+}
+
+function textOfKeys(kvs: readonly EtcdKeyValue[]): string {
+  const text = kvs.map((kv) => describeKv(kv, true)).join(', ');
+  return abbreviateHuge(withoutPadding(text)) || 'no keys';
 }
 
 function sortedList(name: string, texts: readonly string[]): string {

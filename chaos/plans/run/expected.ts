@@ -1,7 +1,7 @@
 /**
- * What etcd may do with one request in one state. It joins the models of keys, users and
- * permissions, and adds alarms and limits. Where etcd's versions differ on an undocumented case,
- * both a response and a rejection are allowed.
+ * What a store may do with one request in one state. It joins the models of keys, users and
+ * permissions, and adds alarms and limits. Where the documentation is silent, both a response and
+ * a rejection are allowed; `exemptions.ts` lists those cases.
  */
 import {
   noRules,
@@ -16,10 +16,28 @@ import {
   type PermissionDecision,
 } from '../../../models/etcd/permissions';
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
-import { isReadOnly, leavesOf, type TxnInput } from '../../../src/history';
+import {
+  isReadOnly,
+  leavesOf,
+  type TxnInput,
+  type TxnOperation,
+  type Write,
+} from '../../../src/history';
 import type { Limits } from '../format/flags';
-import { isOpaque, LONG_TTL_SECONDS, passwords, SHORT_LEASE, type Request } from '../format/plan';
+import {
+  FORGER,
+  isOpaque,
+  LONG_TTL_SECONDS,
+  passwords,
+  SHORT_LEASE,
+  type Request,
+  type RequestStep,
+} from '../format/plan';
 import { isEtcdRequest, type AlarmName } from '../format/requestShapes';
+import type { Symptom } from '../format/symptoms';
+import { errorsOfChanges, errorsOfGrounds, type RejectionGround } from './expectedErrors';
+import { mayOverlap, symptomOfOverlap } from './overlaps';
+import type { Reply } from './reply';
 
 export interface State {
   readonly kv: NaiveModel;
@@ -47,15 +65,25 @@ export function hasShortLease({ kv, ttls }: State): boolean {
 export interface Call {
   readonly request: Request;
   readonly user: string;
+  readonly via?: RequestStep['via'];
+  /** The store's reply, which decides what the documentation leaves open. Default none. */
+  readonly reply?: Reply;
 }
 
-export type RejectionGround = 'permissions' | 'limits' | AlarmName | 'validity';
+interface Rejection {
+  readonly ground: RejectionGround;
+  readonly text: string;
+  /** The messages of the API's errors that fit. */
+  readonly errors: readonly string[];
+  /** The symptom of serving the request all the same. Default: that of the ground. */
+  readonly symptom?: Symptom | undefined;
+}
 
 export interface Outcome {
   readonly state: State;
   /** Why the request is rejected. Absent if it is served. */
-  readonly rejection?: { readonly ground: RejectionGround; readonly text: string };
-  /** The response. Absent if the model does not predict it. */
+  readonly rejection?: Rejection;
+  /** The response. Absent if it has no field that the model checks; see `responseFields.ts`. */
   readonly value?: object;
   /** For a valid request that is rejected: its outcome at a store that ignores the ground. */
   readonly ifIgnored?: Outcome;
@@ -67,9 +95,11 @@ const SIZE_MARGIN_BYTES = 500;
 /** Returns the allowed outcomes, the most usual one first. */
 export function outcomesOf(state: State, call: Call, limits: Limits): readonly Outcome[] {
   const { request } = call;
-  const names = state.alarms.filter((alarm) => alarm === 'NOSPACE');
   const listsAlarms = request.f === 'alarmList' && !limits.hasSmallQuota;
-  const executed: Outcome = listsAlarms ? { state, value: { names } } : execute(state, request);
+  const executed: Outcome = listsAlarms
+    ? { state, value: { names: state.alarms } }
+    : execute(state, request, call.reply);
+  const overlap = symptomOfOverlap(request, state.kv, executed.state.kv);
   const isChange = executed.state !== state;
   const decision = permissionOf(state, call);
   const excess = request.f === 'put' ? request.value.value.length - limits.requestBytes : -Infinity;
@@ -77,29 +107,30 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
     state.alarms.includes(alarm) && !/^(?:access|login|alarm|user|role)/.test(request.f);
   const isGrowth = request.f === 'leaseGrant' || hasNewValue(executed.state.kv, state.kv);
   const grounds: readonly (readonly [
-    RejectionGround,
-    string,
+    keyof typeof errorsOfGrounds,
     isPossible: boolean,
     isCertain: boolean,
   ])[] = [
-    ['permissions', 'permission denied', decision !== 'allowed', decision === 'denied'],
-    ['limits', 'too large', excess > -SIZE_MARGIN_BYTES, excess > 0],
-    ['limits', 'too large', request.f === 'txn' && mayBeLarge(request.value, limits), false],
-    ['limits', 'too many operations', isWide(request, limits.txnOps), true],
-    ['CORRUPT', 'the CORRUPT alarm is raised', isAlarmed('CORRUPT'), isChange],
-    ['NOSPACE', 'the NOSPACE alarm is raised', isAlarmed('NOSPACE') && addsData(request), isGrowth],
-    ['validity', 'compacted by others', limits.compactsItself && namesRevision(request), false],
+    ['denied', decision !== 'allowed', decision === 'denied'],
+    ['large', excess > -SIZE_MARGIN_BYTES, excess > 0],
+    ['large', request.f === 'txn' && mayBeLarge(request.value, limits), false],
+    ['wide', isWide(request, limits.txnOps, true), isWide(request, limits.txnOps, false)],
+    ['corrupt', isAlarmed('CORRUPT'), isChange],
+    ['full', isAlarmed('NOSPACE') && addsData(request), isGrowth],
+    ['duplicate', mayOverlap(request), overlap !== undefined],
+    ['compacted', limits.compactsItself && namesRevision(request), false],
   ];
-  const possible = grounds.filter(([, , isPossible]) => isPossible);
-  const rejected = ([ground, text]: (typeof grounds)[number]): Outcome => ({
-    state,
-    rejection: { ground, text },
-    ...(executed.rejection === undefined && { ifIgnored: executed }),
+  const possible = grounds.filter(([, isPossible]) => isPossible);
+  const certain = possible.filter(([, , isCertain]) => isCertain);
+  const rejections = possible.map(([name]): Outcome => {
+    const symptom = name === 'duplicate' && certain.length === 1 ? overlap : undefined;
+    const rejection = { ...errorsOfGrounds[name], symptom };
+    return { state, rejection, ...(executed.rejection === undefined && { ifIgnored: executed }) };
   });
-  const certain = possible.find(([, , , isCertain]) => isCertain);
-  if (certain) return [rejected(certain)];
   const kept = limits.mayKeepPast && executed.rejection ? withoutCompaction(state, request) : [];
-  return [executed, ...kept, ...possible.map(rejected)];
+  if (certain.length === 0) return [executed, ...kept, ...rejections];
+  const first = rejections[possible.indexOf(certain[0]!)]!;
+  return [first, ...[executed, ...rejections].filter((one) => one !== first && one.rejection)];
 }
 
 /** Returns the response of a store that has kept its past, to a request that etcd rejects. */
@@ -150,17 +181,21 @@ function mayBeLarge(txn: TxnInput, { requestBytes }: Limits): boolean {
   return JSON.stringify(txn).length > requestBytes - SIZE_MARGIN_BYTES;
 }
 
-/** As in etcd, a nested transaction may have only the operations that the outer ones leave. */
-function isWide(request: Request, txnOps: number): boolean {
+/** With `isShared`, a nested transaction has only the operations that the outer ones leave. */
+function isWide(request: Request, txnOps: number, isShared: boolean): boolean {
   if (request.f !== 'txn') return request.f === 'scan' && request.value.times > txnOps;
   const { compare, success, failure } = request.value;
   const left = txnOps - Math.max(compare.length, success.length, failure.length);
-  return left < 0 || [...success, ...failure].some((one) => isWide(one, left));
+  return (
+    left < 0 ||
+    [...success, ...failure].some((one) => isWide(one, isShared ? left : txnOps, isShared))
+  );
 }
 
 function permissionOf(state: State, { request, user }: Call): PermissionDecision {
   const { rules, kv } = state;
-  if (!rules.isEnabled || request.f === 'login') return 'allowed';
+  if (request.f === 'login') return 'allowed';
+  if (!rules.isEnabled) return user === FORGER ? 'open' : 'allowed';
   if (request.f === 'renew')
     return permissionOf(state, { user, request: { ...request, f: 'leaseKeepAlive' } });
   if (request.f === 'lock' || request.f === 'campaign') return 'open';
@@ -171,39 +206,35 @@ function permissionOf(state: State, { request, user }: Call): PermissionDecision
     return isOwnPassword && request.value.user === user ? 'open' : 'denied';
   }
   // A user who was deleted may still hold a token, so only access to keys must be denied.
-  const deleted = user === '' ? undefined : { name: user, roles: [], grants: [] };
+  const deleted =
+    user === '' || user === FORGER ? undefined : { name: user, roles: [], grants: [] };
   const leases = new Map([...kv.leases].map((id) => [id, kv.leaseKeys(id)]));
   const decision = checkPermission(requirementsOf(request, leases), permissions ?? deleted);
   return permissions === undefined && decision === 'allowed' ? 'open' : decision;
 }
 
-function execute(state: State, request: Request): Outcome {
+function invalidIn(state: State, ...errors: readonly string[]): Outcome {
+  return { state, rejection: { ground: 'validity', text: errors[0]!, errors } };
+}
+
+function execute(state: State, request: Request, reply?: Reply): Outcome {
   const { kv, rules } = state;
   const served = (value?: object): Outcome => ({ state, ...(value && { value }) });
-  const invalid = (text: string): Outcome => ({ state, rejection: { ground: 'validity', text } });
-  const named = (list: readonly string[] | undefined): Outcome =>
-    list === undefined ? invalid('not found') : served({ names: list.toSorted() });
+  const named = (list: readonly string[] | undefined, kind = 'user'): Outcome =>
+    list === undefined
+      ? invalidIn(state, `etcdserver: ${kind} name not found`)
+      : served({ names: list.toSorted() });
   switch (request.f) {
     case 'rangeStream':
-      return execute(state, { ...request, f: 'range' });
+      return execute(state, { ...request, f: 'range' }, reply);
     case 'range':
     case 'put':
     case 'delete':
     case 'txn':
     case 'compact':
     case 'leaseGrant':
-    case 'leaseRevoke': {
-      const copy = kv.copy();
-      const response = copy.apply(request);
-      if (response instanceof OracleRejection) return invalid(response.message);
-      const isSame = copy.revision === kv.revision && !/^(?:compact|lease)/.test(request.f);
-      const isStale = request.f === 'range' && request.value.serializable === true;
-      const granted = request.f === 'leaseGrant' && {
-        [request.value.lease!]: request.value.ttlSeconds,
-      };
-      const changed = { ...state, kv: copy, ttls: { ...state.ttls, ...granted } };
-      return isStale ? served() : { state: isSame ? state : changed, value: response };
-    }
+    case 'leaseRevoke':
+      return applied(state, request, reply);
     case 'renew':
     case 'leaseKeepAlive':
     case 'leaseTimeToLive': {
@@ -218,14 +249,12 @@ function execute(state: State, request: Request): Outcome {
     case 'leaseLeases':
       return named([...kv.leases]);
     case 'access':
-      return changeAccess(state, request) ?? invalid('not a valid change');
+      return changeAccess(state, request) ?? invalidIn(state, ...errorsOfChanges(request.value));
     case 'login': {
       const { name, password } = request.value;
       const isKnown = rules.rolesByUser.has(name) && state.passwords[name] === password;
-      if (!rules.isEnabled) return invalid('authentication is not enabled');
-      return isKnown
-        ? served()
-        : { state, rejection: { ground: 'permissions', text: 'no such login' } };
+      if (!rules.isEnabled) return invalidIn(state, 'etcdserver: authentication is not enabled');
+      return isKnown ? served() : { state, rejection: errorsOfGrounds.noLogin };
     }
     case 'userList':
       return named([...rules.rolesByUser.keys()]);
@@ -234,7 +263,7 @@ function execute(state: State, request: Request): Outcome {
     case 'userGet':
       return named(rules.rolesByUser.get(request.value.name));
     case 'roleGet':
-      return named(rules.grantsByRole.get(request.value.name)?.map(nameOfGrant));
+      return named(rules.grantsByRole.get(request.value.name)?.map(nameOfGrant), 'role');
     case 'alarmRaise':
     case 'alarmDisarm': {
       const others = state.alarms.filter((alarm) => alarm !== request.value.alarm);
@@ -244,6 +273,24 @@ function execute(state: State, request: Request): Outcome {
     default:
       return served();
   }
+}
+
+function applied(state: State, request: Write | TxnOperation, reply: Reply | undefined): Outcome {
+  const { kv } = state;
+  const copy = kv.copy();
+  const claimed = reply?.type === 'served' ? reply.value : undefined;
+  // A serializable read may be stale, but must show the keys of the revision in its header.
+  if (request.f === 'range' && request.value.serializable && reply?.type === 'served') {
+    copy.states.length = Math.min(Math.max(reply.revision, 1), kv.revision) + 1;
+  }
+  const response = copy.apply(request, { claimed, allowsOverlaps: true });
+  if (response instanceof OracleRejection) return invalidIn(state, ...response.messages);
+  const isSame = copy.revision <= kv.revision && !/^(?:compact|lease)/.test(request.f);
+  const granted = request.f === 'leaseGrant' && {
+    [request.value.lease!]: request.value.ttlSeconds,
+  };
+  const changed = { ...state, kv: copy, ttls: { ...state.ttls, ...granted } };
+  return { state: isSame ? state : changed, value: response };
 }
 
 function changeAccess(state: State, { value }: Request & { f: 'access' }): Outcome | undefined {

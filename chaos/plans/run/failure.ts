@@ -10,8 +10,8 @@ import { fileTail } from '../../targets/memberProcess';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
-import type { RejectionGround } from './expected';
-import type { Reply } from './sender';
+import type { RejectionGround } from './expectedErrors';
+import type { Reply } from './reply';
 
 export interface Failure {
   readonly kind: FindingKind;

@@ -22,7 +22,8 @@ import type { Membership } from './membership';
 import type { Model } from './model';
 import type { Requester } from './requester';
 import type { Scene } from './scene';
-import { isAnswer } from './sender';
+import { isAnswer } from './reply';
+import { alterMark, assertAlterationNoticed, MARK, MARKED_KEY } from './tampering';
 
 /** A member may write to its files a little after its response. */
 const LINGER_MS = 120;
@@ -145,14 +146,9 @@ export class FaultSteps {
   /** A damaged member may refuse to serve, but must not serve wrong keys. It is then replaced. */
   async damage({ kind, file, member: choice, seed = 0 }: StepOf<'damage'>): Promise<void> {
     const { scene } = this;
-    const { members, membership, requester } = this.parts;
-    await members.recover();
-    const member = await members.present(choice);
+    const member = await this.victimOf(choice);
+    if (member === undefined) return;
     const name = scene.names[member]!;
-    // Raft survives a damaged file only on a minority.
-    if (members.serving.length < 3 || !members.serving.includes(member)) return;
-    await requester.contention.finish();
-    await this.assertAgreement();
     const random = new Random(String(seed));
     const directory = scene.cluster.dataDirectory!(name);
     const files = (await dataFiles(directory)).filter(
@@ -163,19 +159,62 @@ export class FaultSteps {
     const path = join(directory, chosen);
     // The running member may delete the file first.
     const earlier = kind === 'rollback' ? await readFile(path).catch(() => undefined) : undefined;
+    await this.restartAfter(member, async () => {
+      const effect = await damageFile(path, kind, random, earlier);
+      return `${chosen} of ${name}: ${effect ?? 'unchanged'}`;
+    });
+    await this.assertNoDamageServed(member);
+    await this.replace(member);
+  }
+
+  /** Gives the store's corruption checks a cause, unless the member refuses its altered files. */
+  async tamper({ member: choice }: StepOf<'tamper'>): Promise<void> {
+    const { scene } = this;
+    const { members, model, requester } = this.parts;
+    const member = await this.victimOf(choice);
+    if (member === undefined) return;
+    const put = await requester.sendAlone({ step: op.put(MARKED_KEY, MARK), member });
+    if (put.type !== 'served') return;
+    // A store may keep its latest changes only in its log, until it has a reason to write them.
+    await requester.sendAlone({ step: { f: 'defragment' }, member });
+    await this.restartAfter(member, () => alterMark(scene, member));
+    await assertAlterationNoticed(scene, members, requester, member, model.options.limits);
+    await this.replace(member);
+  }
+
+  /** Raft survives a damaged file only on a minority. */
+  private async victimOf(choice: MemberChoice | undefined): Promise<number | undefined> {
+    const { members, requester } = this.parts;
+    await members.recover();
+    const member = await members.present(choice);
+    if (members.serving.length < 3 || !members.serving.includes(member)) return undefined;
+    await requester.contention.finish();
+    await this.assertAgreement();
+    return member;
+  }
+
+  /** Kills a member, and starts it once `damage` has said what it did to its files. */
+  private async restartAfter(member: number, damage: () => Promise<string>): Promise<void> {
+    const { cluster, names, lines } = this.scene;
+    const { members } = this.parts;
+    const name = names[member]!;
     await members.appendEntry();
     await members.inject({ f: 'kill' }, [member]);
     // The others commit an entry on their own, so that no quorum depends on what is damaged.
     await members.settle();
     await members.appendEntry();
     await members.settle();
-    const effect = await damageFile(path, kind, random, earlier);
-    scene.lines.push(`${chosen} of ${name}: ${effect ?? 'unchanged'}`, `start ${name}`);
-    scene.cluster.transcript?.endAt('a damaged file');
-    await scene.cluster.start(name);
-    scene.cluster.allowExit(name);
-    await this.assertNoDamageServed(member);
-    await crashMember(scene.cluster, name);
+    lines.push(await damage(), `start ${name}`);
+    cluster.transcript?.endAt('a damaged file');
+    await cluster.start(name);
+    cluster.allowExit(name);
+    await this.untilBack([member], REFUSAL_MS);
+  }
+
+  private async replace(member: number): Promise<void> {
+    const { scene } = this;
+    const { members, membership, requester } = this.parts;
+    await crashMember(scene.cluster, scene.names[member]!);
     // The store may rightly have raised this alarm, and may do so until the member is gone.
     const step = { f: 'alarmDisarm', value: { alarm: 'CORRUPT' } } as const;
     const disarm = () => requester.sendAlone({ step, member: members.serving[0]! }, true);
@@ -190,7 +229,6 @@ export class FaultSteps {
     const { scene } = this;
     const { members, contents } = this.parts;
     const keysAt = async (one: number) => (await contents.read(one))?.parts.keys;
-    await this.untilBack([member], REFUSAL_MS);
     const expected = await keysAt(members.serving[0]!);
     const actual = await keysAt(member);
     if (expected === undefined || actual === undefined || actual === expected) return;

@@ -2,7 +2,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
-import type { WireTap } from '../../../src/client/wireTap';
+import { bothTaps, type WireTap } from '../../../src/client/wireTap';
 import { ROOT } from '../../../src/kubernetes';
 import { clientOf } from '../../storeClient';
 import { hasResponse } from '../../stage';
@@ -20,6 +20,7 @@ import { Pool } from './pool';
 import { runCase, type CaseOptions } from './runCase';
 import { Scene } from './scene';
 import { Sender } from './sender';
+import { WireAudit } from './wireAudit';
 
 export interface GroundOptions extends LedgerOptions {
   /** The cluster that all cases share, if the run cannot start its own. */
@@ -159,12 +160,17 @@ export class Ground implements AsyncDisposable {
     const ownLimits = limitsOf([...fixedFlags, ...(plan.cluster.flags ?? [])]);
     const limits = isLive ? { ...ownLimits, compactsItself: true, hasSmallQuota: true } : ownLimits;
     const { runner = runCase, tap } = options;
-    const access = { ...cluster.access, ...(tap && { tap }) };
+    // `requests` names its own findings, Kubernetes reads few fields, and a live cluster may be
+    // behind proxies that change the others.
+    const isAudited = this.options.search !== 'requests' && !isKubernetes && !isLive;
+    const audit = isAudited ? new WireAudit() : undefined;
+    const ownTap = tap ?? (audit && bothTaps(cluster.access.tap, audit.tap));
+    const access = { ...cluster.access, ...(ownTap && { tap: ownTap }) };
     const client = clientOf({ members: () => cluster.members(), access });
     try {
       const patienceMs = (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan);
       const sender = new Sender(client, prefix, leaseOffset, isKubernetes);
-      const scene = new Scene(cluster, sender, signal, patienceMs);
+      const scene = new Scene(cluster, sender, signal, patienceMs, audit);
       const store = { limits, isLive, isKubernetes, hasGaps: isLive || isKubernetes };
       const result = await runner(plan, scene, { ...options, ...store });
       // A case ends with its failure before it notices a stop, so that failure is real.

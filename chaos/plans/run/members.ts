@@ -20,6 +20,9 @@ const emptyWrite = update(`${ROOT}absent/a`, 1, '1');
 /** More entries than plans allow between two snapshots. */
 const SNAPSHOT_ENTRIES = 24;
 
+/** A member may first wait for a successor and then for its clients, several seconds each. */
+const STOP_MS = 30_000;
+
 const noReads = { kind: findingKinds.hang, symptom: 'no-reads' } as const;
 const noToken = { kind: kinds.tokens, symptom: 'no-valid-token' } as const;
 
@@ -109,16 +112,31 @@ export class Members {
     this.isDisturbed ||= 'direction' in fault;
     // The line must precede those of the requests that overlap the fault.
     const line = lines.push(`${fault.f} ${this.list(unharmed)}`) - 1;
+    if (fault.f === 'stop') return this.stop(unharmed).then(() => []);
     // A member that has crashed meanwhile explains any error.
     const { text, states } = await injectLasting(cluster, fault, victims).finally(() =>
       this.scene.assertAlive(),
     );
     lines[line] = text;
-    for (const name of fault.f === 'stop' ? victims : []) {
+    return states;
+  }
+
+  private async stop(members: readonly number[]): Promise<void> {
+    const { cluster, names } = this.scene;
+    const startMs = performance.now();
+    await this.forEach(members, (name) => cluster.stop(name, STOP_MS));
+    for (const name of members.map((member) => names[member]!)) {
       const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
       if (failure !== undefined) throw new CaseFailure(failure);
     }
-    return states;
+    if (performance.now() - startMs < STOP_MS) return;
+    const actual = `${this.list(members)} had not exited after ${STOP_MS / 1_000} s`;
+    const failure = {
+      kind: kinds.endlessStop,
+      symptom: 'endless-stop',
+      expected: 'an exit',
+    } as const;
+    throw new CaseFailure({ ...failure, actual, needsRepeat: true, isTimeout: true });
   }
 
   /** Heals all faults, and waits until the members serve. */

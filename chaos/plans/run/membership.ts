@@ -8,7 +8,8 @@ import type { Role } from '../format/symptoms';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
 import { REQUEST_MS, type Scene } from './scene';
-import type { Reply } from './sender';
+import type { Reply } from './reply';
+import { promoteUnstarted } from './unsafeChanges';
 
 type MembershipStep = StepOf<(typeof membershipChanges)[number]>;
 
@@ -85,7 +86,10 @@ export class Membership {
       scene.call(asked, ClusterService.memberAdd, { peerURLs: [cluster.peerUrl(name)], isLearner }),
     );
     const peers = members.withRole('voter', 'learner').map((one) => names[one]!);
+    if (isLearner && scene.uses('unsafeChanges'))
+      await promoteUnstarted(scene, (await this.askedAbout(member))[0]!, member);
     await cluster.wipe(name);
+    scene.audit?.forgetIds();
     await cluster.startAnew(name, peers.map((peer) => `${peer}=${cluster.peerUrl(peer)}`).join());
     members.markRecovered(member);
     members.rebuilt = member;
@@ -171,8 +175,21 @@ export class Membership {
       return this.expectRoles(member);
     }
     const other = others.at(-1);
-    if (other === undefined || (await problemAt(other)) !== undefined)
-      throw new Undecided(`could not ${text}: ${problem}`);
+    if (other === undefined || (await problemAt(other)) !== undefined) {
+      // While a member is away, the store may rightly take any change for unsafe.
+      if (members.faults.size > 0) throw new Undecided(`could not ${text}: ${problem}`);
+      throw new CaseFailure({
+        kind: {
+          ...kinds.noisySafeguard,
+          failureTitle: 'A healthy cluster kept rejecting a safe membership change',
+        },
+        symptom: `safeguard:no change from ${members.roles[member]!} to ${role}`,
+        expected: 'served',
+        actual: `could not ${text}: ${problem}`,
+        needsRepeat: true,
+        isTimeout: true,
+      });
+    }
     throw new CaseFailure({
       kind: kinds.uneven,
       symptom: `uneven-change:from-${members.roles[member]!}-to-${role}`,

@@ -5,7 +5,7 @@ import { access } from '../draw/requests';
 import { inspectionsOf } from './expected';
 import { Model } from './model';
 import { failureOfMismatch, type Exchange } from './responses';
-import type { Reply } from './sender';
+import type { Reply } from './reply';
 import { failureOfWatch } from './watchEvents';
 import type { Watch } from './watches';
 
@@ -13,9 +13,10 @@ const served = (revision: number, value = {}): Reply => ({ type: 'served', revis
 const rejected = (error = 'no'): Reply => ({
   type: 'rejected',
   error,
-  isDenial: error === 'denied',
+  isDenial: error === 'permission denied',
   isCertain: true,
 });
+const staleGet = op.range('a', { serializable: true });
 const lost: Reply = { type: 'lost', error: 'timeout' };
 const full: Reply = { type: 'full', error: 'no space' };
 const pair = (value: string, mod: number, version = 1, create = mod) => ({
@@ -106,7 +107,7 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
     'a rejected write that appears',
     'wrong-revision',
     [
-      [op.put('a', '1', { lease: '1' }), rejected()],
+      [op.put('a', '1', { lease: '1' }), rejected('requested lease not found')],
       [get, read(2, pair('1', 2))],
     ],
   ],
@@ -119,13 +120,13 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
   ['too many writes without a response', 'gave up', Array.from({ length: 5 }, () => [put, lost])],
   ['a lease that expires after its TTL', 'none', [...shortLease, [get, read(3), { endMs: 1_001 }]]],
   ['a lease that expires early', 'wrong-revision', [...shortLease, [get, read(3), { endMs: 999 }]]],
-  ['a denied read', 'none', [...enable, [get, rejected('denied'), { user: 'u' }]]],
+  ['a denied read', 'none', [...enable, [get, rejected('permission denied'), { user: 'u' }]]],
   [
     'a read without a permission',
     'ignored-permissions:range',
     [...enable, [get, read(1), { user: 'u' }]],
   ],
-  ['root being denied', 'denied:range', [...enable, [get, rejected('denied')]]],
+  ['root being denied', 'denied:range', [...enable, [get, rejected('permission denied')]]],
   ['a put that an alarm stops', 'none', [noSpace, [put, full]]],
   ['a put despite an alarm', 'ignored-NOSPACE:put', [noSpace, [put, served(2)]]],
   ['no space without a cause', 'no-space:put', [[put, full]]],
@@ -139,7 +140,55 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
     quota,
   ],
   ['a read that a quota stops', 'no-space:range', [[get, full]], quota],
-  ['a transaction that is too wide', 'none', [[wide, rejected()]], ['--max-txn-ops=4']],
+  [
+    'a transaction that is too wide',
+    'none',
+    [[wide, rejected('too many operations in txn request')]],
+    ['--max-txn-ops=4'],
+  ],
+  ['an error of another kind', 'wrong-error:put', [[op.put('', '1'), rejected()]]],
+  [
+    'a stale serializable read',
+    'none',
+    [
+      [put, served(2)],
+      [staleGet, read(1)],
+    ],
+  ],
+  [
+    'a serializable read of no revision',
+    'wrong-kvs:range',
+    [
+      [put, served(2)],
+      [staleGet, read(2)],
+    ],
+  ],
+  ['a status from the future', 'wrong-revision', [[{ f: 'status' }, served(2), { isAlone: true }]]],
+  ['a status without a revision', 'none', [[{ f: 'status' }, served(0), { isAlone: true }]]],
+  [
+    'a stale comparison',
+    'stale-comparison',
+    [
+      [put, served(2)],
+      [op.txn({}), served(1, { succeeded: true, results: [] })],
+    ],
+  ],
+  ['two puts of one key', 'written-twice', [[op.txn({ success: [put, put] }), served(2)]]],
+  [
+    'a put in an open-ended delete',
+    'written-twice-open',
+    [[op.txn({ success: [put, op.delete('a', { end: '\0' })] }), served(2)]],
+  ],
+  [
+    'an overlap that changes a key once',
+    'none',
+    [
+      [
+        op.txn({ success: [op.delete('a'), put] }),
+        served(2, { succeeded: true, results: [{ deleted: 0 }, {}] }),
+      ],
+    ],
+  ],
   ['a transaction that just fits', 'rejected:txn', [[wide, rejected()]], ['--max-txn-ops=5']],
 ])('the model of explore, on %s: %s', (_, symptom, rows, flags = []) => {
   expect(modelAfter(rows, flags).symptom).toBe(symptom);
@@ -165,7 +214,7 @@ it.each<[string | undefined, Partial<Watch>]>([
   ['watch:previous', { events: [one!, two!] }],
   ['watch:progress', { events: [one!, second], marks: [{ revision: 3, count: 1 }] }],
   ['watch:regress', { events: [one!, second], marks: [{ revision: 2, count: 2 }] }],
-  ['watch-cancelled', { cancellation: { reason: '', isCompacted: true } }],
+  ['watch-cancelled', { cancellation: { reason: '', compacted: 3 } }],
 ])('a watch is judged as %s', (symptom, changes) => {
   const { model } = modelAfter([
     [put, served(2)],
@@ -179,7 +228,7 @@ it.each<[string | undefined, Partial<Watch>]>([
 it('a transaction may be rejected for its size only if that is near the limit', () => {
   const txn = op.txn({ success: [put, ...Array.from({ length: 120 }, () => get)] });
   const symptomAt = (bytes: number) =>
-    modelAfter([[txn, rejected()]], [`--max-request-bytes=${bytes}`]).symptom;
+    modelAfter([[txn, rejected('request is too large')]], [`--max-request-bytes=${bytes}`]).symptom;
   expect([symptomAt(1_000), symptomAt(65_536)]).toEqual(['none', 'rejected:txn']);
 });
 
@@ -197,7 +246,7 @@ describe('a store that ignores a rule, which a write without a response may have
   const grant: Request = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 60 } };
   const lostDisable: Row = [access({ change: 'disable' }), lost];
   const lostDisarm: Row = [{ f: 'alarmDisarm', value: { alarm: 'NOSPACE' } }, lost];
-  const denied: Row = [get, rejected('denied'), asUser];
+  const denied: Row = [get, rejected('permission denied'), asUser];
   const nestedPut = op.txn({ success: [op.txn({ success: [put] })] });
   const written = { succeeded: true, results: [{ succeeded: true, results: [{}] }] };
   const login: Request = { f: 'login', value: { name: 'root', password: 'first' } };

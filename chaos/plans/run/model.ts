@@ -35,7 +35,7 @@ import {
   type State,
 } from './expected';
 import { symptomOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
-import { isAnswer } from './sender';
+import { isAnswer } from './reply';
 
 interface Candidate {
   readonly state: State;
@@ -245,7 +245,7 @@ export class Model {
         if (expired !== state) reachable.push({ ...candidate, state: expired });
       }
       for (const write of pending) {
-        const expected = outcomesOf(state, write, this.options.limits)[0]!;
+        const expected = this.allowed(state, write)[0]!;
         const rest = { ...candidate, pending: pending.filter((other) => other !== write) };
         const changed = expected.rejection
           ? withBreach(rest, { exchange: write, expected })
@@ -270,12 +270,21 @@ export class Model {
   }
 
   private outcomes(state: State, exchange: Exchange): readonly Outcome[] {
-    const { limits } = this.options;
-    const outcomes = outcomesOf(state, exchange, limits);
+    const outcomes = this.allowed(state, exchange);
     const isWrite = outcomes[0]!.state.kv.revision > state.kv.revision;
     if (!this.hasGaps || !isWrite || exchange.reply.type !== 'served') return outcomes;
     const skipped = Math.min(exchange.reply.revision - 1, FAR_AHEAD);
-    return outcomesOf({ ...state, kv: state.kv.copy(skipped) }, exchange, limits);
+    return this.allowed({ ...state, kv: state.kv.copy(skipped) }, exchange);
+  }
+
+  /** A store that is known to serve a request against some rule is followed when it does so. */
+  private allowed(state: State, call: Call): readonly Outcome[] {
+    const { limits, ignores = [] } = this.options;
+    return outcomesOf(state, call, limits).flatMap((outcome) => {
+      const { rejection, ifIgnored } = outcome;
+      const isExcused = ifIgnored && rejection?.symptom && ignores.includes(rejection.symptom);
+      return isExcused ? [ifIgnored, outcome] : outcome;
+    });
   }
 }
 

@@ -6,6 +6,7 @@ import { findingKinds } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { op, type OutputOf } from '../../../src/history';
 import { create } from '../../../src/kubernetes/requests';
+import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
 import { describePlanned } from '../format/traits';
@@ -18,6 +19,7 @@ import type { Watches } from './watches';
 
 /** A new leader gives each lease its whole TTL again, and stores look for expiry periodically. */
 const EXPIRY_SHARE = 0.5;
+const TOKEN_EXPIRY_MS = 2_500;
 
 /** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
 const leaseFeatures = ['leases', 'expiry'] as const;
@@ -35,7 +37,7 @@ export class Probes {
     private readonly scene: Scene,
     private readonly members: Members,
     private readonly watches: Watches,
-    private readonly hasSmallQuota: boolean,
+    private readonly limits: Limits,
   ) {}
 
   async run(): Promise<void> {
@@ -51,6 +53,7 @@ export class Probes {
         await members.lead(leader);
         await this.probeAll();
       }
+      if (scene.uses('auth') && this.limits.hasBriefTokens) await this.probeTokenExpiry();
     } catch (error) {
       if (error instanceof StillFull) return;
       scene.lines.push(...this.lines);
@@ -70,7 +73,9 @@ export class Probes {
       );
       if (list.type !== 'served') return list.type === 'lost' ? list.error : undefined;
       if (list.value.alarms.length > 0) scene.lines.push('disarm all alarms');
-      return list.value.alarms.length === 0 || this.hasSmallQuota ? undefined : 'an alarm remains';
+      return list.value.alarms.length === 0 || this.limits.hasSmallQuota
+        ? undefined
+        : 'an alarm remains';
     });
   }
 
@@ -84,6 +89,7 @@ export class Probes {
       if (used.has('watches')) await this.probeWatch(key, member);
       if (used.has('auth')) await this.probeLogin(member);
     }
+    if (used.has('watches')) await this.probeProgress(members.serving.at(-1)!);
     if (!leasedKey) return;
     const failure = {
       kind: findingKinds.noExpiry,
@@ -139,9 +145,48 @@ export class Probes {
     });
   }
 
+  /** An idle watch must learn the revision: unasked if the flags say so, and else on request. */
+  private async probeProgress(member: number): Promise<void> {
+    const { scene, watches } = this;
+    const key = this.newKey();
+    const { notifiesOften: progressNotify } = this.limits;
+    const request = { f: 'watch', key, value: { stream: key, progressNotify } } as const;
+    await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
+    const watch = watches.all.find((one) => one.request === request);
+    if (watch === undefined) return;
+    // Some stores report progress only beyond the revision at which the watch began.
+    await this.send(create(this.newKey(), '1'), member);
+    const expected = `a progress notification of at least revision ${watch.start}`;
+    const kind = {
+      ...findingKinds.stalled,
+      failureTitle: 'An idle watch got no progress notification',
+    };
+    await scene.expect({ kind, symptom: 'no-progress', expected }, () => {
+      const { marks, stream, start } = watch;
+      if (stream.hasEnded || marks.some(({ revision }) => revision >= start)) return undefined;
+      if (!progressNotify) stream.call.requestProgress();
+      return `a watch at ${scene.names[member]} gets none`;
+    });
+  }
+
   private async probeLogin(member: number): Promise<void> {
     const login = { name: ROOT_ROLE, password: passwords[0] };
     await this.send({ f: 'login', value: login }, member, /authentication is not enabled/);
+  }
+
+  private async probeTokenExpiry(): Promise<void> {
+    const { scene } = this;
+    const { client } = scene.sender;
+    const options = { endpoint: this.members.serving[0]!, timeoutMs: REQUEST_MS };
+    const login = await client.authenticate({ name: ROOT_ROLE, password: passwords[0] }, options);
+    if (login.type !== 'ok') return;
+    const kind = { ...kinds.unauthorized, failureTitle: 'A token was accepted after its TTL' };
+    await scene.expect({ kind, symptom: 'no-token-expiry', expected: 'rejected' }, async () => {
+      // Each use starts the TTL again.
+      await scene.sleep(TOKEN_EXPIRY_MS);
+      const read = await client.range({ key: 'a' }, { ...options, token: login.value });
+      return read.type === 'ok' ? 'a read with an unused token of 1 s is served' : undefined;
+    });
   }
 
   private newKey(): string {
@@ -167,7 +212,7 @@ export class Probes {
         `${scene.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
       );
       if (reply.type === 'served') return void (output = reply.value as OutputOf<F>);
-      if (reply.type === 'full' && this.hasSmallQuota) throw new StillFull();
+      if (reply.type === 'full' && this.limits.hasSmallQuota) throw new StillFull();
       if ('isUnsupported' in reply || mayFail?.test(reply.error)) return undefined;
       return `${scene.names[member]}: ${describePlanned(request)} fails (${reply.error})`;
     });

@@ -28,6 +28,7 @@ export async function rebuild(scene: Scene, members: Members, step: RebuildStep)
   const file = step.f === 'restore' ? await save(scene, source) : undefined;
   await members.inject({ f: 'kill' }, members.withRole('voter', 'learner'));
   scene.sender.forgetTokens();
+  scene.audit?.forgetIds();
   members.faults.clear();
   members.recovered.clear();
   for (const [i, name] of names.entries())

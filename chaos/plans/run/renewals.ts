@@ -2,7 +2,8 @@
 import type { KeepAliveStream, RequestOptions } from '../../../src/client';
 import { pause } from '../../wait';
 import type { Request } from '../format/plan';
-import type { Reply, Sender } from './sender';
+import type { Reply } from './reply';
+import type { Sender } from './sender';
 
 export class Renewals {
   /** Why the stream ended, if it has. */

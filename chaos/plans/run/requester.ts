@@ -3,6 +3,8 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
 import { op, type RangeOutput } from '../../../src/history';
 import { Undecided } from '../../stage';
+import { blockingRpcs } from '../calls/rpcs';
+import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import {
   FILLED_KEY,
@@ -13,6 +15,7 @@ import {
   type RequestStep,
 } from '../format/plan';
 import { preconditionsOf } from '../format/preconditions';
+import { isSelfExplaining } from '../format/symptoms';
 import { describePlanned } from '../format/traits';
 import { Contention } from './contention';
 import { inspectionsOf, mayWrite } from './expected';
@@ -27,7 +30,7 @@ import {
   type Exchange,
 } from './responses';
 import { EXIT_DELAY_MS, REQUEST_MS, type Scene } from './scene';
-import { isAnswer, type Reply } from './sender';
+import { isAnswer, type Reply } from './reply';
 import type { Watches } from './watches';
 
 interface Sent extends Exchange, Addressed {
@@ -53,6 +56,8 @@ export class Requester {
   shortfall: string | undefined;
   /** The users and leases that have been created for a step. */
   readonly created = new Set<string>();
+  /** The members that have no reason to lose a request: they wrote since the last disturbance. */
+  readonly steadyMembers = new Set<number>();
   readonly contention: Contention;
   /** The index of each request among the lines of the case. */
   private readonly lineOf = new WeakMap<Exchange, number>();
@@ -130,8 +135,8 @@ export class Requester {
   private async assertRejectedElsewhere({ step, member }: Addressed): Promise<void> {
     const { scene, members } = this;
     const other = members.serving.find((one) => one > member) ?? members.serving[0]!;
-    const isSteady = !this.hasLostWrite && this.model.isOn && this.model.isSettled;
-    if (other === member || !isSteady || step.cancelMs !== undefined) return;
+    const isKnowable = !this.hasLostWrite && this.model.isOn && this.model.isSettled;
+    if (other === member || !isKnowable || step.cancelMs !== undefined) return;
     const call = { request: this.model.requestFor(step), user: step.user ?? ROOT_ROLE };
     if (!this.model.mayServe(call)) return;
     await this.settle();
@@ -153,17 +158,17 @@ export class Requester {
   async sendAlone(addressed: Addressed, isQuiet = false): Promise<Reply> {
     const { scene, members } = this;
     const { step, member } = addressed;
-    // A raw call may wait for a lock, and a physical compaction lasts as long as the flags make it.
-    // Other clients may keep the member busy, or keep invalidating the token.
-    const mayBlock =
-      this.contention.isActive ||
-      isOpaque(step) ||
-      (step.f === 'compact' && step.value.physical === true);
-    const isDue = members.serving.includes(member) && step.cancelMs === undefined && !mayBlock;
+    const mayBlock = this.contention.isActive || mayTakeLong(step, this.model.options.limits);
+    const isServing = members.serving.includes(member) && step.cancelMs === undefined;
+    // A raw call may get any error, so only its silence counts.
+    const isDue = isServing && !mayBlock && !isOpaque(step);
+    const isSteady = isServing && !mayBlock && this.steadyMembers.has(member);
     // The attempts to watch on a named stream queue up behind each other, and need no disk.
     const isQueued = step.f === 'watch' && step.value.stream !== undefined;
-    const attemptsMs = [REQUEST_MS, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
+    const firstMs = isSteady && !isQueued ? scene.patienceMs / 2 : REQUEST_MS;
+    const attemptsMs = [firstMs, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
     let sinceMs: number | undefined;
+    let hung: Sent | undefined;
     for (const [attempt, timeoutMs] of attemptsMs.entries()) {
       const isLocal = isAnsweredLocally(step);
       if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
@@ -176,8 +181,18 @@ export class Requester {
       if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
       if (hasResult) assertExpected(step, { ...sent, reply: actual });
       // A request that has crashed its member must end the case, before the next one is blamed.
-      if (mayBlock && actual.type === 'lost' && !this.contention.isActive)
+      if (
+        !isDue &&
+        actual.type === 'lost' &&
+        step.cancelMs === undefined &&
+        !this.contention.isActive
+      )
         await scene.sleep(EXIT_DELAY_MS);
+      if (isSteady && attempt === 0 && (await this.hasHung(sent))) hung = sent;
+      // If no attempt gets a response, that is the failure.
+      if (hasResult && hung) this.reportHang(hung);
+      if (actual.type === 'served' && mayWrite(step) && !isOpaque(step) && isServing)
+        this.steadyMembers.add(member);
       if (hasResult) return actual;
       scene.assertAlive();
     }
@@ -192,6 +207,33 @@ export class Requester {
     throw new CaseFailure({ ...failure, ...cause, actual, needsRepeat: true }, sinceMs, {
       type: 'served',
     });
+  }
+
+  /** A member may lose a request in an election, but not while the same leader goes on. */
+  private async hasHung({ actual, startMs, endMs }: Sent): Promise<boolean> {
+    if (isAnswer(actual) || endMs - startMs < 2 * REQUEST_MS) return false;
+    const { sender } = this.scene;
+    const { term } = sender;
+    await this.settle();
+    return sender.term === term;
+  }
+
+  private reportHang({ step, request, actual, startMs, endMs }: Sent): void {
+    const failure = {
+      kind: kinds.hangingRequest,
+      symptom: `hang:${step.f}`,
+      expected: 'a response',
+      actual: `${describeReply(actual)} after ${Math.round((endMs - startMs) / 1_000)} s`,
+    } as const;
+    const cause = {
+      step,
+      sent: request,
+      dependsOnRequest: true,
+      needsRepeat: true,
+      isTimeout: true,
+    };
+    if (!this.isKnown({ ...failure, ...cause }))
+      throw new CaseFailure({ ...failure, ...cause }, startMs, { type: 'served' });
   }
 
   /** Sends requests that overlap each other, or `beside`, which is any other work. */
@@ -273,14 +315,14 @@ export class Requester {
   private async send(addressed: Addressed, usualMs: number, isAlone: boolean): Promise<Sent> {
     const { members } = this;
     const { step, member } = addressed;
-    const { user = ROOT_ROLE } = step;
+    const { user = ROOT_ROLE, via } = step;
     let request = this.model.requestFor(step);
     const isServing = members.serving.includes(member);
     const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
     const isQuiet = isAlone && !this.hasLostWrite && this.model.isSettled;
     const startMs = performance.now();
     const actual = this.withoutDenial(
-      await this.watches.send({ request, user }, member, timeoutMs),
+      await this.watches.send({ request, user, via }, member, timeoutMs),
     );
     const isCalm = isServing && isAlone;
     const isDenial = actual.type === 'rejected' && actual.isDenial;
@@ -348,8 +390,8 @@ export class Requester {
     const correct = correctOf(mismatch, model, this.scene.sender.namespace);
     if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs, correct);
     // After a wrong response to a read, the state is still known.
-    if (all.length > 1 || mayWrite(request) || failure.dependsOnRequest !== true)
-      model.isOn = false;
+    const isOfRequest = failure.dependsOnRequest === true || isSelfExplaining(failure.symptom);
+    if (all.length > 1 || mayWrite(request) || !isOfRequest) model.isOn = false;
   }
 
   /** Reads the state of the store, since the responses so far fit both explanations. */
@@ -379,11 +421,17 @@ export class Requester {
     return `${this.where(sent)}${timing}: ${describePlanned(request)} -> ${describeReply(actual)}`;
   }
 
-  private where({ step: { user, cancelMs }, member }: Addressed): string {
+  private where({ step: { user, via, cancelMs }, member }: Addressed): string {
     const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
     const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
-    return `${this.scene.names[member]}${sender}${end}`;
+    return `${this.scene.names[member]}${sender}${via ? `, via ${via}` : ''}${end}`;
   }
+}
+
+/** A lock waits for its holder, and a physical compaction lasts as long as the flags make it. */
+function mayTakeLong(step: RequestStep, { compactsSlowly }: Limits): boolean {
+  const name = step.f === 'call' ? step.rpc : step.f;
+  return blockingRpcs.includes(name) || (name === 'compact' && compactsSlowly);
 }
 
 /** Whether a member responds from its own state, without asking the others if that is current. */

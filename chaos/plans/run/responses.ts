@@ -3,19 +3,21 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { describeOutput } from '../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { Namespace } from '../../../src/client';
-import { kvsOf, type EtcdKeyValue, type EtcdOutput } from '../../../src/history';
+import { kvsOf, leavesOf, type EtcdKeyValue, type EtcdOutput } from '../../../src/history';
 import { correctOutput, denial, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import type { Request, RequestStep } from '../format/plan';
-import { alarmNames } from '../format/requestShapes';
-import type { Difference, Symptom } from '../format/symptoms';
+import { alarmNames, isEtcdRequest } from '../format/requestShapes';
+import { isSelfExplaining, type Difference, type Symptom } from '../format/symptoms';
+import { hasOperations } from '../draw/transactions';
 import { withoutPadding } from '../format/traits';
 import { differencesIn } from './comparison';
-import type { Call, RejectionGround, Outcome } from './expected';
+import type { Call, Outcome } from './expected';
+import { COMPACTED, describeErrors, isAmong, type RejectionGround } from './expectedErrors';
 import { CaseFailure, type Failure } from './failure';
-import type { Reply } from './sender';
+import type { Reply } from './reply';
 
 export interface Exchange extends Call {
   readonly reply: Reply;
@@ -57,10 +59,8 @@ const errorTexts: Readonly<Partial<Record<RejectionGround, readonly string[]>>> 
   CORRUPT: ['corrupt'],
 };
 
-/** The requests whose header has the newest revision, if nothing else goes on meanwhile. */
+/** These touch the key-value store too, so the revision in their header must not be unset. */
 const otherWrites: readonly Request['f'][] = ['compact', 'leaseGrant', 'leaseRevoke'];
-/** The API documents only this error, so any other rejection matches any error. */
-const COMPACTED = 'has been compacted';
 
 /** Returns the symptom of a reply, or undefined if the outcome explains it. */
 export function symptomOf(
@@ -77,33 +77,56 @@ function symptomsOf(exchange: Exchange, outcome: Outcome, settings: Settings): r
   const { request, reply } = exchange;
   const { rejection, value, state } = outcome;
   const ofRequest = (difference: Difference): Symptom => `${difference}:${nameOfRequest(request)}`;
-  if (reply.type === 'full') return rejection ? [] : [ofRequest('no-space')];
+  if (reply.type === 'full') return rejection?.ground === 'NOSPACE' ? [] : [ofRequest('no-space')];
   if (reply.type === 'rejected') {
     if (rejection === undefined) return [ofRequest(reply.isDenial ? 'denied' : 'rejected')];
-    const isSpecified = request.f === 'range' && rejection.text.includes(COMPACTED);
-    return isSpecified && !reply.error.includes(COMPACTED) ? [ofRequest('wrong-error')] : [];
+    const isRight =
+      !hasErrorCode(request, rejection.text, settings) || isAmong(rejection.errors, reply);
+    return isRight ? [] : [ofRequest('wrong-error')];
   }
   if (reply.type !== 'served') return [];
-  if (rejection !== undefined) return [ofRequest(`ignored-${rejection.ground}`)];
-  if (value === undefined) return [];
-  const inBody = differencesInBody(request, value, reply.value, settings).map((difference) =>
-    difference === 'version' ? 'wrong-versions' : ofRequest(difference),
+  if (rejection !== undefined)
+    return [rejection.symptom ?? ofRequest(`ignored-${rejection.ground}`)];
+  const inBody = (value ? differencesInBody(request, value, reply.value, settings) : []).map(
+    (difference) => (difference === 'version' ? 'wrong-versions' : ofRequest(difference)),
   );
-  if (isHeaderRight(exchange, reply.revision, state.kv.revision, settings)) return inBody;
-  if (reply.revision === 0) return ['no-revision', ...inBody];
-  return [reply.revision < state.kv.revision - 1 ? 'older-revision' : 'wrong-revision', ...inBody];
+  const inHeader = symptomOfHeader(exchange, reply.revision, state.kv.revision, settings);
+  return [inHeader ?? [], inBody].flat().map((symptom) => byRequestForm(symptom, request));
 }
 
-function isHeaderRight(
+/** The end of a watch or of a stream has no code. Kubernetes reads only one error. */
+function hasErrorCode({ f }: Request, text: string, { options }: Settings): boolean {
+  if (options.isKubernetes) return f === 'range' && text.includes(COMPACTED);
+  return f !== 'watch' && f !== 'renew';
+}
+
+/** Two rare forms of request can be wrong in many fields, which are all one defect. */
+function byRequestForm(symptom: Symptom, request: Request): Symptom {
+  const isOfState = /^(?:wrong-succeeded|wrong-revision|older-revision)/.test(symptom);
+  if (isOfState && request.f === 'txn' && !hasOperations(request.value)) return 'stale-comparison';
+  const hasUnorderedLimit = (isEtcdRequest(request) ? leavesOf(request) : []).some(
+    ({ f, value }) => f === 'range' && value.limit! > 0 && value.sortTarget && !value.sortOrder,
+  );
+  const isOfKeys = /^(?:wrong-(?:key|value|create|mod|lease):|wrong-versions)/.test(symptom);
+  return isOfKeys && hasUnorderedLimit ? 'unordered-limit' : symptom;
+}
+
+function symptomOfHeader(
   { request, isAlone }: Exchange,
   actual: number,
   expected: number,
   { hasGaps, options }: Settings,
-): boolean {
-  if (!keyRequests.includes(request.f))
-    return hasGaps || !isAlone || !otherWrites.includes(request.f) || actual === expected;
-  if (!hasGaps) return actual === expected;
-  return actual >= expected || (options.isKubernetes && request.f === 'range');
+): Symptom | undefined {
+  if (actual === expected) return undefined;
+  if (keyRequests.includes(request.f)) {
+    const isRead = request.f === 'range' && actual > 0;
+    if (isRead && request.value.serializable && actual < expected) return undefined;
+    if (hasGaps && (actual > expected || (options.isKubernetes && request.f === 'range')))
+      return undefined;
+  } else if (hasGaps || !isAlone || (actual === 0 && !otherWrites.includes(request.f)))
+    return undefined;
+  if (actual === 0) return 'no-revision';
+  return actual < expected - 1 ? 'older-revision' : 'wrong-revision';
 }
 
 function differencesInBody(
@@ -149,6 +172,13 @@ const generalKinds: Partial<Record<Symptom, FindingKind>> = {
   'no-revision': findingKinds.headers,
 };
 
+const kindsOfForms: Partial<Record<Symptom, FindingKind>> = {
+  'written-twice': kinds.writtenTwice,
+  'written-twice-nested': kinds.writtenTwice,
+  'written-twice-open': kinds.writtenTwice,
+  'stale-comparison': findingKinds.stale,
+};
+
 function kindOf(
   { reply }: Exchange,
   { rejection }: Outcome,
@@ -176,24 +206,30 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
   const ignored = isLost || reply.type === 'served' ? rejection?.ground : undefined;
   const name = nameOfRequest(request);
   const found = ignored
-    ? (`ignored-${ignored}:${name}` as const)
+    ? (rejection!.symptom ?? (`ignored-${ignored}:${name}` as const))
     : symptomOf(exchange, expected, model);
   const symptom = found ?? `wrong-order:${name}`;
-  const actual = `${describeReply(reply)}${isLost ? ', but it took effect' : ''}`;
+  const code = reply.type === 'rejected' && rejection ? ` with the code ${reply.code}` : '';
+  const actual = `${describeReply(reply)}${isLost ? ', but it took effect' : code}`;
   const isGeneral = symptom in generalKinds;
-  const isRevision = isGeneral && symptom !== 'wrong-versions' && reply.type === 'served';
+  const isOfHeader = isGeneral ? symptom !== 'wrong-versions' : symptom === 'stale-comparison';
+  const isRevision = isOfHeader && reply.type === 'served';
+  const isOfError = rejection !== undefined && reply.type === 'rejected';
+  const reason = isOfError ? describeErrors(rejection.errors) : rejection?.text;
   const response = value === undefined ? 'a response' : describeOutput(value, true);
   return {
     kind:
-      generalKinds[symptom] ?? (found ? kindOf(exchange, expected, ignored) : kinds.wrongResponse),
+      generalKinds[symptom] ??
+      kindsOfForms[symptom] ??
+      (found ? kindOf(exchange, expected, ignored) : kinds.wrongResponse),
     symptom,
     expected: isRevision
       ? `revision ${state.kv.revision}`
-      : withoutPadding(rejection ? `rejected (${rejection.text})` : response),
+      : withoutPadding(rejection ? `rejected (${reason})` : response),
     actual: isRevision ? describeRevision(reply.revision) : actual,
     // An election can cause a rejection, or a wrong answer from a member's own memory of leases.
     needsRepeat: reply.type !== 'served' || request.f.startsWith('lease'),
-    dependsOnRequest: !isGeneral,
+    dependsOnRequest: !isGeneral && !isSelfExplaining(symptom),
     ...(ignored && { ignored }),
   };
 }
@@ -209,7 +245,7 @@ export function correctOf(
   { toStore }: Namespace,
 ): Correct {
   if (rejection !== undefined)
-    return { type: 'rejection', texts: errorTexts[rejection.ground] ?? [rejection.text] };
+    return { type: 'rejection', texts: errorTexts[rejection.ground] ?? rejection.errors };
   if (value === undefined || !keyRequests.includes(exchange.request.f)) return { type: 'served' };
   return correctOutput(value, toStore, hasGaps ? undefined : state.kv.revision);
 }

@@ -16,6 +16,7 @@ import { RequestLog } from '../../stage/requestLog';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';
 import {
+  hasFault,
   isFault,
   isOpaque,
   isRequest,
@@ -27,14 +28,17 @@ import {
   type Step,
 } from '../format/plan';
 import { objectList } from '../draw/requests';
+import { isSelfExplaining } from '../format/symptoms';
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
 import { Background } from './background';
 import type { CaseResult, Phase } from './caseResult';
+import { BulkLeases } from './bulkLeases';
 import { ContentsReader } from './contents';
 import { mayWrite } from './expected';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { FaultSteps } from './faultSteps';
 import { finalReads } from './finalReads';
+import { Inspection } from './inspection';
 import { Members } from './members';
 import { Membership } from './membership';
 import { assertNoWriteMissing, kindOfMissedWrites } from './missedWrites';
@@ -44,6 +48,8 @@ import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
 import type { ModelOptions } from './responses';
 import { EXIT_DELAY_MS, type Scene } from './scene';
+import { tryUnsafeChanges } from './unsafeChanges';
+import { SETTLE_MS } from './watchAudit';
 import { checkWatches } from './watchEvents';
 import { Watches } from './watches';
 
@@ -60,6 +66,11 @@ export interface CaseOptions extends ModelOptions {
 
 type Ending = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
 
+type Deviation = Pick<CaseResult, 'stepCount' | 'phase'> & {
+  readonly failure: Failure;
+  readonly lineCount: number;
+};
+
 const GROUP_STEPS_MAX = 4;
 
 export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
@@ -75,6 +86,12 @@ class Case {
   private readonly contents: ContentsReader;
   private readonly background: Background;
   private readonly faultSteps: FaultSteps;
+  private readonly inspection: Inspection;
+  private readonly bulkLeases: BulkLeases;
+  /** The first deviation with each symptom, and how far the case had come by then. */
+  private readonly deviations = new Map<string, Deviation>();
+  /** Whether a step has given watch streams a reason to end. */
+  private isDisturbed = false;
   private readonly recorder = new HistoryRecorder({
     clock: () => performance.now() * 1e6,
     meta: { judge: { rules: scriptRules } },
@@ -107,6 +124,8 @@ class Case {
     this.requester = new Requester(scene, members, model, watches, allKeys, isKnown);
     this.contents = new ContentsReader(scene, this.allKeys, isKubernetes);
     this.background = new Background(scene);
+    this.inspection = new Inspection(scene, members, model, isKnown);
+    this.bulkLeases = new BulkLeases(scene);
     const { membership, requester, contents, background } = this;
     const parts = { members, membership, model, requester, contents, background };
     this.faultSteps = new FaultSteps(scene, plan, parts);
@@ -127,6 +146,7 @@ class Case {
       await this.faultSteps.recover({ f: 'recover' });
       await contention.finish();
       await this.checkAll();
+      this.assertNoDeviation();
     } catch (error) {
       ending = await this.endingOf(error as Error);
     }
@@ -150,7 +170,26 @@ class Case {
   }
 
   private readonly isKnown = (failure: Failure): boolean =>
+    (isSelfExplaining(failure.symptom) && this.plan.ignores?.includes(failure.symptom) === true) ||
     this.options.isKnown(failure, this.scene.used);
+
+  private noteDeviations(): void {
+    const { sender, audit, lines } = this.scene;
+    const place = { stepCount: this.stepCount, phase: this.phase, lineCount: lines.length };
+    for (const failure of audit ? [...sender.deviations, ...audit.failures.values()] : [])
+      if (!this.deviations.has(failure.symptom))
+        this.deviations.set(failure.symptom, { failure, ...place });
+  }
+
+  /** A deviation leaves the state right, so it is reported only if the case found nothing worse. */
+  private assertNoDeviation(): void {
+    this.noteDeviations();
+    const first = [...this.deviations.values()].find(({ failure }) => !this.isKnown(failure));
+    if (first === undefined) return;
+    ({ stepCount: this.stepCount, phase: this.phase } = first);
+    this.scene.lines.length = first.lineCount;
+    throw new CaseFailure(first.failure);
+  }
 
   private async begin(): Promise<void> {
     const { scene } = this;
@@ -160,6 +199,8 @@ class Case {
     const reply = await scene.send(0, op.range(client.healthKey), scene.patienceMs);
     if (reply.type !== 'served') throw new Error(`the first read failed: ${reply.error}`);
     scene.sender.startAt(reply.revision);
+    for (const member of this.options.isLive ? [] : this.members.serving)
+      this.requester.steadyMembers.add(member);
     new RequestLog().observe(client, this.recorder, scene.names);
   }
 
@@ -174,6 +215,9 @@ class Case {
     const requests: Addressed[] = [];
     for (const step of group) if (isRequest(step)) requests.push(await requester.prepare(step));
     const other = group.find((step): step is ClusterStep => !isRequest(step));
+    const disturbs = group.some(disturbsCluster);
+    this.isDisturbed ||= disturbs;
+    if (disturbs) requester.steadyMembers.clear();
     if (group.length > 1) {
       await requester.sendTogether(requests, async () => {
         if (other !== undefined)
@@ -183,7 +227,9 @@ class Case {
     else await this.act(other, true);
     if (group.some((step) => !isRequest(step) || mayWrite(step)))
       this.lastChangeMs = performance.now();
+    if (disturbs || this.members.faults.size > 0) requester.steadyMembers.clear();
     scene.assertAlive();
+    this.noteDeviations();
     if (this.options.needsEveryStep && requester.unsupported)
       throw new Error(requester.unsupported);
   }
@@ -202,6 +248,25 @@ class Case {
         return this.faultSteps.recover(step);
       case 'damage':
         return this.faultSteps.damage(step);
+      case 'tamper':
+        return this.faultSteps.tamper(step);
+      case 'unsafeChanges':
+        await tryUnsafeChanges(
+          scene,
+          members,
+          await members.present(step.member),
+          this.options.limits.isStrict,
+        );
+        return this.membership.expectRoles();
+      case 'inspect':
+        return this.requester.contention.isActive ? undefined : this.inspection.run();
+      case 'manyLeases':
+        if (members.serving.length === 0) await members.recover();
+        return this.bulkLeases.grant(step.count, members.serving);
+      case 'stall':
+      case 'resume':
+        scene.lines.push(`${step.f} the client of the stream "${step.stream}"`);
+        return watches.read(step.f === 'resume', step.stream);
       case 'lead':
         return members.lead(await members.chosen(step.member));
       case 'upgrade':
@@ -220,7 +285,7 @@ class Case {
         scene.lines.push(`close ${step.stream ? `the stream "${step.stream}"` : 'all streams'}`);
         return watches.close(step.stream);
       case 'check':
-        return this.checkWatches(true);
+        return scene.sleep(SETTLE_MS).then(() => this.checkWatches(true));
       case 'until':
         return this.requester.until(step.key, step.isGone === true);
       case 'section':
@@ -261,7 +326,7 @@ class Case {
     }
     for (const read of finalReads(scene, members, this.allKeys, this.requester.created))
       if (this.model.isOn) await this.requester.sendAlone(read, true);
-    await this.checkWatches(false);
+    await this.checkWatches(!this.isDisturbed && !options.isLive && !scene.uses('auth', 'calls'));
     if (options.isLive) return this.revokeLeases();
     await this.contents.assertAgreement(members.serving);
     await this.background.assertKept(members.serving[0]!);
@@ -269,12 +334,14 @@ class Case {
     if (options.lastPhase === 'checks')
       return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
-    await new Probes(scene, members, this.watches, options.limits.hasSmallQuota).run();
+    await new Probes(scene, members, this.watches, options.limits).run();
+    await this.bulkLeases.assertExpired(members.serving);
     scene.assertAlive();
   }
 
   private async checkWatches(isCalm: boolean): Promise<void> {
     const { scene, watches, model } = this;
+    watches.read(true);
     if (model.isOn) await checkWatches(scene, watches.all, model, isCalm, this.isKnown);
   }
 
@@ -341,6 +408,12 @@ function firstGroupOf(steps: readonly Step[]): readonly Step[] {
     group.push(step);
   }
   return group;
+}
+
+/** Whether a step can cause an election, or end connections. */
+function disturbsCluster(step: Step): boolean {
+  const changes: readonly string[] = [...membershipChanges, 'lead', 'upgrade', 'force', 'restore'];
+  return hasFault(step) || step.f === 'recover' || changes.includes(step.f);
 }
 
 function canOverlap(step: Step): boolean {

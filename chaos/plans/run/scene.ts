@@ -13,7 +13,9 @@ import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
 import type { Request } from '../format/plan';
 import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
-import type { Reply, Send, Sender } from './sender';
+import type { Reply } from './reply';
+import type { Send, Sender } from './sender';
+import type { WireAudit } from './wireAudit';
 
 export const REQUEST_MS = 2_000;
 /** A member may respond just before it exits. */
@@ -44,6 +46,7 @@ export class Scene {
     readonly sender: Sender,
     private readonly signal: AbortSignal,
     readonly patienceMs: number,
+    readonly audit?: WireAudit,
   ) {
     this.names = cluster.members().map(({ name }) => name);
   }

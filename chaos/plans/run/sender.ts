@@ -6,7 +6,6 @@ import {
   ElectionService,
   LockService,
   MaintenanceService,
-  type AlarmMember,
   type AlarmResponse,
   type ResponseHeader,
 } from '../../../src/api';
@@ -27,21 +26,11 @@ import { mapOutcome } from '../../../src/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { hasResponse } from '../../stage';
 import { rpcs } from '../calls/rpcs';
-import { passwords, type Request, type StepOf } from '../format/plan';
+import { kinds } from '../format/kinds';
+import { FORGER, isBulkLease, passwords, type Request, type StepOf } from '../format/plan';
 import { nameOfGrant, type Call } from './expected';
-
-export type Reply<T = object> =
-  | { readonly type: 'served'; readonly value: T; readonly revision: number }
-  /** `isCertain` is false for an error that etcd's client would not recognize. */
-  | { type: 'rejected'; error: string; isDenial: boolean; isCertain: boolean }
-  /** The store is out of space. The write may have taken effect, but cannot do so later. */
-  | { readonly type: 'full'; readonly error: string }
-  /** The request may take effect at any time. */
-  | { readonly type: 'lost'; readonly error: string }
-  /** The request had no effect, for a reason that says nothing about it. */
-  | { type: 'void'; error: string; isUnsupported?: boolean; isTokenRejected?: boolean };
-
-export const isAnswer = ({ type }: Reply): boolean => type !== 'lost' && type !== 'void';
+import type { Failure as Deviation } from './failure';
+import type { Reply } from './reply';
 
 type Pending = Promise<RequestOutcome<object>>;
 
@@ -59,11 +48,22 @@ export const allAlarms = {
 /** A lease that no step names gets a name above those of all steps. */
 const FIRST_UNPLANNED_LEASE = 1_000;
 const LOGINS_MAX = 3;
+/** It has the form of etcd's simple tokens, so that it gets as far as the lookup. */
+const FORGED_TOKEN = 'ForgedForgedForg.1';
+const deliveries: Readonly<Record<NonNullable<Call['via']>, RequestOptions>> = {
+  gateway: { viaGateway: true },
+  requireLeader: { requireLeader: true },
+  apiVersion: { metadata: { 'client-api-version': '3.4' } },
+};
 const grantKinds = ['read', 'write', 'readwrite'] as const;
 
 export class Sender {
   /** Whether authentication may be on, so that a user logs in before its first request. */
   logsIn = false;
+  /** The highest Raft term in a response. */
+  term = 0;
+  /** What the store got wrong on the way to a reply, and the case has yet to report. */
+  readonly deviations: Deviation[] = [];
   /** Old tokens are kept on purpose: they must not outlive the rights of their users. */
   private readonly tokens = new Map<string, string>();
 
@@ -106,9 +106,10 @@ export class Sender {
     this.revisionOffset = revision - 1;
   }
 
-  send({ request, user }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
-    const sender = request.f === 'login' ? '' : user;
-    return this.sendAs(sender, (options) => this.dispatch(request, options), endpoint, timeoutMs);
+  send({ request, user, via }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
+    const send: Send<object> = (options) =>
+      this.dispatch(request, { ...options, ...(via && deliveries[via]) });
+    return this.sendAs(request.f === 'login' ? '' : user, send, endpoint, timeoutMs);
   }
 
   async sendAs<T>(
@@ -117,17 +118,25 @@ export class Sender {
     endpoint: number,
     timeoutMs: number,
   ): Promise<Reply<T>> {
+    const canLogIn = user !== '' && user !== FORGER;
+    let staleToken: string | undefined;
     for (let logins = 0; ; logins++) {
-      const needsToken = user !== '' && (this.logsIn || logins > 0) && !this.tokens.has(user);
+      const needsToken = canLogIn && (this.logsIn || logins > 0) && !this.tokens.has(user);
       const failure = needsToken ? await this.logIn(user, endpoint, timeoutMs) : undefined;
       if (failure !== undefined) return failure;
-      const token = this.tokens.get(user);
+      // A login that gives no token means that authentication is off, so the old one must do.
+      const isNeedless = logins === 1 && staleToken !== undefined && !this.tokens.has(user);
+      const own = user === FORGER ? FORGED_TOKEN : this.tokens.get(user);
+      const token = isNeedless ? staleToken : own;
       const outcome = await send({ endpoint, timeoutMs, ...(token !== undefined && { token }) });
+      if (outcome.type === 'ok') this.term = Math.max(this.term, outcome.raftTerm);
       if (outcome.type === 'ok')
         return { type: 'served', value: outcome.value, revision: outcome.revision };
-      if (user === '' || !needsLogin(outcome)) return replyOf(outcome);
+      if (!canLogIn || !needsLogin(outcome)) return replyOf(outcome);
       if (logins === LOGINS_MAX)
         return { type: 'void', error: outcome.error, isTokenRejected: true };
+      if (isNeedless) this.deviations.push(needlessToken(outcome.error));
+      staleToken = token;
       this.tokens.delete(user);
     }
   }
@@ -158,7 +167,7 @@ export class Sender {
 
   private async dispatch(request: Request, options: RequestOptions): Pending {
     const { client, namespace } = this;
-    const call = callerOf(client, options);
+    const call = callerOf(client, options, namespace);
     switch (request.f) {
       case 'watch':
       case 'renew':
@@ -172,7 +181,7 @@ export class Sender {
           : call(ElectionService.campaign, message);
       }
       case 'call':
-        return unread(rpcs[request.rpc]!.send(client, request.request, options));
+        return unread(rpcs[request.rpc]!.send(client, request.request, options), namespace);
       case 'access':
         return this.changeAccess(request, call);
       case 'login':
@@ -196,20 +205,19 @@ export class Sender {
       case 'alarmDisarm':
         return this.changeAlarm(request, options);
       case 'alarmList':
-        // The model cannot know when a corruption check raises the other alarm.
-        return call(MaintenanceService.alarm, allAlarms, ({ alarms }) =>
-          alarms.some(({ alarm }) => alarm === AlarmType.NOSPACE) ? ['NOSPACE'] : [],
-        );
+        return call(MaintenanceService.alarm, allAlarms, ({ alarms }) => [
+          ...new Set(alarms.map(({ alarm }) => AlarmType[alarm])),
+        ]);
       case 'status':
       case 'defragment':
       case 'snapshot':
-        return unread(client[request.f](options));
+        return unread(client[request.f](options), namespace);
       case 'hashKv':
         return call(MaintenanceService.hashKv, { revision: 0n });
       case 'memberList':
-        return unread(client.memberList({}, options));
+        return unread(client.memberList({}, options), namespace);
       case 'scan':
-        return unread(client.send(scanOf(request.value.times), options));
+        return unread(client.send(scanOf(request.value.times), options), namespace);
       default: {
         if (this.isKubernetes && request.f === 'leaseGrant' && this.leaseOffset === 0n)
           return this.grantAnyId(request.value, options);
@@ -243,11 +251,15 @@ export class Sender {
     const status = value.memberId === 'own' ? await this.client.status(options) : undefined;
     if (status !== undefined && status.type !== 'ok') return status;
     const memberID = status?.memberId ?? BigInt(value.memberId ?? 0);
+    const call = callerOf(this.client, options, this.namespace);
+    const outcome = await call(MaintenanceService.alarm, { action, memberID, alarm });
+    if (f === 'alarmRaise' || outcome.type !== 'ok') return outcome;
     // The model has one alarm of each type, so those of all members are disarmed.
-    const isOther = (one: AlarmMember): boolean => one.alarm === alarm && one.memberID !== memberID;
-    const others = f === 'alarmDisarm' && (await disarm(this.client, options, isOther));
-    if (others && !hasResponse(others)) return others;
-    return callerOf(this.client, options)(MaintenanceService.alarm, { action, memberID, alarm });
+    const left = await disarm(this.client, options, alarm);
+    if (left.type !== 'ok') return hasResponse(left) ? outcome : { ...left, type: 'info' };
+    if (memberID === 0n && left.value.alarms.some((one) => one.alarm === alarm))
+      this.deviations.push(keptAlarms);
+    return outcome;
   }
 
   private changeAccess({ value }: StepOf<'access'>, call: ReturnType<typeof callerOf>): Pending {
@@ -277,15 +289,16 @@ export class Sender {
   }
 }
 
-/** Disarms the chosen alarms, and returns the list of all that were raised before. */
+/** Disarms the alarms of one type or of all, and lists all that were raised before. */
 export async function disarm(
   client: EtcdClient,
   options: RequestOptions,
-  isChosen: (alarm: AlarmMember) => boolean = () => true,
+  type?: AlarmType,
 ): Promise<RequestOutcome<AlarmResponse>> {
   const action = AlarmRequest_AlarmAction.DEACTIVATE;
   const list = await client.call(MaintenanceService.alarm, allAlarms, options);
-  for (const alarm of list.type === 'ok' ? list.value.alarms.filter(isChosen) : []) {
+  const raised = list.type === 'ok' ? list.value.alarms : [];
+  for (const alarm of raised.filter((one) => one.alarm === (type ?? one.alarm))) {
     const outcome = await client.call(MaintenanceService.alarm, { action, ...alarm }, options);
     if (!hasResponse(outcome)) return outcome;
   }
@@ -293,21 +306,46 @@ export async function disarm(
 }
 
 /** Returns a function that sends a message, and keeps only a list of names from its response. */
-function callerOf(client: EtcdClient, options: RequestOptions) {
+function callerOf(client: EtcdClient, options: RequestOptions, namespace: Namespace) {
   return async <Message, Response extends { header: ResponseHeader | undefined }>(
     method: Method<Message, Response>,
     message: Message,
     namesIn?: (response: Response) => readonly string[],
   ): Pending =>
-    mapOutcome(await client.call(method, message, options), (response) =>
+    mapOutcome(inPlan(await client.call(method, message, options), namespace), (response) =>
       namesIn ? { names: namesIn(response).toSorted() } : {},
     );
 }
 
-/** Drops a response that the model does not predict. */
-async function unread(pending: Promise<RequestOutcome<unknown>>): Pending {
-  return mapOutcome(await pending, () => ({}));
+/** Drops a response whose fields the model does not check. */
+async function unread(pending: Promise<RequestOutcome<unknown>>, namespace: Namespace): Pending {
+  return mapOutcome(inPlan(await pending, namespace), () => ({}));
 }
+
+/** Gives an outcome the revision that the plan counts. */
+function inPlan<T>(outcome: RequestOutcome<T>, { fromStore }: Namespace): RequestOutcome<T> {
+  if (outcome.type !== 'ok' || outcome.revision === 0) return outcome;
+  return { ...outcome, revision: fromStore.revision!(outcome.revision) };
+}
+
+/** Another request may enable authentication meanwhile, so this failure has to recur. */
+function needlessToken(error: string): Deviation {
+  return {
+    kind: kinds.needlessToken,
+    symptom: 'needless-token',
+    actual: `a request with the token of an earlier login was rejected (${error})`,
+    expected: 'a response, since the same member says that authentication is off',
+    needsRepeat: true,
+  };
+}
+
+const keptAlarms: Deviation = {
+  kind: { ...kinds.wrongResponse, failureTitle: 'Disarming the alarms of all members left some' },
+  symptom: 'kept-alarms',
+  actual: "a member's alarm is still raised after a request to disarm it for member id 0",
+  expected: 'no such alarm, since that id covers all members',
+  needsRepeat: true,
+};
 
 /** A get of Kubernetes has a limit, and it does not wait for a compaction. */
 function asKubernetesSends(request: EtcdRequest): EtcdRequest {
@@ -324,7 +362,8 @@ function scanOf(times: number): EtcdRequest {
 
 /** Reduces the response of a lease request to what the model predicts. */
 function comparable({ f }: EtcdRequest, output: OutputOf): object {
-  if ('leases' in output) return { names: output.leases.toSorted() };
+  if ('leases' in output)
+    return { names: output.leases.filter((id) => !isBulkLease(BigInt(id))).sort() };
   if (f !== 'leaseKeepAlive' && f !== 'leaseTimeToLive') return output;
   const { ttlSeconds, grantedTtlSeconds = 0, keys } = output as OutputOf<'leaseTimeToLive'>;
   const exists = ttlSeconds > 0 || grantedTtlSeconds > 0;
@@ -342,7 +381,7 @@ function replyOf(failure: Failure): Reply<never> {
     return { type: 'void', error };
   if (isUnsupported(failure)) return { type: 'void', error, isUnsupported: true };
   if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
-  const isDenial = denials.has(reason);
+  const isDenial = denials.has(reason) || reason === 'staleToken';
   const isCertain = type === 'fail' || isDenial || code === 'dataLoss';
-  return { type: 'rejected', error, isDenial, isCertain };
+  return { type: 'rejected', error, code, isDenial, isCertain };
 }

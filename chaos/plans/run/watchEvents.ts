@@ -3,12 +3,11 @@ import { findingKinds } from '../../../models';
 import { describeKv, quoted } from '../../../models/etcd/etcdDescribe';
 import type { NaiveModel, OracleEvent } from '../../../models/oracle/naiveModel';
 import { counted } from '../../../src/basics/words';
-import { covers } from '../../../src/history';
+import { covers, type EtcdKeyValue } from '../../../src/history';
 import { reasonIn } from '../../../src/client';
 import { correctEvents, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
 import type { Symptom } from '../format/symptoms';
-import { SETTLE_MS } from './watchAudit';
 import { describePlanned, withoutPadding } from '../format/traits';
 import { CaseFailure, type Failure } from './failure';
 import type { Model } from './model';
@@ -27,10 +26,9 @@ export async function checkWatches(
   isCalm: boolean,
   isKnown: (failure: Failure) => boolean,
 ): Promise<void> {
-  if (isCalm) await scene.sleep(SETTLE_MS);
   for (const watch of watches) {
     const failureOf = (): Failure | undefined => {
-      const other = isCalm ? failureOfCalmWatch(watch) : undefined;
+      const other = failureOfStream(watch, isCalm);
       const failure = failureOfWatch(watch, model);
       return failure?.isTimeout ? (other ?? failure) : (failure ?? other);
     };
@@ -56,10 +54,10 @@ export function failureOfWatch(watch: Watch, model: Model): Failure | undefined 
 }
 
 /**
- * Checks what holds only if nothing disturbs a watch, which a plan says with the step `check`.
- * @throws Undecided if its member was unavailable.
+ * Checks what needs no model. A stream must stay open only if nothing has disturbed it.
+ * @throws Undecided if its member was unavailable all the same.
  */
-function failureOfCalmWatch(watch: Watch): Failure | undefined {
+function failureOfStream(watch: Watch, isCalm: boolean): Failure | undefined {
   const { request, stream, start, id, marks, cancellation } = watch;
   const failed = (
     symptom: Symptom,
@@ -69,15 +67,18 @@ function failureOfCalmWatch(watch: Watch): Failure | undefined {
   ) => ({ kind, symptom, actual: `${describePlanned(request)}: ${actual}`, expected });
   if (request.value.mayEnd) return undefined;
   const error = stream.end?.error ?? cancellation?.reason;
-  if (stream.end?.code === 'unavailable' || reasonIn(error ?? '').reason === 'noLeader')
-    throw new Undecided(`a watch ended: ${error}`);
-  if (stream.end) return failed('stream-ended', `its stream ended (${error})`, 'it stays open');
+  const isUnavailable =
+    stream.end?.code === 'unavailable' || reasonIn(error ?? '').reason === 'noLeader';
+  if (isCalm && isUnavailable) throw new Undecided(`a watch ended: ${error}`);
+  if (isCalm && stream.end)
+    return failed('stream-ended', `its stream ended (${error})`, 'it stays open');
   const excess = stream.audit.failureOf(id);
   if (excess !== undefined) {
     const { actual, expected, kind, traits = [] } = excess;
     return { ...failed(`watch:${kind!.kind}`, actual, expected, kind), traits };
   }
-  const early = request.value.revision && marks.find(({ revision }) => revision < start - 1);
+  const early =
+    isCalm && request.value.revision && marks.find(({ revision }) => revision < start - 1);
   if (early) {
     const actual = `progress up to revision ${early.revision}`;
     return failed('early-progress', actual, `at least ${start - 1}`, findingKinds.wrongStart);
@@ -112,7 +113,14 @@ class Comparison {
   }
 
   failure(): Failure | undefined {
-    return this.wrongEvent() ?? this.wrongPrevious() ?? this.wrongProgress() ?? this.earlyEnd();
+    const { splitRevision } = this.watch;
+    const split = splitRevision && `revision ${splitRevision} in several responses`;
+    return (
+      this.wrongEvent() ??
+      this.wrongPrevious() ??
+      this.wrongProgress() ??
+      (split ? this.failed('split', split, 'one response') : this.earlyEnd())
+    );
   }
 
   /** Returns what a script must observe, unless the client has ended the watch. */
@@ -141,20 +149,23 @@ class Comparison {
 
   private wrongPrevious(): Failure | undefined {
     const { kv, got, watch } = this;
-    for (const [i, event] of watch.request.value.prevKv ? got.entries() : []) {
-      const { mod, key, create } = this.due[i]!.kv;
-      const before = kv.states[mod - 1]!.find((other) => other.key === key);
+    for (const [i, event] of got.entries()) {
+      const { mod } = this.due[i]!.kv;
+      // The API does not say which value precedes the second change of a key in one revision.
+      const isRepeated = kv.events[mod]!.filter((one) => one.kv.key === event.kv.key).length > 1;
+      const before = watch.request.value.prevKv ? this.due[i]!.prevKv : undefined;
       const mayBeGone = mod <= kv.compacted || this.model.options.limits.compactsItself;
-      if (before === undefined || create === mod || (event.prevKv === undefined && mayBeGone))
-        continue;
-      const [actual = 'missing', expected] = [event.prevKv, before].map(
-        (pair) => pair && withoutPadding(describeKv(objectOf(pair), true)),
+      if (isRepeated || (event.prevKv === undefined && mayBeGone)) continue;
+      // Kubernetes does not read the previous value of a creation.
+      if (before === undefined && this.model.options.isKubernetes) continue;
+      const [actual = 'missing', expected = 'missing'] = [event.prevKv, before].map(
+        (pair) => pair && withoutPadding(this.describe(pair)),
       );
       if (actual !== expected)
         return this.failed(
           'previous',
           `the value before ${this.list([event])} is ${actual}`,
-          expected!,
+          expected,
         );
     }
     return undefined;
@@ -177,10 +188,13 @@ class Comparison {
     const { kv, got, due } = this;
     const { cancellation, start, stream, isUnwatched } = this.watch;
     if (cancellation !== undefined) {
-      const mayBeCompacted = kv.compacted > start || this.model.options.limits.compactsItself;
-      if (cancellation.isCompacted && mayBeCompacted) return undefined;
+      const { compacted, reason } = cancellation;
+      const isPossible = compacted > start && compacted <= kv.compacted;
+      if (compacted !== 0 && (isPossible || this.model.options.limits.compactsItself))
+        return undefined;
       if (this.watch.request.value.mayEnd) return undefined;
-      const failure = this.failed('stalled', `cancelled (${cancellation.reason})`, 'it stays open');
+      const cause = compacted === 0 ? reason : `compacted up to revision ${compacted}`;
+      const failure = this.failed('stalled', `cancelled (${cause})`, 'it stays open');
       return { ...failure, symptom: 'watch-cancelled', needsRepeat: true };
     }
     if (stream.hasEnded || isUnwatched === true || got.length >= due.length) return undefined;
@@ -191,14 +205,20 @@ class Comparison {
     };
   }
 
-  private list(events: readonly OracleEvent[]): string {
+  private describe(kv: EtcdKeyValue): string {
     const { isKubernetes, ignores } = this.model.options;
-    const ignoresVersions = ignores?.includes('wrong-versions');
+    return describeKv(
+      isKubernetes || ignores?.includes('wrong-versions') ? objectOf(kv) : kv,
+      true,
+    );
+  }
+
+  private list(events: readonly OracleEvent[]): string {
     const texts = events
       .slice(-LISTED_MAX)
       .map(({ type, kv }) =>
         type === 'put'
-          ? `put ${describeKv(isKubernetes || ignoresVersions ? objectOf(kv) : kv, true)}`
+          ? `put ${this.describe(kv)}`
           : `delete ${quoted(kv.key)} (changed ${kv.mod})`,
       );
     if (events.length > LISTED_MAX) texts.unshift(counted(events.length - LISTED_MAX, 'event'));

@@ -13,12 +13,12 @@ import {
 import { op, mapFields } from '../../../src/history';
 import { pause } from '../../wait';
 import { WatchAudit } from './watchAudit';
-import type { Request, StepOf } from '../format/plan';
+import { FORGER, type Request, type StepOf } from '../format/plan';
 import { describePlanned } from '../format/traits';
 import type { Call } from './expected';
 import { Renewals } from './renewals';
 import { REQUEST_MS, type Scene } from './scene';
-import type { Reply } from './sender';
+import type { Reply } from './reply';
 
 type WatchRequest = Extract<Request, { f: 'watch' }>;
 
@@ -33,10 +33,12 @@ export interface Watch {
   /** Each progress notification, with the number of events that came before it. */
   readonly marks: { readonly revision: number; readonly count: number }[];
   /** Why the store cancelled the watch, unless the client had asked for that. */
-  cancellation?: { readonly reason: string; readonly isCompacted: boolean };
+  cancellation?: { readonly reason: string; readonly compacted: number };
   isUnwatched?: boolean;
   /** Whether the last response announced a further fragment. */
   isIncomplete?: boolean;
+  /** The first revision whose events came in several responses that were no fragments. */
+  splitRevision?: number;
 }
 
 interface Stream {
@@ -60,17 +62,18 @@ export class Watches implements Disposable {
   constructor(private readonly scene: Scene) {}
 
   /** Sends any request. If it is a watch, that stays open. */
-  async send({ request, user }: Call, member: number, timeoutMs: number): Promise<Reply> {
+  async send(call: Call, member: number, timeoutMs: number): Promise<Reply> {
+    const { request, user } = call;
     const { sender } = this.scene;
     if (request.f === 'renew') return this.renew(request, user, member, timeoutMs);
-    if (request.f !== 'watch') return sender.send({ request, user }, member, timeoutMs);
+    if (request.f !== 'watch') return sender.send(call, member, timeoutMs);
     let token: string | undefined;
     const create = (options: RequestOptions) => (
       (token = options.token),
       this.create(request, options)
     );
     const reply = await sender.sendAs(user, create, member, timeoutMs);
-    if (reply.type !== 'rejected' || !reply.isDenial) return reply;
+    if (reply.type !== 'rejected' || !reply.isDenial || user === FORGER) return reply;
     // A store may deny a watch whose token has expired, without naming that cause.
     const isValid = token === (await sender.validToken(user, member, REQUEST_MS));
     return isValid ? reply : { type: 'void', error: `${reply.error}, with an expired token` };
@@ -78,6 +81,12 @@ export class Watches implements Disposable {
 
   requestProgress(): void {
     for (const { call } of this.streams.values()) call.requestProgress();
+  }
+
+  /** Stops or resumes reading the streams with this name. Default: all streams. */
+  read(isReading: boolean, name?: string): void {
+    for (const stream of this.streams.values())
+      if (name === undefined || stream.name === name) stream.call[isReading ? 'resume' : 'pause']();
   }
 
   unwatch({ stream: name, id }: StepOf<'unwatch'>): void {
@@ -134,6 +143,7 @@ export class Watches implements Disposable {
     const { toStore, fromStore } = namespace;
     const value = isKubernetes ? await this.asKubernetesSends(request, options) : request.value;
     const stream = this.streamFor(options, request.value);
+    stream.call.resume();
     const sentMs = performance.now();
     const answered = new AbortController();
     const unanswered = { type: 'fail', code: 'unavailable', error: 'no response' } as const;
@@ -203,6 +213,10 @@ export class Watches implements Disposable {
     for (const watch of this.all) {
       const isAddressed = watch.stream === stream && [-1n, watch.id].includes(watchId);
       if (!isAddressed || watch.cancellation || watch.isUnwatched) continue;
+      const revisionOf = (at = 0n): number => fromStore.revision!(fromInt64(at));
+      const first = events[0] && revisionOf(events[0].kv?.modRevision);
+      if (first && first === watch.events.at(-1)?.kv.mod && !watch.isIncomplete)
+        watch.splitRevision ??= first;
       if (watchId === watch.id) watch.isIncomplete = response.fragment;
       for (const { type, kv, prevKv } of events) {
         const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
@@ -211,12 +225,10 @@ export class Watches implements Disposable {
           ...mapFields(pairs, fromStore),
         });
       }
-      if (canceled)
-        watch.cancellation = { reason: cancelReason, isCompacted: compactRevision > 0n };
-      else if (events.length === 0) {
-        const revision = fromStore.revision!(fromInt64(header?.revision ?? 0n));
-        watch.marks.push({ revision, count: watch.events.length });
-      }
+      const compacted = compactRevision > 0n ? revisionOf(compactRevision) : 0;
+      if (canceled) watch.cancellation = { reason: cancelReason, compacted };
+      else if (events.length === 0)
+        watch.marks.push({ revision: revisionOf(header?.revision), count: watch.events.length });
     }
   }
 }

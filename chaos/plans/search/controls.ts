@@ -28,7 +28,7 @@ import type { CaseResult } from '../run/caseResult';
 import type { Ground } from '../run/ground';
 import { runCase, type CaseOptions } from '../run/runCase';
 import type { Scene } from '../run/scene';
-import { isAnswer } from '../run/sender';
+import { isAnswer } from '../run/reply';
 import { observeOutage } from './outage';
 import { replayOnce, type Replayed } from './replay';
 

@@ -11,7 +11,7 @@ import { requestOf, type Plan, type Step } from '../format/plan';
 import type { Shown } from '../format/planFile';
 import { isEtcdRequest } from '../format/requestShapes';
 import { isUsual } from '../format/requestTraits';
-import type { Symptom } from '../format/symptoms';
+import { isSelfExplaining, type Symptom } from '../format/symptoms';
 import { featuresOfStep, traitsOfCluster, traitsOfStep } from '../format/traits';
 import type { Phase } from '../run/caseResult';
 import type { Failure } from '../run/failure';
@@ -68,6 +68,7 @@ const incidental: readonly FeatureName[] = [
   'contention',
   'repetition',
   'data',
+  'inspection',
   'flags',
   'load',
   'transactions',
@@ -102,13 +103,20 @@ export function optionsOf({ step, dependsOnRequest }: Failure): readonly string[
   return options.filter((option) => option !== 'txn' && option !== 'nested txn');
 }
 
+/** Whether every failure with this one's symptom is the same defect. */
+export function isNamedBySymptom({ crash, symptom }: Failure): boolean {
+  return crash !== undefined || isSelfExplaining(symptom);
+}
+
 export function needsOf({ failure, used }: Sighting): readonly string[] {
-  return [...ingredientsOf(used), ...optionsOf(failure)];
+  return isSelfExplaining(failure.symptom) ? [] : [...ingredientsOf(used), ...optionsOf(failure)];
 }
 
 /** Whether the defect can be the cause of a failure in a case that used these features. */
 export function explains(defect: Sighting, { failure, used }: Sighting): boolean {
   const { symptom, ignored, step: own } = defect.failure;
+  if (isSelfExplaining(symptom) || isSelfExplaining(failure.symptom))
+    return symptom === failure.symptom;
   const ofRequest: readonly FeatureName[] = own
     ? featuresOfStep(own).filter((name) => name !== 'nesting')
     : [];
@@ -144,6 +152,7 @@ function issuesOf({ proven }: Failure): string {
 
 /** Whether a wrong response leaves the state right, and is too common to be avoided. */
 function isIgnorable({ plan, failure: { symptom, step, reply, ignored } }: Defect): boolean {
+  if (isSelfExplaining(symptom)) return true;
   if (step === undefined || reply?.type !== 'served' || ignored !== undefined) return false;
   if (commonSymptoms.includes(symptom)) return true;
   const isWrite = step.f === 'put' || step.f === 'delete';

@@ -13,7 +13,14 @@ import type { Plan } from '../format/plan';
 import { parsePlan, writePlan, type Shown } from '../format/planFile';
 import type { Failure } from '../run/failure';
 import type { Ground } from '../run/ground';
-import { needsOf, withoutPlansOf, type Counterexample, type Defect, type Stored } from './defects';
+import {
+  isNamedBySymptom,
+  needsOf,
+  withoutPlansOf,
+  type Counterexample,
+  type Defect,
+  type Stored,
+} from './defects';
 import { replayOnce } from './replay';
 import { actionsOf, isSubset, isVariant, narrowedTo, otherForms, type Profile } from './variants';
 
@@ -96,7 +103,7 @@ export class Memory {
       const { runs, failures } = entry.defect.replays;
       const rest = withoutPlansOf(runs > 0 && failures === runs ? [entry.defect] : [], plan);
       const hasItsSteps = rest.steps.length < plan.steps.length;
-      if (failure.crash ?? failure.proven ?? hasItsSteps) return true;
+      if (isNamedBySymptom(failure) || failure.proven !== undefined || hasItsSteps) return true;
       // A plan that is not minimal has too many kinds of step to narrow a case down.
       if (!entry.defect.isMinimal) continue;
       const shows = { ...entry.shows, symptom: failure.symptom, phase: 'probes' } as const;
@@ -186,7 +193,7 @@ export class Memory {
     const { plan, failure, isMinimal, replays } = defect;
     const found = { plan, isMinimal, needs: needsOf(defect), isUnrepeated: isUnrepeated(replays) };
     const alike = await this.withSymptomOf(failure);
-    return alike.find((entry) => failure.crash !== undefined || isVariant(found, profileOf(entry)));
+    return alike.find((entry) => isNamedBySymptom(failure) || isVariant(found, profileOf(entry)));
   }
 
   /** A symptom names its request, so one defect has another inside a transaction. */

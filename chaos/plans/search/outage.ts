@@ -6,7 +6,7 @@ import { TargetError } from '../../target';
 import { hasLostPort } from '../../targets/exitReason';
 import { pause, waitUntil, WaitTimeout } from '../../wait';
 import type { Scene } from '../run/scene';
-import { isAnswer } from '../run/sender';
+import { isAnswer } from '../run/reply';
 
 /** A state that is not reached in this time stays unknown. */
 const LIMIT_MS = 10_000;

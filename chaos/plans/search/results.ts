@@ -19,12 +19,12 @@ import { INCIDENTAL } from '../../../reports/diagnosis/upstreamIssue';
 import { counted, listed } from '../../../src/basics/words';
 import { crashFinding, panicFields } from '../../checks/crash';
 import type { Scope } from '../draw/drawPlan';
-import { featureNames, features } from '../draw/features';
+import { featureNames } from '../draw/features';
 import { hasFault, type Step } from '../format/plan';
 import { planText, type Shown } from '../format/planFile';
 import { needsRoot } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
-import { phraseOf } from '../format/symptoms';
+import { isSelfExplaining, phraseOf } from '../format/symptoms';
 import {
   causesOfServing,
   describePlanned,
@@ -179,7 +179,8 @@ export function findingOfDefect(defect: Defect): Finding {
     return crashFinding(crash, 'explore', isAccepted ? untriggered : details);
   const needs = replays.failures === 0 ? [] : needsOf(defect);
   const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
-  const words = [...subject, ...needs];
+  const form = sent && isSelfExplaining(symptom) ? [phraseOf(symptom)] : [];
+  const words = [...form, ...subject, ...needs];
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
   return findingOf(kind, {
     ...(isUnproven ? untriggered : details),
@@ -191,30 +192,17 @@ export function findingOfDefect(defect: Defect): Finding {
   });
 }
 
-/** Returns the pairs of features that a case could have combined, and those that none did. */
-function pairsOf(
-  { coverage }: Search,
-  scope: Scope,
-): { readonly count: number; readonly missing: readonly string[] } {
-  const together = [...scope.features.values()];
-  const pairs = featureNames.flatMap((a, i) =>
-    featureNames
-      .slice(i + 1)
-      .filter((b) => together.some((names) => names.includes(a) && names.includes(b)))
-      .filter((b) => features[b].excludes !== a)
-      .map((b) => [a, b] as const),
-  );
-  const missing = pairs.filter(([a, b]) => !coverage.some((used) => used.has(a) && used.has(b)));
-  return { count: pairs.length, missing: missing.map((pair) => pair.join(' with ')) };
-}
-
 function evidenceOf(search: Search, scope: Scope): Evidence {
   const { totals, doubts } = search;
-  const { count, missing } = pairsOf(search, scope);
+  const coveredCount = (isOrdered: boolean): number => {
+    const { count, missing } = search.coverage.pairs(scope, isOrdered);
+    return count - missing.length;
+  };
+  const pairs = { 'pairs of features': coveredCount(false), 'ordered pairs': coveredCount(true) };
   const counts = {
     cases: totals.cases,
     'compared responses': totals.compared,
-    ...(count > 0 && { 'pairs of features': count - missing.length }),
+    ...(pairs['ordered pairs'] > 0 && pairs),
     ...(doubts.length > 0 && { 'inconclusive cases': doubts.length }),
   };
   return { operations: totals.answered, counts };
@@ -274,14 +262,13 @@ export function resultsOf(
 }
 
 /** Says which pairs of features and faults were covered, and which features the target lacks. */
-export function notesOf(search: Search, scope: Scope): readonly string[] {
-  const { count, missing } = pairsOf(search, scope);
+export function notesOf({ coverage, doubts, totals }: Search, scope: Scope): readonly string[] {
+  const { count, missing } = coverage.pairs(scope, true);
   const possible = new Set([...scope.features.values()].flat());
   const absent = featureNames.filter((name) => !possible.has(name));
-  const pairs = `${count} pairs of ${possible.size} features and faults`;
-  const covered = `${count - missing.length} of the ${pairs}`;
+  const pairs = `${groupDigits(count)} ordered pairs of ${possible.size} features and faults`;
+  const covered = `${groupDigits(count - missing.length)} of the ${pairs}`;
   const rest = missing.length === 0 ? '' : `; more --minutes would add ${listed(missing, 3)}`;
-  const { doubts, totals } = search;
   return [
     `explore: ${groupDigits(totals.cases)} cases covered ${covered}${rest}`,
     ...(absent.length > 0 ? [`explore: not drawn on this target: ${listed(absent)}`] : []),
@@ -289,15 +276,6 @@ export function notesOf(search: Search, scope: Scope): readonly string[] {
       ? [`explore: ${counted(doubts.length, 'case')} had no verdict; see explore/inconclusive.txt`]
       : []),
   ];
-}
-
-/** Returns how many cases combined each two features, as a table with tabs. */
-export function coverageTable({ coverage }: Search): string {
-  const rows = featureNames.map((a) => [
-    a,
-    ...featureNames.map((b) => coverage.filter((used) => used.has(a) && used.has(b)).length),
-  ]);
-  return [['cases', ...featureNames], ...rows].map((row) => `${row.join('\t')}\n`).join('');
 }
 
 /** Returns the steps of each case that had no verdict, and the reason. */

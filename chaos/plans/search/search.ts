@@ -10,12 +10,14 @@ import type { Turn } from '../../schedule/job';
 import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
 import { hasFault, type Plan } from '../format/plan';
+import { isSelfExplaining } from '../format/symptoms';
 import { planAsRun, type CaseResult } from '../run/caseResult';
 
 import type { Failure } from '../run/failure';
 import type { Ground, RunOptions } from '../run/ground';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { Backlog, type Waiting } from './backlog';
+import { Coverage } from './coverage';
 import {
   avoiding,
   withoutPlansOf,
@@ -66,6 +68,8 @@ const usualBudget: Budget = { members: 300, ms: 240_000 };
 const noReplays = { runs: 0, failures: 0 };
 /** One case in this many keeps the steps of known defects, which may hide other ones. */
 const UNFILTERED_EVERY = 8;
+/** One case in this many is derived from a stored plan. */
+const DERIVED_EVERY = 9;
 /** The search gives up once this many cases, and half of all, have had no verdict. */
 const DOUBTS_MAX = 12;
 /** A failure that looks like a known defect is shrunk all the same at these sightings of it. */
@@ -79,10 +83,12 @@ export function drawing(
   plans: fc.Arbitrary<Plan>,
   random: Random,
   flaws: () => readonly Flaw[] = () => [],
+  derived?: fc.Arbitrary<Plan>,
 ): Choose {
   return (number, known) => {
     const seed = random.stream(String(number)).integer(2 ** 31);
-    const plan = fc.sample(plans, { seed, numRuns: 1 })[0]!;
+    const source = (number % DERIVED_EVERY === 0 && derived) || plans;
+    const plan = fc.sample(source, { seed, numRuns: 1 })[0]!;
     if (number % UNFILTERED_EVERY === 0) return { plan };
     return { plan: avoiding(known, withoutPlansOf(flaws(), plan)) };
   };
@@ -93,8 +99,8 @@ export class Search {
   /** The cases that ended without a verdict. */
   readonly doubts: { readonly reason: string; readonly lines: readonly string[] }[] = [];
   readonly totals = { cases: 0, answered: 0, compared: 0, denied: 0, attempts: 0, faults: 0 };
-  /** The features of each case that reached a verdict. */
-  readonly coverage: ReadonlySet<FeatureName>[] = [];
+  /** Counts only the cases that reached a verdict. */
+  readonly coverage = new Coverage();
   readonly controls = new Map<Defect, Controls>();
   /** How many of the doubts are failures that had to recur, and did not. */
   unrepeatedCount = 0;
@@ -257,7 +263,7 @@ export class Search {
     if (doubt !== undefined) this.doubts.push({ reason: doubt, lines });
     else {
       this.totals.cases += 1;
-      this.coverage.push(used);
+      this.coverage.add(steps.slice(0, stepCount), used);
     }
     this.options.onProgress?.();
   }
@@ -288,7 +294,8 @@ export class Search {
   ): Promise<Replayed> {
     const isKnown: RunOptions['isKnown'] = (failure) =>
       failure.symptom !== symptom &&
-      (this.options.isSought?.(failure) === false ||
+      (isSelfExplaining(failure.symptom) ||
+        this.options.isSought?.(failure) === false ||
         this.options.memory?.resembles(failure) === true ||
         this.defects.some((one) => one.failure.symptom === failure.symptom));
     this.totals.attempts += 1;

@@ -22,7 +22,13 @@ import { simplerSteps, withoutOneOf, type StepLimits } from './simplerSteps';
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
 
-const needsPeers: readonly Step['f'][] = ['partition', 'lead', 'damage', ...membershipChanges];
+const needsPeers: readonly Step['f'][] = [
+  'partition',
+  'lead',
+  'damage',
+  'tamper',
+  ...membershipChanges,
+];
 
 export interface ShrinkLimits extends Pick<StepLimits, 'keepsRequests'> {
   /** The numbers of members that the target allows. */

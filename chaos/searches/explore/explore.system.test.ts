@@ -3,16 +3,18 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { withProgram } from '../../../src/client/testing/withProgram';
 import { op } from '../../../src/history';
 import { storedBy, versionsWith } from '../../../properties/stored/testing/versions';
 import type { MakeCluster } from '../../stage';
 import { makeTarget } from '../../targets/makeTarget';
 import { clusterWithDefect, type PlantedDefect } from '../../suite/testing/plants';
 import { featureNames } from '../../plans/draw/features';
-import { offeredFlags } from '../../plans/format/flags';
+import { offeredFlags, respelled } from '../../plans/format/flags';
 import type { Plan } from '../../plans/format/plan';
 import { readPlan } from '../../plans/format/planFile';
 import { access } from '../../plans/draw/requests';
+import type { Failure } from '../../plans/run/failure';
 import { Ground } from '../../plans/run/ground';
 import { runControls } from '../../plans/search/controls';
 
@@ -66,6 +68,53 @@ it.each(versionsWith('plan.json').filter((version) => version !== 'c5da816a'))(
     expect(counts.denied).toBeGreaterThan(0);
   },
 );
+
+it('the reference passes the plan with the steps that test safeguards', async () => {
+  const { failure, doubt, lines } = await run(
+    readPlan(storedBy(versionsWith('safeguards.json')[0]!, 'safeguards.json')),
+    reference,
+  );
+  expect({ failure, doubt }).toEqual({});
+  expect(lines.join('\n')).toMatch(/alter the value of "marked" at m\d in (?!no file)/);
+});
+
+withProgram(describe, 'etcd', ['--version'])('etcd', () => {
+  const etcd: MakeCluster = (directory, options) =>
+    makeTarget({ kind: 'etcd', runtime: 'process' }, directory, options);
+
+  it('serves the model through its gateway', async () => {
+    const requests = [
+      op.put('a\udcff', '1', { lease: '1' }),
+      op.txn({
+        compare: [op.compare('a', 'version', 0)],
+        success: [op.txn({ success: [op.range('a', { end: 'b' })] })],
+      }),
+      op.delete('a', { end: 'b', prevKv: true }),
+      op.range('a', { revision: 99 }),
+    ];
+    const steps = requests.map((request) => ({ ...request, via: 'gateway' }) as const);
+    const { failure, doubt, lines } = await run({ cluster: { members: 1 }, steps }, etcd);
+    expect({ failure, doubt }).toEqual({});
+    expect(lines.at(-1)).toMatch(/via gateway.*rejected.*future revision/);
+  });
+
+  it.each([
+    [[], 'safeguard:silent periodic corruption check'],
+    [['--experimental-corrupt-check-time=1s'], undefined],
+  ])('with %j, an altered value ends in the symptom %s', async (flags, symptom) => {
+    // The plan expects the check either way, as it would of a store whose check is broken.
+    const withFlags: MakeCluster = async (directory, options) => {
+      const offered = offeredFlags((await etcd(directory, {})).flagChoices!());
+      const own = flags.map((flag) => respelled(flag, offered)!);
+      return etcd(directory, { ...options, flags: ['--strict-reconfig-check=false', ...own] });
+    };
+    const cluster = { members: 3, flags: ['--corrupt-check-time=1s'] };
+    const isKnown = (failure: Failure) => failure.kind.category === 'api';
+    const plan = { cluster, steps: [{ f: 'tamper', member: 1 }] } as const;
+    const { failure, doubt } = await groundOf(withFlags).run(plan, { isKnown, lastPhase: 'steps' });
+    expect([failure?.symptom, doubt]).toEqual([symptom, undefined]);
+  });
+});
 
 describe('faults of steps', () => {
   if (process.platform !== 'linux') return it.todo('skipped: the gate on file calls needs Linux');
@@ -127,6 +176,11 @@ const flag = (name: string) => `process.argv[process.argv.indexOf('${name}') + 1
 const ifRestarted = `const [fs, file] = [require('node:fs'), ${flag('--data-dir')} + '.pid'];
   if (!fs.existsSync(file)) fs.writeFileSync(file, String(process.pid));
   if (fs.readFileSync(file, 'utf8') !== String(process.pid))`;
+const ofHealth = (first: string): PlantedDefect => {
+  return { module: 'server/metrics/health', className: '', method: 'checkHealth', first };
+};
+const noSpace = { f: 'alarmRaise', value: { alarm: 'NOSPACE' } } as const;
+const inspect = { f: 'inspect' } as const;
 const put = op.put('a', '1');
 const grant = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 600 } } as const;
 const permission = { access: 'read', key: 'a', rangeEnd: '' } as const;
@@ -212,7 +266,11 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
       { f: 'alarmRaise', value: { alarm: 'CORRUPT' } },
       ...[0, 1, 2].map((member) => ({ f: 'defragment', member }) as const),
     ],
-    ofBackend('defragment', `if (${flag('--name')} === 'm2') throw new Error('not here');`),
+    ofBackend(
+      'defragment',
+      `if (${flag('--name')} === 'm2')
+      throw require(path + '/../../../kv/kvErrors.js').kvErrors.corrupt();`,
+    ),
   ],
   [
     /^uneven-change:from-voter-to-removed$/,
@@ -226,6 +284,60 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
         return remove.call(this.membership, id);
       };
       const isFirst = () => require('node:fs').mkdirSync(__filename + '.d', { recursive: true });`,
+    ),
+  ],
+  [
+    /^field:Status.errors$/,
+    1,
+    [noSpace, inspect],
+    ofBackend('status', 'return { ...right.call(this), errors: [] };'),
+  ],
+  [/^safeguard:silent \/health$/, 1, [noSpace, inspect], ofHealth("return { health: 'true' };")],
+  [/^safeguard:noisy \/health$/, 1, [inspect], ofHealth("return { health: 'false' };")],
+  [
+    /^safeguard:silent \/health$/,
+    3,
+    [{ f: 'kill', member: 1 }, { f: 'kill', member: 2 }, inspect],
+    ofHealth("return { health: 'true' };"),
+  ],
+  [
+    /^safeguard:constant hash$/,
+    1,
+    [put, put, inspect],
+    { ...applying('return { ...right.apply(this, given), hash: 1 };'), method: 'hashKv' },
+  ],
+  [
+    /^safeguard:promote a voter$/,
+    1,
+    [{ f: 'unsafeChanges' }],
+    {
+      module: 'server/assembly/membershipOperations',
+      className: 'MembershipOperations',
+      method: 'promote',
+      first: 'if (given[0] !== 0x1234n) return Promise.resolve([]);',
+    },
+  ],
+  [
+    /^hang:put$/,
+    1,
+    [put],
+    ofBackend(
+      'propose',
+      "if (given[0].kind === 'put' && (this.puts = (this.puts ?? 0) + 1) === 1) return new Promise(() => {});",
+    ),
+  ],
+  [
+    /^endless-stop$/,
+    1,
+    [{ f: 'stop' }],
+    ofBackend('stop', 'for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);'),
+  ],
+  [
+    /^wrong-leases$/,
+    1,
+    [{ f: 'manyLeases', count: 6 }],
+    applying(
+      "if (command.kind === 'leaseGrant' && command.id === 1000001n) command.ttlSeconds = 600;",
     ),
   ],
 ])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {

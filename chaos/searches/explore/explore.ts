@@ -13,6 +13,7 @@ import type { Turn } from '../../schedule/job';
 import type { Stage, TestContext } from '../../stage';
 import { unlessAborted } from '../../wait';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
+import { derivedPlans } from '../../plans/draw/derive';
 import { plans } from '../../plans/draw/drawPlan';
 import { fitted } from '../../plans/format/fit';
 import { readPlan } from '../../plans/format/planFile';
@@ -21,7 +22,6 @@ import type { Flaw } from '../../plans/search/defects';
 import { Memory } from '../../plans/search/memory';
 import {
   controlsOf,
-  coverageTable,
   doubtsText,
   findingOfDefect,
   notesOf,
@@ -78,14 +78,20 @@ async function explore(
   const { scope, directory, signal } = opened;
   await using ground = opened.ground;
   const { planFile } = context;
-  const { plans: stored = [], crashes = [], accepted, onReplays } = context.earlier ?? {};
+  const { plans: stored = [], crashes = [], accepted, isBlind, onReplays } = context.earlier ?? {};
   const { target } = stage.target.description;
   const own = stored.filter((one) => (one.target ?? target) === target);
   const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal });
+  const derived = isBlind
+    ? undefined
+    : derivedPlans(
+        memory.entries.map(({ plan }) => plan),
+        scope,
+      );
   const search: Search = new Search({
     ground,
     memory,
-    choose: drawing(plans(scope), stage.random, work.flaws),
+    choose: drawing(plans(scope), stage.random, work.flaws, derived),
     turn: work.turn,
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
@@ -114,10 +120,7 @@ async function explore(
     await search.run();
     onReplays?.(memory.replays);
     stage.notes.push(...notesOf(search, scope));
-    await mkdir(directory, { recursive: true });
-    await writeFile(join(directory, 'coverage.tsv'), coverageTable(search));
-    if (search.doubts.length > 0)
-      await writeFile(join(directory, 'inconclusive.txt'), doubtsText(search));
+    await writeRecords(search, directory);
   }
   if (search.totals.faults > 0) stage.faults.countUnrecorded('planned fault', search.totals.faults);
   const stopReason = opened.stopReason();
@@ -128,6 +131,13 @@ async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
+}
+
+async function writeRecords(search: Search, directory: string): Promise<void> {
+  await mkdir(directory, { recursive: true });
+  await writeFile(join(directory, 'coverage.tsv'), search.coverage.table());
+  if (search.doubts.length > 0)
+    await writeFile(join(directory, 'inconclusive.txt'), doubtsText(search));
 }
 
 /** While other parts wait for CPU time, the cases leave most of it to them. */

@@ -18,7 +18,7 @@ import { kinds } from '../../plans/format/kinds';
 import { isFault, isRequest, requestOf, type Step } from '../../plans/format/plan';
 import { featuresOf } from '../../plans/format/requestFeatures';
 import { isUsual, traitsOf, type Traits } from '../../plans/format/requestTraits';
-import { phraseOf, type Symptom } from '../../plans/format/symptoms';
+import { phraseOf, selfExplaining, type Symptom } from '../../plans/format/symptoms';
 import { describePlanned } from '../../plans/format/traits';
 import type { Defect } from '../../plans/search/defects';
 import { triggerOf } from '../../plans/search/results';
@@ -32,6 +32,7 @@ const namesOfSymptoms: Partial<Record<Symptom, string>> = {
   'keys-only-lease:range': 'lease of a keys-only range',
   'keys-only-lease:txn': 'lease of a keys-only range',
   'wrong-response:leaseGrant': 'id of a granted lease',
+  ...selfExplaining,
 };
 const responseKinds: readonly FindingKind[] = [
   kinds.wrongResponse,

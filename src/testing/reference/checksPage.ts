@@ -14,7 +14,12 @@ import {
   workloads,
   type Scenario,
 } from '../../../chaos';
-import { exemptions } from '../../../chaos/plans/run/exemptions';
+import { allowed, exemptionSources, reportedElsewhere } from '../../../chaos/plans/run/exemptions';
+import {
+  innerFields,
+  responseFields,
+  type FieldCheck,
+} from '../../../chaos/plans/run/responseFields';
 import { catalogue } from '../../../models/rules/catalogue';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
@@ -123,19 +128,47 @@ function ruleBlocks(): readonly string[] {
     '### Request checks',
     '`crucible verify` also sends random and malformed requests, separately from the workloads.',
     checkTable(requestChecks()),
-    'The request checks and `crucible validate` report every difference from etcd except these.',
-    exemptionTable(),
+    ...exemptionBlocks(),
+    ...fieldBlocks(),
   ];
 }
 
-function exemptionTable(): string {
-  const rows = exemptions.map((entry) => [
-    entry.difference,
-    'reportedBy' in entry
-      ? `Reported by ${code(entry.reportedBy)} instead`
-      : `[${entry.source}](${entry.url}): ${entry.basis}`,
-  ]);
-  return table(['Difference', 'Why it is accepted'], rows);
+function exemptionBlocks(): readonly string[] {
+  const rows = Object.entries(exemptionSources).flatMap(([name, url]) =>
+    allowed[name as keyof typeof allowed].map((text) => [text, `[${name}](${url})`]),
+  );
+  return [
+    '### Accepted differences',
+    "The checks follow etcd's documentation, also where etcd does not. They accept more than one " +
+      'behaviour only where these pages allow that, or are silent.',
+    table(['Difference', 'Page'], rows),
+    'Some tests pass over a difference that another one reports.',
+    table(
+      ['Difference', 'Reported by'],
+      Object.entries(reportedElsewhere).map(([text, check]) => [text, code(check)]),
+    ),
+  ];
+}
+
+function fieldBlocks(): readonly string[] {
+  const describe = (check: FieldCheck): string => {
+    if ('by' in check) return `Checked by ${check.by}`;
+    return 'must' in check ? `Must be ${check.must}` : `**Not checked**: ${check.unchecked}`;
+  };
+  const rows = Object.entries({ ...responseFields, ...innerFields }).flatMap(([name, checks]) => {
+    const fields = Object.entries(checks as Record<string, FieldCheck>);
+    return [...groupBy(fields, ([, check]) => describe(check))].map(([text, same]) => [
+      code(capitalized(name)),
+      same.map(([field]) => code(field)).join(', '),
+      text,
+    ]);
+  });
+  return [
+    '### Fields of responses',
+    '`explore` checks every field of every response as follows. With `--profile kubernetes` ' +
+      'and on a live cluster, only the model applies.',
+    table(['Response or message', 'Fields', 'Check'], rows),
+  ];
 }
 
 function modelBlocks(): readonly string[] {

@@ -1,0 +1,53 @@
+/** Many leases at once. They have no keys, so their expiry adds no revision for the model. */
+import { findingKinds } from '../../../models';
+import { LeaseService } from '../../../src/api';
+import { FIRST_BULK_LEASE, LONG_TTL_SECONDS } from '../format/plan';
+import type { Scene } from './scene';
+
+const CLIENTS = 8;
+/** The TTLs differ, so that the order of expiry is not that of the grants. */
+const ttlsSeconds = [LONG_TTL_SECONDS, 3, 2 * LONG_TTL_SECONDS, 1, LONG_TTL_SECONDS, 2];
+
+export class BulkLeases {
+  /** Whether each acknowledged lease outlasts the case. */
+  private readonly granted = new Map<bigint, boolean>();
+  private count = 0;
+
+  constructor(private readonly scene: Scene) {}
+
+  async grant(count: number, members: readonly number[]): Promise<void> {
+    const end = this.count + count;
+    this.scene.lines.push(`${CLIENTS} other clients ask for ${count} leases`);
+    const grantAt = async (member: number): Promise<void> => {
+      while (this.count < end) {
+        const TTL = BigInt(ttlsSeconds[this.count % ttlsSeconds.length]!);
+        const ID = FIRST_BULK_LEASE + BigInt(this.count++);
+        const reply = await this.scene.call(member, LeaseService.leaseGrant, { ID, TTL });
+        if (reply.type !== 'served') return;
+        this.granted.set(ID, TTL >= LONG_TTL_SECONDS);
+      }
+    };
+    await Promise.all(
+      Array.from({ length: CLIENTS }, (_, i) => grantAt(members[i % members.length]!)),
+    );
+  }
+
+  /** Ends the case unless each member comes to list exactly the leases with a long TTL. */
+  async assertExpired(members: readonly number[]): Promise<void> {
+    const { scene, granted } = this;
+    const expected = 'only the leases whose TTL has not elapsed';
+    const failure = { kind: findingKinds.noExpiry, symptom: 'wrong-leases', expected } as const;
+    for (const member of granted.size > 0 ? members : []) {
+      await scene.expect(failure, async () => {
+        const list = await scene.call(member, LeaseService.leaseLeases, {});
+        if (list.type !== 'served') return list.error;
+        const listed = new Set(list.value.leases.map(({ ID }) => ID));
+        const wrong = [...granted].find(([id, lasts]) => listed.has(id) !== lasts);
+        if (wrong === undefined) return undefined;
+        const [id, lasts] = wrong;
+        Object.assign(failure, { kind: findingKinds[lasts ? 'earlyExpiry' : 'noExpiry'] });
+        return `${scene.names[member]} ${lasts ? 'lacks' : 'still lists'} lease ${id}`;
+      });
+    }
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * Applies the invariants of `responseFields.ts` to every call of a case, and checks its header and
+ * its status code. This needs no model, so it also covers raw calls and the runner's own requests.
+ */
+import { describeFields } from '../../../models/etcd/etcdDescribe';
+import type { ResponseHeader } from '../../../src/api';
+import { capitalized, shortened } from '../../../src/basics/words';
+import { plainMessage } from '../../../src/client';
+import type { WireTap } from '../../../src/client/wireTap';
+import { kinds } from '../format/kinds';
+import type { Failure } from './failure';
+import {
+  responseFields,
+  rpcDefinitions,
+  type CallFacts,
+  type FieldCheck,
+  type RpcName,
+} from './responseFields';
+
+interface Message {
+  readonly header?: ResponseHeader | undefined;
+  readonly rangeResponse?: Message;
+  readonly ID?: bigint;
+  readonly TTL?: bigint;
+}
+
+interface LeaseRecord {
+  readonly ttls: bigint[];
+  /** How many grants have neither a response nor a certain rejection. */
+  openGrants: number;
+  renewedMs: number;
+}
+
+const TEXT_LENGTH_MAX = 300;
+const rpcsByPath = new Map(
+  Object.entries(rpcDefinitions).map(([name, { path }]) => [path as string, name as RpcName]),
+);
+
+function describe(message: unknown, omitted: readonly string[] = []): string {
+  const fields = plainMessage(message, ['password', 'token', 'blob', ...omitted]);
+  return shortened(describeFields(fields, true), TEXT_LENGTH_MAX);
+}
+
+export function wrongField(name: string, actual: string, expected: string): Failure {
+  const kind = { ...kinds.wrongField, failureTitle: `${kinds.wrongField.failureTitle} (${name})` };
+  return { kind, symptom: `field:${name}`, actual, expected };
+}
+
+/** Returns a failure for each field of a response that breaks its invariant. */
+export function wrongFieldsOf(
+  rpc: RpcName,
+  response: object,
+  facts: CallFacts<object, object>,
+): readonly Failure[] {
+  const checks = (responseFields as Partial<Record<RpcName, object>>)[rpc] ?? {};
+  return Object.entries(checks).flatMap(([field, check]: [string, FieldCheck<object, object>]) => {
+    if (!('holds' in check) || check.holds(response, facts)) return [];
+    const actual = `${rpc} ${describe(facts.request)} -> ${describe(response, ['header'])}`;
+    return wrongField(`${capitalized(rpc)}.${field}`, actual, `${field}: ${check.must}`);
+  });
+}
+
+export class WireAudit {
+  /** The first failure with each symptom. */
+  readonly failures = new Map<string, Failure>();
+  private readonly memberIds = new Map<string, bigint>();
+  private clusterId: bigint | undefined;
+  private readonly leases = new Map<bigint | undefined, LeaseRecord>();
+
+  /** Members that are about to start without their data get new ids. */
+  forgetIds(): void {
+    this.memberIds.clear();
+    this.clusterId = undefined;
+  }
+
+  readonly tap: WireTap = ({ endpoint, path }) => {
+    const rpc = rpcsByPath.get(path)!;
+    const service = /(\w+)\/\w+$/.exec(path)![1]!;
+    let request: Message = {};
+    let previous: Message | undefined;
+    let [sentMs, renewedMs] = [0, -Infinity];
+    return {
+      onRequest: (message) => {
+        request = message as Message;
+        sentMs = performance.now();
+        if (request.ID && service === 'Lease') renewedMs = this.leaseOf(request.ID).renewedMs;
+        if (rpc === 'leaseGrant') this.leaseOf(request.ID).openGrants += 1;
+      },
+      onResponse: (message) => {
+        const response = message as Message;
+        const record = this.leases.get(request.ID);
+        const ttls = record?.openGrants === 0 && record.ttls.length > 0 ? record.ttls : undefined;
+        const lease = { ttls, ageSeconds: (performance.now() - renewedMs) / 1_000 };
+        // Only one message of a chunked response needs a header.
+        const isChunk = rpc === 'rangeStream' || (rpc === 'snapshot' && previous !== undefined);
+        const { header } = response.rangeResponse ?? response;
+        if (header || !isChunk) this.checkHeader(service, rpc, endpoint, header);
+        for (const failure of wrongFieldsOf(rpc, response, { request, previous, lease }))
+          this.add(failure);
+        if (rpc === 'leaseGrant') this.leaseOf(response.ID).ttls.push(response.TTL!);
+        if (rpc === 'leaseGrant' || (rpc === 'leaseKeepAlive' && response.TTL! > 0n))
+          this.leaseOf(response.ID).renewedMs = sentMs;
+        previous = response;
+      },
+      onEnd: (error) => {
+        if (rpc === 'leaseGrant' && error?.type !== 'info')
+          this.leaseOf(request.ID).openGrants -= 1;
+        if (!error?.lacksCode) return;
+        const actual = `${rpc} ${describe(request)} -> unknown: ${error.error}`;
+        this.add(wrongField(`${service}.code`, actual, `the status code ${error.code}`));
+      },
+    };
+  };
+
+  private leaseOf(id: bigint | undefined): LeaseRecord {
+    if (!this.leases.has(id))
+      this.leases.set(id, { ttls: [], openGrants: 0, renewedMs: -Infinity });
+    return this.leases.get(id)!;
+  }
+
+  private checkHeader(
+    service: string,
+    rpc: string,
+    endpoint: string,
+    header?: ResponseHeader,
+  ): void {
+    // A store that lacks these fields in its reads lacks them everywhere, which is one defect.
+    if (this.failures.has('field:KV.header')) return;
+    const { clusterId = 0n, memberId = 0n, raftTerm = 0n } = header ?? {};
+    const actual = `${rpc} -> ${header ? `the header ${describe(header)}` : 'no header'}`;
+    // A new member may report its status before it has heard of any term.
+    if (!clusterId || !memberId || (!raftTerm && rpc !== 'status'))
+      return this.add(
+        wrongField(`${service}.header`, actual, 'a cluster id, a member id and a term'),
+      );
+    const known = {
+      clusterId: (this.clusterId ??= clusterId),
+      memberId: this.memberIds.get(endpoint) ?? memberId,
+    };
+    this.memberIds.set(endpoint, known.memberId);
+    if (known.clusterId !== clusterId || known.memberId !== memberId)
+      this.add(wrongField(`${service}.ids`, actual, `as before, ${describe(known)}`));
+  }
+
+  private add(failure: Failure): void {
+    if (!this.failures.has(failure.symptom)) this.failures.set(failure.symptom, failure);
+  }
+}
