@@ -23,8 +23,8 @@ export function otherSide(side: Side): Side {
 export interface Build {
   readonly report: TargetReport;
   readonly scope: Scope;
-  /** Returns a runner of plans that stops at this signal. */
-  readonly groundUntil: (signal: AbortSignal) => Ground;
+  /** Returns a runner of plans that stops at this signal. It may run a variant of the build. */
+  readonly groundUntil: (signal: AbortSignal, variant?: TargetChoice) => Ground;
 }
 
 export interface BuildOptions {
@@ -38,8 +38,10 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
   const { directory, signal } = options;
   // Every run on this build adds listeners to the signals.
   setMaxListeners(0, signal);
-  const makeCluster: MakeCluster = (place, cluster) =>
-    makeTarget(withoutUsers(choice), place, cluster, signal);
+  const makerOf =
+    (target: TargetChoice): MakeCluster =>
+    (place, cluster) =>
+      makeTarget(withoutUsers(target), place, cluster, signal);
   let report: TargetReport | undefined;
   const run = await runTest(
     {
@@ -51,7 +53,12 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
       tags: ['kubernetes'],
       run: survey,
     },
-    { ...options, makeCluster, seed: '', onTarget: (started) => (report = started) },
+    {
+      ...options,
+      makeCluster: makerOf(choice),
+      seed: '',
+      onTarget: (started) => (report = started),
+    },
   );
   if (run.stop !== undefined) throw run.stop.error;
   const { scope, ...store } = run.result;
@@ -60,10 +67,16 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
   return {
     report: report ?? { name, how, memberCount },
     scope,
-    groundUntil: (stop) => {
+    groundUntil: (stop, variant = choice) => {
       setMaxListeners(0, stop);
       const place = { directory: join(directory, String(++groundCount)), signal: stop };
-      return new Ground({ ...store, ...scope, ...place, makeCluster, live: undefined });
+      return new Ground({
+        ...store,
+        ...scope,
+        ...place,
+        makeCluster: makerOf(variant),
+        live: undefined,
+      });
     },
   };
 }

@@ -88,6 +88,7 @@ withProgram(describe, 'etcd', ['--version'])("behind etcd's gRPC proxy", () => {
       code: 'notFound',
       error: 'etcdserver: requested lease not found',
       reason: 'leaseNotFound',
+      lacksCode: true,
     });
   });
 });

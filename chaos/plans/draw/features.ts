@@ -229,7 +229,11 @@ export const features = tableOf({
   users: {
     cost: 'low',
     sample: { f: 'userList' },
-    steps: () => some(fc.oneof(drawn.grants, drawn.accessRequests), 2),
+    steps: () =>
+      weighted(
+        [5, some(fc.oneof(drawn.grants, drawn.accessRequests), 2)],
+        [1, drawn.revokedGrants],
+      ),
   },
   maintenance: {
     cost: 'low',

@@ -165,6 +165,15 @@ export const grants: Requests = fc
   .tuple(userNames, permission)
   .map(([role, granted]) => access({ change: 'grantPermission', role, permission: granted }));
 
+/** A permission can be revoked only by its exact range, which two draws seldom share. */
+export const revokedGrants: fc.Arbitrary<readonly Request[]> = fc
+  .record({ role: userNames, permission })
+  .map((fields) =>
+    (['grantPermission', 'revokePermission'] as const).map((change) =>
+      access({ change, ...fields }),
+    ),
+  );
+
 const anyNames = weighted([4, userNames], [1, fc.constant(NOBODY)]);
 
 export const accessRequests: Requests = fc

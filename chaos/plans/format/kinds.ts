@@ -54,17 +54,17 @@ export const kinds = {
   },
   wrongResponse: {
     kind: 'wrong-response',
-    failureTitle: 'A response differed from that of etcd',
+    failureTitle: 'A response differed from what etcd documents',
     category: 'api',
   },
   accepted: {
     kind: 'wrongly-accepted',
-    failureTitle: 'The store accepted a request that etcd rejects',
+    failureTitle: 'The store accepted a request that it must reject',
     category: 'api',
   },
   rejected: {
     kind: 'wrongly-rejected',
-    failureTitle: 'The store rejected a request that etcd accepts',
+    failureTitle: 'The store rejected a valid request',
     category: 'api',
   },
   wrongField: {

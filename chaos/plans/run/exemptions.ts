@@ -41,6 +41,8 @@ export const allowed: Readonly<Record<Source, readonly string[]>> = {
     'On a live cluster, revisions may have gaps, and any revision may be compacted',
   ],
   'API guarantees': [
+    'Reads of leases and users need not be linearizable, so their member may catch up first',
+    'After a restart, a request that is not linearizable may get an older revision than before',
     'A write without a response may take effect at any later time',
     'A request may be lost around an election, so it is sent up to three times',
     'A nested comparison may see the state before its transaction, or the earlier writes',

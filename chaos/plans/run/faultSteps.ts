@@ -206,6 +206,7 @@ export class FaultSteps {
     await members.settle();
     lines.push(await damage(), `start ${name}`);
     cluster.transcript?.endAt('a damaged file');
+    members.onInterruption([name]);
     await cluster.start(name);
     cluster.allowExit(name);
     await this.untilBack([member], REFUSAL_MS);

@@ -3,7 +3,7 @@
  * endpoints must be quiet on a healthy cluster, and must show an alarm or a lost quorum.
  */
 import { AlarmType, type AlarmMember, type StatusResponse } from '../../../src/api';
-import type { Method } from '../../../src/client';
+import { reasonIn, type Method } from '../../../src/client';
 import { sendHttp, urlAt, type HttpResponse } from '../../../src/client/http';
 import { op } from '../../../src/history';
 import { kinds } from '../format/kinds';
@@ -30,6 +30,8 @@ export class Inspection {
   /** Each hash that a member has given, by the revisions at which it begins and ends. */
   private readonly hashes = new Map<string, { readonly hash: number; readonly member: string }>();
   private lastRevision = 0n;
+  /** The requests of the current attempt that a voter has not served. */
+  private refusals: Failure[] = [];
 
   constructor(
     private readonly scene: Scene,
@@ -46,7 +48,8 @@ export class Inspection {
     scene.lines.push('ask each member for its status, its hashes and its health');
     await this.members.settle();
     await scene.problemAfterWait(async () => {
-      const all = [...(await this.ofServing()), ...(await this.ofCutOff())];
+      this.refusals = [];
+      const all = [...(await this.ofServing()), ...(await this.ofCutOff()), ...this.refusals];
       for (const one of all) if (!seen.has(one.symptom)) seen.set(one.symptom, this.isKnown(one));
       failure = all.find(({ symptom }) => !seen.get(symptom));
       return failure?.actual;
@@ -63,7 +66,7 @@ export class Inspection {
     const read = await scene.send(serving[0]!, op.range(scene.sender.client.healthKey));
     const statuses = await Promise.all(asked.map((one) => this.ask(one, 'status', {})));
     const { alarms } = (await this.ask(serving[0]!, 'alarm', allAlarms)) ?? {};
-    if (alarms === undefined || statuses.includes(undefined)) return [];
+    if (alarms === undefined || statuses.slice(0, serving.length).includes(undefined)) return [];
     const [state, ...others] = model.isOn && model.isSettled ? model.states : [];
     const { limits } = model.options;
     const { compacted } = (others.length === 0 && !limits.compactsItself && state?.kv) || {};
@@ -82,6 +85,8 @@ export class Inspection {
       limits,
     };
     const failures = asked.map(async (member, i) => {
+      // A learner cannot log a user in.
+      if (statuses[i] === undefined) return [];
       const calm = { ...facts, isLearner: learners.includes(member) };
       const ofStatus = wrongFieldsOf('status', statuses[i]!, { request: {}, calm });
       const ofVoter = calm.isLearner
@@ -220,7 +225,6 @@ export class Inspection {
     return [{ kind, symptom: 'safeguard:required leader', actual, expected: 'rejected' }];
   }
 
-  /** Returns nothing if the member does not serve the request. Other checks report that. */
   private async ask<R extends RpcName>(
     member: number,
     rpc: R,
@@ -228,7 +232,18 @@ export class Inspection {
   ): Promise<ResponseOf<R> | undefined> {
     const method = rpcDefinitions[rpc] as Method<RequestOf<R>, { header: undefined }>;
     const reply = await this.scene.call(member, method, request);
-    return reply.type === 'served' ? (reply.value as ResponseOf<R>) : undefined;
+    if (reply.type === 'served') return reply.value as ResponseOf<R>;
+    // A corrupt store may refuse anything, and one that compacts by itself may have just done so.
+    const { reason } = reasonIn(reply.error);
+    const isExcused =
+      'isUnsupported' in reply ||
+      (reply.type === 'rejected' && reply.code === 'dataLoss') ||
+      (reason === 'compacted' && this.model.options.limits.compactsItself);
+    if (isExcused || !this.members.serving.includes(member)) return undefined;
+    const actual = `${this.scene.names[member]}: ${rpc} fails (${reply.error})`;
+    const symptom = `safeguard:no ${rpc}` as const;
+    this.refusals.push({ kind: kinds.broken, symptom, actual, expected: 'a response' });
+    return undefined;
   }
 
   /** Returns nothing if the store lacks the endpoint, which is optional, or does not respond. */
@@ -247,13 +262,14 @@ export class Inspection {
 
 function wrongHealth(path: string, { status, text }: HttpResponse, situation: string): Failure {
   const isSilent = status === 200;
+  const [endpoint] = path.split('?');
   const claim = isSilent ? 'an unhealthy member as healthy' : 'a healthy member as unhealthy';
   return {
     kind: {
       ...kinds[isSilent ? 'silentSafeguard' : 'noisySafeguard'],
-      failureTitle: `${path} reported ${claim}`,
+      failureTitle: `${endpoint} reported ${claim}`,
     },
-    symptom: `safeguard:${isSilent ? 'silent' : 'noisy'} ${path}`,
+    symptom: `safeguard:${isSilent ? 'silent' : 'noisy'} ${endpoint}`,
     actual: `${path} -> ${status} ${text.trim().slice(0, 200)}, ${situation}`,
     expected: `status ${isSilent ? 503 : 200}`,
   };

@@ -44,7 +44,11 @@ export class Members {
   rebuilt: number | undefined;
   private firstLeader = 0;
 
-  constructor(private readonly scene: Scene) {
+  /** `onInterruption` learns of the members that are about to stop or start. */
+  constructor(
+    private readonly scene: Scene,
+    readonly onInterruption: (names: readonly string[]) => void = () => undefined,
+  ) {
     this.roles = scene.names.map(() => 'voter');
   }
 
@@ -281,6 +285,7 @@ export class Members {
     members: readonly number[],
     act: (name: string, member: number) => unknown,
   ): Promise<void> {
+    this.onInterruption(members.map((member) => this.scene.names[member]!));
     const acts = members.map(async (member) => await act(this.scene.names[member]!, member));
     const failure = (await Promise.allSettled(acts)).find((one) => one.status === 'rejected');
     this.scene.assertAlive();

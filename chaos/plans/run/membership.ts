@@ -89,6 +89,7 @@ export class Membership {
     if (isLearner && scene.uses('unsafeChanges'))
       await promoteUnstarted(scene, (await this.askedAbout(member))[0]!, member);
     await cluster.wipe(name);
+    members.onInterruption([name]);
     scene.audit?.forgetIds();
     await cluster.startAnew(name, peers.map((peer) => `${peer}=${cluster.peerUrl(peer)}`).join());
     members.markRecovered(member);

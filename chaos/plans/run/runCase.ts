@@ -118,7 +118,10 @@ class Case {
     // Kubernetes needs no error for a compacted revision, as long as the response is right.
     const limits = { ...options.limits, mayKeepPast: isKubernetes };
     this.model = new Model({ ...options, limits, ignores: ignored, hasGaps: skipsRevisions });
-    this.members = new Members(scene);
+    // The rules let a restarted member serve older revisions from its own state.
+    this.members = new Members(scene, (targets) =>
+      this.recorder.fault({ fault: 'restart', phase: 'injected', targets }),
+    );
     this.membership = new Membership(scene, this.members);
     const { members, model, allKeys, isKnown } = this;
     this.requester = new Requester(scene, members, model, watches, allKeys, isKnown);

@@ -134,6 +134,15 @@ describe('faults of steps', () => {
       expect(lines.join('\n')).toMatch(effect);
   });
 
+  it('may leave a member at an older revision for requests that it serves on its own', async () => {
+    const leases = { f: 'leaseLeases', value: {}, clients: 8, times: 200 } as const;
+    // Each power failure loses the commit index, which comes back only with an election.
+    const round = [op.put('a', '1'), { f: 'power' }, { f: 'recover' }] as const;
+    const steps = [leases, ...round, ...round, ...round];
+    const { failure, doubt } = await run({ cluster: { members: 1 }, steps }, reference);
+    expect({ failure, doubt }).toEqual({});
+  });
+
   it('run in a stored plan of the crash sweep', async () => {
     const plan = readPlan(storedBy('69e9a6f0', 'ledger.json'));
     const { failure, doubt, ledger } = await run(plan, reference);
@@ -304,7 +313,7 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     /^safeguard:constant hash$/,
     1,
     [put, put, inspect],
-    { ...applying('return { ...right.apply(this, given), hash: 1 };'), method: 'hashKv' },
+    { ...applying('return 1;'), method: 'hashKv' },
   ],
   [
     /^safeguard:promote a voter$/,

@@ -7,7 +7,7 @@ const keysRead = { operations: 1, 'keys read': 1 };
 export const responsesCheck = defineCheck({
   ...kinds.wrongResponse,
   id: 'requests',
-  title: 'Each request, with all its options, gets the same response as from etcd',
+  title: 'Each request, with all its options, gets a response that etcd documents',
   evidence: keysRead,
 });
 
