@@ -6,6 +6,7 @@ const benches = {
   advise: 'whether advise finds an overwritten key, and what that costs the member',
   checker: 'the checker compared with Porcupine',
   diagnosis: 'how often a finding names the defect that was injected',
+  etcdMutants: "how many random small bugs in etcd's server the generated cases notice",
   explain: 'the time to build counterexamples',
   explore: 'the defects that generated cases find, with all scripts turned off',
   fleet: 'the overhead of the queue, workers and page of a fleet',

@@ -1,0 +1,181 @@
+/**
+ * Measures how many random small bugs in etcd's server the generated cases of a default run notice.
+ *
+ *   npm run bench -- etcdMutants [--seed TEXT] [--count N | --mutants LIST] [--etcd VERSION]
+ *
+ * The seed chooses the sample and the cases. A mutant is `caught` if a case fails with a symptom
+ * that the unchanged build shows in no case. It is `missed` if only the comparison of responses
+ * that `--baseline` makes shows it. It needs Go, and prints a JSON line for each mutant, and one
+ * with the sums.
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import fc from 'fast-check';
+
+import { openBuild, Turns, type Build } from '../chaos/baseline/build';
+import { differencesOf } from '../chaos/baseline/differences';
+import { record, type Recording } from '../chaos/baseline/recording';
+import { planCounts, sequentialPlans } from '../chaos/baseline/sequentialPlans';
+import { plans } from '../chaos/plans/draw/drawPlan';
+import type { Plan } from '../chaos/plans/format/plan';
+import { isSelfExplaining, type Symptom } from '../chaos/plans/format/symptoms';
+import type { Failure } from '../chaos/plans/run/failure';
+import type { Ground } from '../chaos/plans/run/ground';
+import { Random } from '../chaos/random';
+import { CASES_DEFAULT } from '../chaos/searches/explore/explore';
+import { groupBy } from '../src/basics/lists';
+import { GroupTests, type Trial } from './etcdMutants/groupTests';
+import { buildMutatedEtcd } from './etcdMutants/mutatedEtcd';
+import { printJson } from './measure';
+
+const { values: flags } = parseArgs({
+  options: {
+    seed: { type: 'string', default: '1' },
+    count: { type: 'string', default: '100' },
+    mutants: { type: 'string' },
+    etcd: { type: 'string', default: '3.7.5' },
+  },
+});
+
+const NO_START = 'the cluster does not start';
+/** As while a search shrinks, a wait fails sooner than usual. */
+const PATIENCE_MS = 8_000;
+const pausesMs = [0, 0, 0, 0, 1_200];
+const { signal } = new AbortController();
+const scratch = mkdtempSync(join(tmpdir(), 'crucible-mutants-'));
+const turns = new Turns();
+let fileCount = 0;
+
+const { binary, mutants: allMutants } = buildMutatedEtcd(flags.etcd, scratch);
+const etcdAt = (path: string) => ({ kind: 'etcd', runtime: 'process', binary: path }) as const;
+
+/** A script sets the variable, because a target's own variables would all be masked as secrets. */
+function groundWith(build: Build, variable: string): Ground {
+  const script = join(scratch, `etcd-${++fileCount}`);
+  writeFileSync(script, `#!/bin/sh\n${variable} exec '${binary}' "$@"\n`, { mode: 0o755 });
+  return build.groundUntil(signal, etcdAt(script));
+}
+
+const groundOf = (build: Build, mutants: readonly number[]): Ground =>
+  groundWith(build, `MUTANT='${mutants.join(' ')}'`);
+
+/** Does some work on the unchanged build, and returns the mutants whose places it reaches. */
+async function reachedBy(
+  build: Build,
+  work: (ground: Ground) => Promise<unknown>,
+): Promise<ReadonlySet<number>> {
+  const file = join(scratch, `hits-${++fileCount}`);
+  await turns.take(() => work(groundWith(build, `MUTANT_HITS='${file}'`)));
+  return new Set(readFileSync(file, 'utf8').split('\n').map(Number));
+}
+
+async function caseTrials(build: Build, drawn: readonly Plan[]): Promise<readonly Trial[]> {
+  const known = new Set<Symptom>();
+  const ignoring = (plan: Plan): Plan => ({
+    ...plan,
+    ignores: [...known].filter(isSelfExplaining),
+  });
+  const learn = ({ symptom, actual }: Failure): boolean => {
+    if (!known.has(symptom)) console.error(`unchanged: ${symptom}: ${actual.slice(0, 200)}`);
+    return Boolean(known.add(symptom));
+  };
+  const trialOf = async (plan: Plan): Promise<Trial> => ({
+    reached: await reachedBy(build, async (ground) => {
+      const { failure } = await ground.run(ignoring(plan), { isKnown: learn });
+      if (failure !== undefined) learn(failure);
+    }),
+    run: async (mutants) => {
+      const options = {
+        isKnown: ({ symptom }: Failure) => known.has(symptom),
+        patienceMs: PATIENCE_MS,
+      };
+      const { failure, doubt, stepCount } = await groundOf(build, mutants).run(
+        ignoring(plan),
+        options,
+      );
+      if (failure !== undefined) return known.has(failure.symptom) ? undefined : failure.symptom;
+      return doubt !== undefined && stepCount === 0 ? NO_START : undefined;
+    },
+  });
+  return Promise.all(drawn.map(trialOf));
+}
+
+/** As with `--baseline`, a difference must last through more runs, the last of them delayed. */
+async function comparisonTrial(build: Build, plan: Plan): Promise<Trial> {
+  const baseline: Recording[] = [];
+  const reached = await reachedBy(build, async (ground) =>
+    baseline.push(await record(ground, plan)),
+  );
+  const run: Trial['run'] = async (mutants) => {
+    const target: Recording[] = [];
+    let field: string | undefined;
+    for (const [at, pauseMs] of pausesMs.entries()) {
+      baseline[at] ??= await record(groundOf(build, []), plan, pauseMs);
+      target.push(await record(groundOf(build, mutants), plan, pauseMs));
+      [field] = differencesOf({ baseline, target })[0]?.fields.keys() ?? [];
+      if (field === undefined) break;
+    }
+    return field;
+  };
+  return { reached, run };
+}
+
+async function measure(): Promise<void> {
+  const options = { profile: 'etcd', directory: join(scratch, 'runs'), signal } as const;
+  const build = await openBuild(etcdAt(binary), options);
+  const seed = new Random(flags.seed).integer(2 ** 31);
+  const size = { minLength: Number(flags.count), maxLength: Number(flags.count) };
+  const sample =
+    flags.mutants?.split(',').map(Number) ??
+    fc.sample(
+      fc.noBias(
+        fc.shuffledSubarray(
+          allMutants.map(({ id }) => id),
+          size,
+        ),
+      ),
+      { seed, numRuns: 1 },
+    )[0]!;
+  const drawn = fc.sample(plans(build.scope), { seed, numRuns: CASES_DEFAULT });
+  // The cheap cases come first, since the first ones run most often.
+  const costOf = ({ cluster, steps }: Plan): number => cluster.members * steps.length;
+  const cases = await caseTrials(
+    build,
+    drawn.sort((a, b) => costOf(a) - costOf(b)),
+  );
+  const onFound = (id: number, failure: string): void => console.error(`mutant ${id}: ${failure}`);
+  const caught = await new GroupTests(onFound).run(cases, sample);
+  const compared = sequentialPlans(
+    { target: build, baseline: build },
+    flags.seed,
+    planCounts.usual,
+  );
+  const comparisons = await Promise.all(compared.map((plan) => comparisonTrial(build, plan)));
+  const missed = await new GroupTests(onFound).run(
+    comparisons,
+    sample.filter((id) => !caught.has(id)),
+  );
+  const isReached = (id: number): boolean => cases.some(({ reached }) => reached.has(id));
+  const verdictOf = (id: number): string => {
+    if (caught.has(id)) return caught.get(id) === NO_START ? 'no start' : 'caught';
+    return missed.has(id) ? 'missed' : isReached(id) ? 'no visible effect' : 'not reached';
+  };
+  for (const id of sample.toSorted((a, b) => a - b))
+    printJson({
+      ...allMutants[id - 1],
+      verdict: verdictOf(id),
+      by: caught.get(id) ?? missed.get(id),
+    });
+  const counts = [...groupBy(sample, verdictOf)].map(
+    ([verdict, ids]) => [verdict, ids.length] as const,
+  );
+  const places = {
+    places: allMutants.length,
+    reachedPlaces: allMutants.filter(({ id }) => isReached(id)).length,
+  };
+  printJson({ ...Object.fromEntries(counts), ...places });
+}
+
+void measure().finally(() => rmSync(scratch, { recursive: true, force: true }));

@@ -1,0 +1,3 @@
+module crucible.test/etcdmutants
+
+go 1.22
