@@ -16,6 +16,7 @@ export const selfExplaining = {
   'written-twice-nested': 'key written twice with a nested delete',
   'written-twice-open': 'key written twice with an open-ended delete',
   'needless-token': 'token rejected without authentication',
+  'shared-peer-url': 'peer URL of two members',
   'kept-alarms': 'alarms kept after disarming all',
 } as const;
 
@@ -123,8 +124,13 @@ export type Symptom =
   | `uneven-change:from-${Role}-to-${Role}`
   | `${(typeof openFamilies)[number]}:${string}`;
 
+/** Whether a whole service lacks its headers or its status codes. */
+export function isOfEnvelope(symptom: Symptom): boolean {
+  return /^field:\w+\.(?:header|code)$/.test(symptom);
+}
+
 export function isSelfExplaining(symptom: Symptom): boolean {
-  return symptom in selfExplaining || /^field:\w+\.(?:header|code)$/.test(symptom);
+  return symptom in selfExplaining || isOfEnvelope(symptom);
 }
 
 export function differenceInField(field: string): Difference {

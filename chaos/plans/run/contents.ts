@@ -2,7 +2,7 @@
 import { findingKinds, type FindingKind } from '../../../models';
 import { describeFields, describeKv } from '../../../models/etcd/etcdDescribe';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
-import { AuthService, ClusterService, LeaseService, MaintenanceService } from '../../../src/api';
+import { AuthService, LeaseService, MaintenanceService } from '../../../src/api';
 import { plainMessage, toText } from '../../../src/client';
 import { mapFields, op, type EtcdKeyValue, type RequestOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';
@@ -12,6 +12,7 @@ import { isBulkLease } from '../format/plan';
 import type { StatePart } from '../format/symptoms';
 import { withoutPadding } from '../format/traits';
 import { CaseFailure } from './failure';
+import { memberListAt } from './memberList';
 import { CATCH_UP_MS } from './missedWrites';
 import type { Scene } from './scene';
 import type { Reply } from './reply';
@@ -231,9 +232,7 @@ export class ContentsReader {
   }
 
   private async membership(member: number): Promise<Parts> {
-    const list = await valueOf(
-      this.scene.call(member, ClusterService.memberList, { linearizable: false }),
-    );
+    const list = await valueOf(memberListAt(this.scene, member));
     const entries = list?.members.map(({ ID, peerURLs, isLearner }) =>
       textOf({ ID, peerURLs, isLearner }),
     );

@@ -207,8 +207,7 @@ export class FaultSteps {
     lines.push(await damage(), `start ${name}`);
     cluster.transcript?.endAt('a damaged file');
     members.onInterruption([name]);
-    await cluster.start(name);
-    cluster.allowExit(name);
+    await this.scene.startDoubtful(name);
     await this.untilBack([member], REFUSAL_MS);
   }
 

@@ -6,6 +6,7 @@ import { kinds } from '../format/kinds';
 import type { membershipChanges, StepOf } from '../format/plan';
 import type { Role } from '../format/symptoms';
 import { CaseFailure } from './failure';
+import { memberListAt } from './memberList';
 import type { Members } from './members';
 import { REQUEST_MS, type Scene } from './scene';
 import type { Reply } from './reply';
@@ -134,8 +135,6 @@ export class Membership {
       for (const member of asked) {
         const list = await this.listAt(member);
         const roles = scene.names.map((name, i) => `${name}: ${this.roleIn(list ?? [], i)}`);
-        if (new Set(list?.map(({ peerURLs }) => String(peerURLs))).size < (list?.length ?? 0))
-          roles.push('and one of them twice');
         // A new voter that has not started may leave the others without a quorum to log in with.
         if (list !== undefined && roles.join(', ') !== expected)
           return `${scene.names[member]} lists ${roles.join(', ')}`;
@@ -202,7 +201,7 @@ export class Membership {
   }
 
   private async listAt(member: number): Promise<readonly Member[] | undefined> {
-    const reply = await this.scene.call(member, ClusterService.memberList, { linearizable: false });
+    const reply = await memberListAt(this.scene, member);
     return reply.type === 'served' ? reply.value.members : undefined;
   }
 

@@ -148,9 +148,12 @@ export class Probes {
   /** An idle watch must learn the revision: unasked if the flags say so, and else on request. */
   private async probeProgress(member: number): Promise<void> {
     const { scene, watches } = this;
-    const key = this.newKey();
-    const { notifiesOften: progressNotify } = this.limits;
-    const request = { f: 'watch', key, value: { stream: key, progressNotify } } as const;
+    const stream = this.newKey();
+    const { notifiesOften } = this.limits;
+    // Kubernetes requests progress only for the watch of a folder that asked for notifications.
+    const progressNotify = notifiesOften || scene.sender.isKubernetes;
+    const value = { end: `${stream}0`, stream, progressNotify };
+    const request = { f: 'watch', key: `${stream}/`, value } as const;
     await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
     const watch = watches.all.find((one) => one.request === request);
     if (watch === undefined) return;
@@ -162,9 +165,10 @@ export class Probes {
       failureTitle: 'An idle watch got no progress notification',
     };
     await scene.expect({ kind, symptom: 'no-progress', expected }, () => {
-      const { marks, stream, start } = watch;
-      if (stream.hasEnded || marks.some(({ revision }) => revision >= start)) return undefined;
-      if (!progressNotify) stream.call.requestProgress();
+      const { marks, start } = watch;
+      if (watch.stream.hasEnded || marks.some(({ revision }) => revision >= start))
+        return undefined;
+      if (!notifiesOften) watch.stream.call.requestProgress();
       return `a watch at ${scene.names[member]} gets none`;
     });
   }

@@ -8,7 +8,7 @@ export type Reply<T = object> =
   /** The store is out of space. The write may have taken effect, but cannot do so later. */
   | { readonly type: 'full'; readonly error: string }
   /** The request may take effect at any time. */
-  | { readonly type: 'lost'; readonly error: string }
+  | { readonly type: 'lost'; readonly error: string; readonly isUnsupported?: boolean }
   /** The request had no effect, for a reason that says nothing about it. */
   | { type: 'void'; error: string; isUnsupported?: boolean; isTokenRejected?: boolean };
 

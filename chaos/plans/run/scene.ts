@@ -38,7 +38,8 @@ export class Scene {
   readonly names: readonly string[];
   /** Whether the case may go on after a panic that its member has survived. Default: never. */
   goesOnAfter?: (failure: Failure, isDamaged: boolean) => boolean;
-  private readonly passedPanics = new Set<UnexpectedExit>();
+  /** The exits and panics that the case goes on after. */
+  private readonly passed = new Set<UnexpectedExit>();
 
   /** `patienceMs` is the responsive time after which something that should happen has failed. */
   constructor(
@@ -58,18 +59,26 @@ export class Scene {
   /** Ends the case if a member has crashed, or if the run was stopped. */
   assertAlive(): void {
     this.signal.throwIfAborted();
-    const [exit] = this.cluster.unexpectedExits();
+    const exit = this.cluster.unexpectedExits().find((one) => !this.passed.has(one));
     if (exit === undefined) return this.assertNoPanic();
     if (hasLostPort(exit)) throw new Undecided(`another process took a port of ${exit.member}`);
     throw new CaseFailure(failureOfCrash(crashIn(this.cluster, exit)));
   }
 
+  /** Starts a member that may refuse to run, even before its start has been acknowledged. */
+  async startDoubtful(name: string): Promise<void> {
+    const { cluster } = this;
+    await cluster.start(name);
+    cluster.allowExit(name);
+    for (const exit of cluster.unexpectedExits()) if (exit.member === name) this.passed.add(exit);
+  }
+
   private assertNoPanic(): void {
     for (const panic of this.cluster.survivedPanics?.() ?? []) {
-      if (this.passedPanics.has(panic)) continue;
+      if (this.passed.has(panic)) continue;
       const failure = failureOfCrash(crashOf(panic));
       if (!this.goesOnAfter?.(failure, panic.survived!.isDamaged)) throw new CaseFailure(failure);
-      this.passedPanics.add(panic);
+      this.passed.add(panic);
     }
   }
 

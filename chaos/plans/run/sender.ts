@@ -380,6 +380,9 @@ function replyOf(failure: Failure): Reply<never> {
   if (reason === 'tooManyRequests' || reason === 'isLearner' || reason === 'blocked')
     return { type: 'void', error };
   if (isUnsupported(failure)) return { type: 'void', error, isUnsupported: true };
+  // Our own client drops a response that is too large for it.
+  if (type === 'info' && code === 'resourceExhausted')
+    return { type: 'lost', error, isUnsupported: true };
   if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
   const isDenial = denials.has(reason) || reason === 'staleToken';
   const isCertain = type === 'fail' || isDenial || code === 'dataLoss';

@@ -2,6 +2,7 @@
 import { ClusterService, MaintenanceService, type Member } from '../../../src/api';
 import { kinds } from '../format/kinds';
 import { CaseFailure } from './failure';
+import { memberListAt } from './memberList';
 import type { Members } from './members';
 import type { Scene } from './scene';
 import type { Reply } from './reply';
@@ -9,7 +10,7 @@ import type { Reply } from './reply';
 /** A change that does not apply to the cluster as it is now has no request. */
 type Changes = Readonly<Record<string, (() => Promise<Reply>) | false | undefined>>;
 
-const { memberAdd, memberList, memberRemove, memberUpdate, memberPromote } = ClusterService;
+const { memberAdd, memberRemove, memberUpdate, memberPromote } = ClusterService;
 /** Nothing can listen on port 0, so a store that accepts this peer reaches no other program. */
 const unknown = { ID: 0x1234n, peerURLs: ['http://127.0.0.1:0'] };
 /** How long the members get to notice that their connections to a dead peer are gone. */
@@ -76,7 +77,7 @@ export async function promoteUnstarted(
 
 /** Returns each member's entry in the list of the one that is asked. */
 async function entriesAt(scene: Scene, asked: number): Promise<readonly (Member | undefined)[]> {
-  const reply = await scene.call(asked, memberList, { linearizable: false });
+  const reply = await memberListAt(scene, asked);
   const list = reply.type === 'served' ? reply.value.members : [];
   const urls = scene.names.map((name) => scene.cluster.peerUrl(name));
   return urls.map((url) => list.find(({ peerURLs }) => peerURLs.includes(url)));

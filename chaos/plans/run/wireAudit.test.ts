@@ -149,6 +149,9 @@ it("a member's id changes only if it has joined again", () => {
   expect(symptomsOf([['range', {}, {}], other])).toEqual(['field:KV.ids']);
   const audit = new WireAudit();
   symptomsOf([['range', {}, {}]], audit);
+  const stream = audit.tap({ endpoint: 'm1', path: rpcDefinitions.watch.path, token: undefined })!;
   audit.forgetIds();
-  expect(symptomsOf([other], audit)).toEqual([]);
+  symptomsOf([other], audit);
+  stream.onResponse(responseOf('watch', {}));
+  expect(symptomsOf([], audit)).toEqual([]);
 });

@@ -31,6 +31,19 @@ interface LeaseRecord {
   renewedMs: number;
 }
 
+interface KnownIds {
+  cluster?: bigint;
+  /** By the endpoint of each member. */
+  readonly members: Map<string, bigint>;
+}
+
+interface Source {
+  readonly service: string;
+  readonly rpc: RpcName;
+  readonly endpoint: string;
+  readonly ids: KnownIds;
+}
+
 const TEXT_LENGTH_MAX = 300;
 const rpcsByPath = new Map(
   Object.entries(rpcDefinitions).map(([name, { path }]) => [path as string, name as RpcName]),
@@ -63,19 +76,19 @@ export function wrongFieldsOf(
 export class WireAudit {
   /** The first failure with each symptom. */
   readonly failures = new Map<string, Failure>();
-  private readonly memberIds = new Map<string, bigint>();
-  private clusterId: bigint | undefined;
+  private ids: KnownIds = { members: new Map() };
   private readonly leases = new Map<bigint | undefined, LeaseRecord>();
 
   /** Members that are about to start without their data get new ids. */
   forgetIds(): void {
-    this.memberIds.clear();
-    this.clusterId = undefined;
+    this.ids = { members: new Map() };
   }
 
   readonly tap: WireTap = ({ endpoint, path }) => {
     const rpc = rpcsByPath.get(path)!;
     const service = /(\w+)\/\w+$/.exec(path)![1]!;
+    // A stream may still deliver what its member sent before it was replaced.
+    const source = { service, rpc, endpoint, ids: this.ids };
     let request: Message = {};
     let previous: Message | undefined;
     let [sentMs, renewedMs] = [0, -Infinity];
@@ -94,7 +107,7 @@ export class WireAudit {
         // Only one message of a chunked response needs a header.
         const isChunk = rpc === 'rangeStream' || (rpc === 'snapshot' && previous !== undefined);
         const { header } = response.rangeResponse ?? response;
-        if (header || !isChunk) this.checkHeader(service, rpc, endpoint, header);
+        if (header || !isChunk) this.checkHeader(source, header);
         for (const failure of wrongFieldsOf(rpc, response, { request, previous, lease }))
           this.add(failure);
         if (rpc === 'leaseGrant') this.leaseOf(response.ID).ttls.push(response.TTL!);
@@ -118,12 +131,7 @@ export class WireAudit {
     return this.leases.get(id)!;
   }
 
-  private checkHeader(
-    service: string,
-    rpc: string,
-    endpoint: string,
-    header?: ResponseHeader,
-  ): void {
+  private checkHeader({ service, rpc, endpoint, ids }: Source, header?: ResponseHeader): void {
     // A store that lacks these fields in its reads lacks them everywhere, which is one defect.
     if (this.failures.has('field:KV.header')) return;
     const { clusterId = 0n, memberId = 0n, raftTerm = 0n } = header ?? {};
@@ -134,10 +142,10 @@ export class WireAudit {
         wrongField(`${service}.header`, actual, 'a cluster id, a member id and a term'),
       );
     const known = {
-      clusterId: (this.clusterId ??= clusterId),
-      memberId: this.memberIds.get(endpoint) ?? memberId,
+      clusterId: (ids.cluster ??= clusterId),
+      memberId: ids.members.get(endpoint) ?? memberId,
     };
-    this.memberIds.set(endpoint, known.memberId);
+    ids.members.set(endpoint, known.memberId);
     if (known.clusterId !== clusterId || known.memberId !== memberId)
       this.add(wrongField(`${service}.ids`, actual, `as before, ${describe(known)}`));
   }

@@ -10,7 +10,7 @@ import type { Turn } from '../../schedule/job';
 import { pause } from '../../wait';
 import type { FeatureName } from '../draw/features';
 import { hasFault, type Plan } from '../format/plan';
-import { isSelfExplaining } from '../format/symptoms';
+import { isOfEnvelope, isSelfExplaining } from '../format/symptoms';
 import { planAsRun, type CaseResult } from '../run/caseResult';
 
 import type { Failure } from '../run/failure';
@@ -170,7 +170,9 @@ export class Search {
       const result = await ground.run(plan, { isKnown: () => false });
       this.count(result);
       const { failure } = result;
-      if (failure === undefined) continue;
+      // A wrong header or code is not what the plan is about, unless its last step shows it.
+      const isAside = result.phase !== 'steps' || result.stepCount < plan.steps.length;
+      if (failure === undefined || (isAside && isOfEnvelope(failure.symptom))) continue;
       const found = { ...result, failure, plan };
       // Only a shrunk plan can be compared with a stored defect that has the same symptom.
       if (plan.isUnfinished || memory?.resembles(failure))
