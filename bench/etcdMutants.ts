@@ -95,7 +95,9 @@ async function caseTrials(build: Build, drawn: readonly Plan[]): Promise<readonl
         ignoring(plan),
         options,
       );
-      if (failure !== undefined) return known.has(failure.symptom) ? undefined : failure.symptom;
+      const isNew = failure !== undefined && !known.has(failure.symptom);
+      if (isNew && mutants.length === 0) learn(failure);
+      if (failure !== undefined) return isNew ? failure.symptom : undefined;
       return doubt !== undefined && stepCount === 0 ? NO_START : undefined;
     },
   });

@@ -70,9 +70,14 @@ export class GroupTests {
     for (const one of group) this.suspects.add(one);
     if (group.length === 1) return this.confirm(trial, group[0]!, failure);
     const half = Math.ceil(group.length / 2);
-    const halves = [group.slice(0, half), group.slice(half)].map(async (part) => {
-      const again = await this.failureOf(trial, part);
-      if (again !== undefined) return this.split(trial, part, again);
+    const parts = [group.slice(0, half), group.slice(half)];
+    const failures = await Promise.all(parts.map((part) => this.failureOf(trial, part)));
+    // A race of the unchanged build would fail both halves, and so on down to every mutant.
+    const isShared = failures.every((one) => one === failure);
+    const without = isShared ? await this.turns.take(() => trial.run([])) : undefined;
+    const halves = parts.map(async (part, i) => {
+      const again = failures[i];
+      if (again !== undefined && again !== without) return this.split(trial, part, again);
       for (const one of part) this.suspects.delete(one);
     });
     await Promise.all(halves);
