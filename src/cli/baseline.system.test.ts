@@ -42,8 +42,8 @@ const latest = (file: string) => readFileSync(join(DIRECTORY, 'runs', 'latest', 
 const good = etcdWith('good', '');
 const broken = etcdWith('broken', '--max-txn-ops=1');
 writePlan('txn.json', op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }));
-// Both builds reject this request, but for different reasons.
-writePlan('invalid.json', op.txn({ success: [op.put('a', '1'), op.put('a', '2')] }));
+// This request is too long and repeats a key, so a build may reject it for either reason.
+writePlan('invalid.json', op.txn({ success: Array.from({ length: 129 }, () => op.put('a', '1')) }));
 
 describeWithEtcd('a comparison with a baseline', () => {
   it('fails on a defect that the baseline lacks, which leads every report', () => {
@@ -77,11 +77,12 @@ describeWithEtcd('a comparison with a baseline', () => {
   }, 600_000);
 
   it('fails on request if a response differs that no check judges', () => {
-    const run = chaos(`--plan invalid.json --target ${broken} --baseline ${good} --fail-on-change`);
+    const roomy = etcdWith('roomy', '--max-txn-ops=200');
+    const run = chaos(`--plan invalid.json --target ${roomy} --baseline ${good} --fail-on-change`);
     expect(run).toMatchObject({
       status: 1,
       outcomes: [],
-      changes: [{ title: expect.stringContaining('too many operations') as string }],
+      changes: [{ title: expect.stringContaining('duplicate key') as string }],
     });
   }, 600_000);
 
