@@ -152,12 +152,17 @@ class AdminHarness {
       assertSame('the alarm list', reported, [...this.alarms].filter(matchesFilter).sort());
       return;
     }
-    const isChanged =
-      alarm !== NO_ALARM && (action === AlarmAction.ACTIVATE || this.alarms.has(name));
-    assertSame('the list of changed alarms', reported, isChanged ? [name] : []);
-    if (!isChanged) return;
-    if (action === AlarmAction.ACTIVATE) this.alarms.add(name);
-    else this.alarms.delete(name);
+    if (alarm === NO_ALARM) return assertSame('the list of changed alarms', reported, []);
+    if (action === AlarmAction.ACTIVATE) {
+      this.alarms.add(name);
+      return assertSame('the list of raised alarms', reported, [name]);
+    }
+    // Disarming member id 0 covers all members.
+    const disarmed = [...this.alarms].filter((entry) =>
+      memberID === 0n ? entry.startsWith(`${alarm} `) : entry === name,
+    );
+    for (const entry of disarmed) this.alarms.delete(entry);
+    assertSame('the list of disarmed alarms', reported, disarmed.sort());
   }
 
   /** As in etcd, only revisions after the compacted revision can be hashed. */

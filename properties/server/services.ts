@@ -5,6 +5,7 @@
 import fc from 'fast-check';
 import type * as api from '../../src/api';
 import { fromWire, toWire } from '../../src/client/wire';
+import { op } from '../../src/history';
 import {
   decodeCommand,
   encodeCommand,
@@ -18,6 +19,7 @@ import {
 import { toGrpcStatus } from '../../src/reference/server/errors';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { hasOverlap } from '../../models/oracle/naiveModel';
 import { weighted } from '../arbitraries/lists';
 import { propertyCheck } from '../checks/check';
 import { commands, compares, everything, rangeRequests } from '../kv/commands';
@@ -176,6 +178,9 @@ class ServiceHarness {
     this.syncModel();
     const mayBeStale = name === 'txn' && hasOnlySerializableReads(request);
     if (hasSizeLimit && headroom < 0 && 'grpcError' in outcome) return;
+    // The service rejects such a request itself, so the state machine never sees it.
+    if (command.kind === 'txn' && hasOverlap(op.txn(oracleTxnOf(command.request))))
+      return assertTrue('grpcError' in outcome, 'a txn with overlapping writes was accepted');
     const oldRevision = BigInt(this.model.revision);
     const { result, revision, events } = this.model.apply(this.withGrantedLease(command, outcome));
     // The response to a revocation has only a header.
