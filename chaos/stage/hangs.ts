@@ -30,6 +30,8 @@ export interface HangOptions {
   readonly probe?: Probe;
   /** How long a member may be silent. Default 20,000 ms. */
   readonly limitMs?: number;
+  /** When to give up on a machine that is too busy. Default: a multiple of `limitMs`. */
+  readonly patienceMs?: number;
   /** Whether the probes appear in the test's history. Default false. */
   readonly isRecorded?: boolean;
   /** Whether something else has come to explain the silence. Default: nothing can. */
@@ -64,6 +66,7 @@ export async function findHangs(
 ): Promise<readonly Hang[]> {
   const { members = session.running, probe = linearizableRead, signal = session.signal } = options;
   const { limitMs = LIMIT_MS_DEFAULT, isRecorded = false } = options;
+  const { patienceMs = PATIENCE * limitMs } = options;
   const client = session.connect({ isRecorded });
   const done = new AbortController();
   const stop = AbortSignal.any([done.signal, signal]);
@@ -81,7 +84,7 @@ export async function findHangs(
   const probing = Promise.allSettled(members.map(untilResponse)).then(() => done.abort());
   try {
     const time = new ResponsiveTime();
-    const endMs = performance.now() + PATIENCE * limitMs;
+    const endMs = performance.now() + patienceMs;
     while (time.elapsedMs < limitMs) {
       await pause(LAP_MS, stop);
       if (stop.aborted || performance.now() > endMs || options.isMoot?.()) return [];
