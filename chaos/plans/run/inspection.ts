@@ -88,12 +88,12 @@ export class Inspection {
       // A learner cannot log a user in.
       if (statuses[i] === undefined) return [];
       const calm = { ...facts, isLearner: learners.includes(member) };
-      const ofStatus = wrongFieldsOf('status', statuses[i]!, { request: {}, calm });
+      const ofStatus = wrongFieldsOf('status', statuses[i], { request: {}, calm });
       const ofVoter = calm.isLearner
         ? []
         : [
             ...(await this.ofRpcs(member, calm)),
-            ...(await this.ofHealth(member, alarms, statuses[i]!)),
+            ...(await this.ofHealth(member, alarms, statuses[i])),
           ];
       return [...ofStatus, ...ofVoter].map((one) => ({
         ...one,

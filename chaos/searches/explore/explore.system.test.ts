@@ -332,7 +332,8 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     [put],
     ofBackend(
       'propose',
-      "if (given[0].kind === 'put' && (this.puts = (this.puts ?? 0) + 1) === 1) return new Promise(() => {});",
+      "if (given[0].kind === 'put' && (this.puts = (this.puts ?? 0) + 1) === 1)" +
+        ' return new Promise(() => {});',
     ),
   ],
   [
