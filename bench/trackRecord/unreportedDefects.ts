@@ -65,6 +65,42 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
+    title: 'A member that restarts applies a change of peer URLs that the cluster had rejected',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'A transaction with comparisons and no operations is served without a quorum',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'A read at a negative revision is rejected as compacted inside a transaction',
+    checks: [],
+    alsoSeenIn: ['3.4.23', '3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'Disarming an alarm for member id 0 leaves the alarms of the members',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.5.0', '3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'Errors of the Lock and Election services lack their status codes',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.5.0', '3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'Responses of the Maintenance service, such as to a defragmentation, lack a header',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.5.0', '3.7.5'],
+  },
+  {
+    store: 'etcd',
     title: 'Generated cases fail in other ways, such as a panic during a graceful stop',
     checks: ['generated-cases'],
     alsoSeenIn: ['3.5.0', '3.7.5'],
