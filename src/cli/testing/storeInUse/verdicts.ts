@@ -11,7 +11,7 @@ interface ResultRow {
   readonly id: string;
   readonly verdict: string;
   readonly reason?: string;
-  readonly finding?: { readonly kind: string };
+  readonly finding?: { readonly kind: string; readonly signature?: string };
 }
 
 /** The checks and kinds of finding that etcd-io/etcd#15220 can cause without faults. */
@@ -21,6 +21,14 @@ const progressBugNames = [
   'watch-prev-kv',
   'progress',
   'regress',
+];
+
+/** Parts of the signatures of defects that every release of etcd has without faults. */
+const deviations = [
+  'negative-revision',
+  'limit-without-a-sort-order',
+  'txn-without-operations',
+  'key-written-twice-with-',
 ];
 
 function knownDefects(version: string): readonly string[] {
@@ -46,7 +54,9 @@ export function exitCheck(exit: CliExit, expected: number, version: string): Sid
   const known = new Set(knownDefects(version));
   const nameOf = (id: string): string => id.replace(/^.*[/:] ?/, '');
   const isKnown = ({ id, finding }: ResultRow): boolean =>
-    known.has(nameOf(id)) || known.has(finding?.kind ?? '');
+    known.has(nameOf(id)) ||
+    known.has(finding?.kind ?? '') ||
+    deviations.some((part) => finding?.signature?.includes(part));
   // Inconclusive checks are expected in an interrupted run.
   const isAcceptable = ({ verdict }: ResultRow): boolean =>
     ['ok', 'skipped', ...(expected === exitCodes.interrupted ? ['unknown'] : [])].includes(verdict);
