@@ -8,7 +8,7 @@ import {
   typicalLosses,
   type DiskModel,
   type UnsyncedLog,
-} from '../crashState';
+} from '../../src/disk/crashState';
 import { resolveAim } from '../faults/aim';
 import { atFileCall, type FileCallOptions } from '../faults/aimedFaults';
 import type { Aim } from '../faults/fault';

@@ -3,7 +3,13 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { checkOptions } from '../checkOptions';
-import { diskModels, everything, failedPages, stateNamed, type DiskModel } from '../crashState';
+import {
+  diskModels,
+  everything,
+  failedPages,
+  stateNamed,
+  type DiskModel,
+} from '../../src/disk/crashState';
 import {
   fileCallKinds,
   isRepeatable,

@@ -1,6 +1,12 @@
 /** Disk faults. Only a power failure tests durability, since unsynced writes survive a kill. */
 import { checkOptions } from '../checkOptions';
-import { diskModels, drawLosses, everything, type DiskModel, type Unsynced } from '../crashState';
+import {
+  diskModels,
+  drawLosses,
+  everything,
+  type DiskModel,
+  type Unsynced,
+} from '../../src/disk/crashState';
 import { each, faultsIn, forEachMember, type Aim, type Fault } from './fault';
 import { assertCanLosePower, crashMember } from './fileCallTrap';
 import { freeDiskSpace, inOrder, liftLimits, startStopped, thawDisks } from './healing';

@@ -9,7 +9,7 @@ import {
   type DiskModel,
   type Loss,
   type Unsynced,
-} from '../crashState';
+} from '../../src/disk/crashState';
 import type { FileCall } from '../intercepted';
 import { allNames, TargetError, type Capability, type RunningCluster } from '../target';
 import { pause } from '../wait';

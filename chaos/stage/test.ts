@@ -3,7 +3,7 @@ import type { Finding, FindingKind } from '../../models';
 import type { TraceLine } from '../../reports';
 import type { Replay, StoredPlan } from '../../reports/changes';
 import type { Script } from '../../reports/runReport';
-import type { DiskModel } from '../crashState';
+import type { DiskModel } from '../../src/disk/crashState';
 import type { ProfileName } from '../profile';
 import type { Capability, Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';

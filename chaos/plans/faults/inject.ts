@@ -7,7 +7,7 @@ import {
   stateNamed,
   type BuiltState,
   type DiskModel,
-} from '../../crashState';
+} from '../../../src/disk/crashState';
 import { forEachMember } from '../../faults/fault';
 import { faults } from '../../faults/faults';
 import {

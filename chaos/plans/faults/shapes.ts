@@ -2,7 +2,7 @@
  * The faults that a plan can name. A lasting fault is a step of its own, and ends at `recover`.
  * Any other is the field `fault` of a step, and is active only while that step runs.
  */
-import { stateNamed } from '../../crashState';
+import { stateNamed } from '../../../src/disk/crashState';
 import { damageKinds } from '../../faults/fileDamage';
 import { fileCallKinds, isRepeatable, messageKinds, type MessageKind } from '../../intercepted';
 import {

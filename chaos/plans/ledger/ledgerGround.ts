@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { findingKinds, type Finding } from '../../../models';
 import { isInternalError } from '../../../src/basics/internalError';
 import { counted } from '../../../src/basics/words';
-import type { DiskModel } from '../../crashState';
+import type { DiskModel } from '../../../src/disk/crashState';
 import { scriptOf } from '../../reproduce/script';
 import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../stage';
 import { isNotCapable } from '../../target';

@@ -6,7 +6,7 @@
  * `@STATE` after a fault says what its power failure loses; without a point, it also chooses the
  * moment.
  */
-import { stateNamed, type CrashState } from '../../crashState';
+import { stateNamed, type CrashState } from '../../../src/disk/crashState';
 import { callFaults } from '../../faults/fileCallTrap';
 import { faultDescriptions } from '../faults/inject';
 import { isAtMessage, type FaultAtCall, type StepFault } from '../faults/shapes';

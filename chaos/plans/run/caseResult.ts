@@ -2,7 +2,7 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Script } from '../../../reports/runReport';
-import type { Unsynced } from '../../crashState';
+import type { Unsynced } from '../../../src/disk/crashState';
 import type { RunningCluster } from '../../target';
 import type { FeatureName } from '../draw/features';
 import type { Plan, Step } from '../format/plan';

@@ -4,7 +4,7 @@ import { listed } from '../../../src/basics/words';
 import { op } from '../../../src/history';
 import { ROOT } from '../../../src/kubernetes';
 import { update } from '../../../src/kubernetes/requests';
-import type { BuiltState } from '../../crashState';
+import type { BuiltState } from '../../../src/disk/crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { injectLasting } from '../faults/inject';

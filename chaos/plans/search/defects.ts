@@ -4,7 +4,7 @@
  */
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
 import type { Script } from '../../../reports/runReport';
-import type { Unsynced } from '../../crashState';
+import type { Unsynced } from '../../../src/disk/crashState';
 import { featuresOf } from '../format/requestFeatures';
 import type { FeatureName } from '../draw/features';
 import { requestOf, type Plan, type Step } from '../format/plan';

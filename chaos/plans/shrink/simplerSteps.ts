@@ -1,6 +1,11 @@
 /** The simpler forms of one step, the simplest first. */
 import { op, type TxnOperation } from '../../../src/history';
-import { nameOfState, smallerStates, stateNamed, type Unsynced } from '../../crashState';
+import {
+  nameOfState,
+  smallerStates,
+  stateNamed,
+  type Unsynced,
+} from '../../../src/disk/crashState';
 import { simplerMessages } from '../calls/text';
 import { hasOperations } from '../draw/transactions';
 import type { LastingFault, StepFault } from '../faults/shapes';

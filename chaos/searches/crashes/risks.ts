@@ -9,7 +9,7 @@ import {
   nameOfState,
   type DiskModel,
   type Unsynced,
-} from '../../crashState';
+} from '../../../src/disk/crashState';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
 import type { Random } from '../../random';
 import type { Attempt } from '../../plans/ledger/points';

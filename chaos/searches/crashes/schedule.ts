@@ -6,7 +6,7 @@
  * Power failures at unsynced changes take turns with all of that; see `Risks`.
  */
 import { sum } from '../../../src/basics/lists';
-import type { DiskModel } from '../../crashState';
+import type { DiskModel } from '../../../src/disk/crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
 import type { FaultAtCall } from '../../plans/faults/shapes';
 import type { ActivityName } from '../../plans/format/ledgerSteps';

@@ -21,6 +21,8 @@ interface Write {
   readonly to: number;
   /** The sync that the call includes, because of O_DSYNC, O_SYNC or their forms for one call. */
   readonly sync: 'data' | 'full' | undefined;
+  /** Whether the call names its offset. If not, another thread's write may move it. */
+  readonly isPlaced: boolean;
 }
 
 const RWF_DSYNC = 2;
@@ -85,7 +87,7 @@ export function writeOf(call: HeldCall, size: number): Write {
   const from = isAppend ? size : given < 0 ? offset : given;
   const isFull = (flags & constants.O_SYNC) === constants.O_SYNC || own & RWF_SYNC;
   const sync = isFull ? 'full' : flags & constants.O_DSYNC || own & RWF_DSYNC ? 'data' : undefined;
-  return { from, to: from + lengthOf(call), sync };
+  return { from, to: from + lengthOf(call), sync, isPlaced: !isAppend && given >= 0 };
 }
 
 /** Returns the inode numbers of the files in the address range of an msync. */

@@ -7,18 +7,16 @@ import * as fs from 'node:fs';
 import { groupBy } from '../../../src/basics/lists';
 import {
   isSamePlace,
-  pathOf,
-  touchesPageOf,
   type Change,
-  type DataChange,
   type Edit,
-  type Inode,
   type NameChange,
   type Place,
   type Unit,
-} from './changes';
+} from '../../../src/disk/changes';
+import { undoData } from '../../../src/disk/undoData';
+import { pathOf, type OpenInode } from './inodes';
 
-export function inodeNumberAt({ parent, name }: Place): bigint | undefined {
+export function inodeNumberAt({ parent, name }: Place<OpenInode>): bigint | undefined {
   return fs.lstatSync(pathOf(parent, name), { bigint: true, throwIfNoEntry: false })?.ino;
 }
 
@@ -35,53 +33,25 @@ function entriesIn(directory: Buffer): (readonly [number: bigint, path: Buffer])
  * Whether the logged names lead to the real ones, and no changed file has a name outside the
  * directory. Such a file may be the user's, and may have been synced under that name.
  */
-export function explainsDirectory(changes: readonly Change[], directory: string): boolean {
+export function explainsDirectory(
+  changes: readonly Change<OpenInode>[],
+  directory: string,
+): boolean {
   if (!fs.existsSync(directory)) return false;
   const edits = changes.flatMap((change) => (change.type === 'name' ? change.edits : []));
-  const isInSequence = (edit: Edit, i: number): boolean => {
+  const isInSequence = (edit: Edit<OpenInode>, i: number): boolean => {
     const next = edits.slice(i + 1).find((other) => isSamePlace(edit, other));
     return edit.after?.number === (next ? next.before?.number : inodeNumberAt(edit));
   };
   const names = groupBy(entriesIn(Buffer.from(directory)), ([number]) => number);
   const files = new Set(changes.flatMap((change) => (change.type === 'name' ? [] : change.inode)));
-  const isInside = ({ descriptor, number }: Inode): boolean =>
+  const isInside = ({ descriptor, number }: OpenInode): boolean =>
     fs.fstatSync(descriptor).nlink === (names.get(number)?.length ?? 0);
   return edits.every(isInSequence) && [...files].every(isInside);
 }
 
-function undoData(descriptor: number, newestFirst: readonly Unit[]): void {
-  let { size } = fs.fstatSync(descriptor);
-  /** Set once a newer change that survives has determined the length. */
-  let isSizeFinal = false;
-  const keptResizes: DataChange[] = [];
-  for (const unit of newestFirst) {
-    const change = unit.change as DataChange;
-    if (change.type === 'write') {
-      const { offset, length, isLost } = unit;
-      const sizeBefore = Math.max(change.sizeBefore, offset > change.from ? offset : 0);
-      // A call may have written less than it asked for.
-      if (change.to > change.sizeBefore && sizeBefore < size) {
-        // After a failed sync, ext4 keeps the new length.
-        isSizeFinal ||= !isLost || change.failedAt !== undefined;
-        if (!isSizeFinal) size = sizeBefore;
-      }
-      if (!isLost || keptResizes.some((resize) => touchesPageOf(resize, change))) continue;
-      const [pageOffset, page] = change.pages[0]!;
-      fs.writeSync(descriptor, page, offset - pageOffset, length, offset);
-    } else if (unit.isLost) {
-      if (change.to === Infinity) fs.ftruncateSync(descriptor, Math.min(size, change.from));
-      for (const [at, page] of change.pages) fs.writeSync(descriptor, page, 0, page.length, at);
-      size = change.sizeBefore;
-    } else {
-      isSizeFinal ||= change.to === Infinity || change.sizeBefore !== size;
-      keptResizes.push(change);
-    }
-  }
-  fs.ftruncateSync(descriptor, size);
-}
-
 /** Gives an inode a name again. One that has no name left is replaced by a copy. */
-function restore(inode: Inode, path: Buffer, directory: string): void {
+function restore(inode: OpenInode, path: Buffer, directory: string): void {
   if (inode.linkTarget) return fs.symlinkSync(inode.linkTarget, path);
   const { ino, nlink, mode, uid, gid } = fs.fstatSync(inode.descriptor, { bigint: true });
   const other = nlink > 0 && entriesIn(Buffer.from(directory)).find(([number]) => number === ino);
@@ -94,14 +64,14 @@ function restore(inode: Inode, path: Buffer, directory: string): void {
   inode.descriptor = copy;
 }
 
-function undoNames({ edits }: NameChange, directory: string): void {
+function undoNames({ edits }: NameChange<OpenInode>, directory: string): void {
   // The directory has gone with one above it whose name was lost.
   if (edits.some(({ parent }) => fs.fstatSync(parent.descriptor).nlink === 0)) return;
   const target = edits.at(-1)!;
   const path = pathOf(target.parent, target.name);
   if (edits.length === 1) fs.rmSync(path, { recursive: true, force: true });
   else {
-    const [{ parent, name, after }] = edits as [Edit];
+    const [{ parent, name, after }] = edits as [Edit<OpenInode>];
     if (after !== undefined) {
       // The two names were exchanged.
       const spare = pathOf(parent, '.crucible-exchange');
@@ -114,23 +84,26 @@ function undoNames({ edits }: NameChange, directory: string): void {
   if (target.before) restore(target.before, path, directory);
 }
 
-export function undo(units: readonly Unit[], directory: string): void {
+export function undo(units: readonly Unit<OpenInode>[], directory: string): void {
   const byInode = groupBy(units.toReversed(), ({ change }) =>
     change.type === 'name' ? undefined : change.inode,
   );
   for (const [inode, own] of byInode) {
-    if (inode === undefined || !own.some(({ isLost }) => isLost)) continue;
+    if (inode === undefined || !own.some(({ isLost, isLengthLost }) => isLost || isLengthLost))
+      continue;
     // The store may have made the file read-only.
-    const { mode } = fs.fstatSync(inode.descriptor);
+    const { mode, size } = fs.fstatSync(inode.descriptor);
     fs.fchmodSync(inode.descriptor, mode | fs.constants.S_IWUSR);
     const descriptor = fs.openSync(pathOf(inode), fs.constants.O_WRONLY);
     try {
       fs.fchmodSync(descriptor, mode);
-      undoData(descriptor, own);
+      const write = (bytes: Uint8Array, offset: number): void =>
+        void fs.writeSync(descriptor, bytes, 0, bytes.length, offset);
+      undoData({ size, write, truncate: (to) => fs.ftruncateSync(descriptor, to) }, own);
     } finally {
       fs.closeSync(descriptor);
     }
   }
   for (const { change, isLost } of byInode.get(undefined) ?? [])
-    if (isLost) undoNames(change as NameChange, directory);
+    if (isLost) undoNames(change as NameChange<OpenInode>, directory);
 }

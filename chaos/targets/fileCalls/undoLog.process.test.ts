@@ -3,25 +3,13 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { drawLosses, everything, stateNamed, type DiskModel } from '../../crashState';
+import { drawLosses, everything, stateNamed, type DiskModel } from '../../../src/disk/crashState';
 import { Random } from '../../random';
-import { waitFor } from '../../wait';
-import { MemberProcess } from '../memberProcess';
 import { FileGate, fileGateSkipReason } from './fileGate';
-import { systemCalls } from './filter';
+import { PERL_PRELUDE, runBehindGate } from './testing/scripts';
 import { UndoLog, type UndoLogOptions } from './undoLog';
 
 const PAGE = 4_096;
-const numbers = Object.entries(systemCalls).map(
-  ([name, call]) => `${name} => ${Reflect.get(call, process.arch) ?? -1}`,
-);
-/** `put` writes a page for each letter. `$a` and `$b` are descriptors of the two existing files. */
-const PRELUDE = `%n = (${numbers.join()});
-  sub call { my ($name, @rest) = @_; syscall($n{$name}, @rest) }
-  sub file { call('openat', -100, $_[0], 66 | $_[1], 0600) }
-  sub put { my $s = $_[2] =~ s/./$& x 4096/ger;
-    call('pwrite64', $_[0], $s, length $s, 4096 * $_[1]) }
-  ($a, $b, $dir) = (file('a'), file('b'), call('openat', -100, '.', 0));`;
 const INITIAL = 'a=aa b=b';
 
 const skipReason = fileGateSkipReason();
@@ -40,18 +28,7 @@ describe('the undo log', () => {
     gate = new FileGate(data, log);
   }
 
-  async function run(script: string): Promise<void> {
-    const options = { name: 'm1', environment: {}, marker: data, logFile: join(root, 'log'), gate };
-    const argv = ['-e', PRELUDE + script];
-    const member = new MemberProcess({ ...options, command: 'perl', argv, workingDirectory: data });
-    await member.start();
-    await waitFor(() => member.state === 'down' || undefined, {
-      what: 'the exit',
-      limitMs: 20_000,
-      intervalMs: 2,
-    });
-    expect(member.unexpectedExits).toMatchObject([{ exitCode: 0 }]);
-  }
+  const run = (script: string) => runBehindGate(gate, data, PERL_PRELUDE + script);
 
   /** Lists the files, with a letter for each page. */
   function contents(): string {
@@ -111,6 +88,10 @@ describe('the undo log', () => {
     [`$c = file('c'); put($c, 0, 'x'); call('fsync', $c)`, 'a=aa b=b c=x', INITIAL],
     [`rename 'a', 'c'; put($b, 1, 'x'); call('fdatasync', $b)`, 'b=bx c=aa', 'a=aa b=bx'],
     [`rename 'a', 'b'; put($b, 0, 'x'); call('fdatasync', $b)`, 'a=aa b=x', 'a=aa b=x'],
+    [`rename 'a', 'c'; call('fsync', $b)`, INITIAL, INITIAL],
+    [`rename 'a', 'c'; call('fsync', $a)`, 'b=b c=aa', INITIAL],
+    [`put($a, 1, 'x'); put(file('a', 4096), 0, 'y')`, 'a=ya b=b', 'a=ya b=b'],
+    [`put($a, 2, 'x'); put(file('a', 4096), 3, 'y')`, 'a=aa0y b=b', 'a=aa0y b=b'],
     [`put(file('c'), 0, 'x'); rename 'c', 'd'; call('fsync', $dir)`, 'a=aa b=b d=', 'a=aa b=b d='],
   ])('follows each model after %s', async (script, journal, posix) => {
     await run(script);
@@ -123,6 +104,7 @@ describe('the undo log', () => {
   it.each([
     ['append:a=3-', 'a=haxy c=b d='],
     ['append:a=1-1', 'a=ha0yz c=b d='],
+    ['zeros:a=3-', 'a=haxy0 c=b d='],
     ['rename:c', 'a=ha b=b'],
     ['posix,rename:c', 'a=haxyz b=b d='],
     ['posix,write-header:a=5-', 'a=haaxyz c=b d='],
@@ -132,6 +114,15 @@ describe('the undo log', () => {
     log.build(stateNamed(name)!);
     expect(contents()).toBe(expected);
   });
+
+  it.each(['truncate:a', 'posix,truncate:a'])(
+    'keeps an overwrite after losing %s',
+    async (name) => {
+      await run(`truncate 'a', 65536; put($a, 0, 'h'); put($a, 3, 'x')`);
+      log.build(stateNamed(name)!);
+      expect(contents()).toBe('a=ha b=b');
+    },
+  );
 
   it('loses the pages of a failed sync, unless they are written again', async () => {
     let syncs = 0;

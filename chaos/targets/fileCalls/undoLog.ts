@@ -11,21 +11,18 @@ import { constants, fstatSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 import { MIB } from '../../../src/basics/sizes';
-import type { BuiltState, CrashState, DiskModel, Unsynced, UnsyncedLog } from '../../crashState';
+import { ChangeLog, type FileBefore, type Sync } from '../../../src/disk/changeLog';
+import { decide, describeUnits, isSamePlace, type Edit } from '../../../src/disk/changes';
+import type {
+  BuiltState,
+  CrashState,
+  DiskModel,
+  Unsynced,
+  UnsyncedLog,
+} from '../../../src/disk/crashState';
 import { MachineLimit } from '../../target';
-import {
-  decide,
-  describeUnits,
-  isAtRisk,
-  isSamePlace,
-  PAGE_BYTES,
-  pathOf,
-  type Change,
-  type Edit,
-  type Inode,
-} from './changes';
-import { ChangeSet, pagesOf, zeroPage } from './changeSet';
 import { argumentOf, descriptorPath, inodesInRange, writeOf, type HeldCall } from './heldCall';
+import { OpenInodes, pagesOf, pathOf, type OpenInode } from './inodes';
 import { explainsDirectory, inodeNumberAt, undo } from './undo';
 
 export interface UndoLogOptions {
@@ -41,20 +38,18 @@ const RENAME_EXCHANGE = 2;
 /** The modes of fallocate that zero a range, and those that move the rest of the file. */
 const ZEROING_MODES = 0x12;
 const MOVING_MODES = 0x28;
+const KEEP_SIZE = 1;
 const syncCalls: Readonly<Record<string, 'full' | 'data'>> = { fsync: 'full', fdatasync: 'data' };
 
-interface Sync {
-  readonly changes: readonly Change[];
-  readonly commits: boolean;
-}
+type Edits = readonly Edit<OpenInode>[];
 
 export class UndoLog implements UnsyncedLog {
-  private readonly changes: ChangeSet;
-  private readonly bytesMax: number;
+  private readonly changes: ChangeLog<OpenInode>;
+  private readonly inodes = new OpenInodes();
   /** By thread: a change of names that is not visible yet. It failed if the thread comes back. */
-  private readonly pending = new Map<number, { label: string; edits: readonly Edit[] }>();
-  /** By thread: the file of a synchronous write, which other threads' writes may overlap. */
-  private readonly syncing = new Map<number, Inode>();
+  private readonly pending = new Map<number, { label: string; edits: Edits }>();
+  /** By thread: a synchronous write, which later writes of other threads may overlap. */
+  private readonly syncing = new Map<number, { inode: OpenInode; serial: number }>();
   private readonly mapped = new Map<bigint, string>();
   private unseen: string | undefined;
   private hasWritten = false;
@@ -65,8 +60,7 @@ export class UndoLog implements UnsyncedLog {
     private readonly directory: string,
     private readonly options: UndoLogOptions = {},
   ) {
-    this.bytesMax = options.bytesMax ?? 128 * MIB;
-    this.changes = new ChangeSet(this.bytesMax);
+    this.changes = new ChangeLog(options.bytesMax ?? 128 * MIB);
   }
 
   get blindReason(): string | undefined {
@@ -89,6 +83,7 @@ export class UndoLog implements UnsyncedLog {
     this.pending.clear();
     this.syncing.clear();
     this.changes.clear();
+    this.inodes.closeAllBut(new Set());
   }
 
   onStart(): void {
@@ -98,38 +93,37 @@ export class UndoLog implements UnsyncedLog {
 
   onExit(): void {
     for (const thread of [...this.pending.keys(), ...this.syncing.keys()]) this.settle(thread);
-    this.atExit = this.changes.fingerprint();
+    this.atExit = this.inodes.fingerprint();
   }
 
   /** Must be called just before a held call proceeds or, with `fails`, returns an error. */
   record(call: HeldCall, fails: boolean): void {
     if (this.unseen !== undefined) return;
-    const openCount = this.changes.inodes.size;
+    const { changes, inodes } = this;
+    const openCount = inodes.byNumber.size;
     this.settle(call.thread);
     this.guarded(() => (fails ? this.logFailure(call) : this.log(call)));
-    if (this.changes.inodes.size === openCount) return;
-    const edits = [...this.pending.values()].flatMap((one) => one.edits);
-    const own = this.guarded(() => this.fileOf(call));
-    const inEdits = edits.flatMap(({ parent, before }) => [parent, before]);
-    this.changes.release([own, ...inEdits, ...this.syncing.values()]);
+    if (inodes.byNumber.size === openCount) return;
+    const edits = [...this.pending.values(), ...changes.names].flatMap((one) => one.edits);
+    const needed = [
+      this.guarded(() => this.fileOf(call)),
+      ...changes.byFile.keys(),
+      ...edits.flatMap(({ parent, before, after }) => [parent, before, after]),
+      ...[...this.syncing.values()].map(({ inode }) => inode),
+    ];
+    inodes.closeAllBut(new Set(needed));
   }
 
   /** Whether a held call would make one of the state's losses impossible. */
-  prevents(call: HeldCall, { model, losses }: CrashState): boolean {
+  prevents(call: HeldCall, state: CrashState): boolean {
     this.settle(call.thread);
-    const { changes = [], commits } = this.guarded(() => this.syncOf(call)) ?? {};
-    const durable = [
-      ...changes,
-      ...(commits && model === 'journal' ? this.changes.uncommitted : []),
-    ];
-    return durable.some(
-      (one) => isAtRisk(one, model) && losses.some(({ label }) => label === one.label),
-    );
+    const syncs = this.guarded(() => this.syncsOf(call)) ?? [];
+    return syncs.some((sync) => this.changes.prevents(sync, state));
   }
 
   unsynced(model: DiskModel): Unsynced {
     this.settle();
-    return new Map(this.changes.counts[model]);
+    return this.changes.unsynced(model);
   }
 
   build(state: CrashState): BuiltState {
@@ -168,31 +162,36 @@ export class UndoLog implements UnsyncedLog {
 
   /** Logs what has become visible. The previous call of the thread `returned` is over. */
   private settle(returned = 0): void {
-    const { changes, pending, syncing, atExit } = this;
+    const { changes, inodes, pending, syncing, atExit } = this;
     // A test may wipe or damage the files of a member that is down.
-    if (atExit !== undefined && atExit !== changes.fingerprint()) return this.clear();
+    if (atExit !== undefined && atExit !== inodes.fingerprint()) return this.clear();
     for (const [thread, { label, edits }] of pending) {
       this.guarded(() => {
         const last = edits.at(-1)!;
         if (inodeNumberAt(last) === last.before?.number) return;
         pending.delete(thread);
         const isNew = last.before === undefined && last.after === undefined;
-        const after = isNew ? changes.inodeAt(pathOf(last.parent, last.name), false) : last.after;
+        const after = isNew ? inodes.at(pathOf(last.parent, last.name), false) : last.after;
         const size = last.before ? fstatSync(last.before.descriptor).size : 0;
-        const bytes = Math.ceil(size * DELETED_SHARE);
-        changes.add({ type: 'name', label, bytes, edits: edits.with(-1, { ...last, after }) });
+        changes.logNames(
+          label,
+          edits.with(-1, { ...last, after }),
+          Math.ceil(size * DELETED_SHARE),
+        );
       });
     }
     pending.delete(returned);
-    const inode = syncing.get(returned);
+    const write = syncing.get(returned);
     syncing.delete(returned);
-    if (inode?.changes.size) this.apply(this.syncOfFiles([inode], false));
+    const own = write ? [...(changes.byFile.get(write.inode) ?? [])] : [];
+    if (write && own.some(({ serial }) => serial > write.serial))
+      this.apply([changes.syncOf(write.inode, { isFull: false })]);
   }
 
-  private fileOf(call: HeldCall): Inode | undefined {
+  private fileOf(call: HeldCall): OpenInode | undefined {
     const hasDescriptor = argumentOf(call, 'f') !== undefined;
     const path = hasDescriptor ? descriptorPath(call) : this.pathTo(call.paths[0]!);
-    return this.changes.inodeAt(path, hasDescriptor);
+    return this.inodes.at(path, hasDescriptor);
   }
 
   private pathTo(relative: string): Buffer {
@@ -201,7 +200,7 @@ export class UndoLog implements UnsyncedLog {
 
   private log(call: HeldCall): void {
     const { name, kind, args } = call;
-    if (kind === 'sync') return this.apply(this.syncOf(call));
+    if (kind === 'sync') return this.apply(this.syncsOf(call));
     // The log cannot describe cloned or moved blocks.
     if (name === 'ioctl' || (name === 'fallocate' && args[1]! & MOVING_MODES)) return this.clear();
     if (['rename', 'link', 'delete', 'mkdir'].includes(kind)) return this.expectNames(call);
@@ -209,84 +208,50 @@ export class UndoLog implements UnsyncedLog {
     if (inode === undefined) return kind === 'create' ? this.expectNames(call) : undefined;
     if (inode.isDirectory || inode.linkTarget) return;
     const flags = name === 'creat' ? constants.O_TRUNC : argumentOf(call, 'ch');
+    const { size } = fstatSync(inode.descriptor);
+    const pages = (from: number, to: number) => pagesOf(inode, from, to);
+    const before = { inode, file: call.file, size, pages };
     if (kind === 'map') this.mapped.set(inode.number, call.file);
-    else if (kind.startsWith('write')) this.logWrite(call, inode);
+    else if (kind.startsWith('write')) this.logWrite(call, before);
     else if (kind === 'allocate') {
-      const [from, to] = args[1]! & ZEROING_MODES ? [args[2]!, args[2]! + args[3]!] : [0, 0];
-      this.logResize(`allocate:${call.file}`, inode, from, to);
+      const [, mode = 0, from = 0, length = 0] = args;
+      const zeroed = { from, to: mode & ZEROING_MODES ? from + length : from };
+      this.changes.logAllocation(before, zeroed, mode & KEEP_SIZE ? 0 : from + length);
     } else if (flags === undefined || flags & constants.O_TRUNC)
-      this.logResize(`truncate:${call.file}`, inode, flags ? 0 : args[1]!, Infinity);
+      this.changes.logTruncation(before, flags ? 0 : args[1]!);
   }
 
   private logFailure(call: HeldCall): void {
-    if (call.name !== 'fsync' && call.name !== 'fdatasync') return;
-    const changes = [...(this.fileOf(call)?.changes ?? [])];
-    // Only the pages since the last resize fail, so that no older change outlives them in the log.
-    const start = changes.findLastIndex(({ type }) => type === 'resize') + 1;
-    this.apply({ changes: changes.slice(0, start), commits: start > 0 });
-    for (const change of changes.slice(start))
-      this.changes.update(change, { label: `failed:${call.file}`, failedAt: call.args[0]! });
+    const inode = syncCalls[call.name] && this.fileOf(call);
+    if (inode) this.changes.logFailure({ inode, file: call.file }, call.args[0]!);
   }
 
-  private logWrite(call: HeldCall, inode: Inode): void {
-    const { size } = fstatSync(inode.descriptor);
-    const write = writeOf(call, size);
-    const append = `append:${call.file}`;
-    const overwrite = `${call.kind}:${call.file}`;
+  private logWrite(call: HeldCall, before: FileBefore<OpenInode>): void {
+    const write = writeOf(call, before.size);
     this.hasWritten = true;
-    for (const [offset, page] of pagesOf(inode, write.from, write.to)) {
-      const from = Math.max(offset, write.from);
-      const to = Math.min(offset + PAGE_BYTES, write.to);
-      this.changes.add({
-        type: 'write',
-        label: to > size ? append : overwrite,
-        bytes: PAGE_BYTES,
-        inode,
-        from,
-        to,
-        sizeBefore: from === write.from ? size : Math.max(size, from),
-        pages: [[offset, page]],
-        // A page of zeros may be a hole, or preallocated.
-        needsCommit: to > size || page === zeroPage,
-      });
-    }
+    this.changes.logWrite(before, write, call.kind);
     if (write.sync === undefined) return;
-    this.apply(this.syncOfFiles([inode], write.sync === 'full'));
-    this.syncing.set(call.thread, inode);
-  }
-
-  private logResize(label: string, inode: Inode, from: number, to: number): void {
-    const { size: sizeBefore } = fstatSync(inode.descriptor);
-    const pages = [];
-    for (const page of pagesOf(inode, from, Math.min(to, sizeBefore))) {
-      if (page[1] !== zeroPage) pages.push(page);
-      if (pages.length * PAGE_BYTES > this.bytesMax) return this.clear();
-    }
-    const common = {
-      type: 'resize',
-      needsCommit: true,
-      bytes: (pages.length + 1) * PAGE_BYTES,
-    } as const;
-    this.changes.add({ ...common, label, inode, from, to, sizeBefore, pages });
+    this.apply(this.syncsOf(call));
+    this.syncing.set(call.thread, { inode: before.inode, serial: this.changes.serial });
   }
 
   private expectNames({ name, kind, file, thread, args, paths: all }: HeldCall): void {
-    const { changes, pending } = this;
+    const { inodes, pending } = this;
     const paths = kind === 'link' ? all.slice(-1) : all;
     // Nothing outside the data directory is undone, and that includes its own name.
     if (paths.some((path) => path === '' || path === '.'))
       return kind === 'rename' ? this.clear() : undefined;
-    const edits: Edit[] = [];
+    const edits: Edit<OpenInode>[] = [];
     for (const path of paths) {
-      const parent = changes.inodeAt(this.pathTo(dirname(path)), true);
+      const parent = inodes.at(this.pathTo(dirname(path)), true);
       if (parent === undefined) return this.clear();
-      const before = changes.inodeAt(pathOf(parent, basename(path)), false);
+      const before = inodes.at(pathOf(parent, basename(path)), false);
       edits.push({ parent, name: basename(path), before, after: undefined });
     }
     const others = [...pending.values()].flatMap((other) => other.edits);
     // The order of two calls that race for one name is unknown.
     if (edits.some((edit) => others.some((other) => isSamePlace(edit, other)))) return this.clear();
-    const [source, target] = edits as [Edit, Edit?];
+    const [source, target] = edits as [Edit<OpenInode>, Edit<OpenInode>?];
     const isRemoval = kind === 'rename' || kind === 'delete';
     if (isRemoval ? !source.before : inodeNumberAt(source) !== undefined) return;
     if (target !== undefined) {
@@ -298,31 +263,31 @@ export class UndoLog implements UnsyncedLog {
   }
 
   /** Returns what a call makes durable. sync_file_range flushes neither metadata nor the disk. */
-  private syncOf(call: HeldCall): Sync | undefined {
+  private syncsOf(call: HeldCall): readonly Sync<OpenInode>[] {
     const { name, kind } = call;
-    const { all, inodes } = this.changes;
-    if (name === 'sync' || name === 'syncfs') return { changes: [...all], commits: true };
-    if (name === 'msync') {
-      const files = inodesInRange(call).flatMap((number) => inodes.get(number) ?? []);
-      return this.syncOfFiles(files, true);
-    }
-    const isWrite = kind.startsWith('write') && name !== 'ioctl';
-    const sync = isWrite ? writeOf(call, 0).sync : syncCalls[name];
-    const inode = sync && this.fileOf(call);
-    return inode && this.syncOfFiles([inode], sync === 'full', argumentOf(call, 'f'));
-  }
-
-  private syncOfFiles(inodes: readonly Inode[], isFull: boolean, descriptor?: number): Sync {
-    const { changes, mapped } = this;
-    return {
-      changes: inodes.flatMap((inode) => changes.syncedWith(inode, descriptor)),
-      commits: isFull || inodes.some((one) => mapped.has(one.number) || changes.needsCommit(one)),
+    const { changes, inodes, mapped } = this;
+    if (name === 'sync' || name === 'syncfs')
+      return [{ changes: [...changes.all], commitsUpTo: Infinity }];
+    // Writes through mmap are not seen, and may have filled holes at any time.
+    const mappedSync = (inode: OpenInode): Sync<OpenInode> => {
+      const options = { isFull: true, descriptor: argumentOf(call, 'f') };
+      return { ...changes.syncOf(inode, options), commitsUpTo: Infinity };
     };
+    if (name === 'msync') {
+      const files = inodesInRange(call).flatMap((number) => inodes.byNumber.get(number) ?? []);
+      return [{ changes: [], commitsUpTo: Infinity }, ...files.map(mappedSync)];
+    }
+    const write = kind.startsWith('write') && name !== 'ioctl' ? writeOf(call, 0) : undefined;
+    const sync = write ? write.sync : syncCalls[name];
+    const inode = sync && this.fileOf(call);
+    if (!inode) return [];
+    const range = write?.isPlaced ? write : undefined;
+    if (mapped.has(inode.number) && range === undefined) return [mappedSync(inode)];
+    const descriptor = argumentOf(call, 'f');
+    return [changes.syncOf(inode, { isFull: sync === 'full', descriptor, range })];
   }
 
-  private apply(sync: Sync | undefined): void {
-    if (sync === undefined || this.options.ignoresSyncs) return;
-    if (sync.commits) this.changes.commit();
-    for (const change of sync.changes) this.changes.retire(change);
+  private apply(syncs: readonly Sync<OpenInode>[]): void {
+    for (const sync of this.options.ignoresSyncs ? [] : syncs) this.changes.apply(sync);
   }
 }

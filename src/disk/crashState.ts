@@ -4,10 +4,21 @@
  * Changes are grouped by a label, `CHANGE:FILE`, and numbered from 1 in the order of their calls. A
  * write counts once for each page, or with `posix` for each sector. So the state
  * `rename:db,append:logN=3-` loses the rename to `db`, and the log from its third unsynced page on.
+ * An append can also be lost in part: `zeros:FILE` loses only its data, and `length:FILE` only the
+ * file's new length.
+ *
  * A state holds no seed and no inode, so it can be rebuilt in another run. The disk also loses
  * whatever cannot survive without these changes, which makes every state a legal one.
  */
-import type { Random } from './random';
+
+/** A source of seeded choices. */
+export interface Random {
+  /** Returns an integer from 0 up to, but without, `n`. */
+  integer(n: number): number;
+  chance(probability: number): boolean;
+  pick<T>(items: readonly T[]): T;
+  shuffled<T>(items: readonly T[]): T[];
+}
 
 /** `journal` has the states that ext4 or XFS can leave, and `posix` all that POSIX allows. */
 export const diskModels = ['journal', 'posix'] as const;
@@ -55,6 +66,16 @@ export function changeOf(label: string): string {
   return label.slice(0, label.indexOf(':'));
 }
 
+/** Returns the second part of a label. */
+export function fileOf(label: string): string {
+  return label.slice(label.indexOf(':') + 1);
+}
+
+/** Returns the label of the changes that a loss refers to. */
+export function changedBy(label: string): string {
+  return label.replace(/^(?:zeros|length):/, 'append:');
+}
+
 export function nameOfState({ model, losses }: CrashState): string {
   const parts = losses.map(({ label, first, last }) => {
     if (last === Infinity) return first === 1 ? label : `${label}=${first}-`;
@@ -77,7 +98,7 @@ export function stateNamed(name: string): CrashState | undefined {
 }
 
 export function everything(unsynced: Unsynced): readonly Loss[] {
-  return [...unsynced.keys()].map((label) => lossOf(label));
+  return [...unsynced.keys()].flatMap((label) => (changedBy(label) === label ? lossOf(label) : []));
 }
 
 /** Returns the loss of the pages whose sync failed. Linux never writes those again. */
