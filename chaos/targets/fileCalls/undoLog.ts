@@ -216,7 +216,9 @@ export class UndoLog implements UnsyncedLog {
     else if (kind === 'allocate') {
       const [, mode = 0, from = 0, length = 0] = args;
       const zeroed = { from, to: mode & ZEROING_MODES ? from + length : from };
-      this.changes.logAllocation(before, zeroed, mode & KEEP_SIZE ? 0 : from + length);
+      // Before ext4 punches a hole, it records the unsynced length up to the end of that hole.
+      const punchedSize = zeroed.to > from && from <= size ? Math.min(size, zeroed.to) : 0;
+      this.changes.logAllocation(before, zeroed, mode & KEEP_SIZE ? punchedSize : from + length);
     } else if (flags === undefined || flags & constants.O_TRUNC)
       this.changes.logTruncation(before, flags ? 0 : args[1]!);
   }
