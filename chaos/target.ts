@@ -275,6 +275,8 @@ export interface RunningCluster extends AsyncDisposable {
   readonly coldStartsMs?: readonly number[];
   /** Returns the crashes of members and their companion processes so far, oldest first. */
   unexpectedExits(): readonly UnexpectedExit[];
+  /** Forgets those crashes, for a test that starts again. */
+  forgetExits?(): void;
   /** Returns the panics and reports after which a member kept running. Needs its log. */
   survivedPanics?(): readonly UnexpectedExit[];
   /** Queries a member's status. Rejects if it does not respond in time. */

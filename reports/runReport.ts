@@ -214,6 +214,8 @@ export interface TargetReport {
   readonly memberCount: number;
   /** Whether the run started the members in containers. Older versions did not store it. */
   readonly isInContainers?: boolean;
+  /** Set if the store does not have etcd's API. */
+  readonly hasOwnApi?: boolean;
   /** The operator's name for the cluster (`--name`). */
   readonly clusterName?: string;
   /** The cluster id in hex; only for live clusters, since test clusters always get a new id. */

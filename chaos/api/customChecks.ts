@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { checkerRuntime, modelCheckResult } from '../checks/linearizable';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
+import { ruleCheckResults } from '../checks/rules';
 import { chaosDefaults } from '../options';
 import type { Stage } from '../stage';
 import {
@@ -18,8 +19,16 @@ import type { CheckResult } from '../../reports';
 import { shellWord } from '../../src/basics/shell';
 import type { History, HistoryMeta } from '../../src/history';
 
-/** A test that has timed out must end before its runner gives up on the clean-up. */
-const CHECK_LIMIT_INTERRUPTED_MS = 5_000;
+/** The limit for a check during a sweep, and for one after a timeout, which must end soon. */
+const SHORT_CHECK_LIMIT_MS = 5_000;
+
+interface Context {
+  readonly name: string;
+  readonly history: History;
+  readonly racing: number;
+  /** Whether the clients go on, so that their whole history is checked later. */
+  readonly isInterim: boolean;
+}
 
 /** Names the model for the history file. `crucible check` takes `model` for a built-in one. */
 export function metaOf<State>(model: Model<State>): HistoryMeta {
@@ -35,11 +44,11 @@ export function registered<State>(model: Model<State>): RegisteredModel {
 export function checkAgainstModel<State>(
   stage: Stage,
   customModel: Model<State>,
-  context: { readonly name: string; readonly history: History; readonly racing: number },
+  context: Context,
 ): readonly CheckResult[] {
   const { name, history } = context;
   const { checkLimitMs = chaosDefaults.checkLimitMs, signal } = stage.options;
-  const budgetMs = signal?.aborted ? CHECK_LIMIT_INTERRUPTED_MS : checkLimitMs;
+  const budgetMs = signal?.aborted || context.isInterim ? SHORT_CHECK_LIMIT_MS : checkLimitMs;
   const limits = { ...checkerRuntime, budgetMs };
   const { verdict, decisive, rules } = judge(history, {
     ...limits,
@@ -65,4 +74,22 @@ export function checkAgainstModel<State>(
     const counterexample = result.counterexample && { ...result.counterexample, replay };
     return { ...result, ...(counterexample && { counterexample }) };
   });
+}
+
+/** Checks the history of built-in clients that still run, with the options that it records. */
+export function checkRunningClients(
+  stage: Stage,
+  name: string,
+  recorded: History,
+): readonly CheckResult[] {
+  const limits = { ...checkerRuntime, budgetMs: SHORT_CHECK_LIMIT_MS };
+  const { models, rules, history } = judge(recorded, limits);
+  const directory = join(stage.options.directory ?? '.', name);
+  const replay = `crucible check ${shellWord(join(directory, 'history.jsonl'))}`;
+  const promise = 'The history is linearizable';
+  const context = { name, history, racing: 0, promise, directory, replay };
+  return [
+    ...models.map((result) => modelCheckResult(result, context)),
+    ...ruleCheckResults(rules, context),
+  ];
 }

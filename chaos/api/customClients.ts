@@ -7,12 +7,11 @@
 import { checkExercised } from '../checks/exercised';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
 import { chaosDefaults } from '../options';
-import type { Random } from '../random';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
 import { memberAddressOf } from '../targets/customStore';
 import { pause, WaitTimeout, withTimeout } from '../wait';
-import { defineCheck, findingKinds, findingOf, findLostWrites, type Model } from '../../models';
+import { defineCheck, findingKinds, findingOf, findLostWrites } from '../../models';
 import {
   countDuringFaults,
   failed,
@@ -33,81 +32,28 @@ import type { Address } from '../addresses';
 import { checkOptions } from '../checkOptions';
 import { checkAgainstModel, metaOf, registered } from './customChecks';
 import { awaitProgress } from './evidence';
-import { findCustomGap } from './readEvidence';
+import type { ClientsOptions, OwnWorkload, Turn } from './ownWorkload';
+import { findCustomGap, stepsReadOlderWrites } from './readEvidence';
 import type { TestedFault } from './testedFaults';
-
-export interface ClientsOptions {
-  /** Number of concurrent clients. Default 10. */
-  readonly clients?: number;
-  /** Mean pause between a client's steps. Default 10. */
-  readonly pauseMs?: number;
-  /** Request timeout, after which the outcome is indeterminate. Default 1,000. */
-  readonly timeoutMs?: number;
-  /** Number of additional etcd watch clients. Default 0 (`kubernetes` workload: 3). */
-  readonly watchers?: number;
-  /** The clients are only load, so they are not checked when the test ends. Default false. */
-  readonly loadOnly?: boolean;
-}
-
-export interface Turn {
-  /** Random generator derived from the test's seed. */
-  readonly random: Random;
-  /** Returns 1, 2, 3, ... across all clients. Histories with unique values are checked fastest. */
-  readonly unique: () => number;
-  /** Zero-based index of this client. */
-  readonly index: number;
-}
-
-// A model both takes and returns its state, so only `any` accepts all models, and all clients.
-// oxlint-disable-next-line typescript/no-explicit-any
-type Untyped = any;
-
-/** The methods of an untyped client take untyped arguments, not unknown ones. */
-type MethodsOf<Client> = {
-  [Name in keyof Client]: unknown extends Client[Name]
-    ? (...args: Untyped[]) => unknown
-    : Client[Name];
-};
-
-export interface OwnWorkload<Client extends object = Untyped, State = Untyped> {
-  /** The model to check, such as `models.kv()` or the weaker `models.sequential()`. */
-  readonly model: Model<State>;
-  /**
-   * Returns a client for one member, with retries turned off. A retried write would look like a bug
-   * in the store. After an error or a timeout the client is closed and replaced.
-   */
-  readonly connect: (member: Address) => Client | Promise<Client>;
-  /**
-   * For each client method to record, a function from its arguments to `{ f, key, value }`. An
-   * error is recorded as an indeterminate outcome, unless it is `Refused`.
-   */
-  readonly record: WrappedMethods<NoInfer<MethodsOf<Client>>>;
-  /** Sends the client's next request; `turn` provides `random`, `unique()` and `index`. */
-  readonly step: (client: NoInfer<Client>, turn: Turn) => unknown;
-  /**
-   * Optionally reads all data from each member at the end, to find lost writes. All members but one
-   * may throw `Refused`. It can also run after a restart of all members.
-   */
-  readonly readBack?: (client: NoInfer<Client>) => unknown;
-  /** Optionally closes a client. */
-  readonly close?: (client: NoInfer<Client>) => unknown;
-}
 
 /** State of one client: its member and its current connection, if any. */
 interface ClientSlot<Client> {
   readonly member: Address;
   /** Error of the last failed attempt. */
   error?: unknown;
-  /** Identifies the running call of `step`; undefined during `readBack`. */
-  step?: number | undefined;
+  /** Identifies the running call of `step`, or with a negative number, that of `readBack`. */
+  call: number;
+  /** Counts the successful operations of `readBack`. */
+  reads?: number;
   connection?: Promise<{ readonly plain: Client; readonly recorded: Client }> | undefined;
 }
 
 /** Backoff after an error; a down member would flood the checker with unknown outcomes. */
 const ERROR_PAUSE_MS = 100;
+const HELD_POLL_MS = 5;
 
 const READ_AFTER_FAILURE_MS = 3_000;
-/** `readBack` sends many requests, so it may take this many times `timeoutMs`. */
+/** `readBack` is given up after this many times `timeoutMs` without a successful read. */
 const READ_BACK_TIMEOUTS = 5;
 
 const servesFinalReads = defineCheck({
@@ -127,10 +73,16 @@ export class CustomClients<Client extends object, State> {
   private readonly storeErrors = new Set<unknown>();
   private lastError = 'the step called none of the client methods listed in `record`';
   private testBug: { readonly error: unknown } | undefined;
+  /** The successful operations of steps. Those of `readBack` are not the test's work. */
   okCount = 0;
-  private stepCount = 0;
-  /** The call of `step` that sent each operation, by the operation's id. */
-  private readonly steps = new Map<number, number>();
+  private callCount = 0;
+  /** The call of `step` or `readBack` that sent each operation, by the operation's id. */
+  private readonly calls = new Map<number, number>();
+  private readonly turns = new Set<Promise<unknown>>();
+  /** While this is set, no client begins a step. */
+  private isHeld = false;
+  private holdCount = 0;
+  private stepsRead: boolean | undefined;
   /** When the last successful `readBack` began, or else when the clients did. */
   private readBackAt: number;
   private overwrites = false;
@@ -170,13 +122,17 @@ export class CustomClients<Client extends object, State> {
   async acknowledged(count: number, limitMs = this.stage.healLimitMs): Promise<void> {
     if (this.checkResults) throw new Error('these clients were already stopped by toHold()');
     const startCount = this.okCount;
+    const { signal } = this.stopController;
     for (let prev = startCount; prev < startCount + count; prev = this.okCount) {
+      const [wasHeld, holdCount] = [this.isHeld, this.holdCount];
       await this.stage.becomesTrue(limitMs, () => {
         this.stage.assertNotDisabled();
-        return this.okCount > prev || this.testBug !== undefined;
+        return this.okCount > prev || signal.aborted;
       });
       if (this.testBug) throw this.testBug.error;
       if (this.okCount > prev) continue;
+      if (signal.aborted) throw new Error('these clients have been stopped');
+      if (wasHeld || this.holdCount > holdCount) continue;
       const progress = `${prev - startCount} of ${count} operations were acknowledged`;
       throw new Undecided(`${progress}, then none for ${limitMs} ms: ${this.lastError}`);
     }
@@ -190,12 +146,36 @@ export class CustomClients<Client extends object, State> {
   }
 
   findGap(faults: readonly TestedFault[]): string | undefined {
-    return findCustomGap(this.history(), this.workload.model, this.steps, faults);
+    return findCustomGap(this.history(), this.workload.model, this.calls, faults);
   }
 
-  async findLaterLosses(): Promise<readonly CheckResult[]> {
-    const results = await this.finish(this.stage.healLimitMs);
-    return results.filter(({ finding }) => finding?.kind === findingKinds.lost.kind);
+  /** Keeps the clients from overwriting what a fault has left, until the result is called. */
+  hold(): () => void {
+    this.isHeld = true;
+    this.holdCount += 1;
+    return () => (this.isHeld = false);
+  }
+
+  /** Reads the data back and checks the history. The clients must be held, and go on later. */
+  async checkSoFar(): Promise<readonly CheckResult[]> {
+    const { stage, workload, okCount } = this;
+    await Promise.allSettled(this.turns);
+    if (this.testBug) throw this.testBug.error;
+    if (workload.readBack === undefined) {
+      this.isHeld = false;
+      await awaitProgress(stage, () => this.okCount - okCount);
+    }
+    const startedAt = stage.recordings.clock();
+    const availability = await this.readUntilCaughtUp(stage.healLimitMs);
+    this.readBackAt = startedAt;
+    const results = this.check(this.recorder.history(), availability, true);
+    // These reads are not final, unless the test ends with them.
+    if (!results.some(({ finding }) => finding)) this.recorder.addMeta({ firstFinalProcess: null });
+    return results;
+  }
+
+  async readAgain(): Promise<readonly CheckResult[]> {
+    return this.workload.readBack ? this.finish(this.stage.healLimitMs) : [];
   }
 
   /** Like `properties`, but does not wait long for a store that the test has given up on. */
@@ -226,45 +206,62 @@ export class CustomClients<Client extends object, State> {
       await awaitProgress(stage, () => this.okCount - okCount);
   }
 
-  /** Whether all members have restarted, and a step could overwrite the only trace of a loss. */
+  /** Whether only `readBack` can show what the last fault has left, before a step overwrites it. */
   private mustReadBack(now: number): boolean {
     const { stage } = this;
     const { readBack, model } = this.workload;
     const coldStart = stage.coldStarts.at(-1) ?? -Infinity;
-    if (!readBack || coldStart < this.readBackAt) return false;
+    const isCold = coldStart >= this.readBackAt;
+    const moment = isCold ? coldStart : stage.recordings.faultMoment;
+    if (!readBack || moment < this.readBackAt) return false;
     const mayOverwrite = (operation: Operation): boolean =>
       model.effect ? model.effect(operation) === 'overwrite' : !model.criterion;
     this.overwrites ||= this.history().operations.some(mayOverwrite);
+    // Steps that read by themselves go on through the fault, where their writes are most at risk.
+    const isNeeded =
+      this.overwrites &&
+      (isCold || !(this.stepsRead ??= stepsReadOlderWrites(this.history(), model, this.calls)));
     // The members of these clients may never serve `readBack`, so give up in time for the steps.
-    if (this.overwrites && now - coldStart < (stage.healLimitMs / 2) * 1e6) return true;
+    if (isNeeded && now - moment < (stage.healLimitMs / 2) * 1e6) return true;
     this.readBackAt = now;
     return false;
   }
 
   private async takeTurn(slot: ClientSlot<Client>, turn: Turn): Promise<boolean> {
-    const { workload, timeoutMs } = this;
     const now = this.stage.recordings.clock();
-    slot.step = this.mustReadBack(now) ? undefined : this.stepCount++;
-    if (slot.step !== undefined)
-      return this.attempt(slot, (client) => workload.step(client, turn), timeoutMs);
-    const limitMs = READ_BACK_TIMEOUTS * timeoutMs;
+    if (!this.mustReadBack(now)) {
+      slot.call = ++this.callCount;
+      return this.attempt(slot, (client) => this.workload.step(client, turn), this.timeoutMs);
+    }
     // `readBack` may assume a healthy store. A bug in it shows again in the final reads.
-    const isRead = await this.attempt(slot, workload.readBack!, limitMs).catch(() =>
+    const isRead = await this.tryReadBack(slot).catch(() =>
       this.disconnect(slot).then(() => false),
     );
     if (isRead) this.readBackAt = Math.max(this.readBackAt, now);
     return isRead;
   }
 
+  private tryReadBack(slot: ClientSlot<Client>): Promise<boolean> {
+    slot.call = -++this.callCount;
+    return this.attempt(slot, this.workload.readBack!, READ_BACK_TIMEOUTS * this.timeoutMs);
+  }
+
   private async run(index: number): Promise<void> {
     const { pauseMs = chaosDefaults.pauseMs } = this.options;
     const random = this.stage.random.stream(`${this.name}/${index}`);
     const turn = { random: random.stream('work'), unique: () => ++this.valueCount, index };
-    const slot: ClientSlot<Client> = { member: this.members[index % this.members.length]! };
+    const slot: ClientSlot<Client> = {
+      member: this.members[index % this.members.length]!,
+      call: 0,
+    };
     const stop = AbortSignal.any([this.stopController.signal, this.stage.signal]);
     try {
       while (!stop.aborted) {
-        const isDone = await this.takeTurn(slot, turn);
+        while (this.isHeld && !stop.aborted) await pause(HELD_POLL_MS, stop);
+        if (stop.aborted) break;
+        const turning = this.takeTurn(slot, turn);
+        this.turns.add(turning);
+        const isDone = await turning.finally(() => this.turns.delete(turning));
         await pause(random.around(isDone ? pauseMs : ERROR_PAUSE_MS), stop);
       }
     } catch (error) {
@@ -283,8 +280,18 @@ export class CustomClients<Client extends object, State> {
     try {
       slot.connection ??= this.connect(slot);
       const { recorded } = await withTimeout(limitMs, 'a connection', slot.connection);
-      await withTimeout(limitMs, 'a response', Promise.resolve(work(recorded)));
-      return true;
+      const working = Promise.resolve(work(recorded));
+      // `readBack` may have any number of keys to read.
+      for (let reads = slot.reads; ; reads = slot.reads) {
+        const isDone = await withTimeout(limitMs, 'a response', working).then(
+          () => true,
+          (error: unknown) => {
+            if (error instanceof WaitTimeout && slot.reads !== reads) return false;
+            throw error;
+          },
+        );
+        if (isDone) return true;
+      }
     } catch (error) {
       if (!(error instanceof WaitTimeout) && !this.storeErrors.has(error)) throw error;
       slot.error = error;
@@ -300,12 +307,14 @@ export class CustomClients<Client extends object, State> {
     const countingRecorder: Pick<HistoryRecorder, 'invoke' | 'complete'> = {
       invoke: (invocation) => {
         const id = recorder.invoke({ ...invocation, member: member.name });
-        if (slot.step !== undefined) this.steps.set(id, slot.step);
+        this.calls.set(id, slot.call);
         return id;
       },
       complete: (id, completion) => {
         recorder.complete(id, completion);
-        if (completion.type === 'ok') this.okCount += 1;
+        if (completion.type !== 'ok') return;
+        if (this.calls.get(id)! > 0) this.okCount += 1;
+        else slot.reads = (slot.reads ?? 0) + 1;
       },
     };
     const outcomeOf = (error: unknown): 'fail' | 'info' => {
@@ -338,17 +347,15 @@ export class CustomClients<Client extends object, State> {
   }
 
   /** Reads at every member, and marks these reads as final if they can prove that data is lost. */
-  private async readBack(read: (client: Client) => unknown, limitMs: number): Promise<CheckResult> {
+  private async readBack(limitMs: number): Promise<CheckResult> {
     const { stage, members } = this;
     const firstFinalProcess = this.processCount;
-    const slots = members.map((member): ClientSlot<Client> => ({ member }));
+    const slots = members.map((member): ClientSlot<Client> => ({ member, call: 0 }));
     let unread = slots;
     // In some stores only the leader serves reads, so rejections from the others are fine.
     const silent = () => unread.filter(({ error }) => !(error instanceof Refused));
     const isRead = async (): Promise<boolean> => {
-      const readSucceeded = await Promise.all(
-        unread.map((client) => this.attempt(client, read, READ_BACK_TIMEOUTS * this.timeoutMs)),
-      );
+      const readSucceeded = await Promise.all(unread.map((slot) => this.tryReadBack(slot)));
       unread = unread.filter((_, i) => !readSucceeded[i]);
       return unread.length < slots.length && silent().length === 0;
     };
@@ -378,7 +385,7 @@ export class CustomClients<Client extends object, State> {
     if (readBack === undefined || this.stage.signal.aborted) return [];
     const endMs = performance.now() + limitMs;
     for (let pauseMs = ERROR_PAUSE_MS; ; pauseMs *= 2) {
-      const result = await this.readBack(readBack, limitMs);
+      const result = await this.readBack(limitMs);
       const leftMs = endMs - performance.now();
       const mayCatchUp = model.guarantee !== undefined && leftMs > 0;
       if (!mayCatchUp || !findLostWrites(this.recorder.history(), registered(model)))
@@ -388,15 +395,22 @@ export class CustomClients<Client extends object, State> {
   }
 
   private async finish(limitMs: number): Promise<readonly CheckResult[]> {
-    const { stage, workload } = this;
     await this.stop();
     const availability = await this.readUntilCaughtUp(limitMs);
-    const history = (this.checkedHistory = this.recorder.history());
+    return this.check((this.checkedHistory = this.recorder.history()), availability, false);
+  }
+
+  private check(
+    history: History,
+    availability: readonly CheckResult[],
+    isInterim: boolean,
+  ): readonly CheckResult[] {
+    const { stage, workload, name } = this;
     const { operations } = history;
     const racing = countDuringFaults(operations, faultWindows(history.faults));
     const faults = history.faults.filter(({ phase }) => phase === 'injected').length;
     const properties = [
-      ...checkAgainstModel(stage, workload.model, { name: this.name, history, racing }),
+      ...checkAgainstModel(stage, workload.model, { name, history, racing, isInterim }),
       ...availability,
       checkHealed(stage.faults, stage.healLimitMs),
       ...checkAlive(stage.crashes, stage.names.length, stage.recordings.clock() / 1e9, {

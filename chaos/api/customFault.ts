@@ -3,6 +3,8 @@ import { defineFault as fromParts, type Aim, type Fault } from '../faults/fault'
 import { healEverything } from '../faults/healing';
 import { capabilities, type Capability, type RunningCluster } from '../target';
 import { checkOptions } from '../checkOptions';
+import { tryReadFile } from '../targets/systemFiles';
+import { noteFault } from './substance';
 
 /** The members that a fault targets. There is always at least one. */
 export type Struck = readonly [string, ...string[]];
@@ -18,6 +20,30 @@ export interface OwnFault {
   readonly hasStruck?: (cluster: RunningCluster, members: Struck) => boolean | Promise<boolean>;
   /** Undoes the fault. Default: restores links, disks, clocks and limits, and starts members. */
   readonly heal?: (cluster: RunningCluster, members: Struck) => unknown;
+}
+
+/** The faults whose last injection had no `hasStruck`, and gave no sign of an effect. */
+export const idleFaults = new WeakSet<Fault>();
+
+/** Returns the number of writes that this thread has made; undefined if that is unknown. */
+function writeCount(): string | undefined {
+  return /syscw: (\d+)/.exec(tryReadFile('/proc/thread-self/io') ?? '')?.[1];
+}
+
+/** Runs `inject`, and returns whether it used the cluster, wrote or waited for anything. */
+async function showsEffect(cluster: RunningCluster, inject: (cluster: RunningCluster) => unknown) {
+  let hasActed = false;
+  const get = (_: unknown, name: PropertyKey): unknown => {
+    hasActed ||= name !== 'members';
+    const value: unknown = Reflect.get(cluster, name);
+    return typeof value === 'function' ? value.bind(cluster) : value;
+  };
+  // An `inject` that waits for anything outside this process lets the event loop turn.
+  const immediate = setImmediate(() => (hasActed = true));
+  const before = writeCount();
+  await inject(new Proxy<RunningCluster>(cluster, { get }));
+  clearImmediate(immediate);
+  return hasActed || before === undefined || writeCount() !== before;
 }
 
 /** Creates a custom fault from `{ name, inject, heal?, aim?, needs?, hasStruck? }`. */
@@ -37,16 +63,20 @@ export function makeFault({ aim = 'random', ...parts }: OwnFault): Fault {
     const names = Object.keys(capabilities).join(', ');
     throw new TypeError(`makeFault: unknown capability "${unknownNeed}"; valid ones: ${names}`);
   }
-  return fromParts({
+  const fault: Fault = fromParts({
     name,
     needs,
     aim,
     colour: '#6b7280',
-    inject: async (cluster, members) => void (await inject(cluster, members as Struck)),
+    inject: async (cluster, members) => {
+      const hasEffect = await showsEffect(cluster, (own) => inject(own, members as Struck));
+      idleFaults[hasEffect || hasStruck ? 'delete' : 'add'](fault);
+    },
     hasStruck: async (cluster, members) =>
       !hasStruck || Boolean(await hasStruck(cluster, members as Struck)),
     heal: heal
       ? async (cluster, members) => void (await heal(cluster, members as Struck))
       : healEverything,
   });
+  return noteFault(fault);
 }

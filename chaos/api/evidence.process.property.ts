@@ -2,6 +2,7 @@
  * Breaks a correct chaos test in random ways. The member only runs `sleep`; the store is in this
  * process, and may forget everything whenever the member is down.
  */
+import assert from 'node:assert';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +11,17 @@ import fc from 'fast-check';
 
 import { models } from '../../src';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
-import { assertHolds, faults, withCluster, type OwnWorkload, type TestCluster } from '.';
+import { hasProc } from '../targets/systemFiles';
+import {
+  assertHolds,
+  faults,
+  makeFault,
+  withCluster,
+  type Fault,
+  type OwnFault,
+  type OwnWorkload,
+  type TestCluster,
+} from '.';
 
 const out = mkdtempSync(join(tmpdir(), 'crucible-evidence-'));
 afterAll(() => rmSync(out, { recursive: true }));
@@ -24,13 +35,15 @@ const choices = {
   keys: [8, 1],
   values: ['unique', 'constant', 'empty'],
   model: ['kv', 'sequential', 'custom', 'accepts all'],
-  fault: ['kill', 'restart', 'control'],
+  fault: ['kill', 'restart', 'control'] as readonly ('kill' | 'restart' | 'control' | 'pause')[],
   order: [
     'start work fault work check',
     'start fault check',
     'fault start work check',
     'start work check fault check',
     'start work check fault start work check',
+    'start work fault work',
+    'start work check fault',
   ],
 } as const;
 type Parts = { readonly [Name in keyof typeof choices]: (typeof choices)[Name][number] };
@@ -100,9 +113,10 @@ function runTest(
       if (action === 'start')
         clients = cluster.clients(workloadOf(cluster, parts, isLossy), { clients: 4, pauseMs: 1 });
       else if (action === 'work') await clients.acknowledged(50);
+      else if (action === 'expect') expect(action).toBe('expect');
       else if (action === 'check') await assertHolds(clients);
       else if (parts.fault === 'control') await control.kill('m1').then(() => control.start('m1'));
-      else await cluster.during(faults[parts.fault](), () => cluster.sleep(5));
+      else await cluster.during(faults[parts.fault](), () => cluster.sleep(30));
     }
   });
   return test().catch(({ message }: Error) => message);
@@ -126,6 +140,10 @@ describe('a chaos test', () => {
     { order: 'start fault check', readBack: 'none' },
     { keys: 1, step: 'writes' },
     { keys: 1, step: 'writes', fault: 'restart' },
+    { keys: 1, step: 'writes', fault: 'pause' },
+    { step: 'writes', fault: 'pause' },
+    { step: 'reads own write', fault: 'pause' },
+    { order: 'start work fault work' },
     { keys: 1, model: 'sequential', fault: 'restart' },
     { keys: 1, model: 'custom', fault: 'control' },
   ])('passes on a correct store with %j', async (changes) => {
@@ -152,8 +170,62 @@ describe('a chaos test', () => {
     expect(await runTest({}, true, 'start work check fault')).toContain('writes were lost');
   });
 
-  it('only gets a warning if it relies on its own assertions', async () => {
-    expect(await runTest({ record: 'put' }, true, 'start work fault')).toBeUndefined();
+  it.each<[Partial<Parts>, string]>([
+    [{ record: 'put' }, 'start work fault'],
+    [{ readBack: 'none' }, 'start work check fault'],
+  ])('with %j and "%s" only passes with assertions of its own', async (changes, order) => {
+    expect(await runTest(changes, true, order)).toContain('ownAssertions');
+    expect(await runTest(changes, true, `${order} expect`)).toBeUndefined();
+  });
+
+  it('does not count the reads of `readBack` as acknowledged operations', () =>
+    withCluster(store, async (cluster) => {
+      const workload = workloadOf(cluster, { ...correct, step: 'writes', keys: 8 }, false);
+      const clients = cluster.clients(workload, { clients: 1, pauseMs: 200 });
+      await cluster.during(faults.kill(), () => undefined);
+      const puts = () => clients.history().operations.filter(({ f }) => f === 'put').length;
+      const before = puts();
+      await clients.acknowledged(2);
+      expect(puts()).toBeGreaterThanOrEqual(before + 2);
+    })());
+
+  describe('that proves nothing', () => {
+    const idle = () => makeFault({ name: 'idle', inject: async () => {} });
+    const withClients =
+      (work: (cluster: TestCluster) => unknown) => async (cluster: TestCluster) => {
+        const clients = cluster.clients(workloadOf(cluster, correct, false), { pauseMs: 1 });
+        await clients.acknowledged(200);
+        await work(cluster);
+        await expect(clients).toHold();
+      };
+    const during = (make: () => Fault) => (cluster: TestCluster) =>
+      cluster.during(make(), () => cluster.sleep(30));
+    const kill = during(() => faults.kill());
+
+    it.each<[string, (cluster: TestCluster) => unknown]>([
+      ['"kill all" was never injected', withClients(() => faults.kill('all'))],
+      ['compares no data', (cluster) => kill(cluster).then(() => expect(cluster).toHold())],
+      ['no data was checked', kill],
+      // Only Linux counts the writes of a thread.
+      ...(hasProc() ? [['"idle" changed nothing', withClients(during(idle))] as never] : []),
+    ])('fails with: %s', async (message, body) => {
+      await expect(withCluster(store, body)()).rejects.toThrow(message);
+      await withCluster({ ...store, ownAssertions: true }, body)();
+    });
+
+    it.each<OwnFault['inject']>([
+      (cluster) => cluster.allowExit('m1'),
+      () => writeFileSync(join(out, 'flag'), 'on'),
+      () => new Promise((resolve) => setTimeout(resolve, 5)),
+    ])('is not one whose custom fault is %s', (inject) =>
+      withCluster(store, withClients(during(() => makeFault({ name: 'own', inject }))))(),
+    );
+
+    it('is not one that uses node:assert', () =>
+      withCluster(store, async (cluster) => {
+        await kill(cluster);
+        assert.equal(cluster.members[0]!.state, 'running');
+      })());
   });
 
   const skipReason = fileGateSkipReason();

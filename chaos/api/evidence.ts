@@ -80,12 +80,12 @@ export class TestEvidence {
     return gap === undefined ? results : [...results, inconclusive(check, {}, gap)];
   }
 
-  /** Returns the name of a fault that came after all clients had been checked, if there is one. */
-  faultAfterChecks(): string | undefined {
+  /** Returns the faults that came after all clients had been checked. */
+  faultsAfterChecks(): readonly TestedFault[] {
     const end = Math.max(
       ...[...this.lifetimes.values()].map(({ end, isLoad }) => (isLoad ? 0 : end)),
     );
-    return faultsOf(this.stage).find(({ start }) => start > end)?.name;
+    return faultsOf(this.stage).filter(({ start }) => start > end);
   }
 
   private findGap(group: Witness, own: Lifetime): string | undefined {

@@ -52,7 +52,7 @@ function paragraph(title: string, lines: readonly string[]): readonly string[] {
 }
 
 /** Describes unhealed faults, last steps and logs. Call it before shutdown adds to the logs. */
-export function describeCluster(stage: Stage): readonly string[] {
+export function describeCluster(stage: Stage, listsFaults = true): readonly string[] {
   const { cluster, faults } = stage;
   const notHealed = faults.notHealed.map(
     ({ fault, members, reason }) => `${fault} (${members.join(', ')}): ${reason}`,
@@ -69,7 +69,7 @@ export function describeCluster(stage: Stage): readonly string[] {
     const lines = (text || '(empty)').split('\n');
     return paragraph(`Log of ${name} (${status})`, exit ? lines : lines.slice(-LOG_LINES));
   });
-  // A loss is noticed only at the end, long after the power failure that caused it.
+  // A loss may be noticed long after the power failure that caused it.
   const states = stage.recorder
     .history()
     .faults.flatMap(({ phase, time, fault, detail }) =>
@@ -79,8 +79,8 @@ export function describeCluster(stage: Stage): readonly string[] {
     );
   const more = states.length > STATE_LINES ? ['(the history has the others)'] : [];
   return [
-    ...paragraph('Not healed', notHealed),
-    ...paragraph('Crash states', [...states.slice(0, STATE_LINES), ...more]),
+    ...paragraph('Not healed', listsFaults ? notHealed : []),
+    ...paragraph('Crash states', listsFaults ? [...states.slice(0, STATE_LINES), ...more] : []),
     ...paragraph('Last steps', stage.story().slice(-TRACE_LINES)),
     ...logs,
   ];

@@ -1,6 +1,6 @@
 /** `raft-crucible/chaos`: chaos tests in Jest, Vitest or `node:test`. See `withCluster.ts`. */
 
-export { faults } from '../faults/faults';
+export { faults } from './substance';
 export type { CorruptionOptions, FileCallOptions, MessageOptions } from '../faults/aimedFaults';
 export type { Aim, Fault } from '../faults/fault';
 export type { WriteOptions } from '../stage';
@@ -12,8 +12,10 @@ export type { Workload } from '../workloads';
 export { Refused } from '../../src/property/methods';
 export { assertHolds, chaosMatchers } from './matcher';
 export type { ChaosMatchers, RuleHistory, Rules } from './matcher';
-export type { ClientsOptions, OwnWorkload, Turn } from './customClients';
-export type { SweepOptions, SweepResult } from './crashSweep';
+export type { ClientsOptions, OwnWorkload, Turn } from './ownWorkload';
+export type { SweepOptions, SweepResult } from './sweep/options';
+export { storageWorkload } from './storageWorkload';
+export type { StorageOptions } from './storageWorkload';
 export { makeFault } from './customFault';
 export type { OwnFault } from './customFault';
 export type { StoreOptions } from './store';

@@ -28,33 +28,60 @@ export function findBuiltInGap(
   return fault && unwritten(fault.name);
 }
 
-/** `steps` maps the id of an operation to the call of `step` that sent it. */
+/** Maps the id of an operation to the call that sent it: a step, or if negative, a `readBack`. */
+type Calls = ReadonlyMap<number, number>;
+
+/** Whether an operation that counts depends on what was written up to one of the samples. */
+function readsAny<State>(
+  dependence: Dependence<State>,
+  samples: readonly Operation[],
+  counts: Moment['counts'] = () => true,
+): boolean {
+  return samples.some((write) => dependence.isWriteRead({ time: write.return, counts }));
+}
+
+/** Whether the steps read what earlier steps have written; undefined if it is too early to say. */
+export function stepsReadOlderWrites<State>(
+  history: History,
+  baseModel: Model<State>,
+  calls: Calls,
+): boolean | undefined {
+  const model = baseModel.forHistory?.(history) ?? baseModel;
+  const dependence = new Dependence(history.operations, model);
+  const racing = racingOperations(history.operations, model, calls);
+  const isOfStep = (op: Operation): boolean => racing.has(op) && calls.get(op.id)! > 0;
+  const samples = dependence.writes.slice(0, SAMPLES_MAX);
+  if (readsAny(dependence, samples, isOfStep)) return true;
+  return samples.length < SAMPLES_MAX ? undefined : false;
+}
+
 export function findCustomGap<State>(
   history: History,
   baseModel: Model<State>,
-  steps: ReadonlyMap<number, number>,
+  calls: Calls,
   faults: readonly TestedFault[],
 ): string | undefined {
   const model = baseModel.forHistory?.(history) ?? baseModel;
   const dependence = new Dependence(history.operations, model);
   const { writes } = dependence;
-  const isAnyRead = (
-    samples: readonly Operation[],
-    counts: Moment['counts'] = () => true,
-  ): boolean => samples.some((write) => dependence.isWriteRead({ time: write.return, counts }));
   if (faults.length === 0) {
     if (writes.length === 0) return 'no write was acknowledged. Make `step` call a recorded write';
     const stride = Math.ceil(writes.length / SAMPLES_MAX);
     const samples = [...writes.slice(-SAMPLES_MAX), ...writes.filter((_, i) => i % stride === 0)];
-    return isAnyRead(samples) ? undefined : `no response depends on a write. ${READ_ADVICE}`;
+    return readsAny(dependence, samples)
+      ? undefined
+      : `no response depends on a write. ${READ_ADVICE}`;
   }
   // While the store serves, a write can reach each key just before a read does. That is no mistake
-  // if the steps around that moment do read older writes.
-  const racing = racingOperations(history.operations, model, steps);
+  // if the steps around that moment do read older writes, or `readBack`, which then follows it.
+  const racing = racingOperations(history.operations, model, calls);
+  const isOfReadBack = (op: Operation): boolean => racing.has(op) && calls.get(op.id)! < 0;
   const isLostRace = ({ time }: Moment): boolean => {
     const earlierCount = writes.filter(({ call }) => call < time).length;
-    return isAnyRead(writes.slice(0, earlierCount + SAMPLES_MAX).slice(-SAMPLES_MAX), (op) =>
-      racing.has(op),
+    const nearby = writes.slice(0, earlierCount + SAMPLES_MAX).slice(-SAMPLES_MAX);
+    return (
+      readsAny(dependence, nearby, (op) => racing.has(op)) ||
+      readsAny(dependence, writes.slice(-SAMPLES_MAX), isOfReadBack)
     );
   };
   for (const { name, moments, coldStart } of faults) {
@@ -79,16 +106,16 @@ export function findCustomGap<State>(
   return undefined;
 }
 
-/** Returns the operations of steps, except those on a key that the same step has overwritten. */
+/** Returns the operations, except those on a key that the same call has overwritten. */
 function racingOperations<State>(
   operations: readonly Operation[],
   model: Model<State>,
-  steps: ReadonlyMap<number, number>,
+  calls: Calls,
 ): ReadonlySet<Operation> {
   const overwritten = new Set<string>();
   const racing = new Set<Operation>();
-  for (const operation of operations.filter(({ id }) => steps.has(id))) {
-    const place = `${steps.get(operation.id)} ${operation.key}`;
+  for (const operation of operations.filter(({ id }) => calls.has(id))) {
+    const place = `${calls.get(operation.id)} ${operation.key}`;
     if (!overwritten.has(place)) racing.add(operation);
     if (model.effect?.(operation) === 'overwrite') overwritten.add(place);
   }

@@ -5,6 +5,7 @@
  * read from the state of jest-circus. If neither is available, a test that cannot run fails with
  * the reason instead of passing.
  */
+import { sum } from '../../src/basics/lists';
 import { chaosMatchers } from './matcher';
 
 export interface TestRunner {
@@ -12,6 +13,10 @@ export interface TestRunner {
   readonly signal: AbortSignal | undefined;
   /** Timeout that the test must enforce itself, because the runner provides no abort signal. */
   readonly limitMs: number | undefined;
+  /** The time that the test has; undefined if the runner does not say. */
+  readonly timeoutMs: number | undefined;
+  /** Returns the number of calls of `expect` so far. */
+  readonly assertionCount: () => number;
   readonly skip: ((reason: string) => void) | undefined;
   /** Makes the runner wait for the cleanup of a timed-out test and report its error. */
   readonly waitFor: (test: Promise<void>) => void;
@@ -19,12 +24,13 @@ export interface TestRunner {
 
 interface Expect {
   extend?(matchers: object): void;
+  getState?(): { readonly assertionCalls?: number };
 }
 
 /** The test context of Vitest or `node:test`. */
 interface RunnerContext {
   readonly name?: string;
-  readonly task?: { readonly name: string };
+  readonly task?: { readonly name: string; readonly timeout?: number };
   readonly signal?: AbortSignal;
   readonly expect?: Expect;
   skip?(reason: string): void;
@@ -111,12 +117,21 @@ export function runnerOf(test: unknown, argument: unknown): TestRunner {
   const expect = context.expect ?? (Reflect.get(globalThis, 'expect') as Expect | undefined);
   expect?.extend?.(chaosMatchers);
   const state = context.skip ? undefined : jestState();
-  if (state) return jestRunner(test, state);
+  // Vitest counts the calls of its global `expect` and of the context's own apart.
+  const expects = new Set([expect, Reflect.get(globalThis, Symbol.for('expect-global')) as Expect]);
+  const assertionCount = (): number =>
+    sum([...expects].map((one) => one?.getState?.().assertionCalls ?? 0));
+  if (state) {
+    const runner = jestRunner(test, state);
+    return { ...runner, timeoutMs: runner.limitMs, assertionCount };
+  }
   const { signal } = context;
   return {
     name: context.task?.name ?? context.name ?? 'test',
     signal,
     limitMs: undefined,
+    timeoutMs: context.task?.timeout || undefined,
+    assertionCount,
     skip: context.skip?.bind(context),
     waitFor: (testPromise) => {
       let hasEnded = false;
@@ -147,7 +162,10 @@ export function exitWithParent(): () => void {
   return () => clearInterval(timer);
 }
 
-function jestRunner(test: unknown, state: JestState): TestRunner {
+function jestRunner(
+  test: unknown,
+  state: JestState,
+): Omit<TestRunner, 'timeoutMs' | 'assertionCount'> {
   // With concurrent tests, `currentlyRunningTest` is only the one that started last.
   const currentTest = state.currentlyRunningTest?.concurrent ? null : state.currentlyRunningTest;
   const entry = currentTest ?? entriesOf(test, state.rootDescribeBlock)[0];

@@ -24,18 +24,15 @@ import { requireEvidence } from '../../reports';
 import type { EtcdClient } from '../../src/client';
 import type { History, HistoryRecorder } from '../../src/history';
 import { BULK_KEY, checkBulkWrites } from './bulkWrites';
-import {
-  checkSweepArguments,
-  sweepCrashPoints,
-  type SweepOptions,
-  type SweepResult,
-} from './crashSweep';
 import { assertHolds, registerSubject } from './matcher';
 import { checkOptions, type Schema } from '../checkOptions';
-import { CustomClients, type ClientsOptions, type OwnWorkload } from './customClients';
-import type { Struck } from './customFault';
+import { CustomClients } from './customClients';
+import { idleFaults, type Struck } from './customFault';
+import type { ClientsOptions, OwnWorkload } from './ownWorkload';
 import { RequestedSkip } from './skips';
-import type { TestState } from './testState';
+import { CrashSweep } from './sweep/crashSweep';
+import { checkSweepArguments, type SweepOptions, type SweepResult } from './sweep/options';
+import { GroupSlot, type ClientGroup, type TestState } from './testState';
 import { builtInGroup } from './uncheckedClients';
 
 /** Clients that run until `expect(clients).toHold()` or the end of the test checks them. */
@@ -92,7 +89,11 @@ export class TestCluster {
       properties: async () => {
         const results = await stage.properties(this.memoryCap);
         const hasFailed = results.some(({ verdict }) => verdict === 'fail');
-        return hasFailed ? results : [...results, ...(await checkBulkWrites(stage))];
+        const bulk = hasFailed ? [] : await checkBulkWrites(stage);
+        const hasHashes = stage.cluster.capabilities.has('hash') && stage.names.length > 1;
+        const hasData = hasHashes || bulk.some(({ verdict }) => verdict === 'ok');
+        state.substance.clusterCheck = hasData ? 'comparedData' : 'noData';
+        return [...results, ...bulk];
       },
     });
   }
@@ -151,34 +152,39 @@ export class TestCluster {
     options: ClientsOptions = {},
   ): TestClients {
     checkOptions('clients', options, clientsSchema);
-    const state = this.state;
-    const group =
-      typeof workload === 'string' || 'generator' in workload
-        ? this.requireEtcdApi('a built-in workload').clients(workload, {
-            watchers: defaultWatcherCount(workload),
-            ...options,
-          })
-        : new CustomClients(
-            this.stage,
-            `custom-${state.customClients.length + 1}`,
-            workload,
-            options,
-          );
-    if (group instanceof CustomClients) state.customClients.push(group);
-    const checked = group instanceof CustomClients ? group : builtInGroup(group, this.stage);
-    if (!options.loadOnly) state.clientsToCheck.push(checked);
-    state.evidence.add(checked, options.loadOnly === true);
+    const { state, stage } = this;
+    const isLoad = options.loadOnly === true;
+    const start = (): ClientGroup => {
+      if (typeof workload === 'string' || 'generator' in workload) {
+        const settings = { watchers: defaultWatcherCount(workload), ...options };
+        const builtIn = this.requireEtcdApi('a built-in workload').clients(workload, settings);
+        return builtInGroup(builtIn, stage);
+      }
+      const name = `custom-${state.customClients.length + 1}`;
+      const custom = new CustomClients(stage, name, workload, options);
+      state.customClients.push(custom);
+      return custom;
+    };
+    const slot = new GroupSlot(start, isLoad);
+    const { current: first } = slot;
+    state.groups.push(slot);
+    state.evidence.add(first, isLoad);
     const clients: TestClients = {
-      history: () => group.history(),
+      history: () => slot.current.history(),
       acknowledged: (count, limitMs) => {
         checkOptions('acknowledged', { count }, { count: 'a positive integer' }, ['count']);
-        return state.step(`acknowledged(${count})`, () => group.acknowledged(count, limitMs));
+        const wait = (): Promise<void> => slot.current.acknowledged(count, limitMs);
+        return state.step(`acknowledged(${count})`, wait);
       },
     };
     return registerSubject(clients, state, {
-      name: group.name,
-      history: () => group.history(),
-      properties: () => state.evidence.check(checked),
+      name: first.name,
+      history: () => first.history(),
+      properties: () => {
+        if (slot.current !== first) throw new Error('a sweep that failed has removed the data');
+        slot.isRunning = false;
+        return state.evidence.check(first);
+      },
     });
   }
 
@@ -207,22 +213,30 @@ export class TestCluster {
       await this.state.evidence.beforeFault(fault.needs);
       // Wait for an election, or else the fault would hit a random member instead of that role.
       if (fault.aim === 'leader' || fault.aim === 'follower') await this.stage[fault.aim]();
-      return this.stage.during(this.asNestable(fault), (members) => work(members as Struck));
+      return this.stage.during(this.asNestable(fault), (members) => {
+        if (idleFaults.has(fault)) this.state.substance.idleFaults.push(fault.name);
+        return work(members as Struck);
+      });
     });
   }
 
   /**
-   * Runs `work` once to list the file system calls of one member, and then once for each of these
-   * crash points with a fault at that point. Needs the option `fileCalls`.
+   * Runs `work` again and again with a fault at each file system call, and checks the data after
+   * each fault. Needs the option `fileCalls`.
    *
-   * Check the clients afterwards. An error of `work` is ignored if a fault was injected.
+   * An error of `work` is ignored in a run that had a fault. A failure is shrunk, and then thrown.
    */
   sweepCrashPoints(work: () => unknown, options: SweepOptions = {}): Promise<SweepResult> {
     checkSweepArguments(work, options);
-    return this.state.step('sweepCrashPoints()', async () => {
-      await this.state.evidence.beforeFault([]);
-      const result = await sweepCrashPoints(this.stage, work, options);
-      if (options.activity === 'first-start') this.state.evidence.reset();
+    const { state } = this;
+    state.substance.hasConditions = true;
+    state.substance.hasOwnAssertions ||= options.check !== undefined;
+    return state.step('sweepCrashPoints()', async () => {
+      await state.evidence.beforeFault([]);
+      const sweep = new CrashSweep(state, work, options);
+      state.describeSweep = () => sweep.describe();
+      const result = await sweep.run().finally(() => (state.describeSweep = undefined));
+      if (options.activity === 'first-start') state.evidence.reset();
       return result;
     });
   }
@@ -266,6 +280,7 @@ export class TestCluster {
   async boundedMemory(options: MemoryOptions = {}): Promise<void> {
     const stage = this.requireEtcdApi('boundedMemory()');
     stage.require(['ownStore', 'compaction']);
+    this.state.substance.hasOwnAssertions = true;
     const results = await this.state.step('boundedMemory()', () =>
       stage.boundedMemory({ ...this.memoryCap, ...options }),
     );
@@ -281,6 +296,7 @@ export class TestCluster {
    * condition counts as not yet true.
    */
   until(what: string, holds: () => boolean | Promise<boolean>, limitMs?: number): Promise<void> {
+    this.state.substance.hasConditions = true;
     return this.state.step(`until(${what})`, () => this.stage.until(what, holds, limitMs));
   }
 
@@ -294,6 +310,7 @@ export class TestCluster {
    * the end.
    */
   sometimes(name: string, holds: () => boolean | Promise<boolean>): void {
+    this.state.substance.hasOwnAssertions = true;
     this.state.sometimes(name, holds);
   }
 

@@ -5,6 +5,7 @@ import { pause } from '../wait';
 import type { CheckResult } from '../../reports';
 import type { History } from '../../src/history';
 import { TestEvidence, type Witness } from './evidence';
+import { Substance } from './substance';
 
 /** Something that `toHold` can check. */
 export interface CheckSubject {
@@ -14,10 +15,38 @@ export interface CheckSubject {
 }
 
 export interface ClientGroup extends CheckSubject, Witness {
-  /** Repeats the final reads after `properties`, and returns only the reports of lost writes. */
-  findLaterLosses?(): Promise<readonly CheckResult[]>;
+  acknowledged(count: number, limitMs?: number): Promise<void>;
+  stop(): Promise<void>;
+  /** Keeps the clients from beginning steps, until the returned function is called. */
+  hold?(): () => void;
+  /** Checks what the last fault has left, without stopping the clients. */
+  checkSoFar(): Promise<readonly CheckResult[]>;
+  /** Repeats the final reads and the checks after `properties`. Without such reads, it is empty. */
+  readAgain?(): Promise<readonly CheckResult[]>;
   /** Checks what can still be checked after the test has failed, perhaps on a dead cluster. */
   propertiesAfterFailure(): Promise<readonly CheckResult[]>;
+}
+
+/** The clients of one call of `cluster.clients`. A sweep replaces them when it removes all data. */
+export class GroupSlot {
+  current: ClientGroup;
+  /** False once `toHold` has stopped them. */
+  isRunning = true;
+  /** The names of the histories that began with a restart, and of those that ended with one. */
+  readonly restarted: string[] = [];
+
+  constructor(
+    private readonly start: () => ClientGroup,
+    readonly isLoad: boolean,
+  ) {
+    this.current = start();
+  }
+
+  restart(): void {
+    const { name } = this.current;
+    this.current = this.start();
+    this.restarted.push(name, this.current.name);
+  }
 }
 
 /** A promise that knows whether anyone awaited it. `await` calls `then` only on a subclass. */
@@ -37,15 +66,27 @@ export class TestState {
   /** Results of `toHold`, by history name. */
   readonly checkResults = new Map<string, readonly CheckResult[]>();
   readonly customClients: { stop(): Promise<void> }[] = [];
-  /** The groups of clients that are not only load. */
-  readonly clientsToCheck: ClientGroup[] = [];
+  readonly groups: GroupSlot[] = [];
+  readonly substance = new Substance();
+  /** Says what a running sweep has done so far. */
+  describeSweep: (() => string) | undefined;
+  nextCrashNumber = 1;
   private readonly failedSteps = new Map<StepPromise<unknown>, unknown>();
   private readonly steps = new Set<{ readonly what: string; readonly frames: string }>();
   private readonly unmetConditions = new Set<Condition>();
   readonly evidence: TestEvidence;
 
-  constructor(readonly stage: Stage) {
+  /** `endMs` is when the test times out, on the clock of `performance`; Infinity if unknown. */
+  constructor(
+    readonly stage: Stage,
+    readonly endMs: number,
+  ) {
     this.evidence = new TestEvidence(stage);
+  }
+
+  /** The groups of clients that are not only load. */
+  get clientsToCheck(): readonly ClientGroup[] {
+    return this.groups.flatMap(({ current, isLoad }) => (isLoad ? [] : current));
   }
 
   /** The steps that are still running, outermost first. */

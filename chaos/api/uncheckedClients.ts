@@ -4,9 +4,12 @@ import { MemberCrash, Undecided, type Clients, type Stage } from '../stage';
 import { WaitTimeout, waitUntil } from '../wait';
 import { findingKinds } from '../../models';
 import { overallVerdict, type CheckResult } from '../../reports';
+import { checkRunningClients } from './customChecks';
+import { awaitProgress } from './evidence';
 import { withCause, withParagraphs } from './failure';
 import { messageOf } from './matcher';
 import { findBuiltInGap } from './readEvidence';
+import { OWN_ASSERTIONS_ADVICE } from './substance';
 import type { ClientGroup, TestState } from './testState';
 
 const ADVICE =
@@ -15,11 +18,20 @@ const ADVICE =
 
 const HEAL_AFTER_TIMEOUT_MS = 5_000;
 
-export function builtInGroup(clients: Clients, { faults }: Stage): ClientGroup {
+export function builtInGroup(clients: Clients, stage: Stage): ClientGroup {
+  const { faults } = stage;
   return {
     name: clients.name,
     get okCount() {
       return clients.successes;
+    },
+    acknowledged: (count, limitMs) => clients.acknowledged(count, limitMs),
+    stop: () => clients.close(),
+    async checkSoFar() {
+      // Revisions reveal a loss to the next requests, even if they overwrite the key.
+      const { successes } = clients;
+      await awaitProgress(stage, () => clients.successes - successes);
+      return checkRunningClients(stage, clients.name, clients.history());
     },
     findGap: (tested) => findBuiltInGap(clients.history(), tested),
     history: () => clients.history(),
@@ -37,15 +49,20 @@ function uncheckedClients({ clientsToCheck, checkResults }: TestState): readonly
   return clientsToCheck.filter(({ name }) => !checkResults.has(name));
 }
 
-/**
- * Throws for the first group of clients that fails. The test did not ask for a verdict, so an
- * inconclusive check fails it only if it ran to its end and no operation succeeded.
- */
+/** Throws if the test has passed without proving anything, or if clients that it left fail. */
 export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<void> {
+  await checkForgotten(state, isSkipped);
+  const hasClients = state.clientsToCheck.length > 0 || state.groups.some((one) => !one.isRunning);
+  const gap = isSkipped ? undefined : state.substance.findGap(state.stage, hasClients);
+  if (gap) throw new Error(`the test proves nothing: ${gap}.\n${OWN_ASSERTIONS_ADVICE}`);
+}
+
+/** An inconclusive check is only a warning for a test that has assertions of its own. */
+async function checkForgotten(state: TestState, isSkipped: boolean): Promise<void> {
   const hasSucceeded = (clients: ClientGroup): boolean =>
     clients.history().operations.some(({ outcome }) => outcome === 'ok');
   const unchecked = uncheckedClients(state).filter((group) => !isSkipped || hasSucceeded(group));
-  if (unchecked.length === 0) return checkLaterFault(state);
+  if (unchecked.length === 0) return checkLaterFault(state, isSkipped);
   // The final reads need the members that the test stopped or cut off through `control`.
   await healEverything(state.stage.cluster);
   for (const clients of unchecked) {
@@ -55,23 +72,36 @@ export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<
     if (verdict === 'ok') continue;
     const message = `${messageOf(results, state)}\n\n${ADVICE}`;
     if (verdict === 'fail' || !hasSucceeded(clients)) throw new Error(message);
-    if (!isSkipped) process.stderr.write(`${message}\n`);
+    if (!isSkipped) failUnlessAsserted(state, message);
   }
 }
 
-/** The test may have its own assertions for a fault after `toHold`, so only a loss fails it. */
-async function checkLaterFault(state: TestState): Promise<void> {
-  const { stage, checkResults } = state;
+function failUnlessAsserted({ substance }: TestState, message: string): void {
+  if (!substance.hasOwnAssertions) throw new Error(`${message}\n${OWN_ASSERTIONS_ADVICE}`);
+  process.stderr.write(`warning: ${message}\n`);
+}
+
+/** Reads the data back once more, if a fault came after the last `toHold`. */
+async function checkLaterFault(state: TestState, isSkipped: boolean): Promise<void> {
+  const { stage, checkResults, substance } = state;
   const clients = state.clientsToCheck.at(-1);
   if (!clients || overallVerdict(checkResults.get(clients.name) ?? []) !== 'ok') return;
-  const fault = state.evidence.faultAfterChecks();
-  if (fault === undefined) return;
-  const advice = `"${fault}" came after toHold(). Call it after the last fault.`;
+  const faults = state.evidence.faultsAfterChecks();
+  if (faults.length === 0) return;
+  const advice = `"${faults[0]!.name}" came after toHold(). Call it after the last fault.`;
   const canRead = stage.running.length === stage.names.length;
-  const losses = (canRead ? await clients.findLaterLosses?.() : undefined) ?? [];
-  if (losses.length === 0) return void process.stderr.write(`warning: ${advice}\n`);
-  checkResults.set(clients.name, losses);
-  throw new Error(`${messageOf(losses, state)}\n\n${advice}`);
+  const results = (canRead ? await clients.readAgain?.() : undefined) ?? [];
+  // A test with assertions may have written to the keys itself, so only a loss fails it.
+  const failures = results.filter(({ finding }) =>
+    substance.hasOwnAssertions ? finding?.kind === findingKinds.lost.kind : finding,
+  );
+  if (failures.length > 0) {
+    checkResults.set(clients.name, failures);
+    throw new Error(`${messageOf(failures, state)}\n\n${advice}`);
+  }
+  const hasEvidence = results.length > 0 && clients.findGap(faults) === undefined;
+  if (!hasEvidence && !isSkipped && substance.clusterCheck !== 'comparedData')
+    failUnlessAsserted(state, advice);
 }
 
 /**

@@ -128,6 +128,14 @@ describe('withCluster', () => {
     expect(await runTest(body)).toContain(message);
   });
 
+  it('creates the data directory before it asks for the command', async () => {
+    const command = ({ dataDirectory }: { dataDirectory: string }) => {
+      writeFileSync(join(dataDirectory, 'id'), '1');
+      return ['sleep', 1_000];
+    };
+    expect(await runTest(() => 0, { command })).toBeUndefined();
+  });
+
   it('shows the log of a member that does not start', async () => {
     const command = () => ['sh', '-c', 'echo no such flag; exit 2'];
     expect(await runTest(() => 0, { command, ready: () => false })).toMatch(

@@ -31,6 +31,7 @@ import {
 } from './runners';
 import { explainMistake, isSkip } from './skips';
 import { validateStoreOptions, storeSchema, buildTestTarget, type StoreOptions } from './store';
+import { SweepFailure } from './sweep/failures';
 import { TestCluster } from './testCluster';
 import { TestState } from './testState';
 import { checkAfterFailure, checkAtEnd } from './uncheckedClients';
@@ -55,6 +56,8 @@ export interface ClusterOptions extends StoreOptions {
    * (reference store: 256 MiB).
    */
   readonly memoryBytesMax?: number;
+  /** Says that the test has assertions that its runner does not count. Default false. */
+  readonly ownAssertions?: boolean;
 }
 
 const schema: Schema<ClusterOptions> = {
@@ -64,7 +67,11 @@ const schema: Schema<ClusterOptions> = {
   healLimitMs: 'a positive integer',
   checkLimitMs: 'a positive integer',
   memoryBytesMax: 'a positive integer',
+  ownAssertions: 'a boolean',
 };
+
+/** No runner counts the calls of `node:assert` or Chai, but they show in the test's source. */
+const ASSERT_CALL = /\bassert\w*(?<!Holds)\s*[.(]|_assert_?\d*\./;
 
 type TestBody = (cluster: TestCluster) => unknown;
 /** A function to pass to `test`. If you call it yourself, forward the runner's test context. */
@@ -110,6 +117,7 @@ export function withCluster(first: ClusterOptions | TestBody, second?: TestBody)
 }
 
 class TestRun {
+  private readonly startMs = performance.now();
   private readonly seed: string;
   private readonly directory: string;
   private readonly interruption = new AbortController();
@@ -161,13 +169,19 @@ class TestRun {
 
   private async runScript(stage: Stage, body: TestBody): Promise<void> {
     const { signal } = this.interruption;
-    const state = new TestState(stage);
+    const { runner, options } = this;
+    const state = new TestState(stage, this.startMs + (runner.timeoutMs ?? Infinity));
+    const {
+      ownAssertions = options.memoryBytesMax !== undefined || ASSERT_CALL.test(String(body)),
+    } = options;
+    state.substance.hasOwnAssertions = ownAssertions;
     this.state = state;
     const checkClients = (isSkipped: boolean): Promise<void> =>
       state.step('the final check of the clients', () => checkAtEnd(state, isSkipped));
     const runBody = async (): Promise<void> => {
       try {
-        await body(new TestCluster(state, this.options.memoryBytesMax));
+        const cluster = new TestCluster(state, options.memoryBytesMax);
+        await state.substance.observe(() => body(cluster), runner.assertionCount);
         await state.conclude();
       } catch (error) {
         // A skip must not hide a violation in the part of the test that ran.
@@ -185,7 +199,7 @@ class TestRun {
     } catch (error) {
       const failure = explainMistake(this.effectiveError(error), stage.target);
       this.failure = failure;
-      if (isSkip(failure, stage.target)) return;
+      if (isSkip(failure, stage.target) || failure instanceof SweepFailure) return;
       await this.attempt('describe the cluster', () =>
         this.paragraphs.push(...describeCluster(stage)),
       );
@@ -212,7 +226,8 @@ class TestRun {
     const { signal, limitMs } = this.runner;
     const interrupt = (action: string): void => {
       const steps = this.state?.pending.join(' > ') ?? 'the start of the cluster';
-      const message = `the test ${action}, in ${steps || 'its own code'}`;
+      const place = `the test ${action}, in ${steps || 'its own code'}`;
+      const message = [place, this.state?.describeSweep?.()].filter(Boolean).join('\n\n');
       this.interruption.abort(this.state?.errorAtStep(message) ?? new Error(message));
     };
     const onAbort = (): void => interrupt('was aborted by the test runner');

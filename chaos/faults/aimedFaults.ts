@@ -26,8 +26,10 @@ import { defineFault, describeAim, forEachMember, type Aim, type Fault } from '.
 import {
   assertCanLosePower,
   callFaults,
+  CRASH_DELAY_MS,
   crashMember,
   FileCallTrap,
+  matchesFile,
   type CallFault,
 } from './fileCallTrap';
 import { damageFile, damageKinds, dataFiles, type DamageKind } from './fileDamage';
@@ -37,8 +39,6 @@ import { messageActions, MessageTrap } from './messageTrap';
 const COLOUR = '#b0569a';
 /** How long a fault waits for its call or message after the test's work has ended. */
 const HIT_LIMIT_MS = 2_000;
-/** How long the member's other threads go on before a crash at a call. */
-const CRASH_DELAY_MS = 5;
 /** How much of a member's work a rollback undoes. */
 const ROLLBACK_MS = 1_000;
 const CATCH_UP_LIMIT_MS = 30_000;
@@ -47,10 +47,6 @@ const REPLICATION_MS = 300;
 function becomesTrue(condition: () => boolean): Promise<boolean> {
   const wait = { what: 'the fault to fire', limitMs: HIT_LIMIT_MS };
   return waitFor(() => condition() || undefined, wait).catch(() => false);
-}
-
-function matchesFile(file: string, pattern: string | RegExp = ''): boolean {
-  return typeof pattern === 'string' ? file.includes(pattern) : file.search(pattern) >= 0;
 }
 
 export interface FileCallOptions {

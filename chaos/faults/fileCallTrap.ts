@@ -10,7 +10,7 @@ import {
   type Loss,
   type Unsynced,
 } from '../../src/disk/crashState';
-import type { FileCall } from '../intercepted';
+import type { FileCall, FileCallHandler } from '../intercepted';
 import { allNames, TargetError, type Capability, type RunningCluster } from '../target';
 import { pause } from '../wait';
 import { forEachMember, membersInState } from './fault';
@@ -28,6 +28,9 @@ export const callFaults = {
 } as const satisfies Record<string, readonly Capability[]>;
 
 export type CallFault = keyof typeof callFaults;
+
+/** How long the member's other threads go on before a crash at a call. */
+export const CRASH_DELAY_MS = 5;
 
 /** How far a member goes on while the syncs of a crash state are held. */
 const progress = { quietMs: 200, roundsMax: 10, callsMax: 100 };
@@ -50,6 +53,14 @@ export interface TrapOptions {
   /** What the crash loses. Default: nothing. */
   readonly loss?: PowerLoss | undefined;
   readonly onHit?: (call: FileCall) => void;
+  /** Replaces the crash of this member. */
+  readonly crash?: () => Promise<BuiltState | undefined>;
+  /** Replaces `interceptFileCalls`, for a caller that has the member's calls already. */
+  readonly intercept?: (handler: FileCallHandler) => () => void;
+}
+
+export function matchesFile(file: string, pattern: string | RegExp = ''): boolean {
+  return typeof pattern === 'string' ? file.includes(pattern) : file.search(pattern) >= 0;
 }
 
 /** @throws TargetError unless power failures of these members can lose what is asked for. */
@@ -88,6 +99,8 @@ export async function crashMember(
 export class FileCallTrap {
   /** The call at which the fault was injected; undefined until the member has made it. */
   hit: FileCall | undefined;
+  /** The first call that had to wait. */
+  held: FileCall | undefined;
   private callsSinceHit = 0;
   private effect: Promise<BuiltState | undefined> | undefined;
   private readonly stopIntercepting: () => void;
@@ -98,7 +111,8 @@ export class FileCallTrap {
     private readonly member: string,
     private readonly options: TrapOptions,
   ) {
-    this.stopIntercepting = cluster.interceptFileCalls!(member, (call) => {
+    const { intercept = (handler) => cluster.interceptFileCalls!(member, handler) } = options;
+    this.stopIntercepting = intercept((call) => {
       if (this.hit === undefined && this.matches(call)) {
         this.hit = call;
         options.onHit?.(call);
@@ -106,7 +120,7 @@ export class FileCallTrap {
         // An error is thrown by `remove`.
         this.effect.catch(() => undefined);
       }
-      if (this.holds(call)) return;
+      if (this.holds(call)) return void (this.held ??= call);
       if (this.hit !== undefined) this.callsSinceHit += 1;
       call.proceed();
     });
@@ -140,14 +154,14 @@ export class FileCallTrap {
 
   private async inject(call: FileCall): Promise<BuiltState | undefined> {
     const { cluster, member } = this;
-    const { at, fault, delayMs, loss } = this.options;
+    const { at, fault, delayMs, loss, crash } = this.options;
     if (fault === 'error') {
       cluster.allowExit(member);
       call.fail('EIO');
     }
     if (fault === 'hold' || delayMs === Infinity) return undefined;
     await (typeof at === 'function' ? pause(delayMs) : this.untilStuck());
-    return crashMember(cluster, member, loss);
+    return crash ? crash() : crashMember(cluster, member, loss);
   }
 
   /** Waits while the member makes progress, so that it gets equally far on a busy machine. */

@@ -3,7 +3,7 @@
  * share one clock and record all faults. Every event is written to its file at once, so the history
  * survives if the runner is killed.
  */
-import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import type { NamedHistory } from '../../reports';
@@ -17,6 +17,8 @@ export const scriptRules = ['revisions', 'revisions-cluster'] as const;
 
 export class Recordings {
   readonly startMs = performance.now();
+  /** When a fault last took effect, or began to be healed. */
+  faultMoment = -Infinity;
   private readonly recorders = new Map<string, HistoryRecorder>();
   private readonly files: number[] = [];
   /** Events of the faults that are still active, copied into histories that start later. */
@@ -64,6 +66,14 @@ export class Recordings {
     const otherSteps = this.activeSteps.filter(({ fault }) => fault !== step.fault);
     this.activeSteps = step.phase === 'healed' ? otherSteps : [...this.activeSteps, step];
     for (const recorder of this.recorders.values()) recorder.fault(step);
+    if (step.phase === 'injected' || step.phase === 'heal') this.faultMoment = this.clock();
+  }
+
+  /** Removes a history other than the main one, with its folder. */
+  discard(name: string): void {
+    this.recorders.get(name)?.close();
+    this.recorders.delete(name);
+    if (this.directory) rmSync(join(this.directory, name), { recursive: true, force: true });
   }
 
   /** Returns the path of a history's file, relative to the directory. */

@@ -272,6 +272,7 @@ export class Session {
   /** Like `note`, for a fault that the test injects by itself. A long trace still shows it. */
   noteFault(text: string, action?: TraceStep['action']): void {
     this.actions.push({ time: this.recordings.clock(), text, isFault: true, action });
+    this.recordings.faultMoment = this.recordings.clock();
   }
 
   /** Drops all earlier steps from the trace, for example between independent attempts. */

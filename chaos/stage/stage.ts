@@ -284,12 +284,13 @@ export class Stage extends Session implements AsyncDisposable {
 
   private targetReport(): TargetReport {
     const { description, versions } = this.cluster;
-    const { target: name, how, memberCount, isInContainers = false } = description;
+    const { target: name, how, memberCount, isInContainers = false, hasOwnApi } = description;
     const version = (versions ? [versions.older, versions.newer] : [...this.versions]).join(', ');
     const members =
       versions && this.names.map((member) => ({ name: member, versions: versions.of(member) }));
     const clusterId = name === 'endpoints' ? this.clusterId : undefined;
     const identity = { ...(version && { version }), ...(clusterId && { clusterId }) };
-    return { name, how, memberCount, isInContainers, ...identity, ...(members && { members }) };
+    const details = { ...(hasOwnApi && { hasOwnApi }), ...(members && { members }) };
+    return { name, how, memberCount, isInContainers, ...identity, ...details };
   }
 }

@@ -180,6 +180,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       : undefined;
     try {
       const dataDirectory = join(disk?.path ?? memberPath, `data-${token}`);
+      if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
       const clockFile = this.capabilities.has('clock') ? join(memberPath, 'clock') : undefined;
       if (clockFile !== undefined) await writeFile(clockFile, clockOffset(0));
       const paths = { dataDirectory, configDirectory, tls: tls?.paths };
@@ -191,7 +192,6 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       const fromFile = options.programOf?.({ own, all, setup, companions });
       const { files, ready } = fromFile ?? custom ?? {};
       const gate = gateFor(dataDirectory, this.capabilities, lies);
-      if (options.memberCommand) await mkdir(dataDirectory, { mode: 0o700 });
       const contents = buildMemberFiles(files, setup);
       const clientUrl = options.clientUrlOf?.(own) ?? setup.clientUrl;
       const { transcript } = layout;

@@ -144,6 +144,11 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     return [...this.exits.values()];
   }
 
+  forgetExits(): void {
+    this.exits.clear();
+    for (const { unit } of this.parts.placed) unit.unexpectedExits.length = 0;
+  }
+
   survivedPanics(): readonly UnexpectedExit[] {
     return this.parts.placed.flatMap(({ unit }) => unit.survivedPanics?.poll() ?? []);
   }

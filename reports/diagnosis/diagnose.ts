@@ -143,7 +143,7 @@ function causeOf(
     effect: describeEffect(measured),
     upstream,
     trigger: measured.trigger ?? 'unknown',
-    triggerText: describeTrigger(measured),
+    triggerText: describeTrigger(measured, run.target?.hasOwnApi),
     crashTitle: issue === undefined ? crashTitleOf(measured) : undefined,
     isSentByKubernetes: measured.isSentByKubernetes === true || undefined,
     vulnerability,

@@ -90,7 +90,8 @@ function describeCause({ controls = {}, trigger }: Finding): readonly string[] {
   return [trigger === undefined ? 'unknown' : `unknown (${circumstances[trigger]})`];
 }
 
-export function describeTrigger(finding: Finding): string {
+export function describeTrigger(finding: Finding, hasOwnApi = false): string {
+  if (hasOwnApi) return describeCause(finding).join('; ');
   // Kubernetes may reach a defect by other requests than these, so nothing shows that it cannot.
   const kubernetes = finding.isSentByKubernetes ? 'sends such requests' : 'unknown';
   return [...describeCause(finding), `Kubernetes: ${kubernetes}`].join('; ');

@@ -36,7 +36,7 @@ export interface Upstream {
 /** An issue whose symptom matches a finding, regardless of the store's version. */
 export type Candidate = Pick<Upstream, 'id' | 'isAmbiguous'>;
 
-export type TestedStore = Pick<TargetReport, 'name' | 'version' | 'members'> &
+export type TestedStore = Pick<TargetReport, 'name' | 'version' | 'members' | 'hasOwnApi'> &
   Partial<Pick<TargetReport, 'memberCount'>>;
 
 /** etcd versions that other stores, including the reference store, report as their API level. */

@@ -45,6 +45,9 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
   const { counterexample, title, finding = cause.finding } = scripted(cause);
   const { script, lines = [] } = counterexample ?? {};
   const guarantee = guaranteeOf(finding);
+  const basis = guarantee
+    ? `etcd documents this under [${guarantee.title}](${guarantee.url}).`
+    : "We know of no guarantee in etcd's documentation that covers this.";
   const details = findingDetails(cause).filter(([label]) =>
     ['effect', 'trigger', 'where', 'upstream'].includes(label),
   );
@@ -57,9 +60,7 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
     lines.length > 0 ? codeBlock(lines) : 'The command at the end repeats the test.',
     '## Expected result',
     codeBlock([finding.expected ?? title]),
-    guarantee
-      ? `etcd documents this under [${guarantee.title}](${guarantee.url}).`
-      : "We know of no guarantee in etcd's documentation that covers this.",
+    !run.target.hasOwnApi && basis,
     '## Actual result',
     codeBlock([finding.actual ?? finding.observed]),
     '## Reproduce',

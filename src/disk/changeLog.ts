@@ -113,8 +113,8 @@ export class ChangeLog<I extends Inode> {
     for (const range of [...filled, { from, to }]) {
       for (const write of writesOf(before, range)) {
         const label = `${write.to > size ? 'append' : kind}:${before.file}`;
-        const isNew = write.pages[0]![1] === zeroPage;
-        const sizeMin = isNew ? Math.min(size, write.pages[0]![0] + PAGE_BYTES) : 0;
+        const isNew = write.pages[0][1] === zeroPage;
+        const sizeMin = isNew ? Math.min(size, write.pages[0][0] + PAGE_BYTES) : 0;
         const facts = { sizeBefore: size, sizeMin, changesMetadata: isNew || write.to > size };
         this.add({ ...write, ...facts, label, serial: ++this.serial }, false);
         size = Math.max(size, write.to);
@@ -202,7 +202,7 @@ export class ChangeLog<I extends Inode> {
     const common = { label: `${kind}:${before.file}`, sizeBefore };
     const pages: Page[] = [];
     for (const write of writesOf(before, { from, to: Math.min(to, sizeBefore) })) {
-      const [offset, page] = write.pages[0]!;
+      const [offset, page] = write.pages[0];
       if (page === zeroPage) continue;
       if (from <= offset && to >= offset + PAGE_BYTES) pages.push([offset, page]);
       // A page that keeps its block is zeroed in place, and may reach the disk before the journal.

@@ -95,6 +95,13 @@ function chaosBlocks(): readonly string[] {
     memberTable('Method', membersOf(file, 'TestClients')),
     'A custom workload is an object with these fields.',
     memberTable('Field', membersOf(file, 'OwnWorkload')),
+    '`storageWorkload()` takes these options.',
+    optionTable(membersOf(file, 'StorageOptions')),
+    '### Crash sweeps',
+    '`cluster.sweepCrashPoints()` takes these options.',
+    optionTable(membersOf(file, 'SweepOptions')),
+    'It returns an object with these fields.',
+    memberTable('Field', membersOf(file, 'SweepResult')),
   ];
 }
 

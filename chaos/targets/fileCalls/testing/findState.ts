@@ -27,7 +27,7 @@ import type { UndoLog } from '../undoLog';
 
 type Files = ReadonlyMap<string, Buffer | undefined>;
 type Units = readonly Unit<OpenInode>[];
-const model = 'journal';
+const MODEL = 'journal';
 const FILE_BYTES_MAX = 64 * PAGE_BYTES;
 
 /** Returns the inode at each path, after the lost changes of names are undone. */
@@ -64,14 +64,14 @@ function bytesAfter(inode: OpenInode, units: Units) {
 
 export function findState(log: UndoLog, data: string, files: Files): CrashState {
   const changes = [...log['changes'].all];
-  const atRisk = changes.filter((change) => isAtRisk(change, model));
+  const atRisk = changes.filter((change) => isAtRisk(change, MODEL));
   const loss = (change: Change, part?: string) => {
     const { label } = change;
     const place = atRisk.filter((one) => one.label === label).indexOf(change as never) + 1;
     const isPart = part && changeOf(label) === 'append';
     return lossOf(isPart ? `${part}:${fileOf(label)}` : label, place, place);
   };
-  const unitsOf = (losses: readonly Loss[]) => decide(changes, { model, losses });
+  const unitsOf = (losses: readonly Loss[]) => decide(changes, { model: MODEL, losses });
 
   /** Tries each length, and for each page each version, the oldest first. */
   function lossesFor(inode: OpenInode, target: Buffer, cut: readonly Loss[]) {
@@ -109,7 +109,8 @@ export function findState(log: UndoLog, data: string, files: Files): CrashState 
     });
     // The files that this search has opened are no change from outside.
     log.onExit();
-    if (parts.every(Boolean)) return { model, losses: [...cut, ...(parts.flat() as never[])] };
+    if (parts.every(Boolean))
+      return { model: MODEL, losses: [...cut, ...(parts.flat() as never[])] };
   }
-  return { model, losses: [] };
+  return { model: MODEL, losses: [] };
 }

@@ -1,0 +1,148 @@
+/** Collects the failures of a sweep with their files, shrinks them, and builds the test's error. */
+import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { MIB } from '../../../src/basics/sizes';
+import { counted } from '../../../src/basics/words';
+import { allNames } from '../../target';
+import { fileTail } from '../../targets/memberProcess';
+import { describeCluster } from '../failure';
+import { messageOf } from '../matcher';
+import type { TestState } from '../testState';
+import { describeFailure, describeStrike, type Failure } from './report';
+import { exactVisit, shrink } from './shrink';
+import { nameOfVisit, type Visit } from './visit';
+import { Defect, type Visitor } from './visitor';
+
+/** How long a trial waits for the moment of a fault. */
+const TRIAL_PATIENCE_MS = 5_000;
+/** Trials may use the test's time up to this margin, which the report needs. */
+const MARGIN_MS = 5_000;
+
+/** Its message already has the findings and the logs. The cluster has moved on since. */
+export class SweepFailure extends Error {}
+
+function namesOf({ strikes }: Failure): readonly string[] {
+  return strikes.map((strike) => nameOfVisit(exactVisit(strike)));
+}
+
+export class Failures {
+  all: Failure[] = [];
+  private readonly directories: string[] = [];
+  private canStartAfresh: boolean;
+  /** The longest time that a failure or a trial has taken. */
+  private trialMs = 0;
+
+  constructor(
+    private readonly state: TestState,
+    private readonly visitor: Visitor,
+  ) {
+    this.canStartAfresh = state.stage.cluster.capabilities.has('firstStart');
+  }
+
+  /** Runs a part of the sweep, and returns its failure. An error before any fault is thrown. */
+  async attempt(part: () => Promise<unknown>): Promise<Failure | undefined> {
+    const startMs = performance.now();
+    try {
+      return void (await part());
+    } catch (error) {
+      if (!(error instanceof Defect)) throw error;
+      if (this.visitor.strikes.length === 0) throw this.asError(error);
+      this.trialMs = Math.max(this.trialMs, performance.now() - startMs);
+      return this.capture(error);
+    }
+  }
+
+  /** Returns whether the store and the clients have started again, and work. */
+  async startAfresh(): Promise<boolean> {
+    if (!this.canStartAfresh) return false;
+    await this.visitor.startAfresh().catch(() => (this.canStartAfresh = false));
+    this.state.stage.signal.throwIfAborted();
+    return this.canStartAfresh;
+  }
+
+  async shrinkAll(): Promise<void> {
+    const { state } = this;
+    const canGoOn = (): boolean =>
+      this.canStartAfresh && performance.now() + this.trialMs + MARGIN_MS < state.endMs;
+    for (const [i, failure] of this.all.entries())
+      this.all[i] = await shrink(failure, { canGoOn, run: (visits) => this.trial(visits) });
+    const keyOf = (failure: Failure): string => [failure.kind, ...namesOf(failure)].join();
+    this.all = [...new Map(this.all.map((failure) => [keyOf(failure), failure])).values()];
+  }
+
+  describe(): readonly string[] {
+    const { all } = this;
+    return all.map((failure, i) => {
+      const heading = all.length > 1 ? `Failure ${i + 1} of ${all.length}: ` : '';
+      return heading + describeFailure(failure, namesOf(failure));
+    });
+  }
+
+  /** Hands the findings to the report, and removes what the other trials have left. */
+  conclude(progress: string): SweepFailure {
+    const { all, state } = this;
+    const { stage, checkResults } = state;
+    for (const directory of this.directories)
+      if (!all.some((failure) => failure.directory === directory))
+        rmSync(directory, { recursive: true });
+    for (const [i, { results }] of all.entries())
+      for (const [name, own] of results)
+        checkResults.set(checkResults.has(name) ? `failure-${i + 1}` : name, own);
+    for (const name of state.groups.flatMap(({ restarted }) => restarted))
+      if (!checkResults.has(name)) stage.recordings.discard(name);
+    const summary = all.length > 1 ? [`The sweep found ${counted(all.length, 'failure')}.`] : [];
+    const paragraphs = [...summary, ...this.describe(), progress, ...all[0]!.paragraphs];
+    return new SweepFailure(paragraphs.join('\n\n'));
+  }
+
+  private async trial(visits: readonly Visit[]): Promise<Failure | undefined> {
+    const { visitor } = this;
+    if (!(await this.startAfresh())) return undefined;
+    const run = async (): Promise<void> => {
+      for (const visit of visits) {
+        const endMs = performance.now() + TRIAL_PATIENCE_MS;
+        if (!(await visitor.make(visit, () => performance.now() > endMs))) return;
+      }
+      await visitor.workWithoutFault();
+    };
+    // A trial that fails before its first fault says nothing about that fault.
+    return this.attempt(run).catch(() => void this.state.stage.signal.throwIfAborted());
+  }
+
+  private asError({ results, cause }: Defect): Error {
+    if (cause !== undefined) return cause as Error;
+    return new Error(messageOf([...results.values()].flat(), this.state));
+  }
+
+  private capture(defect: Defect): Failure {
+    const { state, visitor, directories } = this;
+    const { stage } = state;
+    const strikes = visitor.strikes.slice(-2);
+    const fault = { name: describeStrike(strikes.at(-1)!.visit), isActive: false };
+    const cause = { fault, trigger: 'fault' } as const;
+    const results = new Map(
+      [...defect.results].map(([name, own]) => [
+        name,
+        own.map((one) => (one.finding ? { ...one, finding: { ...one.finding, ...cause } } : one)),
+      ]),
+    ) as Failure['results'];
+    const all = [...results.values()].flat();
+    const finding = all.find((one) => one.finding && !one.symptomOf)?.finding;
+    const directory = join(stage.options.directory!, `crash-${state.nextCrashNumber++}`);
+    renameSync(visitor.crashDirectory, directory);
+    directories.push(directory);
+    for (const name of allNames(stage.cluster))
+      writeFileSync(join(directory, `${name}.log`), fileTail(stage.cluster.log(name)!, MIB));
+    const ownMessage = `The work or the check failed after a fault: ${defect.message}`;
+    return {
+      strikes,
+      kind: finding?.category ?? 'own',
+      message: finding ? messageOf(all, state) : ownMessage,
+      results,
+      directory,
+      paragraphs: describeCluster(stage, false),
+      shrinking: 'stopped',
+    };
+  }
+}

@@ -1,0 +1,67 @@
+/** Repeats the faults of a failure on a store without data, and looks for fewer and milder ones. */
+import { smallerStates } from '../../../src/disk/crashState';
+import type { Strike } from './ambush';
+import type { Failure } from './report';
+import { nameOfVisit, plainRestart, type Visit } from './visit';
+
+/** Data and timing differ between runs, so a fault may fail only some of the time. */
+const TRIES = 3;
+const TRIALS_MAX = 30;
+
+export interface Trials {
+  /** Returns the failure that these visits cause, if any. */
+  run(visits: readonly Visit[]): Promise<Failure | undefined>;
+  /** Whether another trial may begin. */
+  canGoOn(): boolean;
+}
+
+/** Returns a visit that loses what a fault has lost, even if that was drawn or was everything. */
+export function exactVisit({ visit, states }: Strike): Visit {
+  const [built] = states.values();
+  const { fault, point } = visit;
+  if (fault !== 'power' || point === undefined || built === undefined) return visit;
+  return { fault, point, state: { model: built.model, losses: built.losses } };
+}
+
+function milderVisits(strike: Strike): readonly Visit[] {
+  const { fault, point, state } = exactVisit(strike);
+  const [built] = strike.states.values();
+  if (fault === 'kill' || fault === 'hold') return [];
+  const smaller = fault === 'power' && built ? smallerStates(built) : [];
+  return [
+    point === undefined ? { fault: 'kill', state } : { fault: 'kill', point },
+    ...smaller.flatMap((one) => (one.losses.length > 0 ? { fault, point, state: one } : [])),
+  ];
+}
+
+export async function shrink(failure: Failure, trials: Trials): Promise<Failure> {
+  const tried = new Set<string>();
+  let trialCount = 0;
+  let isCutShort = false;
+  const firstFailing = async (candidates: readonly (readonly Visit[])[]) => {
+    for (const visits of candidates) {
+      const name = visits.map(nameOfVisit).join();
+      for (let i = tried.has(name) ? TRIES : 0; i < TRIES; i += 1) {
+        if ((isCutShort ||= trialCount++ >= TRIALS_MAX || !trials.canGoOn())) return undefined;
+        tried.add(name);
+        const next = await trials.run(visits);
+        if (next?.kind === failure.kind) return next;
+      }
+    }
+    return undefined;
+  };
+  const [last, previous] = failure.strikes.map(exactVisit).toReversed() as [Visit, Visit?];
+  // A fault can leave damage that only the next start reveals.
+  const pairs = previous ? [plainRestart, last].map((second) => [previous, second]) : [];
+  let best = await firstFailing([[last], ...pairs]);
+  if (best === undefined) return { ...failure, shrinking: isCutShort ? 'stopped' : 'unrepeated' };
+  for (;;) {
+    const { strikes }: Failure = best;
+    const visits = strikes.map(exactVisit);
+    const next = await firstFailing(
+      strikes.flatMap((strike, i) => milderVisits(strike).map((one) => visits.with(i, one))),
+    );
+    if (next === undefined) return { ...best, shrinking: isCutShort ? 'partial' : 'complete' };
+    best = next;
+  }
+}

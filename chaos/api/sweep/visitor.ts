@@ -1,0 +1,241 @@
+/**
+ * Runs the work of a sweep with at most one fault, lets the store recover, and checks its data.
+ *
+ * Invariant: no fault begins before the data that the previous one left has been checked.
+ */
+import { mkdirSync, rmSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+
+import type { CheckResult } from '../../../reports';
+import { programOutput } from '../../../src/runtime/runProgram';
+import { checkAlive, checkHealed, markOutageSymptoms } from '../../checks/recovery';
+import { resolveAim } from '../../faults/aim';
+import { defineFault } from '../../faults/fault';
+import { assertCanLosePower, callFaults, crashMember, wipeAll } from '../../faults/fileCallTrap';
+import { startStopped } from '../../faults/healing';
+import { allNames, TestMistake } from '../../target';
+import { pause, withTimeout } from '../../wait';
+import { asError } from '../failure';
+import type { TestState } from '../testState';
+import { Ambush, type AmbushOptions, type Strike } from './ambush';
+import type { SweepOptions } from './options';
+import { describeStrike, describeStates } from './report';
+import { isMomentOf, type Occasion, type Visit } from './visit';
+
+const EXIT_NOTICE_MS = 100;
+
+/** The store or the data is wrong. `results` holds the failed checks, by the name of a history. */
+export class Defect extends Error {
+  constructor(
+    readonly results: ReadonlyMap<string, readonly CheckResult[]>,
+    cause?: unknown,
+  ) {
+    super(cause === undefined ? '' : asError(cause).message, { cause });
+  }
+}
+
+export interface VisitorOptions extends Omit<AmbushOptions, 'choose' | 'random'> {
+  readonly work: () => unknown;
+  readonly sweep: SweepOptions;
+  /** Is given every call of the work, and whether a fault could be injected at it. */
+  readonly see: (occasion: Occasion, isArmed: boolean) => void;
+}
+
+/** Returns the error of the work, if it has one. */
+async function errorOf(work: () => unknown): Promise<Error | undefined> {
+  try {
+    return void (await work());
+  } catch (error) {
+    return asError(error);
+  }
+}
+
+export class Visitor {
+  /** The faults since the store last started without data. */
+  strikes: Strike[] = [];
+  /** Holds a copy of each member's files as the last crash left them. */
+  readonly crashDirectory: string;
+  private members: readonly string[] = [];
+  private working: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly state: TestState,
+    private readonly options: VisitorOptions,
+  ) {
+    this.crashDirectory = join(state.stage.options.directory!, '.last-crash');
+  }
+
+  /** Runs the work once, with the fault that `choose` returns at one of its calls, if any. */
+  async run(choose: AmbushOptions['choose']): Promise<void> {
+    const { stage } = this.state;
+    const { work, see, sweep } = this.options;
+    const swept = await this.prepare();
+    const ambush = this.ambush((occasion) => (see(occasion, true), choose(occasion)));
+    const working = (this.working = errorOf(swept));
+    await Promise.race([working, ambush.hit]);
+    const { visit } = ambush;
+    if (visit === undefined) {
+      ambush.remove();
+      await this.mustSucceed(working);
+    } else {
+      // The store recovers while the work goes on, because the work may need it to finish.
+      await this.strike(ambush, visit);
+      const watch = sweep.activity
+        ? undefined
+        : this.ambush((occasion) => void see(occasion, false));
+      // A request of the work may fail because of the fault.
+      await working.finally(() => watch?.remove());
+    }
+    stage.signal.throwIfAborted();
+    if (sweep.activity) await this.mustSucceed(errorOf(work));
+    if (visit !== undefined) await this.checkOwn();
+  }
+
+  /** Makes one visit, and returns whether its moment came before `isOutOfPatience`. */
+  async make(visit: Visit, isOutOfPatience: () => boolean): Promise<boolean> {
+    const { length } = this.strikes;
+    if (visit.point === undefined && visit.state === undefined) {
+      await this.workWithoutFault();
+      await this.strike(
+        this.ambush(() => undefined),
+        visit,
+      );
+      await this.checkOwn();
+    }
+    while (this.strikes.length === length && !isOutOfPatience())
+      await this.run((occasion) => (isMomentOf(visit, occasion) ? visit : undefined));
+    return this.strikes.length > length;
+  }
+
+  async workWithoutFault(): Promise<void> {
+    await this.pickMembers();
+    await this.mustSucceed(errorOf(this.options.work));
+  }
+
+  /** Removes all data and replaces the clients. @throws Defect if the test cannot begin again. */
+  async startAfresh(): Promise<void> {
+    const { stage, groups } = this.state;
+    const { cluster } = stage;
+    const running = groups.filter(({ isRunning }) => isRunning);
+    await Promise.allSettled(running.map(({ current }) => current.stop()));
+    await withTimeout(stage.healLimitMs, 'the work to end', this.working);
+    await wipeAll(cluster);
+    cluster.forgetExits!();
+    // An old panic at the end of a log would be taken for the reason of the next exit.
+    for (const name of allNames(cluster)) truncateSync(cluster.log(name)!);
+    stage.faults.notHealed.length = 0;
+    this.strikes = [];
+    await this.startAll();
+    stage.restartTrace();
+    for (const group of running) group.restart();
+    await this.workWithoutFault();
+    await this.checkOwn();
+  }
+
+  private ambush(choose: AmbushOptions['choose']): Ambush {
+    const { cluster, random } = this.state.stage;
+    return new Ambush(cluster, this.members, { ...this.options, random, choose });
+  }
+
+  private async startAll(): Promise<void> {
+    const { stage } = this.state;
+    await startStopped(stage.cluster, allNames(stage.cluster));
+    await stage.untilHealed();
+  }
+
+  private async pickMembers(): Promise<void> {
+    const { cluster, random, signal } = this.state.stage;
+    const { aim = 'random' } = this.options.sweep;
+    // A role can move to another member after each fault.
+    if (this.members.length === 0 || aim === 'leader' || aim === 'follower')
+      this.members = await resolveAim(aim, cluster, random, signal);
+  }
+
+  /** Returns what is swept: the work itself, or a start that the work follows. */
+  private async prepare(): Promise<() => unknown> {
+    const { stage } = this.state;
+    const { cluster } = stage;
+    const { work, sweep, model, isKillSettled } = this.options;
+    await this.pickMembers();
+    if (isKillSettled) assertCanLosePower(cluster, this.members, model === 'posix');
+    if (sweep.activity === undefined) return work;
+    if (sweep.activity === 'recovery')
+      await Promise.all(this.members.map((name) => crashMember(cluster, name)));
+    else if (stage.histories().every(({ history }) => history.operations.length === 0))
+      await wipeAll(cluster);
+    else {
+      throw new TestMistake(
+        'a sweep of the first start removes all data, so no request may be recorded before it ' +
+          'ends: use your own client and assertions in it',
+      );
+    }
+    return () => this.startAll();
+  }
+
+  /** Completes a fault, starts the members, and checks the clients before they write again. */
+  private async strike(ambush: Ambush, visit: Visit): Promise<void> {
+    const { stage, clientsToCheck } = this.state;
+    const releases: (() => void)[] = [];
+    const fault = defineFault({
+      name: describeStrike(visit),
+      needs: callFaults[visit.fault],
+      aim: this.members,
+      colour: '#b0569a',
+      inject: async () => {
+        this.strikes.push(await ambush.finish(visit));
+        releases.push(...clientsToCheck.flatMap((clients) => clients.hold?.() ?? []));
+        await this.keepFiles();
+      },
+      heal: startStopped,
+      outcome: () => describeStates(this.strikes.at(-1)!),
+    });
+    try {
+      const { length } = this.strikes;
+      const error = await errorOf(() => stage.during(fault, () => undefined));
+      if (error && (this.strikes.length === length || error instanceof TestMistake)) throw error;
+      if (error) await this.mustSucceed(Promise.resolve(error));
+      const failures = new Map<string, readonly CheckResult[]>();
+      for (const { current, isLoad, isRunning } of this.state.groups) {
+        const results = isRunning && !isLoad ? await current.checkSoFar() : [];
+        if (results.some(({ verdict }) => verdict === 'fail')) failures.set(current.name, results);
+      }
+      if (failures.size > 0) throw new Defect(failures);
+    } finally {
+      for (const release of releases) release();
+    }
+  }
+
+  private async keepFiles(): Promise<void> {
+    const { cluster } = this.state.stage;
+    rmSync(this.crashDirectory, { recursive: true, force: true });
+    mkdirSync(this.crashDirectory);
+    for (const { name } of cluster.members().filter(({ state }) => state === 'down')) {
+      const paths = [cluster.info!(name).dataDirectory!, join(this.crashDirectory, name)];
+      // A copy that fails, as on a full disk, must not count against the store.
+      await programOutput('cp', ['-a', '--sparse=always', ...paths]).catch(() =>
+        rmSync(paths[1]!, { recursive: true, force: true }),
+      );
+    }
+  }
+
+  private checkOwn(): Promise<void> {
+    return this.mustSucceed(errorOf(() => this.options.sweep.check?.()));
+  }
+
+  /** @throws Defect if the step has failed, or if a member has exited by itself. */
+  private async mustSucceed(step: Promise<Error | undefined>): Promise<void> {
+    const { stage } = this.state;
+    const error = await step;
+    stage.signal.throwIfAborted();
+    // A client notices the exit of a member before the runner does.
+    if (error) await pause(EXIT_NOTICE_MS);
+    const seconds = stage.recordings.clock() / 1e9;
+    const results = [
+      ...checkAlive(stage.unexpectedExits, stage.names.length, seconds, { hasFaults: true }),
+      checkHealed(stage.faults, stage.healLimitMs),
+    ];
+    if (results.some(({ verdict }) => verdict === 'fail'))
+      throw new Defect(new Map([[stage.options.name, markOutageSymptoms(results, true)]]), error);
+    if (error) throw new Defect(new Map(), error);
+  }
+}
