@@ -1,3 +1,4 @@
+import { readProgress } from '../../chaos/api/sweep/progressFile';
 import { readPlan } from '../../chaos/plans/format/planFile';
 import { storedBy } from './testing/versions';
 
@@ -6,4 +7,9 @@ it('the saved situation of bbba896a opens as a plan, with its blocks expanded', 
   expect(steps.filter(({ f }) => f === 'range')).toHaveLength(15);
   expect(steps).toContainEqual({ f: 'force', members: [2] });
   expect(steps.at(-1)).toEqual({ f: 'until', key: 'leased', isGone: true });
+});
+
+it('the progress of a crash sweep of b4f08cf8 opens', () => {
+  const passes = readProgress(storedBy('b4f08cf8', 'sweep.json'));
+  expect([...passes]).toContainEqual(['kill:sync:log:write', 2]);
 });

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
 import { counted, listed, plural } from '../../../src/basics/words';
-import { nameOfState, type DiskModel } from '../../../src/disk/crashState';
+import type { DiskModel } from '../../../src/disk/crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
 import type { Strike } from './ambush';
 import type { SweepResult } from './options';
@@ -43,13 +43,15 @@ const LISTED_MAX = 5;
 
 /** Names a fault for the history. */
 export function describeStrike({ fault, point, state }: Visit): string {
-  const moment = point ? ` at ${point}` : state ? ` with ${nameOfState(state)} unsynced` : '';
+  const labels = state?.losses.map(({ label }) => label.replace(':', ' ')) ?? [];
+  const moment = point ? ` at ${point}` : state ? ` with an unsynced ${listed(labels, 2)}` : '';
   return faultNames[fault] + moment;
 }
 
+/** Describes the loss of the first member. The others are given the same state. */
 export function describeStates({ states }: Strike): string {
-  const prefix = (name: string): string => (states.size > 1 ? `${name}: ` : '');
-  return [...states].map(([name, { description }]) => prefix(name) + description).join('. ');
+  const [[name, built] = []] = states;
+  return (states.size > 1 ? `at ${name}, ` : '') + (built?.description ?? '');
 }
 
 function describeCause(strike: Strike): string {
