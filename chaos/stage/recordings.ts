@@ -69,9 +69,14 @@ export class Recordings {
     if (step.phase === 'injected' || step.phase === 'heal') this.faultMoment = this.clock();
   }
 
+  /** Ends a history, so that it gets no later faults. */
+  end(name: string): void {
+    this.recorders.get(name)?.close();
+  }
+
   /** Removes a history other than the main one, with its folder. */
   discard(name: string): void {
-    this.recorders.get(name)?.close();
+    this.end(name);
     this.recorders.delete(name);
     if (this.directory) rmSync(join(this.directory, name), { recursive: true, force: true });
   }

@@ -74,7 +74,9 @@ describe('a sweep with an undo log', () => {
     expect(log.length % 4_096).toBe(0);
     const folder = /Folder: (.*)/.exec(message)![1]!;
     expect(readdirSync(folder).filter((name) => /crash|custom/.test(name))).toHaveLength(1);
-    expect(readFileSync(join(folder, 'findings', '1', 'report.md'), 'utf8')).not.toMatch(/etcd/);
+    const report = readFileSync(join(folder, 'findings', '1', 'report.md'), 'utf8');
+    expect(report).toContain('at a call to sync log');
+    expect(report).not.toMatch(/etcd|Kubernetes/);
     const only = [/only: \['(.*)'\]/.exec(message)![1]!];
     await expect(sweep('torn', { only, rounds: 20 })).rejects.toThrow('a torn record');
   });

@@ -2,6 +2,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import type { CheckResult } from '../../../reports';
 import { MIB } from '../../../src/basics/sizes';
 import { counted } from '../../../src/basics/words';
 import { allNames } from '../../target';
@@ -9,7 +10,7 @@ import { fileTail } from '../../targets/memberProcess';
 import { describeCluster } from '../failure';
 import { messageOf } from '../matcher';
 import type { TestState } from '../testState';
-import { describeFailure, describeStrike, type Failure } from './report';
+import { causeLines, causesOf, describeFailure, describeStrike, type Failure } from './report';
 import { exactVisit, shrink } from './shrink';
 import { nameOfVisit, type Visit } from './visit';
 import { Defect, type Visitor } from './visitor';
@@ -24,6 +25,21 @@ export class SweepFailure extends Error {}
 
 function namesOf({ strikes }: Failure): readonly string[] {
   return strikes.map((strike) => nameOfVisit(exactVisit(strike)));
+}
+
+/** Puts the faults of a failure into a result, so that its bug report can stand alone. */
+function withCause(result: CheckResult, failure: Failure): CheckResult {
+  if (result.verdict !== 'fail') return result;
+  const { finding, counterexample } = result;
+  const name = causesOf(failure)
+    .map(({ visit }) => describeStrike(visit))
+    .join(', then ');
+  const lines = [...causeLines(failure), ...(counterexample?.lines ?? [])];
+  return {
+    ...result,
+    finding: { ...finding, fault: { name, isActive: false } },
+    counterexample: { title: finding.title, ...counterexample, lines },
+  };
 }
 
 export class Failures {
@@ -86,9 +102,15 @@ export class Failures {
     for (const directory of this.directories)
       if (!all.some((failure) => failure.directory === directory))
         rmSync(directory, { recursive: true });
-    for (const [i, { results }] of all.entries())
-      for (const [name, own] of results)
-        checkResults.set(checkResults.has(name) ? `failure-${i + 1}` : name, own);
+    for (const [i, failure] of all.entries()) {
+      for (const [name, own] of failure.results) {
+        const key = checkResults.has(name) ? `failure-${i + 1}` : name;
+        checkResults.set(
+          key,
+          own.map((result) => withCause(result, failure)),
+        );
+      }
+    }
     for (const name of state.groups.flatMap(({ restarted }) => restarted))
       if (!checkResults.has(name)) stage.recordings.discard(name);
     const summary = all.length > 1 ? [`The sweep found ${counted(all.length, 'failure')}.`] : [];

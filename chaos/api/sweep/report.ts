@@ -62,20 +62,34 @@ function describeCause(strike: Strike): string {
   return [cause, describeStates(strike)].filter(Boolean).join('; ');
 }
 
+function isRepeated({ shrinking }: Failure): boolean {
+  return shrinking === 'complete' || shrinking === 'partial';
+}
+
+/** Returns the faults that have proved to be enough, or else the last one. */
+export function causesOf(failure: Failure): readonly Strike[] {
+  return isRepeated(failure) ? failure.strikes : failure.strikes.slice(-1);
+}
+
+export function causeLines(failure: Failure): readonly string[] {
+  const { strikes, shrinking } = failure;
+  const labels = isRepeated(failure)
+    ? ['Cause:', 'Then:']
+    : ['Earlier:', 'After:'].slice(-strikes.length);
+  return [
+    ...strikes.map((strike, i) => `${labels[i]!.padEnd(8)} ${describeCause(strike)}`),
+    `         ${shrinkingTexts[shrinking]}`,
+  ];
+}
+
 /** `names` are those of the visits that repeat the failure. */
 export function describeFailure(failure: Failure, names: readonly string[]): string {
-  const { strikes, message, directory, shrinking } = failure;
-  const isRepeated = shrinking === 'complete' || shrinking === 'partial';
-  const causes = strikes.map(describeCause);
-  const lines = isRepeated
-    ? causes.map((cause, i) => `${i === 0 ? 'Cause:' : 'Then: '}   ${cause}`)
-    : causes.map((cause, i) => `${i < causes.length - 1 ? 'Earlier:' : 'After:  '} ${cause}`);
+  const { message, directory } = failure;
   // Jest takes all that follows a member's stack trace for its own, so the details come last.
   const [headline, ...details] = message.split('\n');
   return [
     headline,
-    ...lines,
-    `         ${shrinkingTexts[shrinking]}`,
+    ...causeLines(failure),
     `Repeat:  add { only: [${names.map((name) => `'${name}'`).join(', ')}] } to the sweep`,
     `Files:   ${directory}`,
     ...details,

@@ -118,6 +118,7 @@ export class Visitor {
     const { cluster } = stage;
     const running = groups.filter(({ isRunning }) => isRunning);
     await Promise.allSettled(running.map(({ current }) => current.stop()));
+    for (const { current } of running) stage.recordings.end(current.name);
     await withTimeout(stage.healLimitMs, 'the work to end', this.working);
     await wipeAll(cluster);
     cluster.forgetExits!();
