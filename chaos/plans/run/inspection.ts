@@ -253,9 +253,11 @@ export class Inspection {
     timeoutMs: number,
   ): Promise<HttpResponse | undefined> {
     const { cluster } = this.scene;
-    const { tls } = cluster.access;
+    const { tls, latency } = cluster.access;
     const url = urlAt(path, cluster.members()[member]!.clientUrl, tls);
-    const response = await sendHttp(url, { tls, timeoutMs }).catch(() => undefined);
+    // A slow member's claim of health must arrive too.
+    const options = { tls, timeoutMs: latency?.extend(timeoutMs) ?? timeoutMs };
+    const response = await sendHttp(url, options).catch(() => undefined);
     return response?.status === 200 || response?.status === 503 ? response : undefined;
   }
 }
