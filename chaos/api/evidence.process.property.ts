@@ -3,7 +3,7 @@
  * process, and may forget everything whenever the member is down.
  */
 import assert from 'node:assert';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -11,7 +11,6 @@ import fc from 'fast-check';
 
 import { models } from '../../src';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
-import { hasProc } from '../targets/systemFiles';
 import {
   assertHolds,
   faults,
@@ -207,7 +206,9 @@ describe('a chaos test', () => {
       ['compares no data', (cluster) => kill(cluster).then(() => expect(cluster).toHold())],
       ['no data was checked', kill],
       // Only Linux counts the writes of a thread.
-      ...(hasProc() ? [['"idle" changed nothing', withClients(during(idle))] as never] : []),
+      ...(existsSync('/proc/thread-self/io')
+        ? [['"idle" changed nothing', withClients(during(idle))] as never]
+        : []),
     ])('fails with: %s', async (message, body) => {
       await expect(withCluster(store, body)()).rejects.toThrow(message);
       await withCluster({ ...store, ownAssertions: true }, body)();

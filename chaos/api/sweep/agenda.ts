@@ -145,15 +145,7 @@ export class Agenda {
 
   /** Returns the visit to make at this call, with its key; undefined if the call may proceed. */
   choose(occasion: Occasion): { readonly key: string; readonly visit: Visit } | undefined {
-    const { pending } = this;
-    const rankMax = Math.min(
-      ...pending.map((entry) => this.rankOf(entry)),
-      // The first run shows what else there is, and the long trace must not be cut short.
-      !this.hasTrace ? risks.structure : !this.hasLongTrace ? risks.round - 1 : Infinity,
-    );
-    const entry = pending.find(
-      (one) => this.rankOf(one) <= rankMax && isMomentOf(one.visit, occasion),
-    );
+    const entry = this.due.find(({ visit }) => isMomentOf(visit, occasion));
     if (entry === undefined) return undefined;
     const { key, visit } = entry;
     return { key, visit: this.passes.has(key) ? this.varied(visit, occasion) : visit };
@@ -165,31 +157,41 @@ export class Agenda {
     this.run += 1;
     if (key !== undefined) {
       this.passes.set(key, (this.passes.get(key) ?? 0) + 1);
-      this.entries.get(key)!.waited = 0;
+      Object.assign(this.entries.get(key)!, { waited: 0, misses: 0 });
       this.quiet = { runs: 0, calls: 0 };
       return;
     }
-    this.hasTrace = true;
     quiet.runs += 1;
-    const rankMin = Math.min(...this.pending.map((entry) => this.rankOf(entry)));
+    const { due } = this;
     for (const entry of this.pending) {
-      // A change can be made without ever being unsynced at a call, so seeing it proves nothing.
-      const isWaiting = entry.seenIn < run || this.rankOf(entry) === rankMin;
-      entry.waited = isWaiting ? entry.waited + 1 : 0;
+      entry.waited = entry.seenIn < run || due.includes(entry) ? entry.waited + 1 : 0;
       const usualRuns = options.isStart ? 1 : (entry.seenIn + 1) / entry.seenCount;
       const isOverdue = isOutOfPatience && entry.waited >= quiet.runs;
       entry.isMissed = isOverdue || entry.waited >= PATIENCE * usualRuns;
       if (entry.isMissed) entry.misses += 1;
     }
+    this.hasTrace = true;
     const isLong =
       quiet.runs >= longTrace.runs && (quiet.calls >= longTrace.calls || quiet.calls === 0);
     this.hasLongTrace ||= options.isStart || isOutOfPatience || isLong;
+    if (isOutOfPatience) quiet.runs = 0;
   }
 
   private get pending(): readonly Entry[] {
     return [...this.entries.values()].filter(
       ({ key, isMissed }) => !isMissed && (this.passes.get(key) ?? 0) < this.options.rounds,
     );
+  }
+
+  /** The visits that are made as soon as their moment comes. */
+  private get due(): readonly Entry[] {
+    const { pending } = this;
+    const rankMax = Math.min(
+      ...pending.map((entry) => this.rankOf(entry)),
+      // The first run shows what else there is, and the long trace must not be cut short.
+      !this.hasTrace ? risks.structure : !this.hasLongTrace ? risks.round - 1 : Infinity,
+    );
+    return pending.filter((entry) => this.rankOf(entry) <= rankMax);
   }
 
   private rankOf({ key, risk }: Entry): number {

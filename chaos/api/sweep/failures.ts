@@ -111,7 +111,9 @@ export class Failures {
         );
       }
     }
-    for (const name of state.groups.flatMap(({ restarted }) => restarted))
+    // A test that expects this failure goes on, and its clients have nothing more to show.
+    state.substance.hasOwnAssertions = true;
+    for (const name of state.groups.splice(0).flatMap(({ restarted }) => restarted))
       if (!checkResults.has(name)) stage.recordings.discard(name);
     const summary = all.length > 1 ? [`The sweep found ${counted(all.length, 'failure')}.`] : [];
     const paragraphs = [...summary, ...this.describe(), progress, ...all[0]!.paragraphs];
