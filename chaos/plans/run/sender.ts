@@ -64,6 +64,8 @@ export class Sender {
   term = 0;
   /** What the store got wrong on the way to a reply, and the case has yet to report. */
   readonly deviations: Deviation[] = [];
+  /** How many requests to raise an alarm were sent, and how many of them have a known outcome. */
+  private readonly raises = { sent: 0, settled: 0 };
   /** Old tokens are kept on purpose: they must not outlive the rights of their users. */
   private readonly tokens = new Map<string, string>();
 
@@ -252,12 +254,18 @@ export class Sender {
     if (status !== undefined && status.type !== 'ok') return status;
     const memberID = status?.memberId ?? BigInt(value.memberId ?? 0);
     const call = callerOf(this.client, options, this.namespace);
+    const { raises } = this;
+    const { settled } = raises;
+    if (f === 'alarmRaise') raises.sent += 1;
     const outcome = await call(MaintenanceService.alarm, { action, memberID, alarm });
+    if (f === 'alarmRaise' && outcome.type !== 'info') raises.settled += 1;
     if (f === 'alarmRaise' || outcome.type !== 'ok') return outcome;
     // The model has one alarm of each type, so those of all members are disarmed.
     const left = await disarm(this.client, options, alarm);
     if (left.type !== 'ok') return hasResponse(left) ? outcome : { ...left, type: 'info' };
-    if (memberID === 0n && left.value.alarms.some((one) => one.alarm === alarm))
+    // A concurrent request may have raised the alarm again.
+    const isAlone = raises.sent === settled;
+    if (isAlone && memberID === 0n && left.value.alarms.some((one) => one.alarm === alarm))
       this.deviations.push(keptAlarms);
     return outcome;
   }
