@@ -122,6 +122,7 @@ export class Sender {
   ): Promise<Reply<T>> {
     const canLogIn = user !== '' && user !== FORGER;
     let staleToken: string | undefined;
+    let staleError: string | undefined;
     for (let logins = 0; ; logins++) {
       const needsToken = canLogIn && (this.logsIn || logins > 0) && !this.tokens.has(user);
       const failure = needsToken ? await this.logIn(user, endpoint, timeoutMs) : undefined;
@@ -131,13 +132,16 @@ export class Sender {
       const own = user === FORGER ? FORGED_TOKEN : this.tokens.get(user);
       const token = isNeedless ? staleToken : own;
       const outcome = await send({ endpoint, timeoutMs, ...(token !== undefined && { token }) });
+      // A request with an empty user name gets such an error with or without a token.
+      if (staleError && token === undefined && (outcome.type === 'ok' || !needsLogin(outcome)))
+        this.deviations.push(needlessToken(staleError));
       if (outcome.type === 'ok') this.term = Math.max(this.term, outcome.raftTerm);
       if (outcome.type === 'ok')
         return { type: 'served', value: outcome.value, revision: outcome.revision };
       if (!canLogIn || !needsLogin(outcome)) return replyOf(outcome);
       if (logins === LOGINS_MAX)
         return { type: 'void', error: outcome.error, isTokenRejected: true };
-      if (isNeedless) this.deviations.push(needlessToken(outcome.error));
+      staleError = isNeedless ? outcome.error : undefined;
       staleToken = token;
       this.tokens.delete(user);
     }
