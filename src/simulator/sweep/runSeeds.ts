@@ -3,7 +3,9 @@
  * only totals, coverage counters and failures, so memory stays flat. It yields to the event loop
  * between seeds, so that it can be interrupted and still report its results.
  */
+import { join } from 'node:path';
 import { enlargeThreadHeaps } from '../../runtime/heapRoom';
+import { resultsOnThreads } from '../../runtime/jobThreads';
 import {
   addMarks,
   missedMarks,
@@ -16,7 +18,6 @@ import {
 } from '..';
 import type { Shard } from '../../basics/shard';
 import { runSeed, type SeedJob, type SeedRecord, type SeedResult } from './runSeed';
-import { runOnThreads } from './seedThreads';
 
 export type { SeedRecord };
 
@@ -80,8 +81,12 @@ export async function runSeeds(options: RunSeedsOptions): Promise<SweepSummary> 
   const threads = options.threads ?? 1;
   const restoreHeapLimits = enlargeThreadHeaps();
   try {
-    if (threads > 1) await runOnThreads(jobs, threads, collect);
-    else await runOnThisThread(jobs, collect);
+    const module = join(__dirname, 'seedWorker');
+    const results =
+      threads > 1
+        ? resultsOnThreads<SeedJob, SeedResult>(jobs, { threads, module })
+        : resultsOnThisThread(jobs);
+    for await (const result of results) collect(result);
   } finally {
     restoreHeapLimits();
   }
@@ -96,12 +101,9 @@ export async function runSeeds(options: RunSeedsOptions): Promise<SweepSummary> 
   };
 }
 
-async function runOnThisThread(
-  jobs: Iterable<SeedJob>,
-  collect: (result: SeedResult) => void,
-): Promise<void> {
+async function* resultsOnThisThread(jobs: Iterable<SeedJob>): AsyncGenerator<SeedResult> {
   for (const job of jobs) {
-    collect(runSeed(job));
+    yield runSeed(job);
     await new Promise<void>((resolve) => setImmediate(resolve));
   }
 }
