@@ -1,8 +1,11 @@
 // A Maelstrom lin-kv node on etcd-io/raft. Writes go through the log, and reads use ReadIndex.
+// PRE_VOTE=1 turns on PreVote and CheckQuorum, as etcd does.
 package main
 
 import (
+	"fmt"
 	"math"
+	"os"
 	"slices"
 	"time"
 
@@ -65,6 +68,8 @@ func start(names []string) *node {
 		MaxSizePerMsg:             64, // Small, so that a follower catches up in several steps.
 		MaxInflightMsgs:           16,
 		DisableProposalForwarding: true,
+		PreVote:                   os.Getenv("PRE_VOTE") == "1",
+		CheckQuorum:               os.Getenv("PRE_VOTE") == "1",
 	}))
 	return n
 }
@@ -81,9 +86,9 @@ func (n *node) load(r record) {
 }
 
 func (n *node) handle(m Message) {
-	if m.Body.Raft != nil {
+	if m.Body.Proto != nil {
 		var message pb.Message
-		Check(proto.Unmarshal(m.Body.Raft, &message))
+		Check(proto.Unmarshal(m.Body.Proto, &message))
 		Check(n.Step(&message))
 		return
 	}
@@ -116,7 +121,10 @@ func (n *node) process(ready raft.Ready) {
 		n.report()
 	}
 	for _, m := range ready.Messages {
-		Send(n.names[m.GetTo()-1], Body{Type: m.GetType().String(), Raft: Must(proto.Marshal(m))})
+		// The text is only for the trace of a failure.
+		text := fmt.Sprint("term ", m.GetTerm(), " index ", m.GetIndex(), " entries ", len(m.Entries),
+			" commit ", m.GetCommit(), " reject ", m.GetReject())
+		Send(n.names[m.GetTo()-1], Body{Type: m.GetType().String(), Text: text, Proto: Must(proto.Marshal(m))})
 	}
 	for _, entry := range ready.CommittedEntries {
 		n.machine.Index = entry.GetIndex()

@@ -25,18 +25,19 @@ type Message struct {
 }
 
 type Body struct {
-	Type      string   `json:"type"`
-	MsgID     int64    `json:"msg_id,omitempty"`
-	InReplyTo int64    `json:"in_reply_to,omitempty"`
-	NodeIDs   []string `json:"node_ids,omitempty"`
-	Key       int      `json:"key,omitempty"`
-	Value     *int     `json:"value,omitempty"`
-	From      int      `json:"from,omitempty"`
-	To        int      `json:"to,omitempty"`
-	Code      int      `json:"code,omitempty"`
-	Text      string   `json:"text,omitempty"`
-	Raft      []byte   `json:"raft,omitempty"`
-	Snapshot  []byte   `json:"snapshot,omitempty"`
+	Type      string          `json:"type"`
+	MsgID     int64           `json:"msg_id,omitempty"`
+	InReplyTo int64           `json:"in_reply_to,omitempty"`
+	NodeIDs   []string        `json:"node_ids,omitempty"`
+	Key       int             `json:"key,omitempty"`
+	Value     *int            `json:"value,omitempty"`
+	From      int             `json:"from,omitempty"`
+	To        int             `json:"to,omitempty"`
+	Code      int             `json:"code,omitempty"`
+	Text      string          `json:"text,omitempty"`
+	Raft      json.RawMessage `json:"raft,omitempty"`
+	Proto     []byte          `json:"proto,omitempty"`
+	Snapshot  []byte          `json:"snapshot,omitempty"`
 }
 
 // Self is the name of this node.
@@ -124,8 +125,9 @@ func OpenJournal[Record any](apply func(Record)) func(Record) {
 	name := Self + ".journal"
 	file := Must(os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644))
 	saved := Must(os.ReadFile(name))
-	// A crash may have torn the last record.
-	if end := bytes.LastIndexByte(saved, '\n') + 1; end < len(saved) {
+	// A crash may have cut the last record short, or left pages of zeros in it.
+	intact, _, _ := bytes.Cut(saved, []byte{0})
+	if end := bytes.LastIndexByte(intact, '\n') + 1; end < len(saved) {
 		saved = saved[:end]
 		Check(file.Truncate(int64(end)))
 	}
