@@ -11,6 +11,7 @@ import { isLeaderLoss, LeaderLosses, leaderLosses, type LeaderLoss } from './lea
 import type { FaultTarget } from './memberViews';
 import { TestMistake } from './testMistake';
 import { changeText, type MemberChange } from './operator';
+import { outage } from './outage';
 import type { MessageFault, StoreEnvironment } from './storeEnvironment';
 
 /** A fault that is ready to inject, with the function that heals it. */
@@ -26,6 +27,8 @@ export interface FaultInjection {
   readonly healsItself?: boolean;
   /** True if injecting has no effect yet. If the fault takes effect later, it calls `onFired`. */
   readonly hasNoEffectYet?: boolean;
+  /** Set if the fault lasts until the other members have served. */
+  readonly outage?: { readonly text: string; readonly survivors: readonly number[] };
 }
 
 interface FaultContext {
@@ -321,6 +324,12 @@ export const builtInFaults = {
    * It uses those of the three faults that are turned on. If none is, it cuts the leader off.
    */
   leaderLoss,
+  /**
+   * Cuts off or crashes a minority until the others have served.
+   *
+   * The failover check turns it on. It crashes members only if `crash` is on.
+   */
+  outage,
   /** Adds or removes a voter. */
   membership,
 } as const satisfies Readonly<Record<string, BuiltInFaultDefinition>>;

@@ -4,7 +4,7 @@ import { judge, registerModel, type JudgeLimits, type Model, type ModelResult } 
 import type { History, Operation } from '../history';
 import { processDefaults } from '../processDefaults';
 import { requireNoRealTimer } from './escapes';
-import type { RunEvidence } from './evidence';
+import type { Reached, RunEvidence } from './evidence';
 import { NoEvidence, PropertyFailure } from './failure';
 import { writeDiagram } from './failureDiagram';
 import type { PropertyRunOptions } from './options';
@@ -16,6 +16,16 @@ import type { PlanResult } from './runPlan';
 import { turnOfEventLoop } from './settled';
 import { RunTrace } from './runTrace';
 import { planToJson } from './writtenPlan';
+
+/** A run of a generated plan on another thread. */
+export interface SweptRun {
+  readonly index: number;
+  readonly result: PlanResult;
+  readonly reached: Reached;
+}
+
+/** Runs the plans that it chooses by their index, and yields the results in that order. */
+export type Sweep = (planAt: (index: number) => Plan) => AsyncIterable<SweptRun>;
 
 export interface PropertyUnderTest<State> {
   readonly model: Model<State>;
@@ -32,6 +42,10 @@ export interface PropertyUnderTest<State> {
   readonly mayRun?: ((plans: number, shrinkRuns: number) => boolean) | undefined;
   /** Whether timeouts were measured, so that a stall without faults is a failure of the store. */
   readonly isMeasured?: boolean | undefined;
+  /** Whether histories go unchecked, so that only other failures are found. */
+  readonly ignoresHistories?: boolean | undefined;
+  /** Runs the generated plans on other threads. Default: they run here, one after another. */
+  readonly sweep?: Sweep | undefined;
   readonly run: PropertyRunOptions & { readonly diagram?: string | false };
 }
 
@@ -79,7 +93,8 @@ export class CaseRunner<State> {
     this.limits = { ...processDefaults, ...property.run.judge, model, explains: false };
   }
 
-  async passes(plan: Plan): Promise<boolean> {
+  /** Runs and checks a plan. If it has already run on another thread, `swept` is its outcome. */
+  async passes(plan: Plan, swept?: SweptRun): Promise<boolean> {
     // A usage error in the test is not a store failure, so there is nothing to shrink.
     if (this.usageError !== undefined) return true;
     if (this.latestFailure !== undefined) this.shrinkRuns++;
@@ -87,7 +102,7 @@ export class CaseRunner<State> {
     try {
       if (performance.now() - this.lastYieldAt >= YIELD_EVERY_MS) await this.yieldToTest();
       this.property.run.signal?.throwIfAborted();
-      const attempt = this.attempt(plan);
+      const attempt = this.attempt(plan, swept);
       this.running = attempt.catch(() => undefined);
       const run = await attempt;
       if (!run.hasFailed) return true;
@@ -120,6 +135,7 @@ export class CaseRunner<State> {
       ...search,
       path: search.path ?? planToJson(run.result.plan) ?? '',
       message,
+      details: run.result.details ?? [],
       notes: isRepeatable ? await this.noteOnOrder(plan) : notes,
       history,
       plan: run.result.plan,
@@ -162,12 +178,14 @@ export class CaseRunner<State> {
   }
 
   /** Runs a plan as a test case, and makes sure that the store stayed in virtual time. */
-  private async attempt(plan: Plan): Promise<CheckedRun> {
+  private async attempt(plan: Plan, swept: SweptRun | undefined): Promise<CheckedRun> {
     const { evidence, isDeterministic } = this.property;
     let run: CheckedRun;
     evidence.beginRun();
+    if (swept !== undefined) evidence.add(swept.reached);
+    const runPlan = swept && (() => Promise.resolve(swept.result));
     try {
-      run = await this.runAndCheck(plan, new RunTrace(!isDeterministic));
+      run = await this.runAndCheck(plan, new RunTrace(!isDeterministic), runPlan);
     } catch (error) {
       if (error instanceof RealIoMistake) await this.requireVirtualTimers(plan);
       throw error;
@@ -176,7 +194,8 @@ export class CaseRunner<State> {
     if (run.result.hasRealTimers === true && this.timerSearchesLeft-- > 0)
       await this.requireVirtualTimers(plan);
     if (run.hasFailed || this.latestFailure !== undefined) return run;
-    evidence.recordHistory(run.result, this.property.model);
+    if (this.property.ignoresHistories !== true)
+      evidence.recordHistory(run.result, this.property.model);
     if (isCalm(plan)) evidence.recordCalmRun(run.result.operations);
     if (this.firstPlans.length < PLANS_KEPT) this.firstPlans.push(plan);
     if (this.replaysLeft === 0) return run;
@@ -195,6 +214,8 @@ export class CaseRunner<State> {
     const result = await runPlan(plan, trace);
     const { violation, operations, failure } = result;
     if (violation !== undefined && failure !== 'stall') return { result, trace, hasFailed: true };
+    if (this.property.ignoresHistories === true)
+      return { result, trace, hasFailed: violation !== undefined };
     const { verdict, reason } = this.checkHistory(operations, false).verdict;
     if (verdict === 'fail') {
       // A history that is not linearizable is more severe than a lack of progress.

@@ -7,10 +7,11 @@
 
 import fc from 'fast-check';
 
-import { CaseRunner, type PropertyUnderTest } from './cases';
+import { CaseRunner, type PropertyUnderTest, type Sweep, type SweptRun } from './cases';
 import { formatCoverage } from './evidence';
 import { TestMistake } from './testMistake';
 import { calmPlan, type Plan } from './plan';
+import { firstRandomNumber } from './randomNumbers';
 import { turnOfEventLoop } from './settled';
 import { withUnhandledRejections } from './strayErrors';
 import { completePlan, type WrittenPlan } from './writtenPlan';
@@ -39,7 +40,7 @@ export async function checkPlans<State>(property: PropertyUnderTest<State>): Pro
  * generated plans, and a failure's path would lead to a different plan.
  */
 async function search<State>(cases: CaseRunner<State>): Promise<void> {
-  const { run, evidence, operationNames, faultNames, isDeterministic } = cases.property;
+  const { run, evidence, operationNames, faultNames, isDeterministic, sweep } = cases.property;
   const complete = (plan: WrittenPlan): Plan => completePlan(plan, operationNames, faultNames);
   if (run.path?.startsWith('{') === true)
     return tryExamples(cases, [complete(parsePlan(run.path))]);
@@ -51,10 +52,10 @@ async function search<State>(cases: CaseRunner<State>): Promise<void> {
     return;
   }
   if (numRuns > 0) {
-    const replays = isDeterministic ? Math.min(REPLAYS_MAX, numRuns >> 2) : 0;
+    const replays = isDeterministic && !sweep ? Math.min(REPLAYS_MAX, numRuns >> 2) : 0;
     cases.replaysLeft = replays;
     const endMs = performance.now() + (run.timeLimitMs ?? Infinity);
-    await tryPlans(cases, { numRuns: numRuns - replays });
+    await (sweep ? trySweep(cases, sweep) : tryPlans(cases, { numRuns: numRuns - replays }));
     const runsMax = runsForEvidence[isDeterministic ? 'virtual' : 'real'];
     for (let runs = numRuns; runs < runsMax && performance.now() < endMs; runs++) {
       if (evidence.shortfall === undefined || evidence.neverSucceeded.length > 0) break;
@@ -78,6 +79,40 @@ function parsePlan(path: string): WrittenPlan {
   } catch (error) {
     throw new TestMistake(`"path" is not a valid plan: ${(error as Error).message}`);
   }
+}
+
+/** Each plan has a seed of its own, so the result does not depend on which thread or shard ran it. */
+async function trySweep<State>(cases: CaseRunner<State>, sweep: Sweep): Promise<void> {
+  const { plans, run } = cases.property;
+  const { seed = 0 } = run;
+  const firstSeed = Math.floor(firstRandomNumber(seed) * 2 ** 31);
+  const drawOf = (index: number) => {
+    const planSeed = Math.floor(firstRandomNumber(firstSeed + index) * 2 ** 31);
+    return { seed: planSeed, numRuns: 1, unbiased: true };
+  };
+  const planAt = (index: number): Plan => fc.sample(plans, drawOf(index))[0]!;
+  let failed: SweptRun | undefined;
+  for await (const swept of sweep(planAt)) {
+    if (await cases.passes(swept.result.plan, swept)) continue;
+    failed = swept;
+    break;
+  }
+  if (cases.usageError !== undefined) throw cases.usageError.error;
+  if (failed === undefined) return;
+  // fast-check draws the same plan again, now with what it needs to shrink the arguments.
+  let isKnown = true;
+  const property = fc.asyncProperty(plans, async (plan) => {
+    if (!isKnown) return cases.passes(plan);
+    return (isKnown = false);
+  });
+  const details = await fc.check(property, {
+    ...drawOf(failed.index),
+    endOnFailure: run.shrinks === false,
+  });
+  const { usageError } = cases as CaseRunner<unknown>;
+  if (usageError !== undefined) throw usageError.error;
+  const search = { seed, path: undefined, cases: failed.index + 1, shrinks: details.numShrinks };
+  throw await cases.failure(details.counterexample![0], search);
 }
 
 function tryExamples<State>(cases: CaseRunner<State>, plans: readonly Plan[]): Promise<void> {

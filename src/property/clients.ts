@@ -5,6 +5,7 @@
  * indeterminate outcome, after which the client continues as a new process.
  */
 
+import { counted } from '../basics/words';
 import type { FaultRecord, Operation } from '../history';
 import type { Plan, PlannedOperation } from './plan';
 import type { OperationResponse, Request, ModelOperations } from './vocabulary';
@@ -17,8 +18,26 @@ export interface OpenOperation {
   readonly process: string;
   readonly request: Request;
   isOpen: boolean;
+  /** The errors after which the client tried again, so that a timeout can name them. */
+  readonly rejections: { count: number; latest: string };
   /** Completes the operation and records its response in the history. */
   end(response: OperationResponse): void;
+}
+
+export function noteRejection(
+  { rejections }: Pick<OpenOperation, 'rejections'>,
+  node: number,
+  error: string,
+): void {
+  rejections.count++;
+  rejections.latest = `node ${node}: ${error}`;
+}
+
+/** Says why an operation has no result when its time is up. */
+export function timeoutText({ rejections }: OpenOperation, timeoutMs: number): string {
+  if (rejections.count === 0) return `no response in ${timeoutMs} ms`;
+  const errors = counted(rejections.count, 'rejection');
+  return `no result in ${timeoutMs} ms, after ${errors}, the last from ${rejections.latest}`;
 }
 
 export class PlanClients {
@@ -76,6 +95,7 @@ export class PlanClients {
       request,
       process: operation.process === client ? process : `${process} (client ${client})`,
       isOpen: true,
+      rejections: { count: 0, latest: '' },
       end: (response) => {
         if (!open.isOpen) return;
         open.isOpen = false;

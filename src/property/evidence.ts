@@ -106,6 +106,30 @@ export class RunEvidence {
     if (error !== undefined) counts.latestError = error;
   }
 
+  /** Returns the coverage since the last call, for `add` on another thread. */
+  takeReached(): Reached {
+    const reached = structuredClone(this.reached);
+    for (const counts of this.outcomes.values())
+      Object.assign(counts, { ok: 0, refused: 0, unknown: 0 });
+    this.faultCounts.clear();
+    this.marks.clear();
+    return reached;
+  }
+
+  /** Counts the coverage of a run on another thread as that of the current run. */
+  add({ operations, faults, marks }: Reached): void {
+    for (const [f, { ok, refused, unknown, latestError }] of Object.entries(operations)) {
+      const counts = this.outcomes.get(f)!;
+      counts.ok += ok;
+      counts.refused += refused;
+      counts.unknown += unknown;
+      if (latestError !== undefined) counts.latestError = latestError;
+    }
+    for (const [fault, times] of Object.entries(faults))
+      for (let i = 0; i < times; i++) this.fired(fault);
+    for (const [name, runs] of Object.entries(marks)) if (runs > 0) this.recordMark(name);
+  }
+
   /** Notes which writes the latest run has read. Its history must be legal. */
   recordHistory<State>({ operations, faults }: Omit<History, 'meta'>, model: Model<State>): void {
     const { firedInRun, survivedFaults, expected } = this;

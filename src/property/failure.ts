@@ -4,7 +4,7 @@ import { counted } from '../basics/words';
 import type { History } from '../history';
 import type { Plan } from './plan';
 import type { TraceStep } from './runTrace';
-import { shortTraceLines, fullTraceLines } from './traceLines';
+import { foldedTraceLines, fullTraceLines, shortTraceLines } from './traceLines';
 import { planToJson } from './writtenPlan';
 
 export interface FailureParts {
@@ -21,6 +21,8 @@ export interface FailureParts {
   readonly shrinks: number;
   /** Additional remarks, for example that the run is not reproducible. */
   readonly notes: readonly string[];
+  /** The state of the members at the failure. */
+  readonly details: readonly string[];
   readonly diagram: string | undefined;
 }
 
@@ -36,6 +38,8 @@ export class PropertyFailure extends Error {
   readonly summary: string;
   /** The full trace of the run, one step per line. */
   readonly story: string;
+  /** The trace with its repetitions folded, followed by the state of the members. */
+  readonly foldedStory: string;
   /** The path of the HTML page with the sequence diagram, if one was written. */
   readonly diagram: string | undefined;
 
@@ -49,6 +53,7 @@ export class PropertyFailure extends Error {
     this.path = parts.path;
     this.diagram = parts.diagram;
     this.story = fullTraceLines(parts.steps).join('\n');
+    this.foldedStory = [...foldedTraceLines(parts.steps), '', ...parts.details].join('\n');
   }
 }
 
@@ -71,6 +76,7 @@ function summaryOf(parts: FailureParts): string {
     '',
     ...(hasFullTrace ? fullTraceLines(steps) : shortTraceLines(steps)),
     '',
+    ...parts.details,
     ...notes,
     ...(parts.diagram === undefined ? [] : [`Sequence diagram: ${parts.diagram}`]),
     `Failed on case ${cases}, shrunk ${counted(shrinks, 'time')}.`,

@@ -40,7 +40,7 @@ function arrowOf({ ms, text, delivery }: TraceStep): DiagramArrow {
     sentMs,
     atMs: ms,
     label: shortened(message.label, LABEL_LENGTH_MAX),
-    title: text,
+    title: message.body === undefined ? text : `${text} ${message.body}`,
     colour: isTargeted ? colours.targeted : colours[from === 0 || to === 0 ? 'client' : 'peer'],
     isDropped: fate !== 'arrived',
   };

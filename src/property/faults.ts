@@ -55,6 +55,11 @@ export class FaultTable<Store> {
     this.explicitlyEnabled = Object.keys(faults).filter((name) => faults[name] !== false);
   }
 
+  /** A test may have a custom fault of the same name. */
+  isOutage(fault: string): boolean {
+    return fault === 'outage' && typeof (this.faults[fault] ?? true) === 'boolean';
+  }
+
   prepareInjection(
     { fault, argument, for: ms }: PlannedFault,
     world: StoreEnvironment,

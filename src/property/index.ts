@@ -2,6 +2,7 @@
 
 export type { ValueArbitrary } from './arbitrary';
 export type { Answers, Reached } from './evidence';
+export type { ClusterEvent } from './clusterEvents';
 export type { RunView } from './invariants';
 export { linearizable } from './linearizable';
 export type { ClientOptions, NodeOptions, PropertyOptions, StoreOptions } from './options';

@@ -34,7 +34,7 @@ export function leaderClient<T>(
         return await member.ask(label, (value) => {
           if (!isLeader(value)) throw withoutStack(Refused, `${member.name} is not the leader`);
           world.log(`${member.name} accepts ${label} as the leader`, member.id);
-          world.leaders.reportSign(member.id, 'request');
+          world.leaders.reportSign(member.id, 'request', true);
           return run(value);
         });
       } catch (error) {

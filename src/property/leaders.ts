@@ -1,5 +1,7 @@
 /** Guesses the leader from outside. The guess only selects fault targets, so it may be wrong. */
 
+import type { ClusterEvents } from './clusterEvents';
+
 /**
  * A sign that a member is the leader. `request`: it accepts a request. `broadcast`: it reacts to a
  * message by sending to several members, as a candidate does after winning an election.
@@ -11,12 +13,16 @@ type Watcher = (member: number, sign: LeaderSign) => void;
 export class Leaders {
   private readonly watchers = new Set<Watcher>();
 
-  /** Whether any fault is waiting for a leader; if not, callers can skip leader detection. */
+  constructor(private readonly events: ClusterEvents) {}
+
+  /** Whether anything is waiting for a leader; if not, callers can skip leader detection. */
   get hasWatchers(): boolean {
-    return this.watchers.size > 0;
+    return this.watchers.size > 0 || this.events.tracksLeaders;
   }
 
-  reportSign(member: number, sign: LeaderSign): void {
+  /** A follower may accept a request too, so that sign alone does not show a new leader. */
+  reportSign(member: number, sign: LeaderSign, isLeading = sign === 'broadcast'): void {
+    if (isLeading) this.events.reportLeader(member);
     for (const watcher of this.watchers) watcher(member, sign);
   }
 

@@ -13,6 +13,7 @@
 
 import type { PropertyUnderTest } from './cases';
 import { checkPlans } from './checkPlans';
+import { LEADER_CHANGE_MARK } from './clusterEvents';
 import { RunEvidence } from './evidence';
 import { FaultTable, type BuiltInFault } from './faults';
 import { startInProcess } from './inProcess';
@@ -20,13 +21,15 @@ import { RealTimeStore } from './inRealTime';
 import type { ClientOptions, NodeOptions, PropertyOptions, StoreOptions } from './options';
 import { checkOptionNames } from './optionNames';
 import type { PlanSizes } from './plan';
-import { PlanArbitrary } from './planArbitrary';
+import { PlanArbitrary, type PlanParts } from './planArbitrary';
 import { progressOf } from './progress';
+import type { OnLongRun } from './runLoop';
 import { runPlan, type PlanRunOptions, type StartStore } from './runPlan';
 import type { RaftInvariants } from './raftInvariants';
 import { RealInvariants } from './realInvariants';
 import { startNodes, type SansIoNode } from './sansIo';
 import { withStoreGlobals } from './storeGlobals';
+import { TestMistake } from './testMistake';
 import { defaultOperations, ModelOperations } from './vocabulary';
 
 /** How one kind of store is started, and its default settings. */
@@ -40,8 +43,15 @@ interface StoreKind<Store> {
   /** Number of nodes that a plan can send a client to; 0 if the store routes its own requests. */
   readonly nodes: number;
   readonly mustProgress: boolean;
-  readonly search?: Pick<PropertyUnderTest<unknown>, 'mayRun' | 'isMeasured'>;
+  readonly search?: Pick<
+    PropertyUnderTest<unknown>,
+    'mayRun' | 'isMeasured' | 'sweep' | 'ignoresHistories'
+  >;
+  readonly onLongRun?: OnLongRun | undefined;
   readonly routines?: readonly string[];
+  readonly sentinel?: PlanParts['sentinel'];
+  /** Custom faults that the test did not ask for, so that a short run may miss them. */
+  readonly optionalFaults?: readonly string[];
 }
 
 const inProcessDefaults = {
@@ -96,10 +106,13 @@ export async function linearizable<State, Message, Saved, Node extends SansIoNod
     if (options.nodes.spares !== undefined) faultsOn.push('membership');
     const mustProgress = options.nodes.spares === undefined && canAlwaysRecover(options);
     const nodes = options.nodes.count;
-    await check(options, vocabulary, { ...nodeDefaults, start, faultsOn, nodes, mustProgress });
+    await check(
+      propertyOf(options, vocabulary, { ...nodeDefaults, start, faultsOn, nodes, mustProgress }),
+      options.failover,
+    );
   } else {
     const start = startInProcess(options.start, vocabulary);
-    await check(options, vocabulary, { ...inProcessDefaults, start });
+    await check(propertyOf(options, vocabulary, { ...inProcessDefaults, start }), options.failover);
   }
 }
 
@@ -116,16 +129,33 @@ function canAlwaysRecover<State, Store>({
   return nonBlockingModels.includes(model.name) && !hasCustomFault && !isPermanent;
 }
 
-/** Runs a property in virtual time. */
-export async function check<State, Store>(
+export const NO_LEADER_CHANGE =
+  'No change of leader was seen, so the test shows nothing about elections.';
+
+/** Runs a property in virtual time. With `expectsLeaders`, it warns if the leader never changed. */
+export async function check<State>(
+  property: PropertyUnderTest<State>,
+  expectsLeaders = false,
+): Promise<void> {
+  await withStoreGlobals(() => checkPlans(property));
+  if (expectsLeaders && !(LEADER_CHANGE_MARK in property.evidence.reached.marks))
+    console.warn(NO_LEADER_CHANGE);
+}
+
+/** Combines the options of a test in virtual time with the defaults for its kind of store. */
+export function propertyOf<State, Store>(
   options: PropertyOptions<State, Store>,
   vocabulary: ModelOperations,
   kind: StoreKind<Store>,
-): Promise<void> {
-  const { always, eventually, sometimes = {}, links = 'ordered' } = options;
+): PropertyUnderTest<State> {
+  const { always, eventually, sometimes = {}, links = 'ordered', failover } = options;
   // Duplicate messages only on unordered links; an ordered connection never does.
   const doubled = links === 'unordered' && kind.faultsOn.length > 0 ? ['doubled' as const] : [];
-  const faults = new FaultTable(options.faults ?? {}, [...kind.faultsOn, ...doubled]);
+  const chosen = { ...(failover === true && { outage: true }), ...options.faults };
+  const faults = new FaultTable(chosen, [...kind.faultsOn, ...doubled]);
+  const hasOutages = chosen.outage === true;
+  if (hasOutages && 'membership' in faults.arbitraries)
+    throw new TestMistake('"failover" needs a fixed majority: turn off the fault "membership"');
   const { property, parts, timeoutMs } = resolveOptions(options, kind, faults, marksOf(always));
   const runOptions: PlanRunOptions<Store> = {
     start: kind.start,
@@ -136,23 +166,32 @@ export async function check<State, Store>(
     links,
     timeoutMs,
     progress: progressOf(options, timeoutMs, kind.mustProgress),
+    checksFailover: failover !== false,
+    tracksLeaders: hasOutages || kind.search !== undefined,
+    onLongRun: kind.onLongRun,
     eventuallyMs: options.eventuallyMs ?? 10_000,
     eventsMax: options.eventsMax ?? 100_000,
   };
-  const { nodes, routines = [] } = kind;
+  const { nodes, routines = [], sentinel } = kind;
   const inOrder: PlanRunOptions<Store> = { ...runOptions, links: 'one link' };
-  await withStoreGlobals(() =>
-    checkPlans({
-      ...property,
-      faultNames: faults.names,
-      isDeterministic: true,
-      ...kind.search,
-      plans: new PlanArbitrary({ ...parts, nodes, routines, isVirtual: true }),
-      runPlan: (plan, trace) => runPlan(runOptions, plan, trace),
-      runPlanInOrder:
-        links === 'ordered' ? (plan, trace) => runPlan(inOrder, plan, trace) : undefined,
+  return {
+    ...property,
+    faultNames: faults.names,
+    isDeterministic: true,
+    ...kind.search,
+    plans: new PlanArbitrary({
+      ...parts,
+      nodes,
+      routines,
+      sentinel,
+      hasOutages,
+      isAimed: nodes > 0,
+      isVirtual: true,
     }),
-  );
+    runPlan: (plan, trace) => runPlan(runOptions, plan, trace),
+    runPlanInOrder:
+      links === 'ordered' ? (plan, trace) => runPlan(inOrder, plan, trace) : undefined,
+  };
 }
 
 async function checkClients<State>(
@@ -193,7 +232,7 @@ function marksOf(always: unknown): readonly string[] {
 /** Applies the defaults to the options that virtual and real time have in common. */
 function resolveOptions<State, Store>(
   options: PropertyOptions<State, Store> | ClientOptions<State>,
-  defaults: Pick<StoreKind<Store>, 'sizes' | 'timeoutMs' | 'numRuns'>,
+  defaults: Pick<StoreKind<Store>, 'sizes' | 'timeoutMs' | 'numRuns' | 'optionalFaults'>,
   faults: FaultTable<Store>,
   marks: readonly string[],
 ) {
@@ -206,9 +245,10 @@ function resolveOptions<State, Store>(
   }
   const operationNames = Object.keys(operations);
   const sizes = { ...defaults.sizes, ...options.sizes };
+  const required = faults.explicitlyEnabled.filter((f) => !defaults.optionalFaults?.includes(f));
   const evidence = new RunEvidence({
     operations: operationNames,
-    faults: sizes.faults > 0 ? faults.explicitlyEnabled : [],
+    faults: sizes.faults > 0 ? required : [],
     marks: [...Object.keys(sometimes), ...marks],
     hasInvariants: Boolean(options.always ?? options.eventually),
     isReported: Boolean(options.report),

@@ -38,6 +38,8 @@ type ReplyKind = 'response to' | 'rejection of';
 export class Member<T> implements FaultTarget, ActiveMember {
   readonly disk = new SyncedDisk();
   incarnation = 0;
+  /** False for a member that needs time to start, and then reports its restart itself. */
+  startsAtOnce = true;
   /** The clock showed `elapsedMs` at the virtual time `sinceMs`, and has run at `rate` since. */
   private clock = { rate: 1, sinceMs: 0, elapsedMs: 0 };
   private jumpedMs = 0;
@@ -108,6 +110,7 @@ export class Member<T> implements FaultTarget, ActiveMember {
     } finally {
       this.world.activeMember = activeMember;
     }
+    if (this.incarnation > 1 && this.startsAtOnce) this.world.events.report('restart', this.id);
   }
 
   crash(isTorn = false): void {
@@ -135,6 +138,12 @@ export class Member<T> implements FaultTarget, ActiveMember {
 
   afterWrite(run: (name: string) => void): void {
     this.writeListeners.push(run);
+  }
+
+  /** Triggers a planned torn write, if any. */
+  hasWritten(name: string): void {
+    const listener = this.writeListeners.shift();
+    if (listener !== undefined) this.after(0, () => listener(name));
   }
 
   /** Triggers a planned crash, if any. Call it after sending a message and the related work. */
@@ -256,8 +265,7 @@ export class Member<T> implements FaultTarget, ActiveMember {
       write: (name, value) => {
         if (!isSameIncarnation()) return;
         this.disk.write(name, value);
-        const listener = this.writeListeners.shift();
-        if (listener !== undefined) this.after(0, () => listener(name));
+        this.hasWritten(name);
       },
       sync: () =>
         world.promise((resolve) => {

@@ -23,6 +23,7 @@ export interface NodeRequest<Node> {
   readonly isOpen: () => boolean;
   readonly submit: (member: Member<Node>, id: number) => NodeOutput | undefined;
   readonly onResponse: (value: unknown) => void;
+  readonly onRefused?: (node: number, reason: string) => void;
   /** Called when the outcome of the request is indeterminate. */
   readonly onIndeterminate: (error: string) => void;
 }
@@ -63,8 +64,9 @@ export class NodeRequests<Node> {
       }
       open.set(id, (answer) => {
         unsubscribe();
-        if ('refused' in answer) retry();
-        else request.onResponse(answer.value);
+        if (!('refused' in answer)) return request.onResponse(answer.value);
+        request.onRefused?.(to, answer.refused);
+        retry();
       });
       // A crash breaks the client's connection, which makes the outcome indeterminate.
       const unsubscribe = member.onCrash(() => {

@@ -43,6 +43,7 @@ const virtualNames = keysOf<Omit<Virtual, Shared>>({
   start: 0,
   nodes: 0,
   links: 0,
+  failover: 0,
   eventsMax: 0,
   diagram: 0,
 });
@@ -54,6 +55,7 @@ const nestedNames = {
     heldMs: 0,
     gapMs: 0,
     jitterMs: 0,
+    burst: 0,
   }),
   nodes: keysOf<NodesOptions<never, never, never>>({
     count: 0,
@@ -79,7 +81,17 @@ function checkNames(options: unknown, names: readonly string[], prefix: string):
 }
 
 export function checkGoOptionNames(options: { readonly sizes?: object }): void {
-  const own = ['count', 'env', 'faults', 'sizes', 'timeoutMs', 'links', 'diagram'];
+  const own = [
+    'count',
+    'env',
+    'faults',
+    'checks',
+    'disk',
+    'sizes',
+    'timeoutMs',
+    'links',
+    'diagram',
+  ];
   checkNames(options, [...runNames, ...own], '');
   checkNames(options.sizes, nestedNames.sizes, 'sizes.');
 }

@@ -1,6 +1,7 @@
 /** The options of `linearizable`, the property-based testing API. */
 
 import type { CheckOptions, Model } from '../../models';
+import type { DiskModel } from '../disk/crashState';
 import type { ValueArbitrary } from './arbitrary';
 import type { Reached } from './evidence';
 import type { Faults } from './faults';
@@ -100,6 +101,13 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
    * custom fault, which cannot be healed, and for queues, locks and custom models, which may block.
    */
   readonly progress?: boolean;
+  /**
+   * Whether the other members must serve while a minority stays down or cut off. Default false.
+   *
+   * Some plans then end in an `outage`, during which each kind of operation is retried as for
+   * `progress`. It needs three members or more, and fixed membership.
+   */
+  readonly failover?: boolean;
   /** Size limits of a plan, such as `sizes.operations`. */
   readonly sizes?: Partial<PlanSizes>;
   /**
@@ -108,7 +116,7 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
    * The defaults are for `start`, `nodes` and `client`. Time is virtual, except with `client`.
    */
   readonly timeoutMs?: number;
-  /** Time limit for `eventually` and `progress`. Default 10,000, and 20 timeouts for `progress`. */
+  /** Time limit for `eventually`, `progress` and `failover`. Default 10,000, or else 20 timeouts. */
   readonly eventuallyMs?: number;
   /** Maximum events per run, to catch a store that never goes idle. Default 100,000. */
   readonly eventsMax?: number;
@@ -146,8 +154,12 @@ export interface GoNodeOptions
   readonly count?: number;
   /** The environment variables of each node. Default: none. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Turns faults on or off. Default: all that the node supports, except `tornWrites`. */
+  /** Turns faults on or off. Default: all that the node supports. */
   readonly faults?: Readonly<Record<string, boolean>>;
+  /** The crash states of the disk: those of ext4 (the default, `journal`) or of `posix`. */
+  readonly disk?: DiskModel;
+  /** Turns checks on or off, as in `{ failover: false }`. Default: all are on. */
+  readonly checks?: Readonly<Record<string, boolean>>;
 }
 
 /** Options for a store that runs in external processes, in real time. */

@@ -7,11 +7,20 @@
  * step. With one list of decisions for the whole run, each removal would shift all the rest.
  */
 import { sum } from '../basics/lists';
+import type { ClusterEvent } from './clusterEvents';
 
 /** The value generated for an operation: a key, or a key and a value. */
 export type Argument = string | { readonly key?: string; readonly value?: unknown } | null;
 
-export interface PlannedOperation {
+/** Makes a step wait for an event. If none comes within two timeouts, the step starts anyway. */
+interface AimedStep {
+  /** The step follows the first such event from `at` on. An operation tries that node first. */
+  readonly on?: ClusterEvent;
+  /** Milliseconds from the event until the step starts. Default 0. */
+  readonly after?: number;
+}
+
+export interface PlannedOperation extends AimedStep {
   readonly client: number;
   /** With `nodes`, the node that the client tries first. Default: the client's number. */
   readonly node?: number;
@@ -23,7 +32,7 @@ export interface PlannedOperation {
   readonly held: readonly number[];
 }
 
-export interface PlannedFault {
+export interface PlannedFault extends AimedStep {
   readonly at: number;
   readonly fault: string;
   readonly argument: unknown;
@@ -58,6 +67,8 @@ export interface PlanSizes {
   readonly gapMs: number;
   /** Maximum extra latency between members. Default 5 / 8 / 0. */
   readonly jitterMs: number;
+  /** Most further clients in a burst of load, each with one operation. Default 0; 32 for Go. */
+  readonly burst?: number;
 }
 
 /** Returns the plan's operations without any fault or delay. */
@@ -81,8 +92,9 @@ export function planSizeOf({ operations, faults, seed, jitterMs }: Plan): PlanSi
     held.filter((ms) => ms > 0).length,
     sum(operations.map(({ client }) => client)),
     operations.filter(({ node }) => node !== undefined).length,
+    steps.filter(({ on }) => on !== undefined).length,
     sum(held) + sum(faults.map((fault) => fault.for)) + held.length,
-    sum(steps.map(({ at }) => at)),
+    sum(steps.map(({ at, after = 0 }) => at + after)),
     jitterMs,
     seed,
   ];

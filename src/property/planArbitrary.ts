@@ -9,8 +9,10 @@ import fc, { type Arbitrary, type Random } from 'fast-check';
 
 import type { ValueArbitrary } from './arbitrary';
 import type { BuiltInFault } from './faults';
+import { drawAimedSteps, drawBurst, eventsOf, type PlanDraft } from './focusedPlans';
 import type { Argument, Plan, PlanSizes, PlannedFault, PlannedOperation } from './plan';
 import { perturbedPlans } from './perturbedPlans';
+import { oneIn, pick, randomDuration } from './randomNumbers';
 import { rearrangedPlans, smallerPlans, type SmallerPlan } from './smallerPlans';
 
 export interface PlanParts extends PlanSizes {
@@ -22,6 +24,12 @@ export interface PlanParts extends PlanSizes {
   readonly nodes?: number;
   /** Faults that are routine work, such as snapshots. They matter most on top of other faults. */
   readonly routines?: readonly string[];
+  /** A write that opens each plan with a crash. No later write to its key can hide its loss. */
+  readonly sentinel?: Pick<PlannedOperation, 'f' | 'argument'> | undefined;
+  /** Whether some plans aim their steps at events. */
+  readonly isAimed?: boolean;
+  /** Whether some plans end in an outage, for the failover check. */
+  readonly hasOutages?: boolean;
 }
 
 /** Number of messages per operation that a plan may delay. */
@@ -32,6 +40,8 @@ const BURST_MS = 6;
 const FAULT_KINDS_MAX = 3;
 /** Faults that can remove a leader. Other faults rarely do, so these get double weight. */
 const leaderFaults: readonly string[] = ['partition', 'crash', 'pause'] satisfies BuiltInFault[];
+/** An outage adds an election to its plan, so only some plans have one. */
+const OUTAGE_ONE_IN = 4;
 const SEED_MAX = 1_000_000;
 
 interface DrawnArguments {
@@ -48,8 +58,18 @@ interface DrawnArguments {
  * - `quorums`: operations of one kind, such as reads, race past a few others that stall halfway.
  * - `leaders`: one leader after another is lost, while requests keep coming.
  * - `first election`: crashes before there is a leader, since elections are rare afterwards.
+ * - `events`: requests and faults follow a new leader, a transfer, a snapshot or a restart.
+ * - `burst`: many more clients than usual send at once, among the usual faults.
  */
-type PlanFocus = 'nothing' | 'races' | 'quorums' | 'operations' | 'leaders' | 'first election';
+type PlanFocus =
+  | 'nothing'
+  | 'races'
+  | 'quorums'
+  | 'operations'
+  | 'leaders'
+  | 'first election'
+  | 'events'
+  | 'burst';
 
 /** The state of a plan while it is being generated. */
 interface DrawState {
@@ -83,15 +103,19 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     this.operationsOf = requireArbitraries(parts.operationsOf);
     this.faultsOf = requireArbitraries(parts.faultsOf);
     this.operationNames = Object.keys(parts.operationsOf);
-    this.faultNames = Object.keys(parts.faultsOf).flatMap((name) =>
-      leaderFaults.includes(name) ? [name, name] : [name],
-    );
+    this.faultNames = Object.keys(parts.faultsOf)
+      .filter((name) => name !== 'outage' || parts.hasOutages !== true)
+      .flatMap((name) => (leaderFaults.includes(name) ? [name, name] : [name]));
     if ((parts.nodes ?? 0) > 1) this.focuses.push('quorums');
     if (this.faultNames.length > 0) this.focuses.push('operations');
     if (this.faultNames.includes('leaderLoss')) this.focuses.push('leaders', 'leaders');
     else if (this.faultNames.includes('crash')) this.focuses.push('races');
+    if (parts.sentinel && this.faultNames.includes('tornWrites')) this.focuses.push('races');
     if (leaderFaults.every((name) => this.faultNames.includes(name)))
       this.focuses.push('first election');
+    if (parts.isAimed === true && parts.faults > 0 && eventsOf(this.faultNames).length > 0)
+      this.focuses.push('events', 'events', 'events', 'events');
+    if ((parts.burst ?? 0) > 0) this.focuses.push('burst');
   }
 
   generate(random: Random, biasFactor: number | undefined): fc.Value<Plan> {
@@ -105,8 +129,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
       delayProbability,
       drawn: { operations: [], faults: [] },
     };
-    const operations = focus === 'quorums' ? this.quorumRace(draw) : this.operations(draw);
-    const faults = this.faults(draw, operations.at(-1)?.at ?? 0);
+    const { operations, faults } = this.steps(draw);
     const seed = random.nextInt(0, SEED_MAX);
     // Latency jitter causes split votes and frequent leader changes.
     const hasJitter =
@@ -115,8 +138,82 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     return new fc.Value({ operations, faults, seed, jitterMs }, draw.drawn);
   }
 
+  private steps(draw: DrawState): Pick<Plan, 'operations' | 'faults'> {
+    const { random, focus } = draw;
+    const operations: PlannedOperation[] = [];
+    const faults: PlannedFault[] = [];
+    if (focus !== 'events') {
+      operations.push(...(focus === 'quorums' ? this.quorumRace(draw) : this.operations(draw)));
+      faults.push(...this.faults(draw, operations.at(-1)?.at ?? 0));
+    }
+    const draft = this.draftOf(draw, operations, faults);
+    if (focus === 'events') {
+      drawAimedSteps(draft);
+      for (const fault of this.parts.routines ?? [])
+        if (oneIn(random, 4))
+          draft.addFault({ fault, at: pick(random, operations).at, for: 0, held: [] });
+    }
+    if (focus === 'burst') drawBurst(draft, pick(random, [...operations, ...faults]).at);
+    if (this.parts.hasOutages === true && oneIn(random, OUTAGE_ONE_IN)) {
+      const { at, on } = pick(random, [...operations, ...faults]);
+      const start = on ? { at, on } : { at: at + random.nextInt(0, this.parts.gapMs) };
+      draft.addFault({ fault: 'outage', ...start, for: 0, held: [] });
+    }
+    const { sentinel } = this.parts;
+    if (sentinel && faults.some(({ fault }) => fault === 'crash' || fault === 'tornWrites')) {
+      operations.unshift({ client: 0, at: 0, held: [], ...sentinel });
+      draw.drawn.operations.unshift(new fc.Value(sentinel.argument, undefined));
+    }
+    return { operations, faults };
+  }
+
+  /** Returns a draft that appends to the given steps. Its operations mostly share one key. */
+  private draftOf(
+    draw: DrawState,
+    operations: PlannedOperation[],
+    faults: PlannedFault[],
+  ): PlanDraft {
+    const { random, biasFactor, drawn } = draw;
+    const { parts, operationNames, faultNames } = this;
+    const hotKeys = new Map<unknown, fc.Value<Argument>>();
+    return {
+      random,
+      sizes: parts,
+      nodes: parts.nodes ?? 0,
+      operationNames,
+      faultNames,
+      held: () => this.held(draw),
+      addOperation: (step) => {
+        const argument = this.argumentOf(step.f, draw, oneIn(random, 8) ? undefined : hotKeys);
+        operations.push({ ...step, argument });
+      },
+      addFault: (step, member) => {
+        const arbitrary = this.faultsOf[step.fault]!;
+        const isChosen = member !== undefined && arbitrary.canShrinkWithoutContext(member);
+        const argument = isChosen
+          ? new fc.Value(member, undefined)
+          : arbitrary.generate(random, biasFactor);
+        drawn.faults.push(argument);
+        faults.push({ ...step, argument: argument.value });
+      },
+    };
+  }
+
+  /** Draws the argument of an operation, or repeats the key that `hotKeys` has for it. */
+  private argumentOf(
+    f: string,
+    { random, biasFactor, drawn }: DrawState,
+    hotKeys: Map<unknown, fc.Value<Argument>> | undefined,
+  ): Argument {
+    const arbitrary = this.operationsOf[f]!;
+    const argument = hotKeys?.get(arbitrary) ?? arbitrary.generate(random, biasFactor);
+    if (typeof argument.value === 'string') hotKeys?.set(arbitrary, argument);
+    drawn.operations.push(argument);
+    return argument.value;
+  }
+
   private operations(draw: DrawState): readonly PlannedOperation[] {
-    const { random, biasFactor, focus, drawn } = draw;
+    const { random, focus } = draw;
     const { parts } = this;
     const max = focus === 'first election' ? Math.min(3, parts.operations) : parts.operations;
     const isLong = focus === 'leaders' || focus === 'races';
@@ -129,19 +226,17 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     let at = 0;
     while (operations.length < count) {
       const f = pick(random, this.operationNames);
-      const arbitrary = this.operationsOf[f]!;
-      const argument = hotKeys?.get(arbitrary) ?? arbitrary.generate(random, biasFactor);
-      if (typeof argument.value === 'string') hotKeys?.set(arbitrary, argument);
-      drawn.operations.push(argument);
+      const argument = this.argumentOf(f, draw, hotKeys);
       const client = random.nextInt(0, parts.clients - 1);
-      operations.push({ client, at, f, argument: argument.value, held: this.held(draw) });
+      operations.push({ client, at, f, argument, held: this.held(draw) });
       if (focus === 'leaders' || focus === 'operations') at += random.nextInt(0, parts.gapMs);
       else if (oneIn(random, 2)) at += random.nextInt(0, gapMax);
     }
     return operations;
   }
 
-  private quorumRace({ random, biasFactor, drawn }: DrawState): readonly PlannedOperation[] {
+  private quorumRace(draw: DrawState): readonly PlannedOperation[] {
+    const { random } = draw;
     const { clients, operations: max, nodes = 0 } = this.parts;
     const main = pick(random, this.operationNames);
     const others = this.operationNames.filter((f) => f !== main);
@@ -151,15 +246,12 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     return Array.from({ length: random.nextInt(Math.ceil(max / 2), max) }, (_, i) => {
       const isStalled = oneIn(random, 4);
       const f = isStalled && others.length > 0 ? pick(random, others) : main;
-      const arbitrary = this.operationsOf[f]!;
-      const argument = hotKeys.get(arbitrary) ?? arbitrary.generate(random, biasFactor);
-      if (typeof argument.value === 'string') hotKeys.set(arbitrary, argument);
-      drawn.operations.push(argument);
+      const argument = this.argumentOf(f, draw, hotKeys);
       // Concurrent clients often share a node here, whereas in other plans each has its own.
       if (oneIn(random, 2)) node = random.nextInt(0, nodes - 1);
       if (oneIn(random, 4)) at++;
       const held = isStalled ? this.stall(random) : [];
-      return { client: i % clients, node, at, f, argument: argument.value, held };
+      return { client: i % clients, node, at, f, argument, held };
     });
   }
 
@@ -270,19 +362,4 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     }
     return held;
   }
-}
-
-function oneIn(random: Random, count: number): boolean {
-  return random.nextInt(1, count) === 1;
-}
-
-function pick<T>(random: Random, from: readonly T[]): T {
-  return from[random.nextInt(0, from.length - 1)]!;
-}
-
-/** Returns a number from 1 to `max`: uniform half of the time, otherwise log-uniform. */
-function randomDuration(random: Random, max: number): number {
-  if (random.nextInt(0, 1) === 0) return random.nextInt(1, Math.max(1, max));
-  const magnitude = random.nextInt(0, Math.floor(Math.log2(Math.max(1, max))));
-  return Math.min(Math.max(1, max), random.nextInt(2 ** magnitude, 2 ** (magnitude + 1) - 1));
 }

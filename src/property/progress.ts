@@ -65,6 +65,11 @@ export class LastAttempts {
   }
 }
 
+/** Returns the last operation of each kind in a plan. */
+export function oneOfEachKind({ operations }: Plan): readonly PlannedOperation[] {
+  return [...new Map(operations.map((operation) => [operation.f, operation])).values()];
+}
+
 /** Returns undefined if progress is not checked after this plan. */
 export function attemptsFor({ check }: Progress, plan: Plan): LastAttempts | undefined {
   // A calm plan shows whether the store responds at all; one with only delays has nothing to heal.
@@ -73,8 +78,19 @@ export function attemptsFor({ check }: Progress, plan: Plan): LastAttempts | und
   return isChecked ? new LastAttempts(check) : undefined;
 }
 
-export function stallText(f: string, limitMs: number, lastError: string | undefined): string {
+/** Describes an operation that was retried in vain. `outage` says which members were lost. */
+export function stallText(
+  f: string,
+  limitMs: number,
+  lastError: string | undefined,
+  {
+    outage,
+    hasFaults = true,
+  }: { readonly outage?: string | undefined; readonly hasFaults?: boolean } = {},
+): string {
   const error = lastError === undefined ? '' : `; last error: ${lastError}`;
-  const when = `within ${limitMs} ms after all faults were healed`;
-  return `no progress: "${f}" did not succeed ${when}${error}`;
+  const stalled = `"${f}" did not succeed within ${limitMs} ms`;
+  if (outage !== undefined) return `no failover: ${stalled} while only ${outage}${error}`;
+  const when = hasFaults ? 'after all faults were healed' : 'without any fault';
+  return `no progress: ${stalled} ${when}${error}`;
 }

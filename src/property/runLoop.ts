@@ -21,7 +21,14 @@ const CLOSELY_WATCHED_RUNS = 20;
 /** Thrown when a store needs real time, which may be due to a real timer as well as to I/O. */
 export class RealIoMistake extends TestMistake {}
 
+/** A run that is long reports its progress after this many events, a fraction of a second. */
+const EVENTS_PER_REPORT = 8192;
+
+/** Receives the virtual time of a long run. It may throw to stop the run. */
+export type OnLongRun = (virtualMs: number) => void;
+
 interface LoopOptions {
+  readonly onLongRun?: OnLongRun | undefined;
   readonly eventsMax: number;
   readonly evidence: RunEvidence;
   /** Checks the idle store, and returns whether the run has failed. */
@@ -88,6 +95,8 @@ export class RunLoop {
               }
               this.guarded(world.run, event);
             } else this.guarded(immediate, undefined);
+            if (immediate === undefined && this.isReportDue)
+              return void this.report().then(step, reject);
             if (world.hasPromises) return settle();
           }
         } catch (error) {
@@ -97,6 +106,18 @@ export class RunLoop {
       if (world.hasPromises) settle();
       else step();
     });
+  }
+
+  private get isReportDue(): boolean {
+    return this.options.onLongRun !== undefined && this.eventCount % EVENTS_PER_REPORT === 0;
+  }
+
+  /** Yields first, so that a signal such as Ctrl-C is noticed. */
+  private async report(): Promise<void> {
+    this.leave();
+    await turnOfEventLoop();
+    this.options.onLongRun!(this.world.time.now);
+    this.enter();
   }
 
   private count(): void {

@@ -6,22 +6,26 @@
 
 import type { FaultRecord, Operation } from '../history';
 import { runExclusively } from './runExclusively';
-import { PlanClients, type OpenOperation } from './clients';
+import { StepTimes } from './aimedSteps';
+import type { FaultInjection } from './builtInFaults';
+import { PlanClients, timeoutText, type OpenOperation } from './clients';
+import { LEADER_CHANGE_MARK } from './clusterEvents';
 import type { RunEvidence } from './evidence';
 import type { FaultTable } from './faults';
 import { InvariantMonitor, type Invariants, type RunView } from './invariants';
 import type { FaultTarget } from './memberViews';
 import { responseOfInProcessError, errorText } from './methods';
-import type { Plan, PlannedFault, PlannedOperation } from './plan';
+import { isCalm, type Plan, type PlannedFault, type PlannedOperation } from './plan';
 import {
   attemptsFor,
   isServed,
+  oneOfEachKind,
   RETRY_PAUSE_SHARE,
   stallText,
   type LastAttempts,
   type Progress,
 } from './progress';
-import { RunLoop } from './runLoop';
+import { RunLoop, type OnLongRun } from './runLoop';
 import { turnOfEventLoop } from './settled';
 import { formatResponse, formatRequest, type RunTrace } from './runTrace';
 import { onUnhandledRejection } from './strayErrors';
@@ -29,7 +33,7 @@ import type { OperationResponse, ModelOperations } from './vocabulary';
 import { StoreEnvironment, type LinkOrder } from './storeEnvironment';
 
 /** A request, and whether its client is still waiting for the response. */
-export type PendingRequest = Pick<OpenOperation, 'request' | 'isOpen'>;
+export type PendingRequest = Pick<OpenOperation, 'request' | 'isOpen' | 'rejections'>;
 
 /** The store under test, as the plan runner sees it. */
 export interface StoreUnderTest<Store> {
@@ -46,6 +50,8 @@ export interface StoreUnderTest<Store> {
   readonly finalOperations?: readonly PlannedOperation[];
   /** A last check, which runs when the faults are healed and the clients are idle. */
   readonly settle?: (done: (violation?: string) => void) => void;
+  /** Describes the members after a failure. A stall is a failure in which they still run. */
+  readonly describe?: (isStalled: boolean) => readonly string[];
 }
 
 /** Starts the store. The returned function yields undefined until the store has started. */
@@ -64,6 +70,11 @@ export interface PlanRunOptions<Store> {
   readonly eventuallyMs: number;
   readonly eventsMax: number;
   readonly progress: Progress;
+  /** Whether the other members must serve during an outage. */
+  readonly checksFailover: boolean;
+  /** Whether each run notes if its leader changed. */
+  readonly tracksLeaders: boolean;
+  readonly onLongRun?: OnLongRun | undefined;
   readonly links: LinkOrder;
   /** Coverage shared by all runs of the property. */
   readonly evidence: RunEvidence;
@@ -80,7 +91,17 @@ export interface PlanResult {
   readonly failure?: 'stall' | 'rejection' | undefined;
   /** Whether the store may have escaped from virtual time. */
   readonly hasRealTimers?: boolean;
+  /** The state of the members at the end of a traced run. */
+  readonly details?: readonly string[] | undefined;
 }
+
+/** The state that a run reaches when it stops at a failure whose check is turned off. */
+export const ABANDONED_MARK = 'a failure that is not checked ended the run';
+
+/** A short trace shows this many attempts of an operation, and folds the rest. */
+const TRIES_SHOWN = 2;
+
+type Outage = NonNullable<FaultInjection['outage']> & { readonly end: () => void };
 
 /** Called when an operation has ended. The response is undefined if the operation was skipped. */
 type OnDone = (response: OperationResponse | undefined, startMs: number) => void;
@@ -103,9 +124,10 @@ class PlanRun<Store> {
   private failure: PlanResult['failure'];
   private target: StoreUnderTest<Store> | undefined;
   private violation: string | undefined;
-  /** Number of operations that are scheduled or in flight. */
-  private pendingOperations = 0;
-  private startMs = 0;
+  /** Number of operations that are scheduled or in flight, and of faults that the run awaits. */
+  private pendingSteps = 0;
+  private outage: Outage | undefined;
+  private isSettling = false;
   private isConverging = false;
   /** The time until which the faults injected so far may last. */
   private healedMs = -Infinity;
@@ -121,11 +143,13 @@ class PlanRun<Store> {
     this.attempts = attemptsFor(options.progress, plan);
     const world = new StoreEnvironment({ trace, seed, jitterMs, links, timeoutMs });
     this.world = world;
+    world.events.tracksLeaders = options.tracksLeaders;
     const observe = (): boolean => this.observe();
     this.loop = new RunLoop(world, {
       eventsMax,
       evidence,
       observe,
+      onLongRun: options.onLongRun,
       fail: (text) => this.fail(text),
     });
     this.clients = new PlanClients(plan, vocabulary, () => world.time.now);
@@ -158,9 +182,15 @@ class PlanRun<Store> {
       if (world.hasPromises) await turnOfEventLoop();
       stopListening();
     }
+    if (this.options.tracksLeaders && world.events.hasLeaderChanged)
+      this.view.mark(LEADER_CHANGE_MARK);
+    if (world.isAbandoned) this.view.mark(ABANDONED_MARK);
     const { operations, faults } = this.clients;
     const { violation, failure, readablePlan: plan } = this;
-    return { operations, faults, violation, failure, plan, hasRealTimers: loop.hasRealTimers };
+    const isStalled = failure === 'stall' || (this.isSettling && world.defect === undefined);
+    const details = this.trace.isRecording ? this.target?.describe?.(isStalled) : undefined;
+    const { hasRealTimers } = loop;
+    return { operations, faults, violation, failure, plan, hasRealTimers, details };
   }
 
   private async runSteps(): Promise<void> {
@@ -169,22 +199,39 @@ class PlanRun<Store> {
     await Promise.resolve();
     const started = options.start(world, this.plan, this.view);
     const isStarted = await loop.until(() => this.adopt(started()));
-    if (this.violation !== undefined) return;
+    if (this.isOver) return;
     if (!isStarted) throw new Error('start() never resolved, and no events are left to process');
-    this.startMs = world.time.now;
-    for (const queue of this.clients.queues()) this.scheduleNext(queue, 0);
-    for (const fault of this.plan.faults) {
-      world.runAsStep(fault.held, 0, () => world.after(fault.at, () => this.strike(fault)));
-    }
-    await loop.until(() => this.pendingOperations === 0);
-    if (options.invariants.eventually !== undefined) await this.converge();
+    this.scheduleSteps();
+    await loop.until(() => this.pendingSteps === 0);
     const { finalOperations, settle } = this.target!;
-    const retried = finalOperations ?? this.attempts?.toRetry(this.healedMs) ?? [];
-    if (retried.length > 0) await this.requireProgress(retried);
-    if (settle === undefined || this.violation !== undefined) return;
-    let isSettled = false;
-    settle((violation) => (violation === undefined ? (isSettled = true) : this.fail(violation)));
-    await loop.until(() => isSettled);
+    if (this.outage !== undefined && options.checksFailover)
+      await this.requireProgress(finalOperations ?? oneOfEachKind(this.plan), this.outage);
+    if (options.invariants.eventually !== undefined) await this.converge();
+    await this.requireProgress(finalOperations ?? this.attempts?.toRetry(this.healedMs) ?? []);
+    if (settle === undefined || this.isOver) return;
+    this.isSettling = true;
+    settle((violation) =>
+      violation === undefined ? (this.isSettling = false) : this.fail(violation),
+    );
+    await loop.until(() => !this.isSettling);
+  }
+
+  private scheduleSteps(): void {
+    const times = new StepTimes(this.world, this.plan);
+    for (const queue of this.clients.queues()) this.scheduleNext(times, queue, 0);
+    for (const fault of this.plan.faults) {
+      // Any other fault is dropped if the clients finish before its time.
+      const isAwaited = fault.on !== undefined || this.options.faults.isOutage(fault.fault);
+      if (isAwaited) this.pendingSteps++;
+      times.whenDue(fault, 0, () => {
+        if (isAwaited) this.pendingSteps--;
+        this.strike(fault);
+      });
+    }
+  }
+
+  private get isOver(): boolean {
+    return this.violation !== undefined || this.world.isAbandoned;
   }
 
   /** Returns whether the store has started. */
@@ -200,25 +247,19 @@ class PlanRun<Store> {
     return true;
   }
 
-  private scheduleNext(queue: readonly PlannedOperation[], at: number): void {
+  private scheduleNext(times: StepTimes, queue: readonly PlannedOperation[], at: number): void {
     const planned = queue[at];
     if (planned === undefined) return;
-    const { world } = this;
-    const wait = Math.max(0, this.startMs + planned.at - world.time.now);
-    this.schedule(planned, wait, (response, startMs) => {
+    const done: OnDone = (response, startMs) => {
       if (response !== undefined) {
         this.options.evidence.recordResponse(planned.f, response);
         this.attempts?.record(planned, startMs, response);
       }
-      this.scheduleNext(queue, at + 1);
-    });
-  }
-
-  private schedule(planned: PlannedOperation, waitMs: number, done: OnDone): void {
-    const { world } = this;
-    this.pendingOperations++;
-    world.runAsStep(planned.held, planned.client, () =>
-      world.after(waitMs, () => this.begin(planned, done)),
+      this.scheduleNext(times, queue, at + 1);
+    };
+    this.pendingSteps++;
+    times.whenDue(planned, planned.client, (node) =>
+      this.begin(node === undefined ? planned : { node, ...planned }, done),
     );
   }
 
@@ -227,7 +268,7 @@ class PlanRun<Store> {
     const startMs = world.time.now;
     const open = this.clients.begin(planned);
     if (open === undefined) {
-      this.pendingOperations--;
+      this.pendingSteps--;
       done(undefined, startMs);
       return;
     }
@@ -236,14 +277,14 @@ class PlanRun<Store> {
     const end = (response: OperationResponse): void => {
       if (!open.isOpen) return;
       open.end(response);
-      this.pendingOperations--;
+      this.pendingSteps--;
       if (response.defect !== undefined) this.fail(`the store failed with ${response.defect}`);
       if (trace.isRecording) trace.recordEnd(world.time.now, name, formatResponse(response));
       done(response, startMs);
     };
     world.after(
       options.timeoutMs,
-      () => end({ outcome: 'info', error: `no response in ${options.timeoutMs} ms` }),
+      () => end({ outcome: 'info', error: timeoutText(open, options.timeoutMs) }),
       () => open.isOpen,
     );
     this.target!.send(planned, open, end);
@@ -256,7 +297,9 @@ class PlanRun<Store> {
     const { store, members } = this.target!;
     const onFired = (): void => options.evidence.fired(fault);
     const strike = options.faults.prepareInjection(planned, world, members, store(), onFired);
-    const { heal, text } = strike;
+    const { heal, text, outage } = strike;
+    // A second outage could take the majority away.
+    if (outage !== undefined && this.outage !== undefined) return;
     const mayFireLater = strike.isAnnouncement === true || strike.hasNoEffectYet === true;
     this.healedMs = Math.max(this.healedMs, mayFireLater ? Infinity : world.time.now + planned.for);
     world.log(`${strike.isAnnouncement === true ? 'planned:' : 'FAULT'} ${text}`);
@@ -271,6 +314,7 @@ class PlanRun<Store> {
       this.runFaultAction(fault, heal);
     };
     this.heals.add(end);
+    if (outage !== undefined) this.outage = { ...outage, end };
     if (strike.healsItself !== true) world.after(planned.for, end);
   }
 
@@ -286,14 +330,14 @@ class PlanRun<Store> {
     });
   }
 
-  private healAll(): void {
+  private healAll(except?: Outage): void {
     this.isConverging = true;
-    for (const heal of [...this.heals]) heal();
+    for (const heal of [...this.heals]) if (heal !== except?.end) heal();
   }
 
   /** Heals all faults and waits for `eventually` to become true. */
   private async converge(): Promise<void> {
-    if (this.violation !== undefined) return;
+    if (this.isOver) return;
     this.healAll();
     const { eventuallyMs } = this.options;
     let reason: string | undefined;
@@ -304,16 +348,19 @@ class PlanRun<Store> {
     this.fail(`${reason}, ${eventuallyMs} ms after all faults were healed`);
   }
 
-  /** Heals all faults, and retries the operations one after another until each has been served. */
-  private async requireProgress(operations: readonly PlannedOperation[]): Promise<void> {
-    if (this.violation !== undefined) return;
+  /** Heals all faults but the outage, and retries each operation in turn until it is served. */
+  private async requireProgress(
+    operations: readonly PlannedOperation[],
+    outage?: Outage,
+  ): Promise<void> {
+    if (this.isOver || operations.length === 0) return;
     const { world, loop } = this;
     const { progress, timeoutMs, eventsMax } = this.options;
     // Healing restarts members, so it runs as an event, in which an error fails the run.
-    world.after(0, () => this.healAll());
+    world.after(0, () => this.healAll(outage));
     // No protocol can promise progress while latencies may exceed its timeouts.
     world.jitterMs = 0;
-    world.log('all faults are healed, and clients retry');
+    world.log(`all ${outage ? 'other ' : ''}faults are healed, and clients retry`);
     const startMs = world.time.now;
     // A pause or a delayed message cannot be healed early, so the limit starts after them.
     const steps = [...this.plan.operations, ...this.plan.faults];
@@ -322,22 +369,37 @@ class PlanRun<Store> {
       ...this.plan.faults.map((fault) => fault.for),
       0,
     );
-    let served = 0;
+    let [served, failures, tries] = [0, 0, 0];
     let lastError: string | undefined;
+    const retry = (waitMs: number): void => {
+      // A member that is cut off may never respond, so clients start with the others.
+      const node = outage?.survivors[failures % outage.survivors.length];
+      const planned = { ...operations[served]!, ...(node !== undefined && { node }) };
+      this.pendingSteps++;
+      world.runAsStep([], node ?? planned.client, () =>
+        world.after(waitMs, () => this.begin(planned, onDone)),
+      );
+    };
     const onDone: OnDone = (response) => {
       const isSuccess = response === undefined || isServed(response);
       lastError = response?.error;
-      const next = operations[isSuccess ? ++served : served];
-      if (next === undefined) return;
-      this.schedule(next, isSuccess ? 0 : Math.ceil(timeoutMs * RETRY_PAUSE_SHARE), onDone);
+      tries = isSuccess ? 0 : tries + 1;
+      this.trace.isRepeating = tries >= TRIES_SHOWN;
+      if (isSuccess) served++;
+      else failures++;
+      if (served < operations.length)
+        retry(isSuccess ? 0 : Math.ceil(timeoutMs * RETRY_PAUSE_SHARE));
     };
-    this.schedule(operations[0]!, 0, onDone);
+    retry(0);
     loop.eventCount = 0;
-    const isOver = (): boolean => served === operations.length || loop.eventCount === eventsMax;
-    await loop.until(isOver, startMs + longestMs + progress.limitMs);
-    if (served === operations.length) return;
+    const isDone = (): boolean => served === operations.length || loop.eventCount === eventsMax;
+    await loop.until(isDone, startMs + longestMs + progress.limitMs);
+    if (served === operations.length || this.isOver) return;
+    if (outage === undefined && progress.check === 'none') return void (world.isAbandoned = true);
     const waitedMs = loop.eventCount === eventsMax ? world.time.now - startMs : progress.limitMs;
-    this.fail(stallText(operations[served]!.f, Math.round(waitedMs), lastError), 'stall');
+    const { f } = operations[served]!;
+    const during = { outage: outage?.text, hasFaults: !isCalm(this.plan) };
+    this.fail(stallText(f, Math.round(waitedMs), lastError, during), 'stall');
   }
 
   /** Checks the invariants, and returns whether the run has failed. */
@@ -347,7 +409,7 @@ class PlanRun<Store> {
       const violation = this.monitor.checkAlways(this.target.store());
       if (violation !== undefined) this.fail(violation);
     }
-    return this.violation !== undefined;
+    return this.isOver;
   }
 
   /** Records a violation. Only the first counts, because later ones may be its symptoms. */
@@ -355,6 +417,7 @@ class PlanRun<Store> {
     if (this.violation !== undefined) return;
     this.violation = violation;
     this.failure = failure;
+    this.trace.isRepeating = false;
     this.trace.record(this.world.time.now, `VIOLATED ${violation.split('\n')[0]}`);
   }
 

@@ -5,6 +5,8 @@ import type { OperationResponse, Request } from './vocabulary';
 
 export interface SimulatedMessage {
   readonly label: string;
+  /** The content of the message, which only a traced run keeps. */
+  readonly body?: string | undefined;
   /** The sending and the receiving member. A client's message has only one of the two. */
   readonly from?: number;
   readonly to?: number;
@@ -38,6 +40,8 @@ export interface TraceStep {
   readonly delivery?: Delivery;
   /** Whether the step is a line of a node's own log, which may be far too long to show. */
   readonly isLog?: boolean | undefined;
+  /** Whether the step belongs to a client's further attempts at an operation that keeps failing. */
+  readonly isRepeat?: boolean;
 }
 
 export type Arrival = SimulatedMessage & { readonly ms: number };
@@ -46,6 +50,7 @@ export class RunTrace {
   readonly steps: TraceStep[] = [];
   /** The delivery that the store is handling; undefined while it handles a timer. */
   handling: TraceStep | undefined;
+  isRepeating = false;
   /**
    * Every run keeps its deliveries, so that two runs can be compared. Each takes four slots: time,
    * label, sender and receiver. Keeping the message objects alive would slow runs by a fifth.
@@ -59,7 +64,8 @@ export class RunTrace {
   ) {}
 
   record(ms: number, text: string, member?: number, isLog?: boolean): void {
-    if (this.isRecording) this.steps.push({ ms, text, cause: this.handling, member, isLog });
+    if (!this.isRecording) return;
+    this.steps.push({ ms, text, cause: this.handling, member, isLog, isRepeat: this.isRepeating });
   }
 
   recordArrival(ms: number, { label, from, to }: SimulatedMessage): void {

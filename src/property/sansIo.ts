@@ -7,6 +7,7 @@
  */
 
 import { valueText } from '../history';
+import { noteRejection } from './clients';
 import { startMembers } from './inProcess';
 import type { Member } from './members';
 import type { Self } from './memberViews';
@@ -231,6 +232,7 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       isOpen: () => pending.isOpen,
       submit: ({ current }, id) => current.request(pending.request, id),
       onResponse: (value) => onResponse(this.vocabulary.answer(pending.request, value)),
+      onRefused: (from, reason) => noteRejection(pending, from, reason),
       onIndeterminate: (error) => onResponse({ outcome: 'info', error }),
     });
   }

@@ -39,6 +39,8 @@ export function* smallerPlans(plan: Plan): Generator<SmallerPlan> {
   }
   for (const changed of shorterDelays(plan.operations)) yield candidate({ operations: changed });
   for (const changed of shorterDelays(plan.faults)) yield candidate({ faults: changed });
+  for (const changed of simplerAims(plan.operations)) yield candidate({ operations: changed });
+  for (const changed of simplerAims(plan.faults)) yield candidate({ faults: changed });
   for (const changed of fewerClients(plan.operations)) yield candidate({ operations: changed });
   for (const [i, { node, ...operation }] of plan.operations.entries()) {
     if (node !== undefined) yield candidate({ operations: plan.operations.with(i, operation) });
@@ -141,6 +143,17 @@ function* shorterDelays<Step extends PlannedOperation | PlannedFault>(
         yield steps.with(i, { ...step, held: held.with(k, smaller) });
       }
     }
+  }
+}
+
+/** Lets a step start without its event, or right at it. */
+function* simplerAims<Step extends PlannedOperation | PlannedFault>(
+  steps: readonly Step[],
+): Generator<readonly Step[]> {
+  for (const [i, { on, after = 0, ...step }] of steps.entries()) {
+    if (on === undefined) continue;
+    yield steps.with(i, step as Step);
+    if (after > 0) yield steps.with(i, { ...step, on } as Step);
   }
 }
 

@@ -6,6 +6,7 @@
  */
 
 import { Backlog } from './backlog';
+import { ClusterEvents } from './clusterEvents';
 import { Leaders } from './leaders';
 import { TestMistake } from './testMistake';
 import type { MemberChange, Operator } from './operator';
@@ -50,6 +51,8 @@ export interface ActiveMember {
 export interface Cut {
   readonly side: number;
   readonly isOneWay: boolean;
+  /** Whether clients cannot reach these members either. */
+  readonly excludesClients?: boolean;
 }
 
 /** A pair of members or a message label. An ordered link delivers in FIFO order, like TCP. */
@@ -87,12 +90,15 @@ export class StoreEnvironment {
   hasPromises = false;
   /** A failure of the store outside of any request. */
   defect: string | undefined;
+  /** Set if the run cannot go on after a failure whose check is turned off. */
+  isAbandoned = false;
   /** Counts crashes and starts of members. */
   restarts = 0;
   /** What traces call a member: `node` if the test uses the `nodes` option. */
   memberNoun: 'member' | 'node' = 'member';
   activeMember: ActiveMember | undefined;
-  readonly leaders = new Leaders();
+  readonly events = new ClusterEvents();
+  readonly leaders = new Leaders(this.events);
   /** Sends membership changes; set only if the store supports them. */
   operator: Operator | undefined;
   /** The replacements for the global clock, timers and `Math.random`. */
@@ -229,7 +235,8 @@ export class StoreEnvironment {
     if (!this.leaders.hasWatchers) return;
     const { cause } = this;
     cause.calledMembers |= 1 << to;
-    if (countBits(cause.calledMembers) * 2 >= others) this.leaders.reportSign(from, 'request');
+    if (countBits(cause.calledMembers) * 2 >= others)
+      this.leaders.reportSign(from, 'request', true);
   }
 
   /** Arms a fault for the message that is sent after `nth` other messages. */
@@ -337,11 +344,11 @@ export class StoreEnvironment {
     return Math.floor(firstRandomNumber(jitterSeed) * (jitterMs + 1));
   }
 
-  private isCut({ from, to }: SimulatedMessage): boolean {
-    if (from === undefined || to === undefined || this.partitions.length === 0) return false;
-    return this.partitions.some(({ side, isOneWay }) => {
-      const isSenderIn = (side >> from) & 1;
-      const isReceiverIn = (side >> to) & 1;
+  isCut({ from, to }: Pick<SimulatedMessage, 'from' | 'to'>): boolean {
+    return this.partitions.some(({ side, isOneWay, excludesClients }) => {
+      if ((from === undefined || to === undefined) && excludesClients !== true) return false;
+      const isSenderIn = from === undefined ? 0 : (side >> from) & 1;
+      const isReceiverIn = to === undefined ? 0 : (side >> to) & 1;
       return isSenderIn !== isReceiverIn && (!isOneWay || isReceiverIn === 1);
     });
   }

@@ -1,8 +1,8 @@
 /** Formats a trace. A short trace keeps the messages that mattered and folds the routine ones. */
 
 import { groupBy } from '../basics/lists';
-import { counted } from '../basics/words';
-import type { TraceStep } from './runTrace';
+import { counted, shortened } from '../basics/words';
+import { messageName, type TraceStep } from './runTrace';
 
 /** A trace up to this length is printed in full. */
 const LINES_MAX = 40;
@@ -18,16 +18,80 @@ const CAUSES_MAX = 3;
 const FOLD_MIN = 8;
 const FOLD_LABELS_MAX = 3;
 const LOG_LINES_MAX = 8;
+/** The length at which a short trace cuts the body of a message. */
+const BODY_LENGTH_MAX = 120;
+/** Fewer steps in a row are not folded, even if each repeats an earlier one. */
+const REPEATS_MIN = 12;
+const REPEATS_LISTED = 8;
+/** What differs between repetitions: the ids of messages, and the time in a line of a log. */
+const SERIAL_NUMBERS =
+  /"(?:msg_id|in_reply_to)":\d+,?|(?:[\d/-]{10}[ T])?\d\d:\d\d:\d\d[\d.]*Z? ?/g;
 
-function formatterOf(steps: readonly TraceStep[]): (step: TraceStep) => string {
+function formatterOf(
+  steps: readonly TraceStep[],
+  bodyLengthMax = Infinity,
+): (step: TraceStep) => string {
   const round = (ms: number): string => String(Math.round(ms * 100) / 100);
   const width = steps.reduce((most, { ms }) => Math.max(most, round(ms).length), 1);
-  return ({ ms, text }) => `  ${round(ms).padStart(width)} ms  ${text}`;
+  return ({ ms, text, delivery }) => {
+    const body = delivery?.message.body;
+    const shown = body === undefined ? '' : ` ${shortened(body, bodyLengthMax)}`;
+    return `  ${round(ms).padStart(width)} ms  ${text}${shown}`;
+  };
 }
 
 /** Formats every step as a line. */
 export function fullTraceLines(steps: readonly TraceStep[]): readonly string[] {
   return steps.map(formatterOf(steps));
+}
+
+/** What a step says, apart from when it happened. */
+function gistOf({ text, delivery }: TraceStep): string {
+  if (delivery === undefined) return text.replace(SERIAL_NUMBERS, '');
+  const { message, fate } = delivery;
+  const body = (message.body ?? '').replace(SERIAL_NUMBERS, '').replace(/,}$/, '}');
+  return `${messageName(message)}${fate === 'arrived' ? '' : ` (${fate})`} ${body}`.trimEnd();
+}
+
+/** Formats every step, but only counts the messages and log lines of a segment with nothing new. */
+export function foldedTraceLines(steps: readonly TraceStep[]): readonly string[] {
+  const format = formatterOf(steps);
+  const seen = new Set<string>();
+  const lines: string[] = [];
+  let repeats: TraceStep[] = [];
+  const flush = (): void => {
+    if (repeats.length < REPEATS_MIN) lines.push(...repeats.map(format));
+    else lines.push(...repeatLines(repeats, format));
+    repeats = [];
+  };
+  for (const step of steps) {
+    const isRoutine = step.isLog === true || step.delivery?.isTargeted === false;
+    const gist = gistOf(step);
+    if ((step.isRepeat === true && step.isLog !== true) || (isRoutine && seen.has(gist))) {
+      repeats.push(step);
+      continue;
+    }
+    seen.add(gist);
+    flush();
+    lines.push(format(step));
+  }
+  flush();
+  return lines;
+}
+
+function repeatLines(
+  repeats: readonly TraceStep[],
+  format: (step: TraceStep) => string,
+): readonly string[] {
+  const { ms } = repeats[0]!;
+  const head = format({ ms, text: '', cause: undefined });
+  const groups = [...groupBy(repeats, gistOf)].sort(([, a], [, b]) => b.length - a.length);
+  const counts = groups.slice(0, REPEATS_LISTED).map(([gist, { length }]) => `${length} x ${gist}`);
+  if (groups.length > REPEATS_LISTED) counts.push(`and ${groups.length - REPEATS_LISTED} others`);
+  return [
+    `${head}${repeats.length} repeated steps until ${Math.round(repeats.at(-1)!.ms)} ms:`,
+    ...counts.map((line) => ' '.repeat(head.length + 2) + line),
+  ];
 }
 
 function causesOf({ cause }: TraceStep, depth: number): readonly TraceStep[] {
@@ -40,7 +104,9 @@ function causesOf({ cause }: TraceStep, depth: number): readonly TraceStep[] {
  * event, latest first. A heartbeat that changed nothing is in none of these groups.
  */
 export function relevantMessages(steps: readonly TraceStep[]): readonly TraceStep[] {
-  const events = steps.filter(({ delivery, isLog }) => delivery === undefined && !isLog).reverse();
+  const events = steps
+    .filter(({ delivery, isLog, isRepeat }) => !delivery && !isLog && !isRepeat)
+    .reverse();
   const last = events.slice(0, 1).flatMap((event) => causesOf(event, CAUSES_MAX));
   const targeted = steps.filter(({ delivery }) => delivery?.isTargeted === true);
   const direct = events.flatMap((event) => causesOf(event, 1));
@@ -60,11 +126,33 @@ function foldText(omitted: readonly TraceStep[]): string {
   return `(${omitted.length} messages: ${shown}${more}${blocked})`;
 }
 
+/** Keeps the last distinct lines of the logs, and one line for a client's further attempts. */
+function withoutRepetition(all: readonly TraceStep[]): readonly TraceStep[] {
+  const logs = [
+    ...groupBy(
+      all.filter(({ isLog }) => isLog),
+      gistOf,
+    ).values(),
+  ];
+  const lastLogs = logs.sort((a, b) => a.at(-1)!.ms - b.at(-1)!.ms).slice(-LOG_LINES_MAX);
+  const retries = all.filter(({ isRepeat, isLog }) => isRepeat === true && isLog !== true);
+  const kept = new Map<TraceStep | undefined, TraceStep>();
+  for (const group of lastLogs) {
+    const last = group.at(-1)!;
+    kept.set(
+      last,
+      group.length === 1 ? last : { ...last, text: `${last.text} (${group.length} times)` },
+    );
+  }
+  const [first] = retries;
+  if (first !== undefined) kept.set(first, { ...first, text: '(further attempts are not shown)' });
+  return all.flatMap((step) => kept.get(step) ?? (step.isLog || step.isRepeat ? [] : step));
+}
+
 /** Formats all events and the most relevant messages. A very long trace also loses its middle. */
 export function shortTraceLines(all: readonly TraceStep[]): readonly string[] {
-  if (all.length <= LINES_MAX) return fullTraceLines(all);
-  const lastLogs = all.filter(({ isLog }) => isLog).slice(-LOG_LINES_MAX);
-  const steps = all.filter((step) => step.isLog !== true || lastLogs.includes(step));
+  if (all.length <= LINES_MAX) return all.map(formatterOf(all, BODY_LENGTH_MAX));
+  const steps = withoutRepetition(all);
   const events = steps.filter(({ delivery }) => delivery === undefined);
   // Keep more of the end than of the beginning, since the end is closer to the failure.
   const cutCount = Math.max(0, events.length - EVENTS_MAX);
@@ -72,7 +160,7 @@ export function shortTraceLines(all: readonly TraceStep[]): readonly string[] {
   const [cutFrom, cutTo] = cutCount > 0 ? [indexOfEvent(0), indexOfEvent(cutCount)] : [-1, -1];
   const messagesMax = Math.max(MESSAGES_MIN, STEPS_WANTED - events.length);
   const kept = new Set([...events, ...relevantMessages(steps).slice(0, messagesMax)]);
-  const format = formatterOf(steps);
+  const format = formatterOf(steps, BODY_LENGTH_MAX);
   const indent = ' '.repeat(format({ ...steps[0]!, text: '' }).length);
   const lines: string[] = [];
   let omitted: TraceStep[] = [];

@@ -1,5 +1,6 @@
 /** Hand-written test plans. Omitted fields default to empty, time 0 or the first client. */
 
+import { clusterEvents } from './clusterEvents';
 import { TestMistake } from './testMistake';
 import type { Plan, PlannedFault, PlannedOperation } from './plan';
 
@@ -38,8 +39,9 @@ export function completePlan(
   for (const { f } of plan.operations) requireKnown(f, operations, 'operation');
   for (const { fault } of plan.faults) requireKnown(fault, faults, 'fault');
   for (const step of plan.operations)
-    requireFields(step, ['f', 'node', ...Object.keys(operationDefaults)]);
-  for (const step of plan.faults) requireFields(step, ['fault', ...Object.keys(faultDefaults)]);
+    requireFields(step, ['f', 'node', 'on', 'after', ...Object.keys(operationDefaults)]);
+  for (const step of plan.faults)
+    requireFields(step, ['fault', 'on', 'after', ...Object.keys(faultDefaults)]);
   requireFields(plan, ['operations', ...Object.keys(planDefaults)]);
   return plan;
 }
@@ -53,10 +55,14 @@ function requireKnown(name: string, allowed: readonly string[], kind: string): v
 function requireFields(step: object, allowed: readonly string[]): void {
   for (const [name, value] of Object.entries(step)) {
     requireKnown(name, allowed, 'field');
+    if (name === 'on') requireKnown(String(value), clusterEvents, 'event');
     const isNumber = ['client', 'node'].includes(name)
       ? Number.isInteger(value)
       : Number.isFinite(value);
-    if (['at', 'for', 'client', 'node', 'jitterMs'].includes(name) && !(isNumber && value >= 0)) {
+    if (
+      ['at', 'after', 'for', 'client', 'node', 'jitterMs'].includes(name) &&
+      !(isNumber && value >= 0)
+    ) {
       throw new TestMistake(`"${name}" in a plan must be a number >= 0, got ${String(value)}`);
     }
   }

@@ -11,7 +11,7 @@ import { allMarks, missedMarks, type SimPlan } from '../../simulator';
 import { searchScope } from '../../simulator/smallScope/searchScope';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { startTask, type Task } from '../../runtime/command/interrupt';
-import { positive, positiveInteger, parseShard } from '../numbers';
+import { positive, positiveInteger } from '../numbers';
 import { describeFailure, minimize, saveFailure } from '../../simulator/sweep/failure';
 import {
   runSeeds,
@@ -42,21 +42,19 @@ const helpSections = [
   runExitCodes,
 ];
 
-const nodeOnly = ['env', 'faults', 'plan'];
-const referenceOnly = ['rate', 'shard', 'workers', 'requireMarks', 'exhaustive'];
+const nodeOnly = ['env', 'faults', 'checks', 'disk', 'plan'];
+const referenceOnly = ['rate', 'requireMarks', 'exhaustive'];
 
 const optionGroups = {
   'Common options': '--seeds --minutes --seed --from --shard --workers',
   Simulation: '--members --rate --shrink-seconds --require-marks --exhaustive --steer',
-  'Go nodes': '--node --env --faults --plan',
+  'Go nodes': '--node --env --faults --checks --disk --plan',
 };
 
 const simulateFlags = {
   ...nodeFlags,
   ...steerFlag,
   '--rate <n>': { help: 'operations per second (default: chosen by the seed)', parse: positive },
-  '--shard <i/n>': { help: 'run every n-th seed, starting with the i-th', parse: parseShard },
-  '--workers <n>': { help: 'number of threads (default: one per CPU)', parse: positiveInteger },
   '--require-marks': 'fail unless every coverage mark (rare state) was reached',
   '--exhaustive <states>': {
     help: 'instead of seeds, explore all message orders and losses, up to this many states',

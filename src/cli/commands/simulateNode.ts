@@ -4,18 +4,30 @@ import { join } from 'node:path';
 import { escapeTerminalLines } from '../../basics/escapes';
 import { shellWord } from '../../basics/shell';
 import { counted } from '../../basics/words';
+import { diskModels } from '../../disk/crashState';
 import { NoEvidence, PropertyFailure, type GoNodeOptions, type Reached } from '../../property';
-import { checkMeasuredNode, PLANS_DEFAULT, prepareNode } from '../../property/go/checkGoNode';
+import {
+  caveatsOf,
+  checkMeasuredNode,
+  checksMade,
+  crashes,
+  decisionsOf,
+  PLANS_DEFAULT,
+  prepareNode,
+  type Steering,
+} from '../../property/go/checkGoNode';
+import { checkNames } from '../../property/go/checks';
 import { TestMistake } from '../../property/testMistake';
-import { exitCodeOf } from '../../runtime/command/exitCodes';
-import { ProgressLine } from '../../runtime/command/progress';
+import { exitCodeOf, exitCodes } from '../../runtime/command/exitCodes';
+import { startTask, type Task } from '../../runtime/command/interrupt';
 import { UsageError } from '../../runtime/command/usageError';
-import { positiveInteger, atMost } from '../numbers';
+import { positiveInteger, atMost, parseShard } from '../numbers';
 import { duration } from '../units';
 import type { Flags, OptionsOf } from '../flags';
 import { credentialsIn } from '../../basics/credentials';
 import { withoutSecrets } from '../../runtime/secrets';
 import { entryOf } from '../secretOptions';
+import { sweepOnThreads, type SweepSetup } from '../goNodes/nodeSweep';
 
 export const SEEDS_DEFAULT = 100;
 /** The largest cluster to simulate: more than real clusters have. Cost grows quadratically. */
@@ -44,7 +56,14 @@ export const nodeFlags = {
   },
   '--out <dir>': { help: 'directory of stored runs', default: 'reports/runs' },
   '--node <path>': 'test this Maelstrom node: a Go main package, or its .wasm file',
-  '--faults <list>': 'faults to turn on or off, as in tornWrites,no-doubled',
+  '--faults <list>': 'faults to turn on or off, as in crash,no-doubled',
+  '--checks <list>': 'checks to turn on or off, as in no-failover',
+  '--disk <model>': { help: 'crash states (default: journal)', choices: diskModels },
+  '--shard <i/n>': {
+    help: 'run every n-th seed or plan, starting with the i-th',
+    parse: parseShard,
+  },
+  '--workers <n>': { help: 'number of threads (default: one per CPU)', parse: positiveInteger },
   '--plan <file>': 'replay the plan.json of a failure',
   '--json': 'print one JSON record per seed, then a summary',
   '--env <name=value...>': {
@@ -61,18 +80,30 @@ function readPlan(file: string): string {
   throw new UsageError(`--plan needs the plan.json of a failure, got ${file}`);
 }
 
-function optionsOf({ members = 3, env = [], faults, ...flags }: NodeFlags): GoNodeOptions {
+/** Parses a list such as `crash,no-doubled`. */
+function switchesOf(list: string | undefined): Record<string, boolean> {
+  const words = list?.split(',') ?? [];
+  return Object.fromEntries(
+    words.map((word) => [word.replace(/^no-/, ''), !word.startsWith('no-')]),
+  );
+}
+
+function optionsOf({ members = 3, env = [], ...flags }: NodeFlags): GoNodeOptions {
   const seed = Number(flags.seed ?? flags.from);
   if (!Number.isInteger(seed)) throw new UsageError('with --node, --seed must be an integer');
   if (!env.every((word) => /^\w+=/.test(word) || process.env[word] !== undefined))
     throw new UsageError('--env needs NAME=VALUE, or the NAME of a variable that is set');
-  const switches = faults?.split(',').map((f) => [f.replace(/^no-/, ''), !f.startsWith('no-')]);
+  const numRuns = flags.seeds ?? (flags.minutes === undefined ? PLANS_DEFAULT : Infinity);
+  if ((flags.shard?.index ?? 1) > numRuns)
+    throw new UsageError(`this shard has none of the ${counted(numRuns, 'plan')}: raise --seeds`);
   return {
     seed,
     count: members,
     env: Object.fromEntries(env.map(entryOf)),
-    faults: Object.fromEntries((switches ?? []) as [string, boolean][]),
-    numRuns: flags.seeds ?? (flags.minutes === undefined ? PLANS_DEFAULT : Infinity),
+    faults: switchesOf(flags.faults),
+    checks: switchesOf(flags.checks),
+    disk: flags.disk ?? 'journal',
+    numRuns,
     timeLimitMs: flags.minutes && flags.minutes * 60_000,
     path: flags.plan && readPlan(flags.plan),
   };
@@ -88,45 +119,92 @@ function save(failure: PropertyFailure, folder: string, flags: NodeFlags): strin
   const [plan, trace] = [join(folder, 'plan.json'), join(folder, 'trace.txt')];
   mkdirSync(folder, { recursive: true });
   writeFileSync(plan, `${JSON.stringify(failure.plan)}\n`);
-  writeFileSync(trace, `${withoutSecrets(failure.story)}\n`);
+  writeFileSync(trace, `${withoutSecrets(failure.foldedStory)}\n`);
   const words = ['--node', flags.node!, ...(flags.env ?? []).flatMap(shownVariable)];
-  if (flags.members !== undefined) words.push('--members', String(flags.members));
+  for (const name of ['members', 'checks', 'disk'] as const)
+    if (flags[name] !== undefined) words.push(`--${name}`, String(flags[name]));
   const replay = `crucible simulate ${[...words, '--plan', plan].map(shellWord).join(' ')}`;
   const summary = withoutSecrets(failure.summary);
-  return `${summary}\nFull trace, with the nodes' logs: ${trace}\nReplay: ${replay}`;
+  return `${summary}\nTrace, with the nodes' messages and logs: ${trace}\nReplay: ${replay}`;
+}
+
+/** Shows the progress of the search, and ends it at Ctrl-C or when the time for shrinking is up. */
+function steeringOf(setup: SweepSetup, flags: NodeFlags, { progress, signal }: Task): Steering {
+  let shrinkEndMs: number | undefined;
+  let status = '0 plans';
+  const onLongRun = (virtualMs: number, plan = 'this run'): void =>
+    progress.update(`${status}; ${plan} is at ${Math.round(virtualMs / 1000)} virtual s`);
+  return {
+    sweep: sweepOnThreads(setup, {
+      ...flags,
+      signal,
+      onLongPlan: (index, ms) => onLongRun(ms, `plan ${index + 1}`),
+    }),
+    mayRun: (plans, shrinkRuns) => {
+      status =
+        shrinkRuns > 0 ? `a plan failed; shrinking it, run ${shrinkRuns}` : counted(plans, 'plan');
+      progress.update(status);
+      if (shrinkRuns === 0) return !signal.aborted;
+      shrinkEndMs ??= Date.now() + (flags.plan ? 0 : flags.shrinkSeconds * 1000);
+      return Date.now() < shrinkEndMs && !signal.aborted;
+    },
+    onLongRun: (virtualMs) => {
+      // A failure is still reported, which takes a few more runs.
+      if (shrinkEndMs === undefined && flags.plan !== undefined) signal.throwIfAborted();
+      onLongRun(virtualMs);
+    },
+  };
+}
+
+/** Says what the plans that passed have covered, and what they have not. */
+function coverageOf(reached: Reached, checks: readonly string[]): readonly string[] {
+  const off = checkNames.filter((name) => !checks.includes(name));
+  return [
+    `Faults: ${Object.keys(reached.faults).sort().join(', ') || 'none'}`,
+    ...(off.length > 0 ? [`Not checked: ${off.join(', ')}`] : []),
+    ...caveatsOf(reached),
+  ];
 }
 
 export async function simulateNode(path: string, flags: NodeFlags): Promise<number> {
-  const progress = new ProgressLine(process.stderr);
   const options = optionsOf(flags);
+  using task = startTask();
   const folder = join(flags.out, `simulate-node-${flags.plan ? 'replay' : options.seed}`);
-  let reached: Reached | undefined;
-  const end = (verdict: 'ok' | 'fail' | 'unknown', text: string): number => {
-    const json = JSON.stringify({ summary: true, verdict, ...reached, text });
-    const lines = escapeTerminalLines(`${counted(reached!.runs, 'plan')}: ${text}`);
-    process.stdout.write(`${flags.json === true ? json : lines}\n`);
-    return exitCodeOf(verdict);
+  let reached: Reached = { runs: 0, operations: {}, faults: {}, marks: {} };
+  let setup: { readonly checks: readonly string[]; readonly crashes: boolean } | undefined;
+  const end = (verdict: 'ok' | 'fail' | 'unknown', ...lines: readonly string[]): number => {
+    const [text, interrupted] = [lines.join('\n'), task.signal.aborted];
+    const json = JSON.stringify({
+      summary: true,
+      verdict,
+      ...reached,
+      ...setup,
+      interrupted,
+      text,
+    });
+    task.progress.clear();
+    const shown = escapeTerminalLines(`${counted(reached.runs, 'plan')}: ${text}`);
+    process.stdout.write(`${flags.json === true ? json : shown}\n`);
+    return interrupted && verdict !== 'fail' ? exitCodes.interrupted : exitCodeOf(verdict);
   };
   try {
-    progress.line(`Building and measuring ${path} ...`);
-    const node = await prepareNode(path, options);
-    const { electionMs, hasDisk } = node.profile;
-    progress.line(`An election takes ${electionMs} ms.`);
-    if (!hasDisk) progress.line('The node keeps no data in files, so crashes are off by default.');
+    task.print(`Building and measuring ${path} ...`);
+    const node = await prepareNode(path, { ...options, signal: task.signal });
+    setup = { checks: checksMade(node, options), crashes: crashes(node, options) };
+    decisionsOf(node, options).forEach(task.print);
+    const steering = steeringOf({ node, options }, flags, task);
     const diagram = join(folder, 'diagram.html');
     const report = (coverage: Reached): unknown => (reached = coverage);
-    let shrinkEndMs: number | undefined;
-    await checkMeasuredNode(node, { ...options, diagram, report }, (plans, shrinkRuns) => {
-      progress.update(shrinkRuns > 0 ? `plan ${plans} failed; shrinking` : counted(plans, 'plan'));
-      if (shrinkRuns > 0)
-        shrinkEndMs ??= Date.now() + (flags.plan ? 0 : flags.shrinkSeconds * 1000);
-      return Date.now() < (shrinkEndMs ?? Infinity);
-    }).finally(() => progress.clear());
-    return end('ok', `passed\nFaults: ${Object.keys(reached!.faults).sort().join(', ') || 'none'}`);
+    await checkMeasuredNode(node, { ...options, diagram, report }, steering);
+    task.signal.throwIfAborted();
+    return end('ok', 'passed', ...coverageOf(reached, setup.checks));
   } catch (error) {
-    if (error instanceof PropertyFailure)
-      return end('fail', `FAILED\n${save(error, folder, flags)}`);
-    if (error instanceof NoEvidence) return end('unknown', `inconclusive\n${error.message}`);
+    if (error instanceof PropertyFailure) return end('fail', 'FAILED', save(error, folder, flags));
+    if (task.signal.aborted) {
+      const coverage = setup && reached.runs > 0 ? coverageOf(reached, setup.checks) : [];
+      return end('unknown', 'interrupted; none failed', ...coverage);
+    }
+    if (error instanceof NoEvidence) return end('unknown', 'inconclusive', error.message);
     throw error instanceof TestMistake ? new UsageError(error.message) : error;
   }
 }

@@ -3,20 +3,33 @@
 import fc from 'fast-check';
 
 import { register } from '../../../models';
+import { counted } from '../../basics/words';
+import { diskModels } from '../../disk/crashState';
+import type { PropertyUnderTest } from '../cases';
+import { LEADER_CHANGE_MARK } from '../clusterEvents';
+import type { Reached } from '../evidence';
 import { NoEvidence } from '../failure';
 import type { BuiltInFault, Faults } from '../faults';
-import { check, nodeDefaults } from '../linearizable';
+import { check, NO_LEADER_CHANGE, nodeDefaults, propertyOf } from '../linearizable';
 import { checkGoOptionNames } from '../optionNames';
 import type { GoNodeOptions } from '../options';
-import type { StartStore } from '../runPlan';
+import type { OnLongRun } from '../runLoop';
+import { ABANDONED_MARK, type StartStore } from '../runPlan';
 import { TestMistake } from '../testMistake';
 import { ModelOperations } from '../vocabulary';
+import { checkNames, checksOf } from './checks';
 import { GoCluster, type ClusterSetup } from './cluster';
+import { goroutineStall } from './goroutineStall';
 import { measureNode, optionalRequests, type NodeProfile } from './profile';
 import { loadProgram } from './program';
 import { recoveryMsOf, subjectOf } from './subject';
 
-type MeasuredNode = ClusterSetup & { readonly profile: NodeProfile };
+export type MeasuredNode = ClusterSetup & { readonly profile: NodeProfile };
+
+/** How a command follows and steers the search. */
+export type Steering = Pick<PropertyUnderTest<unknown>, 'mayRun' | 'sweep'> & {
+  readonly onLongRun?: OnLongRun;
+};
 
 export const PLANS_DEFAULT = 1000;
 /** Shrinking to the end takes thousands of runs, of which the first few hundred gain the most. */
@@ -24,6 +37,7 @@ const SHRINK_RUNS_MAX = 400;
 /** With a pointer for each variable, this fits into the space that Go reserves. */
 const ENV_BYTES_MAX = 2000;
 const COUNT_MAX = 9;
+const BURST_CLIENTS_MAX = 32;
 
 /**
  * Tests a Go node under faults in virtual time. `path` is a main package's folder or a `.wasm`.
@@ -32,72 +46,175 @@ const COUNT_MAX = 9;
  */
 export async function checkGoNode(path: string, options: GoNodeOptions = {}): Promise<void> {
   checkGoOptionNames(options);
-  await checkMeasuredNode(await prepareNode(path, options), options);
+  const node = await prepareNode(path, options);
+  console.log(decisionsOf(node, options).join('\n'));
+  const caveats = caveatsOf(await checkMeasuredNode(node, options));
+  if (caveats.length > 0) console.warn(caveats.join('\n'));
 }
 
 export async function prepareNode(path: string, options: GoNodeOptions): Promise<MeasuredNode> {
-  const { count = 3, env = {} } = options;
+  const { count = 3, env = {}, disk = 'journal', signal } = options;
   if (!Number.isInteger(count) || count < 1 || count > COUNT_MAX)
     throw new TestMistake(`a cluster must have 1 to ${COUNT_MAX} Go nodes, got ${count}`);
+  if (!diskModels.includes(disk))
+    throw new TestMistake(`the disk must be ${diskModels.join(' or ')}, got ${disk}`);
   const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`);
   const bytes = Buffer.byteLength(environment.join(' '));
   if (bytes > ENV_BYTES_MAX)
     throw new TestMistake(`the environment has ${bytes} bytes; the limit is ${ENV_BYTES_MAX}`);
-  const setup = { module: await loadProgram(path), count, environment };
-  return { ...setup, profile: measureNode(setup) };
+  const checks = checksOf(options.checks);
+  const setup = { program: await loadProgram(path, signal), count, environment, checks, disk };
+  return { ...setup, profile: await measureNode(setup, signal) };
 }
 
-function faultsOf({ accepts }: NodeProfile, chosen: GoNodeOptions['faults']): Faults<GoCluster> {
-  const flags = { ...Object.fromEntries(accepts.map((type) => [type, true])), ...chosen };
-  const faults: Record<string, Faults<GoCluster>[string]> = {};
-  for (const [type, isOn] of Object.entries(flags)) {
-    if (!optionalRequests.includes(type)) faults[type] = isOn;
-    else if (isOn && accepts.includes(type)) faults[type] = (nodes) => nodes.broadcast({ type });
-    else if (isOn) throw new TestMistake(`the node did not respond to "${type}" with "${type}_ok"`);
+/** Whether plans crash the nodes. A node that ignores its files does not claim to survive that. */
+export function crashes({ profile }: MeasuredNode, { faults = {} }: GoNodeOptions): boolean {
+  return faults['crash'] ?? profile.readBack !== undefined;
+}
+
+/** Says why failover cannot be checked, if it cannot. */
+function failoverObstacle(node: MeasuredNode, options: GoNodeOptions): string | undefined {
+  const { partition, outage } = options.faults ?? {};
+  if (node.count < 3) return 'it needs three nodes or more';
+  const hasNoFault = outage === false || (partition === false && !crashes(node, options));
+  return hasNoFault ? 'it needs the fault "outage", and "partition" or "crash"' : undefined;
+}
+
+/** Returns the checks that the plans make. */
+export function checksMade(node: MeasuredNode, options: GoNodeOptions): readonly string[] {
+  const obstacle = node.checks.failover ? failoverObstacle(node, options) : undefined;
+  if (obstacle !== undefined && options.checks?.['failover'] === true)
+    throw new TestMistake(`failover cannot be checked: ${obstacle}`);
+  return checkNames.filter((name) => node.checks[name] && (name !== 'failover' || !obstacle));
+}
+
+function crashDecision(node: MeasuredNode, options: GoNodeOptions): string {
+  const { readBack } = node.profile;
+  const { crash, tornWrites } = options.faults ?? {};
+  if (crash !== undefined) return `Crashes are ${crash ? 'on' : 'off'}, as you asked.`;
+  if (readBack !== undefined) return `Crashes are on: after a restart, the node reads ${readBack}.`;
+  if (tornWrites === true) return 'Nodes crash only while they write, as you asked.';
+  const reason = 'after a restart, the node reads nothing that it saved';
+  return `Crashes are off: ${reason}. To crash it anyway, turn on the fault "crash".`;
+}
+
+/** Says what was measured or decided for the user. */
+export function decisionsOf(node: MeasuredNode, options: GoNodeOptions): readonly string[] {
+  const { serves, electionMs, defect } = node.profile;
+  if (!serves) return [`The node does not serve: ${defect}.`];
+  const lines = [`An election takes ${electionMs} ms.`, crashDecision(node, options)];
+  const obstacle = node.checks.failover && failoverObstacle(node, options);
+  if (obstacle) lines.push(`Failover is not checked: ${obstacle}.`);
+  if (!node.program.canStall) lines.push('No goroutine is stalled: the program has no symbols.');
+  return lines;
+}
+
+/** Says what plans that passed did not show. */
+export function caveatsOf({ marks }: Reached): readonly string[] {
+  const abandoned = marks[ABANDONED_MARK];
+  return [
+    ...(LEADER_CHANGE_MARK in marks ? [] : [NO_LEADER_CHANGE]),
+    ...(abandoned ? [`${counted(abandoned, 'plan')} ended early, at a check that is off.`] : []),
+  ];
+}
+
+function faultsOf(
+  { profile, program, count }: MeasuredNode,
+  options: GoNodeOptions,
+): Faults<GoCluster> {
+  const own: Record<string, Faults<GoCluster>[string]> = {};
+  for (const type of profile.accepts) own[type] = (cluster) => cluster.broadcast({ type });
+  if (program.canStall) own['stall'] = goroutineStall(count);
+  const faults = { ...own };
+  for (const [name, isOn] of Object.entries(options.faults ?? {})) {
+    if (name !== 'stall' && !optionalRequests.includes(name)) faults[name] = isOn;
+    else if (!isOn) delete faults[name];
+    else if (name === 'stall' && !(name in own))
+      throw new TestMistake('the fault "stall" needs a program that was built without -ldflags=-s');
+    else if (!(name in own) && profile.serves)
+      throw new TestMistake(`the node did not respond to "${name}" with "${name}_ok"`);
   }
   return faults;
 }
 
-export async function checkMeasuredNode(
+/** Puts plans first that show what the measurement has met, so that even a short run fails. */
+function suspicionsOf(
+  { profile, count }: MeasuredNode,
+  options: GoNodeOptions,
+  checksFailover: boolean,
+): GoNodeOptions {
+  const operations = [{ f: 'write', argument: '1' }];
+  if (!profile.serves) return { examples: [{ operations }], numRuns: 1, shrinks: false };
+  if (profile.failsOver || !checksFailover) return {};
+  const how = options.faults?.['partition'] === false ? 'crashed' : 'cut off';
+  const outages = Array.from({ length: count }, (_, id) => ({
+    operations,
+    faults: [{ fault: 'outage', at: profile.electionMs, argument: { how, members: [id] } }],
+  }));
+  return { examples: [...outages, ...(options.examples ?? [])] };
+}
+
+/** Returns the test of a node. Threads that build it from the same arguments run plans alike. */
+export function goProperty(
   node: MeasuredNode,
   options: GoNodeOptions,
-  mayRun = (_: number, shrinkRuns: number): boolean => shrinkRuns <= SHRINK_RUNS_MAX,
-): Promise<void> {
-  const { profile } = node;
-  const { electionMs, startupMs, hasDisk, defect } = profile;
+  { onLongRun, ...search }: Steering,
+): PropertyUnderTest<unknown> {
+  const { profile, checks } = node;
+  const { electionMs, startupMs } = profile;
   const start: StartStore<GoCluster> = (world, plan, run) => {
-    const subject = subjectOf(new GoCluster(node, world, plan.seed, run), profile, plan);
+    const cluster = new GoCluster(node, world, plan.seed, run, profile.idle.types);
+    const subject = subjectOf(cluster, profile, plan);
     // A fault at time 0 targets the first election. Other plans begin when there is a leader.
+    const isEarly = plan.faults.some(({ at }) => at === 0);
     let isStarted = false;
-    world.after(plan.faults.some(({ at }) => at === 0) ? 0 : startupMs, () => (isStarted = true));
+    world.after(isEarly ? 0 : startupMs, () => (isStarted = true));
     return () => (isStarted ? subject : undefined);
   };
-  const faultsOn: BuiltInFault[] = nodeDefaults.faultsOn.filter((f) => hasDisk || f !== 'crash');
+  const faultsOn: BuiltInFault[] = nodeDefaults.faultsOn.filter((fault) => fault !== 'crash');
+  if (crashes(node, options)) faultsOn.push('crash', 'tornWrites');
   if (options.faults?.['partition'] !== false) faultsOn.push('oneWayPartition');
+  const failover = checksMade(node, options).includes('failover');
   const key = fc.constantFrom('1', '2');
   const property = {
     links: 'unordered' as const,
     ...options,
+    ...suspicionsOf(node, options, failover),
     model: register(),
     operations: { read: key, write: key, cas: key },
-    faults: faultsOf(profile, options.faults),
-    progress: true,
+    faults: faultsOf(node, options),
+    failover,
+    progress: checks.progress,
     eventuallyMs: recoveryMsOf(profile),
     // Go's timers take at least 1 ms and storms of messages are detected, so every run ends.
     eventsMax: Infinity,
   };
   const times = { heldMs: 4 * electionMs, gapMs: electionMs, jitterMs: electionMs >> 2 };
-  await check(property, new ModelOperations('register', 0), {
+  return propertyOf(property, new ModelOperations('register', 0), {
     start,
-    sizes: { ...nodeDefaults.sizes, ...times },
+    sizes: { ...nodeDefaults.sizes, ...times, burst: BURST_CLIENTS_MAX },
     timeoutMs: 2 * electionMs,
     numRuns: PLANS_DEFAULT,
     faultsOn: [...faultsOn, 'clockJump'],
     nodes: node.count,
     mustProgress: true,
     routines: profile.accepts.filter((type) => options.faults?.[type] !== false),
-    search: { mayRun, isMeasured: true },
-  });
-  if (defect !== undefined)
+    optionalFaults: options.faults?.['stall'] === true ? [] : ['stall'],
+    sentinel: { f: 'write', argument: '3' },
+    onLongRun,
+    search: { ...search, isMeasured: true, ignoresHistories: !checks.linearizable },
+  }) as PropertyUnderTest<unknown>;
+}
+
+export async function checkMeasuredNode(
+  node: MeasuredNode,
+  options: GoNodeOptions,
+  steering: Steering = { mayRun: (_, shrinkRuns) => shrinkRuns <= SHRINK_RUNS_MAX },
+): Promise<Reached> {
+  const property = goProperty(node, options, steering);
+  await check(property);
+  const { defect } = node.profile;
+  if (defect !== undefined && options.path === undefined)
     throw new NoEvidence(`no plan failed, but while it was measured, ${defect}`);
+  return property.evidence.reached;
 }

@@ -7,18 +7,28 @@
 
 import { constants } from 'node:fs';
 
+import { shortened } from '../../basics/words';
 import type { Member } from '../members';
 import type { Self } from '../memberViews';
 import type { StoreEnvironment } from '../storeEnvironment';
 import { TestMistake } from '../testMistake';
+import type { Disk } from './disk';
 import { Files } from './files';
-import { FUEL_ADDRESS } from './fuel';
+import { addresses } from './instrument';
 import type { Bytes, GoRuntime, System } from './runtime';
 
 type Callback = (error: unknown, result?: unknown) => void;
 
 /** Jumps that a program may take without blocking: a few seconds of CPU time. */
 const JUMPS_MAX = 500_000_000;
+/** A busy loop with this many system calls is described by its output rather than its stack. */
+const FLOOD_CALLS_MIN = 1000;
+const OUTPUT_BYTES_MAX = 2 ** 26;
+/** A timer fires late by up to 1 ms plus this share of its duration, and at most by the limit. */
+const TIMER_JITTER_SHARE = 1 / 32;
+const TIMER_JITTER_MS_MAX = 10;
+const LOG_LINE_LENGTH_MAX = 4096;
+const EXCERPT_LENGTH_MAX = 80;
 const LOG_LINES_MAX = 1000;
 const LOG_LINES_SHOWN = 30;
 /** Wall clocks differ by up to 100 ms, since many programs seed their timeouts with the time. */
@@ -27,9 +37,28 @@ const rootUser = { getuid: () => 0, geteuid: () => 0, getgid: () => 0, getegid: 
 
 const readable = (log: string): string => String(Buffer.from(log, 'latin1')).replace(/\t/g, '  ');
 
+/** What a process is connected to. */
+export interface ProcessHost {
+  readonly self: Self<unknown>;
+  readonly member: Pick<Member<unknown>, 'after' | 'bound' | 'hasWritten' | 'name' | 'passed'>;
+  readonly world: StoreEnvironment;
+  readonly disk: Disk;
+  /** Receives the lines of standard output after each turn. */
+  readonly onLines: (lines: readonly string[]) => void;
+  readonly onExit: () => void;
+}
+
 export class GoProcess implements System {
   readonly globals: object;
-  readonly files: Files;
+  exitCode: number | undefined;
+  /** The latest complete line of standard output. */
+  lastLine: string | undefined;
+  private readonly files: Files;
+  /** False before the start and after a crash, when the memory belongs to another process. */
+  private isRunning = false;
+  private isStallArmed = false;
+  /** Collects standard error instead of the log, once the stacks have been asked for. */
+  private traceback: string | undefined;
   pendingSyncs = 0;
   /** The length of the chain of messages that led to this turn; 0 after a timer. */
   chainLength = 0;
@@ -38,21 +67,18 @@ export class GoProcess implements System {
   readonly timers = new Set<number>();
   private timerCount = 0;
   input = '';
-  private output = '';
+  output = '';
   private log = [''];
   private reader: { readonly into: Bytes; readonly done: Callback } | undefined;
 
   constructor(
     private readonly runtime: GoRuntime,
-    private readonly self: Self<unknown>,
-    private readonly member: Pick<Member<unknown>, 'after' | 'bound' | 'disk' | 'name' | 'passed'>,
-    private readonly world: StoreEnvironment,
-    /** Receives the lines of standard output after each turn. */
-    private readonly onLines: (lines: readonly string[]) => void,
+    private readonly host: ProcessHost,
   ) {
+    const { self, disk } = host;
     const offsetNs = Math.floor(self.random() * CLOCK_OFFSET_NS_MAX);
     this.clock = self.storage('clock', () => ({ offsetNs, readings: 0 }));
-    const files = (this.files = new Files(self));
+    const files = (this.files = new Files(disk));
     const fs: Record<string, unknown> = { constants: { ...constants } };
     for (const f of ['fsync', ...Object.keys(files.calls)]) fs[f] = this.systemCall.bind(this, f);
     const chdir = (path: string): string => (files.cwd = files.directory(path));
@@ -66,37 +92,91 @@ export class GoProcess implements System {
     };
   }
 
+  start(environment: readonly string[]): void {
+    this.isRunning = true;
+    this.turn(() => this.runtime.start(this, environment));
+  }
+
+  /** Ends the process from outside. */
+  kill(): void {
+    this.isRunning = false;
+  }
+
   /** Writes a line to standard input. */
   receive(line: string, chainLength = 0): void {
     this.input += `${line}\n`;
     this.chainLength = chainLength;
-    this.turn(() => this.feed());
+    if (this.isRunning) this.turn(() => this.feed());
   }
 
   /** Go's report of a panic, or else the end of standard error. */
   get lastWords(): string {
     const lines = this.log.filter((line) => line !== '').map(readable);
     const panic = lines.findLastIndex((line) => /^(?:panic|fatal error): /.test(line));
-    return (panic === -1 ? lines.slice(-5) : lines.splice(panic, LOG_LINES_SHOWN)).join('\n');
+    if (panic === -1) return lines.slice(-5).join('\n');
+    // The goroutine that failed comes first.
+    const report = lines.splice(panic, LOG_LINES_SHOWN).join('\n');
+    return report.split(/\n(?=goroutine \d)/, 2).join('\n');
+  }
+
+  get lastLoggedError(): string | undefined {
+    const line = this.log.findLast((text) => /\berr(?:or)?\b|fail|warn|fatal/i.test(text));
+    return this.exitCode === undefined && line !== undefined ? readable(line) : undefined;
+  }
+
+  /** Ends the process, and returns Go's report of all its goroutines. */
+  endWithTraceback(): string {
+    this.traceback = '';
+    if (this.isRunning) this.turn(() => this.runtime.abort());
+    return readable(this.traceback);
+  }
+
+  /** Stalls the goroutine that is the nth to wake up from now, unless another one is stalled. */
+  stallGoroutine(nth: number): void {
+    const { view } = this.runtime;
+    // Before its first callback, Go's runtime still needs a goroutine of its own to become idle.
+    if (!this.isRunning || this.lastLine === undefined || view.getInt32(addresses.stalled) !== 0)
+      return;
+    view.setInt32(addresses.countdown, nth, true);
+    view.setInt32(addresses.release, 0, true);
+    this.isStallArmed = true;
+  }
+
+  releaseGoroutine(): void {
+    const { runtime, host } = this;
+    if (!this.isRunning) return;
+    runtime.view.setInt32(addresses.countdown, 0, true);
+    host.member.after(0, () => {
+      if (runtime.view.getInt32(addresses.stalled) === 0) return;
+      runtime.view.setInt32(addresses.release, 1, true);
+      this.turn(() => runtime.exports.resume());
+    });
   }
 
   /** Each reading takes 1 ns, since programs expect a sleep to last longer than they asked. */
   monotonicNs(): number {
-    return this.member.passed() * 1e6 + ++this.clock.readings;
+    return this.host.member.passed() * 1e6 + ++this.clock.readings;
   }
 
   wallNs(): number {
-    return this.self.now() * 1e6 + this.clock.offsetNs + ++this.clock.readings;
+    return this.host.self.now() * 1e6 + this.clock.offsetNs + ++this.clock.readings;
   }
 
   randomBytes(length: number): string {
-    return Buffer.from(Array.from({ length }, () => this.self.random() * 256)).toString('latin1');
+    return Buffer.from(Array.from({ length }, () => this.host.self.random() * 256)).toString(
+      'latin1',
+    );
   }
 
   setTimer(ms: number): number {
     const id = ++this.timerCount;
     this.timers.add(id);
-    this.member.after(ms, () => {
+    const { self, member } = this.host;
+    // Without jitter, nodes with equal timeouts would stay in step and split their votes forever.
+    const jitterMs = Math.floor(
+      self.random() * Math.min(2 + ms * TIMER_JITTER_SHARE, TIMER_JITTER_MS_MAX),
+    );
+    member.after(ms + jitterMs, () => {
       if (!this.timers.delete(id)) return;
       this.chainLength = 0;
       this.turn(() => this.runtime.exports.resume());
@@ -105,41 +185,74 @@ export class GoProcess implements System {
   }
 
   write(fd: number, text: string): void {
+    if (this.traceback !== undefined) return void (this.traceback += text);
     if (fd === 1) return void (this.output += text);
-    const lines = (this.log.pop()! + text).split('\n');
-    if (this.log.push(...lines) > 2 * LOG_LINES_MAX) this.log = this.log.slice(-LOG_LINES_MAX);
-    const { trace, time } = this.world;
-    for (const line of trace.isRecording ? lines.slice(0, -1) : [])
-      trace.record(time.now, `${this.member.name} | ${readable(line)}`, this.self.id, true);
+    const lines = (this.log.pop()! + text)
+      .split('\n')
+      .map((line) => line.slice(0, LOG_LINE_LENGTH_MAX));
+    this.log = this.log.length > 2 * LOG_LINES_MAX ? this.log.slice(-LOG_LINES_MAX) : this.log;
+    for (const line of lines) this.log.push(line);
+    const { world, member, self } = this.host;
+    for (const line of world.trace.isRecording ? lines.slice(0, -1) : [])
+      world.trace.record(world.time.now, `${member.name} | ${readable(line)}`, self.id, true);
   }
 
   exit(code: number): void {
-    this.world.defect ??= `${this.member.name} exited with code ${code}: ${this.lastWords}`;
+    this.exitCode = code;
+    this.isRunning = false;
+    if (this.traceback === undefined) this.host.onExit();
   }
 
-  turn(run: () => void): void {
+  private turn(run: () => void): void {
     const { runtime, completions } = this;
-    runtime.view.setInt32(FUEL_ADDRESS, JUMPS_MAX, true);
+    const { self, member, world, disk } = this.host;
+    runtime.view.setInt32(addresses.fuel, JUMPS_MAX, true);
     completions.push(run);
-    try {
+    for (let calls = 0; completions.length > 0 && this.isRunning; calls++) {
+      if (this.output.length > OUTPUT_BYTES_MAX) throw this.flood(calls);
       // System calls complete in a random order, which varies how goroutines interleave.
-      while (completions.length > 0 && this.world.defect === undefined)
-        completions.splice(this.self.random() * completions.length, 1)[0]!();
+      this.guarded(completions.splice(self.random() * completions.length, 1)[0]!, calls);
+    }
+    if (this.isStallArmed && runtime.view.getInt32(addresses.stalled) !== 0) {
+      this.isStallArmed = false;
+      world.log(`FAULT a goroutine of ${member.name} is stalled`, self.id);
+    }
+    // A torn write skips some turns, so that it also hits the later steps of one update.
+    if (disk.changed !== undefined && self.random() < 0.5) member.hasWritten(disk.changed);
+    disk.changed = undefined;
+    const lines = this.output.split('\n');
+    this.output = lines.pop()!;
+    this.lastLine = lines.at(-1) ?? this.lastLine;
+    if (lines.length > 0) this.host.onLines(lines);
+  }
+
+  /** Runs the program, whose traps are either a busy loop or a fatal error. */
+  private guarded(run: () => void, calls: number): void {
+    try {
+      run();
     } catch (error) {
       const frames = (error as Error).stack?.match(/(?<=at )\S+(?= \(wasm:)/g) ?? [];
       const where = frames.filter((name) => !name.startsWith('wasm_')).join(', called by ');
-      if (runtime.view.getInt32(FUEL_ADDRESS) === 0) {
-        throw new TestMistake(
-          `${this.member.name} is in a busy loop: it took ${JUMPS_MAX} jumps without blocking, ` +
-            `last in ${where}. Virtual time passes only while all goroutines sleep or wait`,
-        );
-      }
+      const isOutOfFuel = this.runtime.view.getInt32(addresses.fuel) === 0;
+      if (isOutOfFuel && calls >= FLOOD_CALLS_MIN) throw this.flood(calls);
+      if (isOutOfFuel)
+        throw this.busyLoop(`took ${JUMPS_MAX} jumps without blocking, last in ${where}`);
       this.write(2, `\nfatal error: ${(error as Error).message} in ${where}\n`);
       this.exit(2);
     }
-    const lines = this.output.split('\n');
-    this.output = lines.pop()!;
-    if (lines.length > 0) this.onLines(lines);
+  }
+
+  private flood(calls: number): TestMistake {
+    const printed = this.output.split('\n', 1)[0] || this.log.findLast(Boolean);
+    const excerpt = printed ? `, and printed "${shortened(printed, EXCERPT_LENGTH_MAX)}"` : '';
+    return this.busyLoop(`made ${calls} system calls without waiting${excerpt}`);
+  }
+
+  private busyLoop(evidence: string): TestMistake {
+    return new TestMistake(
+      `${this.host.member.name} is in a busy loop: it ${evidence}. ` +
+        'Virtual time passes only while all goroutines sleep or wait',
+    );
   }
 
   private feed(): void {
@@ -153,8 +266,9 @@ export class GoProcess implements System {
 
   /** Other goroutines run during a sync, and a plan can delay it or crash the member before it. */
   private sync(fd: number, done: Callback): void {
-    const { member, world, chainLength } = this;
-    const finish = member.disk.startSync(this.files.namesToSync(fd));
+    const { chainLength } = this;
+    const { member, world } = this.host;
+    const finish = this.files.startSync(fd);
     this.pendingSyncs++;
     const complete = member.bound(() => {
       finish();
@@ -168,12 +282,12 @@ export class GoProcess implements System {
   private systemCall(name: string, ...args: unknown[]): void {
     const done = args.pop() as Callback;
     const [fd, bytes] = args as [number, Bytes];
-    if (name === 'fsync') return this.sync(fd, done);
     if (name === 'read' && fd === 0) {
       this.reader = { into: bytes, done };
       return this.feed();
     }
     try {
+      if (name === 'fsync') return this.sync(fd, done);
       const isStream = name === 'write' && fd <= 2;
       if (isStream) this.write(fd, bytes.text);
       const result = isStream ? bytes.length : this.files.calls[name]!(...(args as never[]));

@@ -1,21 +1,27 @@
 /** Measures a node in a few fixed runs, so that plans fit its timing and what it supports. */
 
 import { RunTrace } from '../runTrace';
+import { turnOfEventLoop } from '../settled';
 import { StoreEnvironment } from '../storeEnvironment';
 import { TestMistake } from '../testMistake';
 import { GoCluster, type ClusterSetup } from './cluster';
-import { limitsIn } from './program';
+import { limitsIn } from './limits';
 import { responseOf, type Body } from './protocol';
-import { Traffic } from './traffic';
+import { Traffic, type IdleTraffic } from './traffic';
 
 export interface NodeProfile {
+  /** False if no write succeeded even without faults. The times are then only defaults. */
+  readonly serves: boolean;
   /** The time from the start until the first write succeeds. */
   readonly startupMs: number;
   /** The time from the loss of the leader until a write succeeds. */
   readonly electionMs: number;
-  /** The messages of an idle cluster, in periods of `electionMs`. */
-  readonly idle: readonly Traffic[];
-  readonly hasDisk: boolean;
+  /** False if no write succeeded after the loss of some node. */
+  readonly failsOver: boolean;
+  /** The messages of an idle cluster. */
+  readonly idle: IdleTraffic;
+  /** A file that a node saved, and read after a restart. */
+  readonly readBack: string | undefined;
   /** Whether all nodes of an idle cluster report the same applied index. */
   readonly converges: boolean;
   /** The optional requests that the node accepts. */
@@ -28,100 +34,164 @@ export interface NodeProfile {
 export const spareWrite: Body = { type: 'write', key: 99, value: 1 };
 export const optionalRequests: readonly string[] = ['transfer', 'take_snapshot'];
 
-const WAIT_MS_MAX = 300_000;
+/** A cluster always gets this long to serve, and ten times as long while that costs little. */
+export const WAIT_MS_MIN = 30_000;
+const CHEAP_EVENTS_MAX = 20_000;
+/** The events of one wait, beyond which plans would take minutes each. */
+const EVENTS_MAX = 200_000;
 /** Plans must be long compared with the latency of a message, even if there are no elections. */
 const ELECTION_MS_MIN = 50;
+const ELECTION_MS_DEFAULT = 1000;
 const IDLE_PERIODS = 8;
 const seeds = [1, 2, 3, 4, 5];
+/** A node is tried with this many seeds before it counts as one that never serves. */
+const HOPELESS_SEEDS = 2;
 
 class Probe extends GoCluster {
-  lastError = 'no response';
+  private eventCount = 0;
 
-  constructor(setup: ClusterSetup, seed: number) {
+  constructor(
+    setup: ClusterSetup,
+    seed: number,
+    private readonly signal: AbortSignal | undefined,
+  ) {
     const network = { jitterMs: 0, links: 'unordered', timeoutMs: 0 } as const;
     const world = new StoreEnvironment({ ...network, seed, trace: new RunTrace(false) });
     const ignore = (): void => undefined;
-    super(setup, world, seed, { now: () => 0, mark: ignore, note: ignore, isTold: false });
+    const view = { now: () => 0, mark: ignore, note: ignore, isTold: false };
+    super({ ...setup, disk: undefined }, world, seed, view);
   }
 
-  wait(ms: number): Traffic {
+  get hasEnded(): boolean {
+    return this.world.defect !== undefined || this.world.isAbandoned;
+  }
+
+  async wait(ms: number): Promise<Traffic> {
     const { world } = this;
+    // Ctrl-C is noticed only between two turns of the event loop.
+    await turnOfEventLoop();
+    this.signal?.throwIfAborted();
     this.traffic = new Traffic();
     let isOver = false;
     world.after(ms, () => (isOver = true));
-    while (!isOver && world.defect === undefined) world.run(world.time.next()!);
+    for (; !isOver && !this.hasEnded; this.eventCount++) world.run(world.time.next()!);
     return this.traffic;
   }
 
-  /** Returns how long it takes until a write succeeds, if one ever does. */
-  timeToWrite(limitMs: number): number | undefined {
+  /** Returns how long it takes until a write succeeds, if one does. */
+  async timeToWrite(limitMs: number): Promise<number | undefined> {
     let isServed = false;
     let ms = 0;
-    while (!isServed && ms < limitMs && this.world.defect === undefined) {
-      this.broadcast(spareWrite, (reply) => {
-        const { error } = responseOf('write', reply);
-        if (error === undefined) isServed = true;
-        else this.lastError = error;
-      });
+    this.eventCount = 0;
+    while (!isServed && ms < limitMs && !this.hasEnded) {
+      if (ms >= WAIT_MS_MIN && this.eventCount > CHEAP_EVENTS_MAX) break;
+      if (this.eventCount > EVENTS_MAX) {
+        throw new TestMistake(
+          `no write succeeded in ${ms} virtual ms, which took ${this.eventCount} timers and ` +
+            `messages; the limit is ${EVENTS_MAX}. Let the node poll and send less often`,
+        );
+      }
+      this.broadcast(spareWrite, (reply) => (isServed ||= !responseOf('write', reply).error));
       const pauseMs = 10 + (ms >> 3);
-      this.wait(pauseMs);
+      await this.wait(pauseMs);
       ms += pauseMs;
     }
     return isServed ? ms : undefined;
   }
 
-  /** Returns the time until the first write. Throws if the node cannot run here at all. */
-  startUp(): number {
-    const ms = this.timeToWrite(WAIT_MS_MAX);
+  /** Returns the time until the first write, if any. Throws if the node cannot run here at all. */
+  async startUp(): Promise<number | undefined> {
+    const ms = await this.timeToWrite(10 * WAIT_MS_MIN);
     if (ms !== undefined) return ms;
-    const { defect } = this.world;
-    const log = defect ?? this.nodes[0]!.process.lastWords;
-    const advice = limitsIn(`${log} ${this.lastError}`);
     const isReady = this.nodes.some((node) => node.isReady);
-    if (isReady && defect !== undefined && advice.length === 0) return this.world.time.now;
+    const process =
+      this.processes.find(({ exitCode }) => exitCode !== undefined) ?? this.processes[0]!;
+    const errors = this.errors.map((sent) => sent?.latest);
+    const advice = limitsIn([process.lastWords, ...errors].join('\n'), 'run');
+    if (isReady && advice.length === 0) return this.hasEnded ? this.world.time.now : undefined;
     const problem = isReady
-      ? `no write succeeded in ${this.world.time.now} virtual ms without faults: ${this.lastError}`
-      : 'the node did not respond to "init" with a line of type "init_ok"';
-    const general = 'A node must speak Maelstrom on its standard streams, and cannot use sockets.';
-    throw new TestMistake([problem, log, advice[0] ?? general].filter(Boolean).join('\n'));
+      ? `no write succeeded without faults; last error: ${errors.find(Boolean) ?? 'none'}`
+      : `the node did not respond to "init" with "init_ok": ${this.whyNotReady(process)}`;
+    throw new TestMistake([problem, process.lastWords, ...advice].filter(Boolean).join('\n'));
+  }
+
+  private whyNotReady({ exitCode, input, output, lastLine }: GoCluster['processes'][0]): string {
+    if (exitCode !== undefined) return `it exited with code ${exitCode}`;
+    if (input !== '') return 'it does not read its standard input';
+    if (output !== '') return 'its output does not end with a newline';
+    if (lastLine === undefined) return 'it printed nothing. If it buffers its output, flush that';
+    return `"dest" and "in_reply_to" must be the request's "src" and "msg_id", but it printed ${lastLine}`;
+  }
+
+  /** Restarts every node with all of its files, and returns one that a node then reads. */
+  async fileReadBack(waitMs: number): Promise<string | undefined> {
+    for (const member of this.members) member.crash();
+    for (const member of this.members) member.start();
+    await this.wait(waitMs);
+    // Some nodes read a file only when a client asks for its content.
+    this.broadcast({ type: 'read', key: spareWrite['key'] });
+    await this.wait(waitMs);
+    return this.disks.find(({ readBack }) => readBack !== undefined)?.readBack;
   }
 }
 
-/** A node may exit on a request that it does not know, so each one gets a cluster of its own. */
-function accepts(setup: ClusterSetup, type: string, waitMs: number): boolean {
-  const probe = new Probe(setup, 1);
-  let isAccepted = false;
-  probe.startUp();
-  probe.broadcast({ type }, (reply) => (isAccepted ||= reply.type === `${type}_ok`));
-  probe.wait(waitMs);
-  return isAccepted;
+function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1]!;
 }
 
-export function measureNode(setup: ClusterSetup): NodeProfile {
+export async function measureNode(setup: ClusterSetup, signal?: AbortSignal): Promise<NodeProfile> {
   let defect: string | undefined;
-  const timings = seeds.map((seed) => {
-    const probe = new Probe(setup, seed);
-    const startupMs = probe.startUp();
-    const { bySender, mostSent } = probe.wait(startupMs + 2000);
+  let failsOver = true;
+  const timings: { seed: number; startupMs: number; electionMs: number }[] = [];
+  for (const seed of seeds) {
+    const probe = new Probe(setup, seed, signal);
+    const startupMs = await probe.startUp();
+    if (startupMs === undefined) {
+      defect ??= `no write succeeded in ${probe.world.time.now} virtual ms without faults`;
+      if (timings.length > 0 || seed < HOPELESS_SEEDS) continue;
+      const nothing = {
+        idle: Traffic.idleOf([]),
+        readBack: undefined,
+        converges: false,
+        failsOver: true,
+        accepts: [],
+      };
+      return { ...nothing, serves: false, startupMs: 0, electionMs: ELECTION_MS_DEFAULT, defect };
+    }
+    const { bySender, mostSent } = await probe.wait(startupMs + 2000);
     // A leader sends more messages than any of its followers.
-    probe.members[Math.max(0, bySender.indexOf(mostSent))]!.crash();
-    const electionMs = probe.timeToWrite(Math.max(10 * startupMs, 30_000)) ?? startupMs;
+    probe.members[mostSent > 0 ? bySender.indexOf(mostSent) : seed % setup.count]!.crash();
+    const electionMs = await probe.timeToWrite(Math.max(10 * startupMs, WAIT_MS_MIN));
     defect ??= probe.world.defect;
-    return { startupMs, electionMs };
-  });
-  const median = (name: 'startupMs' | 'electionMs'): number =>
-    timings.map((timing) => timing[name]).sort((a, b) => a - b)[seeds.length >> 1]!;
-  const electionMs = Math.max(ELECTION_MS_MIN, median('electionMs'));
-  const calm = new Probe(setup, 1);
-  calm.startUp();
-  calm.wait(3 * electionMs);
+    failsOver &&= electionMs !== undefined || probe.hasEnded;
+    timings.push({ seed, startupMs, electionMs: electionMs ?? startupMs });
+  }
+  const electionMs = Math.max(ELECTION_MS_MIN, median(timings.map((one) => one.electionMs)));
+  const started = async (): Promise<Probe> => {
+    const probe = new Probe(setup, timings[0]!.seed, signal);
+    await probe.startUp();
+    return probe;
+  };
+  // A node may exit on a request that it does not know, so each one gets a cluster of its own.
+  const accepts = new Set<string>();
+  for (const type of optionalRequests) {
+    const probe = await started();
+    probe.broadcast({ type }, (reply) => reply.type === `${type}_ok` && accepts.add(type));
+    await probe.wait(3 * electionMs);
+  }
+  const calm = await started();
+  await calm.wait(3 * electionMs);
+  const periods: Traffic[] = [];
+  while (periods.length < IDLE_PERIODS) periods.push(await calm.wait(electionMs));
   return {
-    startupMs: median('startupMs'),
+    serves: true,
+    failsOver,
+    startupMs: median(timings.map((one) => one.startupMs)),
     electionMs,
-    idle: Array.from({ length: IDLE_PERIODS }, () => calm.wait(electionMs)),
-    hasDisk: calm.nodes.some(({ process: { files } }) => files.hasWritten && files.expectsData),
+    idle: Traffic.idleOf(periods),
     converges: calm.lag === undefined,
     defect: defect ?? calm.world.defect,
-    accepts: optionalRequests.filter((type) => accepts(setup, type, 3 * electionMs)),
+    accepts: [...accepts],
+    readBack: await calm.fileReadBack(3 * electionMs),
   };
 }

@@ -44,16 +44,25 @@ export function requestBody({ f, key, value }: Request): Body {
   return { type: f, key: Number(key), from, to };
 }
 
+function errorText({ code = 0, text }: Body): string {
+  return `error ${JSON.stringify(code)}${typeof text === 'string' ? ` (${text})` : ''}`;
+}
+
+/** Describes an error. A missing key and a failed comparison are results, not errors. */
+export function errorTextOf(body: Body): string | undefined {
+  const isResult = body['code'] === KEY_MISSING || body['code'] === COMPARISON_FAILED;
+  return body.type === 'error' && !isResult ? errorText(body) : undefined;
+}
+
 export function responseOf(f: string, body: Body): OperationResponse {
-  const { type, value = null, code = 0, text } = body;
+  const { type, value = null, code = 0 } = body;
   if (type === `${f}_ok`) return { outcome: 'ok', value: f === 'read' ? value : true };
   if (type !== 'error')
     throw protocolError(`must respond to ${f} with ${f}_ok or error`, JSON.stringify(body));
   if (f === 'read' && code === KEY_MISSING) return { outcome: 'ok', value: null };
   if (f === 'cas' && (code === KEY_MISSING || code === COMPARISON_FAILED))
     return { outcome: 'fail', value: false };
-  const error = `error ${JSON.stringify(code)}${typeof text === 'string' ? ` (${text})` : ''}`;
-  return { outcome: definiteErrors.includes(code) ? 'fail' : 'info', error };
+  return { outcome: definiteErrors.includes(code) ? 'fail' : 'info', error: errorText(body) };
 }
 
 /** Applies a report. A missing number is 0, because Go's `omitempty` leaves zeros out. */

@@ -5,6 +5,8 @@
  * Invariant: a program reaches only the own properties of the objects that its `System` provides.
  */
 
+import { instrumented } from './instrument';
+
 interface Exports {
   readonly mem: { readonly buffer: ArrayBuffer };
   run(argc: number, argv: number): void;
@@ -96,29 +98,33 @@ const imports: Readonly<Record<string, (go: GoRuntime) => unknown>> = {
   },
 };
 
-/** A compiled program. */
-export class GoModule {
-  private readonly compiled: object;
-  private readonly instances: GoRuntime[] = [];
+/** A compiled program. It is plain data, so that it can be sent to other threads. */
+export interface GoProgram {
+  readonly compiled: object;
   /** In older releases, heap addresses may depend on how far the memory has already grown. */
-  private readonly isReusable: boolean;
+  readonly isReusable: boolean;
+  /** Whether it has the hooks that stall a goroutine. */
+  readonly canStall: boolean;
+}
 
-  constructor(wasm: Uint8Array) {
-    this.compiled = new WebAssembly.Module(wasm);
-    const text = Buffer.from(wasm).toString('latin1');
-    this.isReusable = Number(/language..Go.go1\.(\d+)/s.exec(text)?.[1]) >= 26;
-    const needed = WebAssembly.Module.imports(this.compiled);
-    const unknown = needed.find(({ module, name }) => module !== 'gojs' || !(name in imports));
-    if (unknown === undefined && needed.length > 0) return;
-    const name = unknown === undefined ? 'nothing' : `${unknown.module}.${unknown.name}`;
-    throw new Error(`it imports ${name}, so it comes from a different toolchain or GOOS`);
-  }
+export function compile(source: Buffer): GoProgram {
+  const { wasm, canStall } = instrumented(source);
+  const compiled = new WebAssembly.Module(wasm);
+  const isReusable = Number(/language..Go.go1\.(\d+)/s.exec(wasm.toString('latin1'))?.[1]) >= 26;
+  const needed = WebAssembly.Module.imports(compiled);
+  const unknown = needed.find(({ module, name }) => module !== 'gojs' || !(name in imports));
+  if (unknown === undefined && needed.length > 0) return { compiled, isReusable, canStall };
+  const name = unknown === undefined ? 'nothing' : `${unknown.module}.${unknown.name}`;
+  throw new Error(`it imports ${name}, so it comes from a different toolchain or GOOS`);
+}
 
-  /** Wiping the member's previous instance is much cheaper than creating one. */
-  instanceFor(member: number): GoRuntime {
-    if (!this.isReusable) return new GoRuntime(this.compiled);
-    return (this.instances[member] ??= new GoRuntime(this.compiled));
-  }
+const instances = new WeakMap<GoProgram, GoRuntime[]>();
+
+/** Wiping the member's previous instance is much cheaper than creating one. */
+export function instanceFor(program: GoProgram, member: number): GoRuntime {
+  if (!program.isReusable) return new GoRuntime(program.compiled);
+  if (!instances.has(program)) instances.set(program, []);
+  return (instances.get(program)![member] ??= new GoRuntime(program.compiled));
 }
 
 /** One instance of a program. */
@@ -129,6 +135,8 @@ export class GoRuntime {
   private image: Buffer | undefined;
   view!: DataView;
   values: unknown[] = [];
+  /** The object from which Go takes the callback that it is resumed for. */
+  private bridge: Fields = {};
   /** The address of the first stack slot of the current import. */
   private frame = 0;
 
@@ -148,7 +156,7 @@ export class GoRuntime {
   start(system: System, environment: readonly string[]): void {
     this.image ??= Buffer.from(this.memory);
     this.memory.fill(0, this.image.copy(this.memory));
-    const bridge: Fields = { _pendingEvent: null };
+    const bridge: Fields = (this.bridge = { _pendingEvent: null });
     const callBack = (id: number, ...args: unknown[]): void => {
       bridge['_pendingEvent'] = { id, args };
       this.exports.resume();
@@ -156,7 +164,7 @@ export class GoRuntime {
     bridge['_makeFuncWrapper'] = (id: number) => callBack.bind(undefined, id);
     this.system = system;
     this.values = [...constants, system.globals, bridge];
-    const words = ['node', undefined, ...environment, undefined];
+    const words = ['node', undefined, ...environment, 'GOTRACEBACK=all', undefined];
     this.frame = ARGUMENTS_ADDRESS;
     let address = this.frame + 8 * words.length;
     for (const [slot, word] of words.entries()) {
@@ -165,6 +173,12 @@ export class GoRuntime {
       address += this.memory.write(word, address) + 1;
     }
     this.exports.run(1, ARGUMENTS_ADDRESS);
+  }
+
+  /** Makes the program panic on a malformed callback, so that it prints all its goroutines. */
+  abort(): void {
+    this.bridge['_pendingEvent'] = true;
+    this.exports.resume();
   }
 
   viewMemory(): void {

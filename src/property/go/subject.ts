@@ -1,10 +1,12 @@
 /** Presents a Go cluster to the plan runner: its clients, and its checks after the faults. */
 
+import { noteRejection } from '../clients';
 import type { Plan } from '../plan';
 import { isServed, RETRY_PAUSE_SHARE } from '../progress';
 import type { StoreUnderTest } from '../runPlan';
 import type { GoCluster } from './cluster';
-import { spareWrite, type NodeProfile } from './profile';
+import { describeNodes } from './diagnosis';
+import { spareWrite, WAIT_MS_MIN, type NodeProfile } from './profile';
 import { requestBody, responseOf } from './protocol';
 import { Traffic } from './traffic';
 
@@ -17,7 +19,7 @@ const PERIODS_BETWEEN_WRITES = 5;
 
 /** The time that a healed cluster gets. RPC timeouts and backoff may far exceed an election. */
 export function recoveryMsOf({ electionMs }: NodeProfile): number {
-  return Math.max(30 * electionMs, 30_000);
+  return Math.max(30 * electionMs, WAIT_MS_MIN);
 }
 
 /** Clients try one node after another, for as long as the errors say that nothing happened. */
@@ -34,6 +36,9 @@ function senderOf(cluster: GoCluster, { electionMs }: NodeProfile): Subject['sen
     const attempt = (tries: number): void => {
       if (!pending.isOpen) return;
       const to = (first + tries) % count;
+      // A client soon gives up on a node to which it cannot connect.
+      if (cluster.world.isCut({ to }))
+        return cluster.world.after(lanes > 1 ? electionMs : 0, () => attempt(tries + lanes));
       silent.set(client, to);
       cluster.request(client, to, requestBody(pending.request), (reply) => {
         const response = responseOf(pending.request.f, reply);
@@ -42,8 +47,9 @@ function senderOf(cluster: GoCluster, { electionMs }: NodeProfile): Subject['sen
         const isRoundOver = (tries % count) + lanes >= count;
         const pauseMs = isRoundOver ? Math.ceil(electionMs * RETRY_PAUSE_SHARE) : 0;
         if (isServed(response) || (response.outcome === 'info' && lanes === 1))
-          onResponse(response);
-        else cluster.world.after(pauseMs, () => attempt(tries + lanes));
+          return onResponse(response);
+        if (cluster.members[to]!.isUp) noteRejection(pending, to, response.error!);
+        cluster.world.after(pauseMs, () => attempt(tries + lanes));
       });
     };
     for (let lane = 0; lane < lanes; lane++) attempt(lane);
@@ -52,13 +58,15 @@ function senderOf(cluster: GoCluster, { electionMs }: NodeProfile): Subject['sen
 
 /** Waits for one period with nothing but heartbeats, after which no node lags behind. */
 function settle(cluster: GoCluster, profile: NodeProfile, done: Done): void {
-  const { electionMs, idle, converges } = profile;
+  const { electionMs, idle } = profile;
+  const { quiescence, convergence } = cluster.setup.checks;
+  const converges = convergence && profile.converges;
   let noisyPeriods = 0;
   let laggingPeriods = 0;
   const limitMs = recoveryMsOf(profile);
   const check = (): void => {
     const { lag, traffic, world } = cluster;
-    const excess = traffic.excessOver(idle);
+    const excess = quiescence ? traffic.excessOver(idle) : undefined;
     if (excess !== undefined) {
       noisyPeriods += traffic.chained.size > 0 ? CHAIN_WEIGHT : 1;
       if (noisyPeriods * electionMs >= limitMs)
@@ -89,6 +97,7 @@ export function subjectOf(cluster: GoCluster, profile: NodeProfile, plan: Plan):
     members: cluster.members,
     send: senderOf(cluster, profile),
     finalOperations: [...reads, { ...step, f: 'write', argument: '1' }],
+    describe: (isStalled) => describeNodes(cluster, isStalled),
     settle: (done) => settle(cluster, profile, done),
   };
 }

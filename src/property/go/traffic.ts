@@ -7,6 +7,12 @@ const CHAIN_LENGTH_MAX = 10;
 /** A storm of messages ends a run early, because simulating it to the end could take hours. */
 const STORM_MESSAGES_PER_SECOND = 20_000;
 
+/** What an idle cluster sends: at most so many messages per node and period, and these types. */
+export interface IdleTraffic {
+  readonly mostSent: number;
+  readonly types: ReadonlySet<string>;
+}
+
 /** The messages of one period. */
 export class Traffic {
   readonly bySender: number[] = [];
@@ -29,13 +35,18 @@ export class Traffic {
     return this.bySender.reduce((most, count) => Math.max(most, count), 0);
   }
 
+  static idleOf(periods: readonly Traffic[]): IdleTraffic {
+    const types = new Set(periods.flatMap(({ byType }) => [...byType.keys()]));
+    return { mostSent: Math.max(0, ...periods.map(({ mostSent }) => mostSent)), types };
+  }
+
   /** Describes the messages, unless they resemble those of a cluster that has had no fault. */
-  excessOver(calm: readonly Traffic[]): string | undefined {
+  excessOver(idle: IdleTraffic): string | undefined {
     const types = [...this.byType];
     const isQuiet =
       this.chained.size === 0 &&
-      calm.some(({ mostSent }) => this.mostSent <= RATE_FACTOR * (mostSent + 1)) &&
-      types.every(([type]) => calm.some(({ byType }) => byType.has(type)));
+      this.mostSent <= RATE_FACTOR * (idle.mostSent + 1) &&
+      types.every(([type]) => idle.types.has(type));
     return isQuiet ? undefined : types.map(([type, count]) => `${count} "${type}"`).join(', ');
   }
 }

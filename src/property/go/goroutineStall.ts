@@ -1,0 +1,34 @@
+/** The fault `stall`: one goroutine of a node is not scheduled for a while, and the rest go on. */
+
+import fc from 'fast-check';
+
+import type { OwnFault } from '../faults';
+import { TestMistake } from '../testMistake';
+import type { GoCluster } from './cluster';
+
+interface Stall {
+  readonly node: number;
+  /** The goroutine is the one that wakes up as this one from now, counted from 1. */
+  readonly wakeUp: number;
+}
+
+/** Enough wake-ups to reach each goroutine that a request passes through. */
+const WAKE_UPS_MAX = 24;
+
+function processOf({ processes }: GoCluster, stall: Stall | null): GoCluster['processes'][0] {
+  const process = stall && processes[stall.node];
+  if (process && Number.isInteger(stall.wakeUp) && stall.wakeUp > 0) return process;
+  const example = '{ node: 0, wakeUp: 1 }';
+  throw new TestMistake(
+    `the fault "stall" needs an argument such as ${example}, got ${JSON.stringify(stall)}`,
+  );
+}
+
+export function goroutineStall(count: number): OwnFault<GoCluster> {
+  const wakeUp = fc.integer({ min: 1, max: WAKE_UPS_MAX });
+  return {
+    argument: fc.noBias(fc.record({ node: fc.nat(count - 1), wakeUp }, { noNullPrototype: true })),
+    inject: (cluster, stall: Stall) => processOf(cluster, stall).stallGoroutine(stall.wakeUp),
+    heal: (cluster, stall: Stall) => processOf(cluster, stall).releaseGoroutine(),
+  };
+}
