@@ -1,5 +1,5 @@
 /**
- * Draws the plans that aim at events or bring a burst of load.
+ * Draws the plans that aim at events, stall goroutines or bring a burst of load.
  *
  * Invariant: these plans know which fault leads to which event, but nothing about any bug.
  */
@@ -84,6 +84,15 @@ export function drawAimedSteps(draft: PlanDraft): void {
   for (let i = random.nextInt(0, sizes.faults - Math.max(1, victims)); i > 0; i--) {
     const durationMs = randomDuration(random, sizes.heldMs);
     draft.addFault({ fault: pick(random, faultNames), for: durationMs, ...aim() });
+  }
+}
+
+/** Stalls goroutines as requests arrive, for long enough that other requests overtake them. */
+export function drawStalls(draft: PlanDraft, operations: readonly PlannedOperation[]): void {
+  const { random, sizes } = draft;
+  for (let i = 0; i < sizes.faults; i++) {
+    const { at } = pick(random, operations);
+    draft.addFault({ fault: 'stall', at, for: random.nextInt(1, sizes.heldMs), held: [] });
   }
 }
 

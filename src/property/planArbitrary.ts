@@ -9,7 +9,7 @@ import fc, { type Arbitrary, type Random } from 'fast-check';
 
 import type { ValueArbitrary } from './arbitrary';
 import type { BuiltInFault } from './faults';
-import { drawAimedSteps, drawBurst, eventsOf, type PlanDraft } from './focusedPlans';
+import { drawAimedSteps, drawBurst, drawStalls, eventsOf, type PlanDraft } from './focusedPlans';
 import type { Argument, Plan, PlanSizes, PlannedFault, PlannedOperation } from './plan';
 import { perturbedPlans } from './perturbedPlans';
 import { oneIn, pick, randomDuration } from './randomNumbers';
@@ -59,6 +59,7 @@ interface DrawnArguments {
  * - `leaders`: one leader after another is lost, while requests keep coming.
  * - `first election`: crashes before there is a leader, since elections are rare afterwards.
  * - `events`: requests and faults follow a new leader, a transfer, a snapshot or a restart.
+ * - `stalls`: goroutines are stalled as requests arrive, among the usual faults.
  * - `burst`: many more clients than usual send at once, among the usual faults.
  */
 type PlanFocus =
@@ -69,6 +70,7 @@ type PlanFocus =
   | 'leaders'
   | 'first election'
   | 'events'
+  | 'stalls'
   | 'burst';
 
 /** The state of a plan while it is being generated. */
@@ -115,6 +117,8 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
       this.focuses.push('first election');
     if (parts.isAimed === true && parts.faults > 0 && eventsOf(this.faultNames).length > 0)
       this.focuses.push('events', 'events', 'events', 'events');
+    if (parts.isAimed === true && this.faultNames.includes('stall'))
+      this.focuses.push('stalls', 'stalls');
     if ((parts.burst ?? 0) > 0) this.focuses.push('burst');
   }
 
@@ -153,6 +157,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
         if (oneIn(random, 4))
           draft.addFault({ fault, at: pick(random, operations).at, for: 0, held: [] });
     }
+    if (focus === 'stalls') drawStalls(draft, operations);
     if (focus === 'burst') drawBurst(draft, pick(random, [...operations, ...faults]).at);
     if (this.parts.hasOutages === true && oneIn(random, OUTAGE_ONE_IN)) {
       const { at, on } = pick(random, [...operations, ...faults]);

@@ -1,8 +1,10 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { describeWithGo } from '../../property/go/testing/goTools';
+import type { Reached } from '../../property';
+import { buildGo, describeWithGo, PRIMARY } from '../../property/go/testing/goTools';
 
 const ROOT = join(__dirname, '..', '..', '..');
 
@@ -14,13 +16,29 @@ describeWithGo('crucible simulate --node', (scratch) => {
       { cwd: ROOT, env, encoding: 'utf8' },
     );
 
-  it('passes the example on etcd-io/raft, also with torn writes', () => {
+  const primary = join(scratch, 'primary.wasm');
+  beforeAll(() => void buildGo(PRIMARY, primary));
+  const summaryOf = (words: string) =>
+    JSON.parse(
+      simulate(`--node ${primary} --checks no-failover --json ${words}`).stdout,
+    ) as Reached;
+
+  it('passes the example on etcd-io/raft, whose leader changes', () => {
     const { stdout, status } = simulate(
-      '--node docs/go/etcd --seeds 30 --faults tornWrites --json',
+      '--node docs/go/etcd --seeds 30 --env PRE_VOTE=1 --faults tornWrites,stall --json',
     );
-    const { verdict, faults } = JSON.parse(stdout) as { verdict: string; faults: object };
+    const { verdict, faults, marks } = JSON.parse(stdout) as Reached & { verdict: string };
     expect([verdict, status]).toEqual(['ok', 0]);
-    const expected = ['crash', 'leaderLoss', 'take_snapshot', 'tornWrites', 'transfer'];
+    const expected = [
+      'crash',
+      'leaderLoss',
+      'outage',
+      'stall',
+      'take_snapshot',
+      'tornWrites',
+      'transfer',
+    ];
+    expect(marks).toHaveProperty(['the leader changed']);
     expect(Object.keys(faults)).toEqual(expect.arrayContaining(expected));
   });
 
@@ -37,11 +55,11 @@ describeWithGo('crucible simulate --node', (scratch) => {
     );
     expect(stdout).toContain('a node never catches up');
     const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
-    expect(trace.match(/installing snapshot/g)!.length).toBeGreaterThan(20);
+    expect(trace).toMatch(/\d{2,} x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
   }, 900_000);
 
   it('prints a command that replays a failure exactly in a new process', () => {
-    const found = simulate('--node src/property/go/testing/primary --env MODE=diverge --members 2');
+    const found = simulate(`--node ${primary} --env MODE=diverge --members 4 --checks no-failover`);
     const replayed = simulate(/Replay: crucible simulate (.*)/.exec(found.stdout)![1]!);
     expect([found.status, replayed.status]).toEqual([1, 1]);
     const traceOf = (name: string): string =>
@@ -49,7 +67,31 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(traceOf('replay')).toBe(traceOf('1'));
   });
 
+  it('runs the same plans on any number of workers and shards', () => {
+    const whole = summaryOf('--seeds 40 --workers 1');
+    expect(summaryOf('--seeds 40 --workers 3')).toEqual(whole);
+    const shards = ['1/2', '2/2'].map((shard) => summaryOf(`--seeds 40 --shard ${shard}`));
+    expect(shards.map(({ runs }) => runs)).toEqual([20, 20]);
+    const [first, second] = shards.map(({ operations }) => operations['write']!.ok);
+    expect(first! + second!).toBe(whole.operations['write']!.ok);
+  });
+
+  it('reports the plans so far after Ctrl-C', async () => {
+    const words = ['simulate', '--node', primary, '--checks', 'no-failover', '--minutes', '60'];
+    const child = spawn(process.execPath, ['dist/src/cli/main.js', ...words], { cwd: ROOT });
+    let stdout = '';
+    child.stdout.on('data', (chunk) => (stdout += String(chunk)));
+    child.stderr.on(
+      'data',
+      (chunk) => /^[1-9]\d* plan/m.test(String(chunk)) && !child.killed && child.kill('SIGINT'),
+    );
+    expect(await once(child, 'close')).toEqual([130, null]);
+    expect(stdout).toMatch(/^[1-9]\d* plans?: interrupted; none failed\n.*Not checked: failover/s);
+  });
+
   it.each([
+    ['--node docs/go/etcd --checks no-failovr', 'Did you mean "failover"?'],
+    ['--node docs/go/etcd --seeds 2 --shard 3/4', 'this shard has none of the 2 plans'],
     ['--node docs/go/etcd', 'go is not on PATH'],
     ['--node docs/go/etcd --rate 5', '--rate does not apply to --node'],
     ['--node docs/go/etcd --env A', '--env needs NAME=VALUE'],

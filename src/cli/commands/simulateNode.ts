@@ -150,7 +150,7 @@ function steeringOf(setup: SweepSetup, flags: NodeFlags, { progress, signal }: T
     },
     onLongRun: (virtualMs) => {
       // A failure is still reported, which takes a few more runs.
-      if (shrinkEndMs === undefined && flags.plan !== undefined) signal.throwIfAborted();
+      if (shrinkEndMs === undefined) signal.throwIfAborted();
       onLongRun(virtualMs);
     },
   };

@@ -163,7 +163,7 @@ export function goProperty(
   const { profile, checks } = node;
   const { electionMs, startupMs } = profile;
   const start: StartStore<GoCluster> = (world, plan, run) => {
-    const cluster = new GoCluster(node, world, plan.seed, run, profile.idle.types);
+    const cluster = new GoCluster(node, world, plan.seed, run, profile.idle.heartbeats);
     const subject = subjectOf(cluster, profile, plan);
     // A fault at time 0 targets the first election. Other plans begin when there is a leader.
     const isEarly = plan.faults.some(({ at }) => at === 0);

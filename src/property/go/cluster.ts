@@ -71,8 +71,8 @@ export class GoCluster {
     readonly world: StoreEnvironment,
     seed: number,
     private readonly run: RunView,
-    /** The types of messages in an idle cluster, which only a leader sends to all its peers. */
-    private readonly idleTypes: ReadonlySet<string> = new Set(),
+    /** The types of messages that only a leader sends, if they are known. */
+    private readonly heartbeats: ReadonlySet<string> = new Set(),
   ) {
     world.memberNoun = 'node';
     this.names = Array.from({ length: setup.count }, (_, id) => `n${id}`);
@@ -209,13 +209,14 @@ export class GoCluster {
     if (sent !== undefined) member.hasSent(`"${sent}"`);
   }
 
-  /** Unless nodes report their roles, the leader is the one that sends heartbeats to all. */
+  /** Unless nodes report their roles, the leader sends heartbeats, or broadcasts in response. */
   private noteBroadcast({ process, state }: GoNode, messages: readonly Message[]): void {
-    const { leaders, events } = this.world;
-    if (process.chainLength > 0) leaders.reportSign(state.id, 'broadcast', false);
-    const isHeartbeat = ({ body }: Message): boolean => this.idleTypes.has(body.type);
-    if (!this.reportsRoles && messages.filter(isHeartbeat).length > 1)
-      events.reportLeader(state.id);
+    const { heartbeats, world } = this;
+    const isResponse = process.chainLength > 0;
+    if (isResponse) world.leaders.reportSign(state.id, 'broadcast', false);
+    const isHeartbeat = messages.some(({ body }) => heartbeats.has(body.type));
+    if (!this.reportsRoles && (heartbeats.size > 0 ? isHeartbeat : isResponse))
+      world.events.reportLeader(state.id);
   }
 
   private observe(node: GoNode, body: Body): void {

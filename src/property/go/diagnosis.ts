@@ -9,7 +9,7 @@ const STACKS_MAX = 30;
 const LINE_LENGTH_MAX = 200;
 /** The standard library's frames only repeat what the state of the goroutine says. */
 const STANDARD_FRAME = /^(?:runtime|syscall|internal|sync|os|io|bufio|encoding|time|context)\b/;
-const FRAME = /^(?!created by )(\S+)\(.*\)\n\t(\S+:\d+)/gm;
+const FRAME = /^(?!created by )(\S+)\(.*\)\n +(\S+:\d+)/gm;
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 

@@ -10,10 +10,12 @@ interface Stall {
   readonly node: number;
   /** The goroutine is the one that wakes up as this one from now, counted from 1. */
   readonly wakeUp: number;
+  /** Whether the end of a system call counts, beside channels, locks, timers and new goroutines. */
+  readonly countsIo?: boolean;
 }
 
-/** Enough wake-ups to reach each goroutine that a request passes through. */
-const WAKE_UPS_MAX = 24;
+/** Small numbers suit a node with few goroutines, and large ones reach the end of a long chain. */
+const wakeUpRanges = [2, 6, 24];
 
 function processOf({ processes }: GoCluster, stall: Stall | null): GoCluster['processes'][0] {
   const process = stall && processes[stall.node];
@@ -25,10 +27,12 @@ function processOf({ processes }: GoCluster, stall: Stall | null): GoCluster['pr
 }
 
 export function goroutineStall(count: number): OwnFault<GoCluster> {
-  const wakeUp = fc.integer({ min: 1, max: WAKE_UPS_MAX });
+  const wakeUp = fc.oneof(...wakeUpRanges.map((max) => fc.integer({ min: 1, max })));
+  const fields = { node: fc.nat(count - 1), wakeUp, countsIo: fc.constantFrom(false, false, true) };
   return {
-    argument: fc.noBias(fc.record({ node: fc.nat(count - 1), wakeUp }, { noNullPrototype: true })),
-    inject: (cluster, stall: Stall) => processOf(cluster, stall).stallGoroutine(stall.wakeUp),
+    argument: fc.noBias(fc.record(fields, { noNullPrototype: true })),
+    inject: (cluster, stall: Stall) =>
+      processOf(cluster, stall).stallGoroutine(stall.wakeUp, stall.countsIo),
     heal: (cluster, stall: Stall) => processOf(cluster, stall).releaseGoroutine(),
   };
 }

@@ -10,6 +10,10 @@ const buildLimits: readonly Limit[] = [
   [/mmap|flock|\bb?bolt\b/i, 'mmap and file locks are not available: store data in plain files.'],
   [/\.(?:Setsock|Sock|SO_)/, NO_SOCKETS],
   [/O_D?SYNC/, 'O_SYNC is not available: call File.Sync after writing.'],
+  [
+    /undefined: (?:syscall|unix)\./,
+    'GOOS=js lacks most system calls: keep them in files with "//go:build !js".',
+  ],
   [/requires go >=|invalid go version/, 'The module needs a different Go toolchain.'],
 ];
 

@@ -56,7 +56,8 @@ export class GoProcess implements System {
   private readonly files: Files;
   /** False before the start and after a crash, when the memory belongs to another process. */
   private isRunning = false;
-  private isStallArmed = false;
+  /** Set until the goroutine that a fault waits for is stalled. */
+  private stall: { readonly countsIo: boolean } | undefined;
   /** Collects standard error instead of the log, once the stacks have been asked for. */
   private traceback: string | undefined;
   pendingSyncs = 0;
@@ -66,6 +67,8 @@ export class GoProcess implements System {
   private readonly completions: (() => void)[] = [];
   readonly timers = new Set<number>();
   private timerCount = 0;
+  /** On the member's clock: the last moment before the latest timer is due, and when it fires. */
+  private lateTimer = { earlyMs: 0, firesMs: 0 };
   input = '';
   output = '';
   private log = [''];
@@ -132,14 +135,14 @@ export class GoProcess implements System {
   }
 
   /** Stalls the goroutine that is the nth to wake up from now, unless another one is stalled. */
-  stallGoroutine(nth: number): void {
+  stallGoroutine(nth: number, countsIo = false): void {
     const { view } = this.runtime;
     // Before its first callback, Go's runtime still needs a goroutine of its own to become idle.
     if (!this.isRunning || this.lastLine === undefined || view.getInt32(addresses.stalled) !== 0)
       return;
     view.setInt32(addresses.countdown, nth, true);
     view.setInt32(addresses.release, 0, true);
-    this.isStallArmed = true;
+    this.stall = { countsIo };
   }
 
   releaseGoroutine(): void {
@@ -155,7 +158,11 @@ export class GoProcess implements System {
 
   /** Each reading takes 1 ns, since programs expect a sleep to last longer than they asked. */
   monotonicNs(): number {
-    return this.host.member.passed() * 1e6 + ++this.clock.readings;
+    const { earlyMs, firesMs } = this.lateTimer;
+    const ms = this.host.member.passed();
+    // The clock waits for a late timer. Otherwise a message would wake Go's scheduler and cancel
+    // the jitter, which pulls the timers of all nodes into step.
+    return (ms < firesMs ? Math.min(ms, earlyMs) : ms) * 1e6 + ++this.clock.readings;
   }
 
   wallNs(): number {
@@ -176,6 +183,8 @@ export class GoProcess implements System {
     const jitterMs = Math.floor(
       self.random() * Math.min(2 + ms * TIMER_JITTER_SHARE, TIMER_JITTER_MS_MAX),
     );
+    const dueMs = member.passed() + ms;
+    this.lateTimer = { earlyMs: dueMs - 1, firesMs: dueMs + jitterMs };
     member.after(ms + jitterMs, () => {
       if (!this.timers.delete(id)) return;
       this.chainLength = 0;
@@ -213,8 +222,8 @@ export class GoProcess implements System {
       // System calls complete in a random order, which varies how goroutines interleave.
       this.guarded(completions.splice(self.random() * completions.length, 1)[0]!, calls);
     }
-    if (this.isStallArmed && runtime.view.getInt32(addresses.stalled) !== 0) {
-      this.isStallArmed = false;
+    if (this.stall !== undefined && runtime.view.getInt32(addresses.stalled) !== 0) {
+      this.stall = undefined;
       world.log(`FAULT a goroutine of ${member.name} is stalled`, self.id);
     }
     // A torn write skips some turns, so that it also hits the later steps of one update.
@@ -280,7 +289,14 @@ export class GoProcess implements System {
   }
 
   private systemCall(name: string, ...args: unknown[]): void {
-    const done = args.pop() as Callback;
+    const callback = args.pop() as Callback;
+    const done: Callback = (...results) => {
+      // The callback wakes the goroutine that made the call.
+      const { view } = this.runtime;
+      const left = this.stall?.countsIo === false ? view.getInt32(addresses.countdown, true) : 0;
+      if (left > 0) view.setInt32(addresses.countdown, left + 1, true);
+      callback(...results);
+    };
     const [fd, bytes] = args as [number, Bytes];
     if (name === 'read' && fd === 0) {
       this.reader = { into: bytes, done };

@@ -164,7 +164,9 @@ export async function measureNode(setup: ClusterSetup, signal?: AbortSignal): Pr
     const electionMs = await probe.timeToWrite(Math.max(10 * startupMs, WAIT_MS_MIN));
     defect ??= probe.world.defect;
     failsOver &&= electionMs !== undefined || probe.hasEnded;
-    timings.push({ seed, startupMs, electionMs: electionMs ?? startupMs });
+    // Without heartbeats, the lost node need not have been the leader.
+    const leastMs = mostSent > 0 ? 0 : startupMs;
+    timings.push({ seed, startupMs, electionMs: Math.max(leastMs, electionMs ?? startupMs) });
   }
   const electionMs = Math.max(ELECTION_MS_MIN, median(timings.map((one) => one.electionMs)));
   const started = async (): Promise<Probe> => {

@@ -11,12 +11,15 @@ const STORM_MESSAGES_PER_SECOND = 20_000;
 export interface IdleTraffic {
   readonly mostSent: number;
   readonly types: ReadonlySet<string>;
+  /** The types that only one node sends, which must be the leader. */
+  readonly heartbeats: ReadonlySet<string>;
 }
 
 /** The messages of one period. */
 export class Traffic {
   readonly bySender: number[] = [];
   private readonly byType = new Map<string, number>();
+  private readonly sendersByType = new Map<string, Set<number>>();
   /** For each second, the messages that follow a long chain of others with no timer in between. */
   readonly chained = new Map<number, number>();
 
@@ -24,6 +27,7 @@ export class Traffic {
   record(from: number, type: string, chainLength: number, nowMs: number): string | undefined {
     this.bySender[from] = (this.bySender[from] ?? 0) + 1;
     this.byType.set(type, (this.byType.get(type) ?? 0) + 1);
+    this.sendersByType.set(type, (this.sendersByType.get(type) ?? new Set()).add(from));
     if (chainLength <= CHAIN_LENGTH_MAX) return undefined;
     const second = Math.floor(nowMs / 1000);
     this.chained.set(second, (this.chained.get(second) ?? 0) + 1);
@@ -37,7 +41,10 @@ export class Traffic {
 
   static idleOf(periods: readonly Traffic[]): IdleTraffic {
     const types = new Set(periods.flatMap(({ byType }) => [...byType.keys()]));
-    return { mostSent: Math.max(0, ...periods.map(({ mostSent }) => mostSent)), types };
+    const isShared = (type: string): boolean =>
+      periods.some(({ sendersByType }) => (sendersByType.get(type)?.size ?? 0) > 1);
+    const heartbeats = new Set([...types].filter((type) => !isShared(type)));
+    return { mostSent: Math.max(0, ...periods.map(({ mostSent }) => mostSent)), types, heartbeats };
   }
 
   /** Describes the messages, unless they resemble those of a cluster that has had no fault. */

@@ -25,6 +25,7 @@ func useFiles() (results string) {
 	note(file.Truncate(7), file.Sync())
 	note(open("a/é/f", os.O_APPEND|os.O_WRONLY).WriteString("end"))
 	note(open("a/é/f", os.O_RDONLY).WriteString("no"))
+	note(open("a/é/f", os.O_RDONLY).Truncate(0), os.Stderr.Sync(), os.Link("a", "c") != nil)
 	open("a/é/f", os.O_CREATE|os.O_EXCL)
 	open("a/é/f/g", os.O_CREATE)
 	open("a", os.O_WRONLY)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"time"
 )
 
@@ -20,9 +21,12 @@ func send(src, dest string, body fields) {
 func main() {
 	misbehave()
 	data := fields{}
-	saved, _ := os.ReadFile("data")
-	json.Unmarshal(saved, &data)
+	if !strings.HasPrefix(mode, "memory") {
+		saved, _ := os.ReadFile("data")
+		json.Unmarshal(saved, &data)
+	}
 	started := time.Now()
+	replies := map[any]fields{}
 	for input := json.NewDecoder(os.Stdin); ; {
 		var m struct {
 			Src, Dest string
@@ -34,6 +38,12 @@ func main() {
 		reply := fields{"type": kind + "_ok", "in_reply_to": m.Body["msg_id"]}
 		switch {
 		case kind == "init":
+			if mode == "equal timeouts" {
+				go campaign(m.Dest)
+			}
+		case kind == "vote":
+			isElected = isElected || time.Since(campaigned) > 3*time.Millisecond
+			continue
 		case kind == "echo":
 			send(m.Dest, m.Src, m.Body)
 			if mode == "storm" {
@@ -42,13 +52,18 @@ func main() {
 			continue
 		case kind != "read" && kind != "write" && kind != "cas":
 			panic("no handler") // Maelstrom's Go library exits too.
-		case mode == "slow" && time.Since(started) < 20*time.Second:
-			reply["type"], reply["code"] = "error", 11
+		case mode == "slow" && time.Since(started) < 20*time.Second, mode == "never",
+			mode == "equal timeouts" && m.Dest == "n0" && !isElected:
+			reply["type"], reply["code"], reply["text"] = "error", 11, "no leader"
 		case m.Dest != "n0":
 			send(m.Src, "n0", m.Body)
 			continue
+		case mode == "msg_id alone" && replies[m.Body["msg_id"]] != nil:
+			reply = replies[m.Body["msg_id"]]
 		case kind == "read":
 			reply["value"] = data[key]
+		case kind == "write" && mode == "memory, applied later":
+			go func() { data[key] = m.Body["value"] }()
 		case kind == "write":
 			data[key] = m.Body["value"]
 			save(data)
@@ -59,12 +74,40 @@ func main() {
 			reply["type"], reply["code"] = "error", 22
 			afterConflict()
 		}
+		if kind != "init" {
+			replies[m.Body["msg_id"]] = reply
+		}
+		if mode == "wrong client" && kind == "cas" {
+			m.Src = "c1"
+		}
 		send(m.Dest, m.Src, reply)
 	}
 }
 
+var (
+	isElected  bool
+	campaigned time.Time
+)
+
+// campaign splits the vote for as long as all nodes ask for it at the same moment.
+func campaign(self string) {
+	for {
+		time.Sleep(100 * time.Millisecond)
+		campaigned = time.Now()
+		for _, peer := range []string{"n0", "n1", "n2"} {
+			send(self, peer, fields{"type": "vote"})
+		}
+	}
+}
+
 func save(data fields) {
-	if mode == "memory" {
+	switch mode {
+	case "memory", "memory, applied later":
+		return
+	case "memory and a debug log", "in place":
+		file, _ := os.Create("data")
+		json.NewEncoder(file).Encode(data)
+		file.Sync()
 		return
 	}
 	file, _ := os.Create("new")
@@ -73,9 +116,15 @@ func save(data fields) {
 		file.Sync()
 	}
 	os.Rename("new", "data")
-	if directory, _ := os.Open("."); mode != "no directory sync" {
+	if directory, _ := os.Open("."); !strings.HasPrefix(mode, "no directory sync") {
 		directory.Sync()
 	}
+	if mode == "no directory sync, but another" {
+		other, _ := os.Create("other")
+		other.WriteString("log")
+		other.Sync()
+	}
+	os.Stderr.Sync() // A logger's Sync does this, and it makes nothing durable.
 }
 
 func afterConflict() {
@@ -99,6 +148,12 @@ func misbehave() {
 	case "busy":
 		for {
 		}
+	case "flood":
+		for row := strings.Repeat("x", 1<<16); ; {
+			fmt.Println(row)
+		}
+	case "deaf":
+		select {}
 	case "print":
 		fmt.Println("starting")
 	case "service":

@@ -1,0 +1,5 @@
+package disk
+
+import "syscall"
+
+func Flush() { syscall.Sync() }

@@ -1,0 +1,5 @@
+package store
+
+import "example.com/store/disk"
+
+func Open() { disk.Flush() }
