@@ -81,7 +81,7 @@ function parsePlan(path: string): WrittenPlan {
   }
 }
 
-/** Each plan has a seed of its own, so the result does not depend on which thread or shard ran it. */
+/** Each plan has a seed of its own, so it is the same on any number of threads and shards. */
 async function trySweep<State>(cases: CaseRunner<State>, sweep: Sweep): Promise<void> {
   const { plans, run } = cases.property;
   const { seed = 0 } = run;

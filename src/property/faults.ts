@@ -3,7 +3,8 @@
 import fc from 'fast-check';
 
 import type { ValueArbitrary } from './arbitrary';
-import { builtInFaults, type BuiltInFaultDefinition, type FaultInjection } from './builtInFaults';
+import { builtInFaults } from './builtInFaults';
+import type { BuiltInFaultDefinition, FaultInjection } from './faultDefinition';
 import type { FaultTarget } from './memberViews';
 import { intendedName } from './intendedName';
 import { TestMistake } from './testMistake';

@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 
-import type { BuiltInFaultDefinition } from './builtInFaults';
+import type { BuiltInFaultDefinition } from './faultDefinition';
 import { TestMistake } from './testMistake';
 
 export interface Outage {

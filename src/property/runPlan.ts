@@ -7,7 +7,7 @@
 import type { FaultRecord, Operation } from '../history';
 import { runExclusively } from './runExclusively';
 import { StepTimes } from './aimedSteps';
-import type { FaultInjection } from './builtInFaults';
+import type { FaultInjection } from './faultDefinition';
 import { PlanClients, timeoutText, type OpenOperation } from './clients';
 import { LEADER_CHANGE_MARK } from './clusterEvents';
 import type { RunEvidence } from './evidence';

@@ -53,7 +53,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
     const { stdout } = simulate(
       '--node docs/go/hashicorp --env TRAILING_LOGS=0 --seed 2 --shrink-seconds 0.001',
     );
-    expect(stdout).toContain('a node never catches up');
+    expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
     const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
     expect(trace).toMatch(/\d{2,} x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
   }, 900_000);
@@ -90,7 +90,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
   });
 
   it.each([
-    ['--node docs/go/etcd --checks no-failovr', 'Did you mean "failover"?'],
+    ['--node docs/go/etcd --checks no-failovr', '"failovr" is not a check'],
     ['--node docs/go/etcd --seeds 2 --shard 3/4', 'this shard has none of the 2 plans'],
     ['--node docs/go/etcd', 'go is not on PATH'],
     ['--node docs/go/etcd --rate 5', '--rate does not apply to --node'],

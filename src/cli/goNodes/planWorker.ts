@@ -1,4 +1,4 @@
-/** Entry point of a thread of `simulate --node`: runs one plan per message, and posts the result. */
+/** A thread of `simulate --node`: runs one plan per message, and posts the result. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { goProperty } from '../../property/go/checkGoNode';
 import { RunTrace } from '../../property/runTrace';

@@ -91,9 +91,10 @@ export function checksMade(node: MeasuredNode, options: GoNodeOptions): readonly
 function crashDecision(node: MeasuredNode, options: GoNodeOptions): string {
   const { readBack } = node.profile;
   const { crash, tornWrites } = options.faults ?? {};
+  if (tornWrites === true && !crashes(node, options))
+    return 'Nodes crash only while they write, as you asked.';
   if (crash !== undefined) return `Crashes are ${crash ? 'on' : 'off'}, as you asked.`;
   if (readBack !== undefined) return `Crashes are on: after a restart, the node reads ${readBack}.`;
-  if (tornWrites === true) return 'Nodes crash only while they write, as you asked.';
   const reason = 'after a restart, the node reads nothing that it saved';
   return `Crashes are off: ${reason}. To crash it anyway, turn on the fault "crash".`;
 }

@@ -120,7 +120,8 @@ class Probe extends GoCluster {
     if (input !== '') return 'it does not read its standard input';
     if (output !== '') return 'its output does not end with a newline';
     if (lastLine === undefined) return 'it printed nothing. If it buffers its output, flush that';
-    return `"dest" and "in_reply_to" must be the request's "src" and "msg_id", but it printed ${lastLine}`;
+    const rule = `"dest" and "in_reply_to" must be the request's "src" and "msg_id"`;
+    return `${rule}, but it printed ${lastLine}`;
   }
 
   /** Restarts every node with all of its files, and returns one that a node then reads. */
