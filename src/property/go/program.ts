@@ -51,11 +51,11 @@ async function dependencyAdvice(folder: string, stderr: string): Promise<readonl
     const module = broken.Module?.Path;
     if (path.length < 2 || module === undefined) return [];
     return [
-      `The dependency ${broken.ImportPath} does not compile for GOOS=js.`,
-      `  ${path.join(' imports ')}.`,
-      `  Import ${path[1]} only in files with "//go:build !js", and write a substitute in a file`,
-      '  with "//go:build js". Or add what is missing for js to a copy of its module, and run:',
-      `  go mod edit -replace ${module}=PATH_OF_THE_COPY`,
+      `The dependency ${broken.ImportPath} does not compile for GOOS=js: ` +
+        `${path.join(' imports ')}.`,
+      `Import ${path[1]} only in files with "//go:build !js", and write a substitute in a file ` +
+        'with "//go:build js". Or add what js lacks to a copy of the module, and use that copy:',
+      `go mod edit -replace ${module}=PATH_OF_THE_COPY`,
     ];
   });
 }
