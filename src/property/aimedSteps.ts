@@ -1,4 +1,4 @@
-/** Decides when the steps of a plan are due: at their time, or after the event that they await. */
+/** Starts each step of a plan at its time, or after the event that it awaits. */
 
 import type { Plan, PlannedFault, PlannedOperation } from './plan';
 import type { StoreEnvironment } from './storeEnvironment';

@@ -78,7 +78,7 @@ export class PlanClients {
     const id = this.operations.length;
     const operation: { -readonly [Field in keyof Operation]: Operation[Field] } = {
       id,
-      process: this.processes[client]!,
+      process: (this.processes[client] ??= this.nextProcess++),
       f,
       key: request.key,
       input: request.value,

@@ -47,6 +47,14 @@ describe('the failover check', () => {
     await expect(linearizable({ ...reads, start, failover: true })).rejects.toThrow('no failover');
   });
 
+  it('passes a store that binds each client to one member', async () => {
+    const start = ({ members }: Environment) => {
+      const all = members(3, () => null);
+      return { request: (client: number) => all[client % 3]!.ask('get', () => null) };
+    };
+    await expect(linearizable({ ...reads, start, failover: true })).resolves.toBeUndefined();
+  });
+
   it.each([3, 4, 5])('passes Raft with %d nodes, whose leader changes', async (count) => {
     let marks: Reached['marks'] = {};
     const report = (reached: Reached) => void ({ marks } = reached);

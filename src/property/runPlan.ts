@@ -372,11 +372,15 @@ class PlanRun<Store> {
     let [served, failures, tries] = [0, 0, 0];
     let lastError: string | undefined;
     const retry = (waitMs: number): void => {
-      // A member that is cut off may never respond, so clients start with the others.
+      // A member that is cut off may never respond, so clients start with the others. A store
+      // that leaves its final operations to the plan may choose the member by the client.
       const node = outage?.survivors[failures % outage.survivors.length];
-      const planned = { ...operations[served]!, ...(node !== undefined && { node }) };
+      const client = this.target!.finalOperations === undefined ? node : undefined;
+      const operation = operations[served]!;
+      const planned =
+        node === undefined ? operation : { ...operation, node, client: client ?? operation.client };
       this.pendingSteps++;
-      world.runAsStep([], node ?? planned.client, () =>
+      world.runAsStep([], planned.client, () =>
         world.after(waitMs, () => this.begin(planned, onDone)),
       );
     };

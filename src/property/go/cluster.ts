@@ -54,7 +54,7 @@ const START_JITTER_MS = 20;
 
 export class GoCluster {
   readonly members: readonly Member<GoNode>[];
-  /** The latest process of each member, even if it has ended. */
+  /** The latest process of each member, even if it has crashed or exited. */
   readonly processes: GoProcess[] = [];
   readonly disks: readonly Disk[];
   /** The errors that each member has sent to clients. */
