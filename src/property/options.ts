@@ -116,7 +116,10 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
    * The defaults are for `start`, `nodes` and `client`. Time is virtual, except with `client`.
    */
   readonly timeoutMs?: number;
-  /** Time limit for `eventually` (default 10,000), `progress` and `failover` (20 timeouts). */
+  /**
+   * Time limit for `eventually`, `progress` and `failover`. Default 10,000 for the first, and 20
+   * timeouts for the others.
+   */
   readonly eventuallyMs?: number;
   /** Maximum events per run, to catch a store that never goes idle. Default 100,000. */
   readonly eventsMax?: number;
