@@ -1,6 +1,6 @@
 // A Maelstrom lin-kv node on hashicorp/raft. Reads and writes go through the log.
 // TRAILING_LOGS sets how many entries the log keeps after a snapshot.
-// FAST_HEARTBEATS=0 handles heartbeats on the main goroutine, like other RPCs.
+// FAST_HEARTBEATS=1 handles heartbeats beside the main goroutine, which races with elections.
 package main
 
 import (

@@ -65,8 +65,8 @@ func (t *transport) receive(m Message) {
 		}
 		return
 	}
-	// As in the library's NetworkTransport, heartbeats bypass the main goroutine.
-	if m.Body.Type == "heartbeat" && os.Getenv("FAST_HEARTBEATS") != "0" {
+	// In the library's NetworkTransport, heartbeats bypass the main goroutine.
+	if m.Body.Type == "heartbeat" && os.Getenv("FAST_HEARTBEATS") == "1" {
 		t.onHeartbeat(rpc)
 	} else {
 		t.rpcs <- rpc
