@@ -23,9 +23,9 @@ const BODY_LENGTH_MAX = 120;
 /** Fewer steps in a row are not folded, even if each repeats an earlier one. */
 const REPEATS_MIN = 12;
 const REPEATS_LISTED = 8;
-/** What differs between repetitions: the ids of messages, and the time in a line of a log. */
+/** What differs between repetitions: the ids of messages, and timestamps. */
 const SERIAL_NUMBERS =
-  /"(?:msg_id|in_reply_to)":\d+,?|(?:[\d/-]{10}[ T])?\d\d:\d\d:\d\d[\d.]*Z? ?/g;
+  /"(?:msg_id|in_reply_to)":\d+,?|(?:[\d/-]{10}[ T])?\d\d:\d\d:\d\d[\d.]*Z? ?|\d{10,}/g;
 
 function formatterOf(
   steps: readonly TraceStep[],

@@ -55,7 +55,8 @@ describeWithGo('crucible simulate --node', (scratch) => {
     );
     expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
     const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
-    expect(trace).toMatch(/\d{2,} x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
+    expect(trace).toMatch(/\d{3} x node \d .*installing snapshot/);
+    expect(trace).toMatch(/\d+ x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
   }, 900_000);
 
   it('prints a command that replays a failure exactly in a new process', () => {
