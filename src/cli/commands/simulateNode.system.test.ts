@@ -42,9 +42,9 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(Object.keys(faults)).toEqual(expect.arrayContaining(expected));
   });
 
-  it('replays the plan that c5da816a stored', () => {
+  it.each(['c5da816a', '48f0788a'])('replays the plan that %s stored', (version) => {
     const { stdout, status } = simulate(
-      '--node docs/go/etcd --plan properties/stored/c5da816a/go-plan.json --json',
+      `--node docs/go/etcd --plan properties/stored/${version}/go-plan.json --json`,
     );
     expect([JSON.parse(stdout), status]).toMatchObject([{ verdict: 'ok' }, 0]);
   });
