@@ -1,4 +1,4 @@
-/** Plays the calls of a store to an agenda, and looks at the faults that it chooses. */
+/** Feeds the calls of a store to an agenda, and looks at the faults that it chooses. */
 import { Random } from '../../random';
 import { Agenda, type AgendaOptions } from './agenda';
 import { nameOfVisit } from './visit';
