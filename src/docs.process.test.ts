@@ -59,7 +59,7 @@ describe('code examples print the documented output', () => {
   test('only the pages whose examples are tested contain programs', () => {
     const hasProgram = (path: string): boolean => /^```[jt]s$/m.test(readPage(path));
     expect(manualPages.filter(hasProgram).sort()).toEqual(
-      ['chaos', 'histories', 'models', 'property', 'stores'].map(
+      ['chaos', 'crashes', 'histories', 'models', 'property', 'stores'].map(
         (name) => `docs/write-tests/${name}.md`,
       ),
     );

@@ -204,7 +204,13 @@ describe('a chaos test', () => {
     it.each<[string, (cluster: TestCluster) => unknown]>([
       ['"kill all" was never injected', withClients(() => faults.kill('all'))],
       ['compares no data', (cluster) => kill(cluster).then(() => expect(cluster).toHold())],
-      ['no data was checked', kill],
+      [
+        'no data was checked',
+        (cluster) => {
+          cluster.clients(workloadOf(cluster, correct, false), { loadOnly: true });
+          return kill(cluster);
+        },
+      ],
       // Only Linux counts the writes of a thread.
       ...(existsSync('/proc/thread-self/io')
         ? [['"idle" changed nothing', withClients(during(idle))] as never]
@@ -225,6 +231,7 @@ describe('a chaos test', () => {
     it('is not one that uses node:assert', () =>
       withCluster(store, async (cluster) => {
         await kill(cluster);
+        await expect(cluster).toHold();
         assert.equal(cluster.members[0]!.state, 'running');
       })());
   });

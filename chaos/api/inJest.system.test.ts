@@ -1,5 +1,5 @@
 /** Runs Jest as a child process to test the example repository, skips, timeouts and signals. */
-import { cpSync, readdirSync, readFileSync } from 'node:fs';
+import { chmodSync, cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { transformSync } from 'esbuild';
@@ -55,6 +55,21 @@ it('the Jest examples in the manual pass', async () => {
   const statuses = results.map(({ status }) => status);
   expect(statuses.sort()).toEqual(['passed', 'passed', 'passed', sweep]);
 }, 600_000);
+
+describe('the example of a crash sweep', () => {
+  const skipReason = fileGateSkipReason();
+  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+
+  it('finds a store that cannot start after a torn record', async () => {
+    const [example] = codeBlocks(readPage('docs/write-tests/crashes.md'), 'js');
+    const store = join(__dirname, 'testing', 'diskStore.cjs');
+    project.write('server', `#!/bin/sh\nexec '${process.execPath}' '${store}' "$@" torn\n`);
+    chmodSync(join(project.folder, 'server'), 0o755);
+    project.write('a.test.js', example!);
+    const [result] = Object.values(await project.jest().results);
+    expect(result!.failureMessages[0]).toMatch(/power failure of m1.*a torn record/s);
+  }, 600_000);
+});
 
 it('Jest skips an unsupported test, and fails one that hangs or never runs', async () => {
   project.write(

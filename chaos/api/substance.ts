@@ -32,6 +32,8 @@ export class Substance {
   matcherCalls = 0;
   /** What `expect(cluster)` has found, if it was called. */
   clusterCheck: 'comparedData' | 'noData' | undefined;
+  /** Whether it has written data as load. A test without any may be about recovery alone. */
+  hasLoad = false;
   /** Whether the test waits for a condition of its own, or sweeps work of its own. */
   hasConditions = false;
   madeFault: string | undefined;
@@ -69,6 +71,7 @@ export class Substance {
     const advice = 'Start cluster.clients() before the faults, and pass them to toHold()';
     if (clusterCheck === 'noData')
       return `expect(cluster).toHold() compares no data on this store. ${advice}`;
-    return faultCount > 0 && !this.hasConditions ? `no data was checked. ${advice}` : undefined;
+    const isUnchecked = faultCount > 0 && this.hasLoad && !this.hasConditions;
+    return isUnchecked ? `no data was checked. ${advice}` : undefined;
   }
 }

@@ -154,6 +154,7 @@ export class TestCluster {
     checkOptions('clients', options, clientsSchema);
     const { state, stage } = this;
     const isLoad = options.loadOnly === true;
+    state.substance.hasLoad ||= isLoad;
     const start = (): ClientGroup => {
       if (typeof workload === 'string' || 'generator' in workload) {
         const settings = { watchers: defaultWatcherCount(workload), ...options };
@@ -250,6 +251,7 @@ export class TestCluster {
     // High concurrency reaches a condition sooner, as members batch many writes into one fsync.
     const options = typeof what === 'function' ? { until: what, concurrency: 250 } : what;
     checkOptions('write', options, writeSchema);
+    this.state.substance.hasLoad = true;
     return this.state.step('write()', () =>
       stage.write({ key: () => BULK_KEY, ...options }, except),
     );
