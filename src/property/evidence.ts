@@ -109,8 +109,11 @@ export class RunEvidence {
   /** Returns the coverage since the last call, for `add` on another thread. */
   takeReached(): Reached {
     const reached = structuredClone(this.reached);
-    for (const counts of this.outcomes.values())
+    for (const counts of this.outcomes.values()) {
       Object.assign(counts, { ok: 0, refused: 0, unknown: 0 });
+      // An error of an earlier run would make the summary depend on which thread ran that.
+      delete counts.latestError;
+    }
     this.faultCounts.clear();
     this.marks.clear();
     return reached;

@@ -107,8 +107,8 @@ export interface GoProgram {
   readonly canStall: boolean;
 }
 
-export function compile(source: Buffer): GoProgram {
-  const { wasm, canStall } = instrumented(source);
+export function compile(source: Uint8Array): GoProgram {
+  const { wasm, canStall } = instrumented(Buffer.from(source));
   const compiled = new WebAssembly.Module(wasm);
   const isReusable = Number(/language..Go.go1\.(\d+)/s.exec(wasm.toString('latin1'))?.[1]) >= 26;
   const needed = WebAssembly.Module.imports(compiled);
