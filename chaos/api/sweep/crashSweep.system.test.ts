@@ -97,6 +97,11 @@ describe('a sweep with an undo log', () => {
       /Cause: +kill of m1 at a call to write side/,
     ));
 
+  it('does not pass if a fault of `only` was never injected', () =>
+    expect(
+      sweep('none', { only: ['kill', 'kill:sync:other:write'], limitMs: 2_000 }),
+    ).rejects.toThrow('did not come'));
+
   it('leaves excluded files alone', async () => {
     const { points } = await sweep('growth', { ...power, exclude: [/^side$/] });
     expect(points.filter((point) => point.includes('side'))).toEqual([]);

@@ -128,7 +128,7 @@ export class CrashSweep {
     }
     // The last fault may have left damage that only another start reveals.
     if (goesOn && visitor.strikes.some(({ visit }) => visit.fault !== 'hold'))
-      await this.attempt(() => visitor.make(plainRestart, () => true));
+      await this.attempt(() => visitor.make(plainRestart));
     if (failures.all.length > 0) return void (failed.add(last!), save());
     if (!agenda.isDone) return;
     writeProgress(options.resume);
@@ -137,23 +137,26 @@ export class CrashSweep {
   }
 
   private async repeat(visits: readonly Visit[]): Promise<void> {
-    const { visitor, options } = this;
+    const { visitor, options, failures } = this;
+    let isComplete = false;
     const makeAll = async (): Promise<void> => {
-      for (const visit of visits) {
-        const endMs = performance.now() + this.patienceMs;
-        if (await visitor.make(visit, () => performance.now() > endMs)) this.visited += 1;
+      const { length } = visitor.strikes;
+      try {
+        if (await visitor.makeAll(visits, this.patienceMs)) isComplete = true;
+      } finally {
+        this.visited += visitor.strikes.length - length;
       }
-      await visitor.workWithoutFault();
     };
     for (let round = 0; round < (options.rounds ?? 1) && performance.now() < this.endMs; round++)
       if (!(await this.attempt(makeAll))) return;
+    if (!isComplete && failures.all.length === 0)
+      throw new Error('the sweep could not inject all faults of "only": a moment did not come');
   }
 
   private obstacle(): string {
     const { cluster, names } = this.state.stage;
     const gates = names.map((name) => cluster.gateOf?.(name));
     const [blindReason] = gates.flatMap((one) => one?.blindReason ?? one?.log?.blindReason ?? []);
-    if (this.only) return blindReason ?? 'the moments of "only" did not come';
     return blindReason ?? 'the work did not change any file repeatably';
   }
 

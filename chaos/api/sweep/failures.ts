@@ -121,15 +121,8 @@ export class Failures {
   }
 
   private async trial(visits: readonly Visit[]): Promise<Failure | undefined> {
-    const { visitor } = this;
     if (!(await this.startAfresh())) return undefined;
-    const run = async (): Promise<void> => {
-      for (const visit of visits) {
-        const endMs = performance.now() + TRIAL_PATIENCE_MS;
-        if (!(await visitor.make(visit, () => performance.now() > endMs))) return;
-      }
-      await visitor.workWithoutFault();
-    };
+    const run = () => this.visitor.makeAll(visits, TRIAL_PATIENCE_MS);
     // A trial that fails before its first fault says nothing about that fault.
     return this.attempt(run).catch(() => void this.state.stage.signal.throwIfAborted());
   }

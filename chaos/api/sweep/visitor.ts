@@ -91,8 +91,16 @@ export class Visitor {
     if (visit !== undefined) await this.checkOwn();
   }
 
-  /** Makes one visit, and returns whether its moment came before `isOutOfPatience`. */
-  async make(visit: Visit, isOutOfPatience: () => boolean): Promise<boolean> {
+  /** Injects these faults in order, and then runs the work. Returns false if one is missed. */
+  async makeAll(visits: readonly Visit[], patienceMs: number): Promise<boolean> {
+    for (const visit of visits) if (!(await this.make(visit, patienceMs))) return false;
+    await this.workWithoutFault();
+    return true;
+  }
+
+  /** Makes one visit, and returns whether its moment came within `patienceMs`. */
+  async make(visit: Visit, patienceMs = 0): Promise<boolean> {
+    const endMs = performance.now() + patienceMs;
     const { length } = this.strikes;
     if (visit.point === undefined && visit.state === undefined) {
       await this.workWithoutFault();
@@ -102,12 +110,12 @@ export class Visitor {
       );
       await this.checkOwn();
     }
-    while (this.strikes.length === length && !isOutOfPatience())
+    while (this.strikes.length === length && performance.now() <= endMs)
       await this.run((occasion) => (isMomentOf(visit, occasion) ? visit : undefined));
     return this.strikes.length > length;
   }
 
-  async workWithoutFault(): Promise<void> {
+  private async workWithoutFault(): Promise<void> {
     await this.pickMembers();
     await this.mustSucceed(errorOf(this.options.work));
   }
