@@ -26,8 +26,8 @@ const AFTER_HIT_MS = 200;
 export interface AmbushOptions {
   readonly model: DiskModel;
   readonly random: Random;
-  /** Whether a kill makes all changes durable, so that no later power failure joins it. */
-  readonly isKillSettled: boolean;
+  /** Whether the sweep has power failures. A kill then makes all changes durable first. */
+  readonly hasPower: boolean;
   readonly isExcluded: (file: string) => boolean;
   /** Is asked at each call, until it returns a visit. */
   readonly choose: (occasion: Occasion) => Visit | undefined;
@@ -61,7 +61,7 @@ export class Ambush {
   ) {
     this.hit = new Promise((resolve) => (this.onHit = resolve));
     this.victims = members;
-    // Members do the same work, and one whose calls are seen keeps the counts consistent.
+    // Only the first member's calls choose the moment. The others crash with it.
     const [watched] = members;
     let isFirst = true;
     this.stops = members.map((name) =>
@@ -131,8 +131,8 @@ export class Ambush {
   }
 
   private lossOf({ fault, state, isDrawn }: Visit): PowerLoss | undefined {
-    const { model, random, isKillSettled, isExcluded } = this.options;
-    if (fault === 'kill') return isKillSettled ? { model, losses: [] } : undefined;
+    const { model, random, hasPower, isExcluded } = this.options;
+    if (fault === 'kill') return hasPower ? { model, losses: [] } : undefined;
     if (fault === 'error') return { model, losses: failedPages };
     const losses = (all: Unsynced) => {
       const unsynced = new Map([...all].filter(([label]) => !isExcluded(fileOf(label))));

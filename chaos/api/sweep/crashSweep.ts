@@ -47,7 +47,7 @@ export class CrashSweep {
       work,
       sweep: options,
       model,
-      isKillSettled: faults.includes('power'),
+      hasPower: faults.includes('power'),
       isExcluded: (file) => agenda.isExcluded(file),
       see: (occasion, isArmed) => agenda.see(occasion, isArmed),
     });

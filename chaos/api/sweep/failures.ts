@@ -28,7 +28,7 @@ function namesOf({ strikes }: Failure): readonly string[] {
 }
 
 /** Puts the faults of a failure into a result, so that its bug report can stand alone. */
-function withCause(result: CheckResult, failure: Failure): CheckResult {
+function withFaults(result: CheckResult, failure: Failure): CheckResult {
   if (result.verdict !== 'fail') return result;
   const { finding, counterexample } = result;
   const name = causesOf(failure)
@@ -107,7 +107,7 @@ export class Failures {
         const key = checkResults.has(name) ? `failure-${i + 1}` : name;
         checkResults.set(
           key,
-          own.map((result) => withCause(result, failure)),
+          own.map((result) => withFaults(result, failure)),
         );
       }
     }

@@ -164,9 +164,9 @@ export class Visitor {
   private async prepare(): Promise<() => unknown> {
     const { stage } = this.state;
     const { cluster } = stage;
-    const { work, sweep, model, isKillSettled } = this.options;
+    const { work, sweep, model, hasPower } = this.options;
     await this.pickMembers();
-    if (isKillSettled) assertCanLosePower(cluster, this.members, model === 'posix');
+    if (hasPower) assertCanLosePower(cluster, this.members, model === 'posix');
     if (sweep.activity === undefined) return work;
     if (sweep.activity === 'recovery')
       await Promise.all(this.members.map((name) => crashMember(cluster, name)));

@@ -5,11 +5,15 @@ import { FILE_BYTES_MAX } from './files';
 type Limit = readonly [sign: RegExp, advice: string];
 
 const NO_SOCKETS = 'Sockets are not available: send messages as lines on standard output.';
+const synchronousWrites: Limit = [
+  /O_D?SYNC/,
+  'O_SYNC is not available: call File.Sync after writing.',
+];
 
 const buildLimits: readonly Limit[] = [
   [/mmap|flock|\bb?bolt\b/i, 'mmap and file locks are not available: store data in plain files.'],
   [/\.(?:Setsock|Sock|SO_)/, NO_SOCKETS],
-  [/O_D?SYNC/, 'O_SYNC is not available: call File.Sync after writing.'],
+  synchronousWrites,
   [
     /undefined: (?:syscall|unix)\./,
     'GOOS=js lacks most system calls: keep them in files with "//go:build !js".',
@@ -20,7 +24,7 @@ const buildLimits: readonly Limit[] = [
 /** The signs are errors of Go's standard library. */
 const runLimits: readonly Limit[] = [
   [/\b(?:dial|listen) (?:tcp|udp|unix)/, NO_SOCKETS],
-  [/O_D?SYNC/, 'O_SYNC is not available: call File.Sync after writing.'],
+  synchronousWrites,
   [
     /not implemented on js/i,
     'Symbolic links, owners, pipes and child processes are not available.',
