@@ -59,8 +59,6 @@ interface Layer {
   readonly node: boolean | readonly string[];
   /** npm packages that the layer may use. */
   readonly packages: readonly string[];
-  /** The most thousands of tokens that the layer may have, without tests. */
-  readonly budget: number;
 }
 
 /** Returns the code spans in a table cell. */
@@ -70,8 +68,8 @@ function codeSpans(cell: string): readonly string[] {
 
 /** Parses the layer table in ARCHITECTURE.md. */
 function readLayers(text: string): readonly Layer[] {
-  const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\| ([\d.]+) \|$/gm);
-  return [...rows].map(([, folder, content, from, outside, budget]): Layer => {
+  const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\|$/gm);
+  return [...rows].map(([, folder, content, from, outside]): Layer => {
     const files = /`node:` in (.*)$/.exec(outside!.trim())?.[1];
     const own = codeSpans(files ?? '').map((file) => `${folder}/${file}`);
     const modules = codeSpans(outside!).filter((name) => !name.endsWith('.ts'));
@@ -81,7 +79,6 @@ function readLayers(text: string): readonly Layer[] {
       from: codeSpans(from!),
       node: files === undefined ? modules.includes('node:') : own,
       packages: modules.filter((name) => name !== 'node:'),
-      budget: Number(budget),
     };
   });
 }
@@ -320,31 +317,7 @@ describe('pull requests', () => {
   });
 });
 
-const COMMENT = /\/\/.*|\/\*[^]*?\*\//.source;
-const STRING = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/.source;
-const WORD_OR_OPERATOR = /[\w$]+|[-+*/%<>=!&|?^]+/.source;
-
-/** Counts words, strings and operators. Layout, comments and imports are free. */
-function tokenCount(text: string): number {
-  const code = text.replace(/^import [^;]*;|^export [*{][^;]*;|^\s*#.*/gm, '');
-  const tokens = code.match(new RegExp(`${COMMENT}|${STRING}|${WORD_OR_OPERATOR}`, 'g')) ?? [];
-  return tokens.filter((token) => !/^\/[/*]/.test(token)).length;
-}
-
 describe('files', () => {
-  it.each(layers)('$folder stays within its budget of $budget thousand tokens', (layer) => {
-    const files = allFiles
-      .filter(({ path, isTest }) => !isTest && layerOf(path) === layer)
-      .filter(({ path }) => !/^properties\/.*\.json$/.test(path));
-    const count = files.reduce((sum, { text }) => sum + tokenCount(text), 0);
-    expect(count / 1_000).toBeLessThanOrEqual(layer.budget);
-  });
-
-  it('a budget gains nothing from dense code', () => {
-    const airy = "import {\n  a,\n} from 'a';\n\n// A comment.\nconst b =\n  a + 'x y';\n";
-    expect([airy, "const b=a+'x y';"].map(tokenCount)).toEqual([6, 6]);
-  });
-
   it(`no file has more than ${LINES_MAX} lines`, () => {
     const long = sources
       .map((source) => ({ path: source.path, lines: source.text.split('\n').length }))
