@@ -3,7 +3,7 @@ import { createReadStream, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 import { createReader, encodeHistory, type History } from '../src/history';
-import { withoutSecretsIn } from '../src/runtime/secrets';
+import { maskedResult } from './maskedResult';
 import type { RunReport } from './runReport';
 import { writeNights } from './nights/writeNights';
 import { updateLatestLink } from './runs';
@@ -33,7 +33,7 @@ export function writeReports(
   directory: string,
   options: WriteReportsOptions = {},
 ): Readonly<Record<DocumentName, string>> {
-  const report = withoutSecretsIn(run);
+  const report = maskedResult(run);
   const root = resolve(directory);
   const histories = report.histories.map((entry, i) => {
     if (entry.file !== undefined || entry.counts !== undefined) return entry;

@@ -7,8 +7,8 @@ import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import type { NamedHistory } from '../../reports';
+import { maskedHistoryLine } from '../../reports/maskedResult';
 import { HistoryRecorder, type HistoryMeta } from '../../src/history';
-import { withoutSecrets } from '../../src/runtime/secrets';
 
 type FaultStep = Parameters<HistoryRecorder['fault']>[0];
 
@@ -54,7 +54,7 @@ export class Recordings {
       meta: { name, ...this.meta, ...meta },
       ...(file === undefined
         ? {}
-        : { sink: { write: (line) => writeSync(file, withoutSecrets(line)) } }),
+        : { sink: { write: (line) => writeSync(file, maskedHistoryLine(line)) } }),
     });
     for (const step of this.activeSteps) recorder.fault(step);
     this.recorders.set(name, recorder);

@@ -15,7 +15,8 @@ import {
   type RunReport,
   type Verdict,
 } from '../runReport';
-import { noteOption, withoutSecretsIn } from '../../src/runtime/secrets';
+import { maskedResult } from '../maskedResult';
+import { noteOption } from '../../src/runtime/secrets';
 
 /** Incremented whenever an older reader would misinterpret the file. */
 export const RESULT_FORMAT_VERSION = 1;
@@ -78,7 +79,7 @@ export function reportIn({
   if (formatVersion === RESULT_FORMAT_VERSION && Array.isArray(report.properties)) {
     // Older versions stored secrets with the command, and those must not reach new outputs.
     for (const { flag, value = '' } of report.invocation?.options ?? []) noteOption(flag, value);
-    return withoutSecretsIn(report);
+    return maskedResult(report);
   }
   throw new Error(
     `expected a result in format version ${RESULT_FORMAT_VERSION}, ` +

@@ -40,6 +40,11 @@ export function isCredentialName(name: string): boolean {
   return CREDENTIAL_NAME.test(name) && !SETTING_NAME.test(name);
 }
 
+/** Whether the value of one of our options is a mere name or path, such as `kubernetes`. */
+export function isPlainWord(value: string): boolean {
+  return /^[\w.,:/#+-]*$/.test(value);
+}
+
 function matchesOf(text: string, shapes: readonly RegExp[]): readonly Secret[] {
   return shapes
     .flatMap((shape) => [...text.matchAll(shape)])

@@ -2,6 +2,7 @@
 import { lstatSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { findingKinds, findingOf } from '../../models';
 import { failed, type MarkableReport } from '../../reports';
 import { markKnown, openKnownFile, type KnownFile, knownFlags } from './knownOptions';
@@ -72,4 +73,32 @@ test('--update-known leaves the file unchanged if the run is interrupted', () =>
   expect(markKnown(run, openKnownFile(file, true), true).properties[0]!.known).toBeUndefined();
   expect(readFileSync(file, 'utf8')).toBe('# Ours.\n');
   expect(log).toContain('interrupted');
+});
+
+it.each<[string, (text: string) => Buffer]>([
+  ['a BOM', (text) => Buffer.from(`\ufeff${text}`)],
+  ['CR', (text) => Buffer.from(text.replaceAll('\n', '\r'))],
+  ['UTF-16 and CRLF', (text) => Buffer.from(`\ufeff${text}`.replaceAll('\n', '\r\n'), 'utf16le')],
+  ['big-endian UTF-16', (text) => Buffer.from(text, 'utf16le').swap16()],
+  ['gzip', (text) => gzipSync(text)],
+])('an update keeps the form of a file with %s', (form, encode) => {
+  const path = join(DIRECTORY, 'form.yaml');
+  const updated = (content: string | Buffer): Buffer => {
+    writeFileSync(path, content);
+    markKnown(run, openKnownFile(path, true));
+    return readFileSync(path);
+  };
+  const text = '# Caf\xe9\n- other\n';
+  const expected = updated(text);
+  const actual = updated(encode(text));
+  if (form === 'gzip') expect(gunzipSync(actual)).toEqual(expected);
+  else expect(actual).toEqual(encode(expected.toString()));
+});
+
+it('an update creates the file to which a dangling link points', () => {
+  const link = join(DIRECTORY, 'dangling.yaml');
+  symlinkSync('later.yaml', link);
+  markKnown(run, openKnownFile(link, true));
+  expect(lstatSync(link).isSymbolicLink()).toBe(true);
+  expect(readFileSync(join(DIRECTORY, 'later.yaml'), 'utf8')).toContain('finding: lost');
 });

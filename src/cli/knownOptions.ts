@@ -1,13 +1,5 @@
 /** `--known` and `--update-known`: reads the file before a run, and updates it after one. */
-import {
-  accessSync,
-  chmodSync,
-  constants,
-  existsSync,
-  mkdirSync,
-  realpathSync,
-  statSync,
-} from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import {
   parseKnownFailures,
@@ -19,7 +11,7 @@ import {
 import { unmatchableNotes } from '../../reports/knownFailures';
 import { KNOWN_BYTES_MAX } from '../../reports/knownLines';
 import { acceptedPlans } from '../../reports/storedPlans';
-import { writeAtomically } from '../../reports/writeAtomically';
+import { realPathOf, rewriteText } from '../../reports/writeAtomically';
 import { counted } from '../basics/words';
 import { readText } from '../runtime/textFile';
 import { UsageError, orUsageError } from '../runtime/command/usageError';
@@ -72,11 +64,6 @@ function textOf(path: string): string {
   return existsSync(path) ? readText(path, KNOWN_BYTES_MAX) : '';
 }
 
-/** Resolves symlinks, because renaming a file onto a symlink would replace the link. */
-function realPathOf(path: string): string {
-  return existsSync(path) ? realpathSync(path) : path;
-}
-
 function today(): string {
   return new Date().toISOString().slice(0, 10);
 }
@@ -114,11 +101,7 @@ export function accept(reports: readonly MarkableReport[], known: KnownFile): Kn
     const count = storePlans(planFolderOf(path), plans);
     if (count > 0)
       messages.push(`stored ${counted(count, 'plan')} in ${planFolderOf(path)}; commit it too`);
-    const mode = statSync(path, { throwIfNoEntry: false })?.mode;
-    if (text !== oldText || mode === undefined) {
-      writeAtomically(realPathOf(path), text);
-      if (mode !== undefined) chmodSync(path, mode);
-    }
+    if (text !== oldText || !existsSync(path)) rewriteText(path, text);
     entries = newEntries;
   } catch (error) {
     // If the file cannot be updated, keep its old entries, so that the run is still reported.

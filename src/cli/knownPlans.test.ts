@@ -1,3 +1,12 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+import { emptyReport } from '../../chaos';
+import { planText } from '../../chaos/plans/format/planFile';
+import { findingKinds, findingOf } from '../../models';
+import { failed } from '../../reports';
+import { writeJson } from '../../reports/writers/json';
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
 import { openKnownFile } from './knownOptions';
 import { earlierDefects } from './knownPlans';
@@ -17,4 +26,46 @@ it('a plan whose entry was deleted is not replayed, and gets a warning', () => {
   const path = storedBy(versionsWith(FILE)[0]!, FILE);
   expect(earlierDefects({ known: { path, entries: [] } }).plans).toEqual([]);
   expect(write).toHaveBeenCalledTimes(4);
+});
+
+describe('a stored plan', () => {
+  const shows = { signature: 'lost', title: 'Lost', runs: 1, failures: 1 };
+  const intact = planText({ cluster: { members: 1 }, steps: [{ f: 'status' }] }, shows);
+  const directory = mkdtempSync(join(tmpdir(), 'known-plans-'));
+  afterAll(() => rmSync(directory, { recursive: true }));
+
+  function written(file: string, text: string): string {
+    const path = join(directory, file);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+    return path;
+  }
+
+  /** Stores the plan beside known.yaml and in an earlier run, and reads both. */
+  function readBack(plan: string) {
+    const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+    const finding = findingOf(findingKinds.lost, { observed: 'a is gone', plan });
+    const run = emptyReport({ title: 'explore', command: 'crucible' }, 'etcd', '');
+    const properties = [failed({ id: 'durable', title: 'No write is lost' }, {}, finding)];
+    written('nights/monday/result.json', writeJson({ ...run, properties }));
+    written('known.plans/lost.1.json', plan);
+    const known = openKnownFile(written('known.yaml', '- lost'), false);
+    const { plans } = earlierDefects({ known, earlier: join(directory, 'nights') });
+    return { texts: plans.map(({ text }) => text), warnings: write.mock.calls.join('') };
+  }
+
+  it('is repaired if an earlier version masked its format', () => {
+    const { texts, warnings } = readBack(intact.replace('raft-crucible', 'REDACTED'));
+    expect({ texts, warnings }).toEqual({ texts: [intact, intact], warnings: '' });
+  });
+
+  it.each([
+    ['a masked step', intact.replace('status', 'REDACTED')],
+    ['no end', intact.slice(0, 40)],
+    ['no content', ''],
+  ])('with %s is named in a warning, and does not stop the run', (_, plan) => {
+    const { texts, warnings } = readBack(plan);
+    expect(texts).toEqual([]);
+    expect(warnings).toMatch(/lost\.1\.json[^]*lost\s+in\s+\S+monday/);
+  });
 });

@@ -9,12 +9,12 @@ import {
   planLimits,
   type Amounts,
 } from '../../chaos/plans/format/limits';
-import { parsePlan } from '../../chaos/plans/format/planFile';
+import { parsePlan, withFormatRepaired } from '../../chaos/plans/format/planFile';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';
 import { storedRuns } from '../../reports/nights/storedRuns';
 import { isPlanOf, plansOfRun, withoutFixed } from '../../reports/storedPlans';
-import { writeAtomically } from '../../reports/writeAtomically';
+import { rewriteText } from '../../reports/writeAtomically';
 import { orUsageError } from '../runtime/command/usageError';
 import { readText } from '../runtime/textFile';
 import type { Flags } from './flags';
@@ -38,15 +38,13 @@ export function planFolderOf(knownFile: string): string {
   return join(dir, `${name}.plans`);
 }
 
-/** Reads the defects that a run knows from the start. @throws UsageError for a damaged plan. */
+/** Reads the defects that a run knows from the start. A damaged plan only gets a warning. */
 export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefects {
   const accepted = known === undefined ? [] : readPlans(planFolderOf(known.path), known.entries);
   const seen =
     earlier === undefined || !existsSync(earlier)
       ? []
-      : orUsageError(`--earlier ${earlier}`, () =>
-          withoutFixed(storedRuns(earlier).runs).flatMap(plansOfRun).map(checked),
-        );
+      : orUsageError(`--earlier ${earlier}`, () => plansOfRuns(earlier));
   const names = known?.entries.flatMap(({ finding }) => finding ?? []) ?? [];
   return {
     plans: [...accepted, ...seen],
@@ -56,15 +54,29 @@ export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefec
   };
 }
 
-function checked(plan: StoredPlan): StoredPlan {
-  amountsOf(plan.text);
-  return plan;
+/** Returns a plan that can be replayed. Otherwise it warns, since a night can do without one. */
+function usablePlan(
+  name: string,
+  read: () => string,
+): { readonly text: string; readonly amounts: Amounts } | undefined {
+  try {
+    const text = withFormatRepaired(read());
+    const { shows, amounts } = parsePlan(text);
+    if (shows !== undefined) return { text, amounts };
+    throw new Error('the plan lacks the field "shows", which --update-known writes');
+  } catch (error) {
+    printWarning(`${name} is damaged, and is not replayed: ${(error as Error).message}`);
+    return undefined;
+  }
 }
 
-function amountsOf(text: string): Amounts {
-  const { shows, amounts } = parsePlan(text);
-  if (shows !== undefined) return amounts;
-  throw new Error('the plan lacks the field "shows", which --update-known writes');
+function plansOfRuns(folder: string): readonly StoredPlan[] {
+  return withoutFixed(storedRuns(folder).runs).flatMap((run) =>
+    plansOfRun(run).flatMap(({ names, text }) => {
+      const plan = usablePlan(`the plan of ${names[0]} in ${join(folder, run.path)}`, () => text);
+      return plan === undefined ? [] : { names, text: plan.text };
+    }),
+  );
 }
 
 function readPlans(folder: string, entries: readonly KnownFailure[]): readonly StoredPlan[] {
@@ -76,15 +88,18 @@ function readPlans(folder: string, entries: readonly KnownFailure[]): readonly S
     .flatMap((file) => {
       const path = join(folder, file);
       const own = entries.filter((entry) => isPlanOf(entry, file));
-      if (own.length === 0)
+      if (own.length === 0) {
         printWarning(`${path} is not replayed, since no known failure has its name`);
+        return [];
+      }
+      const plan = usablePlan(path, () => readText(path, planLimits.characters));
+      if (plan === undefined) return [];
       return own.map(({ finding, target }) =>
         orUsageError(path, () => {
-          const text = readText(path, planLimits.characters);
           // A run replays all of these plans, so the limits of one plan hold for their sum.
-          total = added(total, amountsOf(text));
+          total = added(total, plan.amounts);
           assertWithinLimits(total, 'with this one, the plans of the folder have');
-          return { names: [finding!], text, target };
+          return { names: [finding!], text: plan.text, target };
         }),
       );
     });
@@ -94,6 +109,6 @@ function readPlans(folder: string, entries: readonly KnownFailure[]): readonly S
 export function storePlans(folder: string, plans: ReadonlyMap<string, string>): number {
   const missing = [...plans].filter(([file]) => !existsSync(join(folder, file)));
   if (missing.length > 0) mkdirSync(folder, { recursive: true });
-  for (const [file, text] of missing) writeAtomically(join(folder, file), text);
+  for (const [file, text] of missing) rewriteText(join(folder, file), withFormatRepaired(text));
   return missing.length;
 }

@@ -21,11 +21,11 @@ import {
   type TargetReport,
 } from '../../reports';
 import type { Replay } from '../../reports/changes';
+import { maskedResult } from '../../reports/maskedResult';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
 import type { Shard } from '../basics/shard';
 import { maskFilesIn } from '../runtime/secretFiles';
-import { withoutSecretsIn } from '../runtime/secrets';
 
 export interface ReportedRunPlan {
   readonly title: string;
@@ -196,7 +196,7 @@ export async function runWithReport(
     if (!isDiskFull(error)) failure = error as Error;
   }
   maskFilesIn(directory);
-  const finalReport = writeFinal(withoutSecretsIn(withRunInfo(report)), directory, write);
+  const finalReport = writeFinal(maskedResult(withRunInfo(report)), directory, write);
   await notifyRunFinished(finalReport, directory, announcements);
   if (failure !== undefined) throw failure;
   return { report: finalReport, directory };

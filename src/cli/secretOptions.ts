@@ -1,4 +1,5 @@
 /** The secrets on our own command line, and what is shown in their place. */
+import { isPlainWord } from '../basics/credentials';
 import { noteCredentials, noteOption, withoutSecrets } from '../runtime/secrets';
 
 const placeholders: ReadonlyMap<string, string> = new Map([
@@ -34,5 +35,5 @@ export function withoutSecret(flag: string, value: string): string {
   if (flag === '--user') return value.replace(/:.*/s, ':PASSWORD');
   if (flag === '--env') return value.replace(/=.*/s, '');
   noteOption(flag, value);
-  return placeholders.get(flag) ?? withoutSecrets(value);
+  return placeholders.get(flag) ?? (isPlainWord(value) ? value : withoutSecrets(value));
 }

@@ -138,7 +138,7 @@ it('masks the strings of data, and shares the parts without a secret', () => {
   const { noteVariables, withoutSecretsIn } = freshSecrets();
   noteVariables({ A: 'Zq7-one' });
   const data = { clean: { counts: [1, NaN], none: null }, lines: ['a', 'b Zq7-one'] };
-  const masked = withoutSecretsIn(data);
+  const masked = withoutSecretsIn(data, () => false);
   expect(masked.lines).toEqual(['a', 'b REDACTED']);
   expect(masked.clean).toBe(data.clean);
   expect(data.lines[1]).toBe('b Zq7-one');

@@ -137,17 +137,21 @@ function newFinder(): NonNullable<typeof finder> {
   return { pattern, secrets: sorted.map(([, secret]) => secret) };
 }
 
-/** Masks all strings in plain data. Parts without a secret are shared with the original. */
-export function withoutSecretsIn<Data>(data: Data): Data {
-  if (typeof data === 'string') return withoutSecrets(data) as Data;
-  const isPlain = Array.isArray(data) || (data as object | undefined)?.constructor === Object;
+/** Whether to keep a string. `path` names its fields, such as `finding.kind`, without indexes. */
+type IsOwn = (path: string, text: string, owner: object) => boolean;
+
+/** Masks the other strings in plain data. Parts without a secret are shared with the original. */
+export function withoutSecretsIn<Data>(data: Data, isOwn: IsOwn, path = ''): Data {
+  const isList = Array.isArray(data);
+  const isPlain = isList || (data as object | undefined)?.constructor === Object;
   if (!isPlain || secrets.size === 0) return data;
-  let copy: Data | undefined;
-  for (const key of Object.keys(data as object) as (keyof Data)[]) {
-    const masked = withoutSecretsIn(data[key]);
-    if (Object.is(masked, data[key])) continue;
-    copy ??= (Array.isArray(data) ? [...data] : { ...data }) as Data;
-    copy[key] = masked;
+  let copy: object | undefined;
+  for (const [key, value] of Object.entries(data as Record<string, unknown>)) {
+    const inner = isList ? path : `${path}${path && '.'}${key}`;
+    const isText = typeof value === 'string';
+    const masked = isText ? withoutSecrets(value) : withoutSecretsIn(value, isOwn, inner);
+    if (Object.is(masked, value) || (isText && isOwn(inner, value, data as object))) continue;
+    copy = Object.assign(copy ?? (isList ? [...data] : { ...(data as object) }), { [key]: masked });
   }
-  return copy ?? data;
+  return (copy ?? data) as Data;
 }

@@ -9,7 +9,7 @@
 import { constants } from 'node:buffer';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { TextDecoder } from 'node:util';
-import { gunzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 
 /** The input is not decodable text. The message does not include the file name. */
 export class UndecodableText extends Error {}
@@ -103,4 +103,22 @@ export function readText(path: string, bytesMax = constants.MAX_STRING_LENGTH): 
   } catch {
     throw invalidUtf8Error(content, 1);
   }
+}
+
+/** Returns the line end that a text uses throughout; undefined if it has none, or mixes them. */
+export function lineEndOf(text: string): string | undefined {
+  const [first, other] = new Set(text.match(/\r\n?|\n/g));
+  return other === undefined ? first : undefined;
+}
+
+/** Encodes a text in the form of the file that it replaces, including its BOM and line ends. */
+export function encodedLike(old: Buffer, text: string): Buffer {
+  if (isGzip(old)) return gzipSync(encodedLike(gunzipSync(old), text));
+  const encoding = encodingOf(old);
+  const oldText = new TextDecoder(encoding, { ignoreBOM: true }).decode(old);
+  const lineEnd = lineEndOf(oldText);
+  const lines = lineEnd === undefined ? text : text.replaceAll(/\r\n?|\n/g, lineEnd);
+  const content = oldText.startsWith('\ufeff') ? `\ufeff${lines}` : lines;
+  const bytes = Buffer.from(content, encoding === 'utf-8' ? 'utf8' : 'utf16le');
+  return encoding === 'utf-16be' ? bytes.swap16() : bytes;
 }

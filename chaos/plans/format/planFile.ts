@@ -68,6 +68,11 @@ export function planText({ steps, ...settings }: Plan, shows?: Shown): string {
   return `{\n${head}  "steps": [\n${lines}\n  ]\n}\n`;
 }
 
+/** An earlier version masked the words of the format, if they were the value of a variable. */
+export function withFormatRepaired(text: string): string {
+  return text.replace(/(?<="format": ")[^"]*REDACTED[^"]*/, FORMAT);
+}
+
 export async function writePlan(file: string, plan: Plan): Promise<void> {
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, planText(plan));

@@ -1,5 +1,5 @@
 /** `crucible advise`: a read-only health and memory check of a live etcd cluster. */
-import { writeFileSync, existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 
 import { type Command, InvalidArgumentError } from 'commander';
 
@@ -11,7 +11,8 @@ import {
   overallVerdict,
   type AdviceVerdict,
 } from '../../../reports';
-import { writeAtomically } from '../../../reports/writeAtomically';
+import { maskedResult } from '../../../reports/maskedResult';
+import { rewriteText, writeAtomically } from '../../../reports/writeAtomically';
 import {
   durationText,
   sharedAdvice,
@@ -40,7 +41,7 @@ import { chosenTarget, endpointsFlag } from '../verify/targetChoice';
 import { endpointsIn } from '../verify/targetSpelling';
 import { htmlFlag, jsonFlag, type Flags, type OptionsOf, newCommand } from '../flags';
 import { printWarning, printJson } from '../output';
-import { withoutSecrets, withoutSecretsIn } from '../../runtime/secrets';
+import { withoutSecrets } from '../../runtime/secrets';
 
 /** The memory that etcd's documentation recommends for a member of a typical cluster. */
 const MEMORY_LIMIT_DEFAULT = 8 * GIB;
@@ -196,12 +197,12 @@ async function run(_: unknown, options: AdviseOptions, command: Command): Promis
       startedAt = new Date();
       const observed = await observe({ ...base, signal, earlier, onSamples, onLongSearch });
       progress.clear();
-      const { store, verdict } = applyKnown(withoutSecretsIn(observed), options);
+      const { store, verdict } = applyKnown(maskedResult(observed), options);
       print(store, verdict, options);
       // An interrupted observation is too short to show health, so do not store or announce it.
       if (signal.aborted) break;
       const text = `${JSON.stringify({ format: FORMAT, ...earlier })}\n`;
-      if (history) await warnOnError(`--history ${history}`, () => writeAtomically(history, text));
+      if (history) await warnOnError(`--history ${history}`, () => rewriteText(history, text));
       const { message, metrics } = adviceNotification(store, verdict, startedAt);
       // With --watch, notify the chat only when the result changes.
       const state = JSON.stringify([
@@ -240,7 +241,7 @@ function print(store: StoreAdvice, verdict: AdviceVerdict, options: AdviseOption
   for (const note of verdict.notes) printWarning(`--known: ${note}`);
   if (json) printJson(store);
   else process.stdout.write(adviceText(store, columnsOf(process.stdout)));
-  if (html !== undefined) writeFileSync(html, advicePage(store));
+  if (html !== undefined) writeAtomically(html, advicePage(store));
   const isOverLimit = sharedAdvice(store).some(({ level, known }) => level === 'limit' && !known);
   const warnings = strict ? overallVerdict(verdict.properties) : 'ok';
   process.exitCode = exitCodeOf(isOverLimit ? 'fail' : warnings);

@@ -1,9 +1,10 @@
 /** `crucible validate`: makes the conformance table of a store. */
-import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { makeTarget, validate } from '../../../chaos';
 import { validateWithBaseline, type ComparedTable } from '../../../chaos/baseline/validation';
 import { apiMarkdown, apiPage, apiText, type ApiTable, type ApiTableRow } from '../../../reports';
+import { maskedResult } from '../../../reports/maskedResult';
+import { writeAtomically } from '../../../reports/writeAtomically';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
@@ -17,7 +18,6 @@ import { writeMarkdownSection } from '../markdownSection';
 import { allowHelp } from '../verify/storeInUse';
 import { scratchDirectory } from '../scratchDirectory';
 import { printJson, printWarning } from '../output';
-import { withoutSecretsIn } from '../../runtime/secrets';
 
 const flags = {
   ...targetFlags,
@@ -80,15 +80,15 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
         onProgress: (done, total, call) => onProgress(`${done} of ${total}: ${call}`),
       });
   progress.clear();
-  const api = withoutSecretsIn(table);
+  const api = maskedResult(table);
   if (options.json) printJson(api);
   else process.stdout.write(apiText(api, columnsOf(process.stdout)));
   if (api.doubt !== undefined) printWarning(`The comparison is incomplete: ${api.doubt}`);
-  if (options.html !== undefined) writeFileSync(options.html, apiPage(api));
+  if (options.html !== undefined) writeAtomically(options.html, apiPage(api));
   // An interrupted run must not replace a published table with a partial one.
   if (options.markdown !== undefined && !signal.aborted) publish(options.markdown, api);
   if (signal.aborted) process.exitCode = exitCodes.interrupted;
-  else if (hasFailed(api, baseline?.failsOnChange)) process.exitCode = exitCodes.violated;
+  else if (hasFailed(table, baseline?.failsOnChange)) process.exitCode = exitCodes.violated;
   else if (api.doubt !== undefined) process.exitCode = exitCodes.undecided;
 }
 
