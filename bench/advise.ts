@@ -14,7 +14,7 @@ import { KVService } from '../src/api';
 import { KIB, MIB } from '../src/basics/sizes';
 import { FROM_KEY, toWire } from '../src/client';
 import { Member } from './advise/member';
-import { fail, flagValue, printJson } from './measure';
+import { chosenFrom, fail, flagValue, printJson } from './measure';
 
 const PROGRAM = join(__dirname, '../dist/src/cli/main.js');
 const KEY_COUNT = 100_000;
@@ -180,10 +180,8 @@ const cases: Readonly<Record<string, () => Promise<void>>> = {
 };
 
 async function main(): Promise<void> {
-  for (const name of flagValue('--cases')?.split(',') ?? Object.keys(cases)) {
-    if (!Object.hasOwn(cases, name)) throw new Error(`unknown case "${name}"`);
+  for (const name of chosenFrom(Object.keys(cases), flagValue('--cases')?.split(',')))
     await cases[name]!();
-  }
 }
 
 main().catch(fail);

@@ -10,9 +10,9 @@
  */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { checkLinearizable, kv, modelNamed, queue, register, set } from '../models';
 import { longWorkloads } from '../properties/checker/longHistories';
@@ -26,7 +26,16 @@ import {
   type CorpusEntry,
 } from './checkerCorpus';
 import { buildGoModule } from './goModule';
-import { cpuMsOf, loadAverages, median, rounded, printJson, flagValue } from './measure';
+import {
+  chosenFrom,
+  cpuMsOf,
+  fail,
+  loadAverages,
+  median,
+  rounded,
+  printJson,
+  flagValue,
+} from './measure';
 
 interface PorcupineFigures {
   readonly verdict: string;
@@ -233,31 +242,23 @@ function summarize(results: readonly Measurement[], child: ChildRunner): void {
 
 function main(): void {
   const argument = process.argv[2];
-  const root = resolve(
-    argument !== undefined && !argument.startsWith('--')
-      ? argument
-      : (process.env['RAFT_CRUCIBLE_HISTORIES'] ?? join(__dirname, '../../shared/histories')),
-  );
-  const sets = flagValue('--sets')?.split(',') ?? allSets;
+  if (argument?.startsWith('--') === false) process.env['RAFT_CRUCIBLE_HISTORIES'] = argument;
+  const sets = chosenFrom(allSets, flagValue('--sets')?.split(','));
   const timeout = flagValue('--timeout') ?? '5';
   const directory = mkdtempSync(join(tmpdir(), 'bench-checker-'));
   try {
-    const binary = buildGoModule('porcupine', directory);
-    const child = new ChildRunner(directory);
-    const generators: Readonly<Record<string, (setDirectory: string) => readonly CorpusEntry[]>> = {
+    const generators: Readonly<Record<string, typeof storedHistories>> = {
       append: appendHistories,
       general: generalSearchHistories,
       families: hardRegisterHistories,
     };
-    const results: Measurement[] = [];
-    for (const name of sets.filter((set) => set !== 'large' && set !== 'growth')) {
-      const setDirectory = join(directory, name);
-      mkdirSync(setDirectory);
-      const items = generators[name]?.(setDirectory) ?? storedHistories(root, name);
-      if (items.length === 0) console.error(`skipped: no histories in ${join(root, name)}`);
-      for (const item of items) results.push(measure(item, binary, timeout));
-      rmSync(setDirectory, { recursive: true });
-    }
+    // All files are collected first, so that a missing set fails before anything is measured.
+    const items = sets
+      .filter((set) => set !== 'large' && set !== 'growth')
+      .flatMap((name) => (generators[name] ?? storedHistories)(directory, name));
+    const binary = buildGoModule('porcupine', directory);
+    const child = new ChildRunner(directory);
+    const results = items.map((item) => measure(item, binary, timeout));
     if (sets.includes('large')) measureLarge(directory, child);
     if (sets.includes('growth')) measureGrowth(child);
     summarize(results, child);
@@ -266,4 +267,8 @@ function main(): void {
   }
 }
 
-main();
+try {
+  main();
+} catch (error) {
+  fail(error);
+}

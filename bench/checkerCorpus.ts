@@ -3,13 +3,15 @@
  * another checker can read the same files.
  */
 
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { encodeHistory, readHistory, type History, type Operation } from '../src/history';
 import { appendHistory, clientHistory } from '../properties/checker/clientHistories';
 import { hardFamilies } from '../properties/checker/hardFamilies';
 import { hardHistory } from '../properties/checker/hardHistories';
 import { queueSubject, setSubject } from '../properties/checker/sequentialObjects';
+import { findHistories, jepsenLogs, keyValueLogs } from '../properties/testing/publicData';
 
 export type ExpectedVerdict = 'ok' | 'fail' | 'unknown';
 
@@ -28,52 +30,44 @@ export interface CorpusEntry {
 
 export const baselineSets: readonly string[] = ['jepsen-etcd', 'kv'];
 
-function knownVerdicts(root: string): Map<string, ExpectedVerdict> {
-  const path = join(root, 'expected.tsv');
-  if (!existsSync(path)) return new Map();
-  const rows = readFileSync(path, 'utf8').trim().split('\n').slice(1);
-  return new Map(
-    rows.map((row) => {
-      const [file, , , verdict] = row.split('\t');
-      return [file!, verdict === 'Ok' ? 'ok' : 'fail'];
-    }),
-  );
+interface StoredSet {
+  readonly model: string;
+  readonly names: RegExp;
+  /** Where the set is among other projects' data. Default: it is part of this repository. */
+  readonly folders?: readonly string[];
+  /** Default: the verdict in the metadata of the file. */
+  readonly verdictOf?: (file: string) => ExpectedVerdict;
 }
 
-/** Returns the expected verdict from the first line (the metadata) of a generated history file. */
-function statedVerdict(path: string): ExpectedVerdict | undefined {
-  const [firstLine] = readFileSync(path, 'utf8').split('\n', 1);
-  const valid = /"valid":(true|false)/.exec(firstLine!)?.[1];
-  return valid === undefined ? undefined : valid === 'true' ? 'ok' : 'fail';
-}
+const GENERATED_FOLDER = join(__dirname, '../properties/checker/histories');
 
-const modelOfSet: Readonly<Record<string, string>> = {
-  'jepsen-etcd': 'register',
-  kv: 'kv',
-  hard: 'register',
-  'etcd-like': 'etcd-register',
+const storedSets: Readonly<Record<string, StoredSet>> = {
+  'jepsen-etcd': { model: 'register', ...jepsenLogs },
+  kv: { model: 'kv', ...keyValueLogs },
+  hard: { model: 'register', names: /^(?!etcd).*\.gz$/ },
+  'etcd-like': { model: 'etcd-register', names: /^etcd.*\.gz$/ },
 };
 
-/** Lists the histories in one folder, which may be missing. */
-export function storedHistories(root: string, set: string): readonly CorpusEntry[] {
-  const folder = join(root, set);
-  if (!existsSync(folder)) return [];
-  const verdicts = knownVerdicts(root);
-  return readdirSync(folder)
-    .filter((file) => !file.endsWith('.md'))
-    .sort()
-    .map((file) => {
-      const path = join(folder, file);
-      return {
-        set,
-        path,
-        file,
-        model: modelOfSet[set]!,
-        expected: verdicts.get(file) ?? statedVerdict(path),
-        searchOnly: false,
-        load: () => readHistory(readFileSync(path, 'utf8'), file),
-      };
-    });
+/** Unpacks a stored set into `directory`. Throws, with advice, if this machine lacks its files. */
+export function storedHistories(directory: string, set: string): readonly CorpusEntry[] {
+  const { model, names, folders, verdictOf } = storedSets[set]!;
+  const folder = folders === undefined ? GENERATED_FOLDER : findHistories(...folders);
+  const files = folder === undefined ? [] : readdirSync(folder).filter((name) => names.test(name));
+  if (files.length === 0) {
+    throw new Error(
+      `no histories for the set ${set}: clone https://github.com/anishathalye/porcupine into ` +
+        'the folder that RAFT_CRUCIBLE_HISTORIES names, or choose other sets with --sets',
+    );
+  }
+  return files.sort().map((name) => {
+    const file = name.replace(/\.gz$/, '');
+    const path = join(directory, file);
+    const bytes = readFileSync(join(folder!, name));
+    writeFileSync(path, file === name ? bytes : gunzipSync(bytes));
+    const load = (): History => readHistory(readFileSync(path, 'utf8'), file);
+    const expected = verdictOf?.(file) ?? (load().meta['valid'] === true ? 'ok' : 'fail');
+    return { set, path, file, model, expected, searchOnly: false, load };
+  });
 }
 
 interface GeneratedHistory {

@@ -14,6 +14,7 @@ import { faults, makeTarget, profiles, runChaos, workloads } from '../chaos';
 import { injections, measureAccuracy, measureLossClaims } from '../properties/diagnosis/accuracy';
 import { RECORDINGS_DIRECTORY } from '../properties/diagnosis/recordedRuns';
 import { overallVerdict } from '../reports';
+import { fail } from './measure';
 
 const MISSES_SHOWN_MAX = 20;
 
@@ -58,8 +59,9 @@ async function record(binary: string | undefined): Promise<void> {
   }
 }
 
-const [firstArgument, secondArgument, thirdArgument] = process.argv.slice(2);
-if (firstArgument === 'record') void record(secondArgument);
-else if (firstArgument === 'losses')
-  measureLosses(Number(secondArgument ?? 1_000), Number(thirdArgument ?? 1));
-else measure(Number(firstArgument ?? 1_000), Number(secondArgument ?? 1));
+const words = process.argv.slice(2);
+const isLosses = words[0] === 'losses';
+const [trials = 1_000, seed = 1] = words.slice(isLosses ? 1 : 0).map(Number);
+if (words[0] === 'record') void record(words[1]);
+else if (trials > 0) (isLosses ? measureLosses : measure)(trials, seed);
+else fail('the number of trials must be positive');

@@ -17,6 +17,7 @@ import { ResultsFolder, diskSizeOf } from '../src/fleet/worker/resultsFolder';
 import { RedisServer } from '../src/fleet/worker/testing/redisServer';
 import type { JobRecord } from '../src/fleet/record';
 import { measureHosts, hostsSkipReason } from './fleetHosts';
+import { chosenFrom, fail } from './measure';
 
 const QUICK_JOBS = 10_000;
 const RESULT_COUNT = 50_000;
@@ -98,16 +99,17 @@ function measurePage(directory: string): void {
   });
 }
 
-async function main(parts: readonly string[]): Promise<void> {
-  const isWanted = (part: string): boolean => parts.length === 0 || parts.includes(part);
+async function main(names: readonly string[]): Promise<void> {
+  const parts = chosenFrom(['page', 'queue', 'workers'], names);
   const directory = mkdtempSync(join(tmpdir(), 'crucible-bench-'));
   mkdirSync(join(directory, 'redis'));
   const redis = await RedisServer.start(join(directory, 'redis'));
   try {
-    if (isWanted('page')) measurePage(directory);
-    if (isWanted('queue')) await measureQueue(redis.url);
-    if (isWanted('workers')) {
+    if (parts.includes('page')) measurePage(directory);
+    if (parts.includes('queue')) await measureQueue(redis.url);
+    if (parts.includes('workers')) {
       const skipped = hostsSkipReason();
+      if (skipped !== undefined && names.length > 0) throw new Error(skipped);
       print('workers', skipped === undefined ? await measureHosts(directory) : { skipped });
     }
   } finally {
@@ -116,4 +118,4 @@ async function main(parts: readonly string[]): Promise<void> {
   }
 }
 
-void main(process.argv.slice(2));
+main(process.argv.slice(2)).catch(fail);

@@ -8,7 +8,6 @@ const benches = {
   diagnosis: 'how often a finding names the defect that was injected',
   etcdMutants: "how many random small bugs in etcd's server the generated cases notice",
   explain: 'the time to build counterexamples',
-  explore: 'the defects that generated cases find, with all scripts turned off',
   fleet: 'the overhead of the queue, workers and page of a fleet',
   footprint: "a member's cost under Kubernetes load, and its restart time, compared with etcd",
   keys: 'a member with a million keys',

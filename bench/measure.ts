@@ -36,6 +36,16 @@ export function flagValue(flag: string): string | undefined {
   return flagIndex < 0 ? undefined : process.argv[flagIndex + 1];
 }
 
+/** Returns the chosen names, or by default all. Throws if one of them is unknown. */
+export function chosenFrom(
+  all: readonly string[],
+  chosen: readonly string[] = [],
+): readonly string[] {
+  const unknown = chosen.find((name) => !all.includes(name));
+  if (unknown !== undefined) throw new Error(`unknown name "${unknown}": use ${all.join(', ')}`);
+  return chosen.length > 0 ? chosen : all;
+}
+
 /** Prints the error as one line and sets exit code 1. */
 export function fail(error: unknown): void {
   console.error(error instanceof Error ? error.message : error);

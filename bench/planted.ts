@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { applyPatch } from '../properties/mutants/mutant';
 import { diagnose } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
-import { printJson } from './measure';
+import { chosenFrom, printJson } from './measure';
 
 const ROOT = join(__dirname, '..');
 const EXAMPLES = join(ROOT, 'docs', 'go');
@@ -36,7 +36,7 @@ const bugs: Readonly<Record<string, readonly Edit[]>> = {
 
 const { values: flags } = parseArgs({
   options: {
-    bugs: { type: 'string', default: Object.keys(bugs).join() },
+    bugs: { type: 'string' },
     seed: { type: 'string', default: '1' },
     plans: { type: 'string', default: '500' },
     etcd: { type: 'string' },
@@ -85,12 +85,11 @@ function searchEtcd(scratch: string, replacement: string, version: string): obje
   return { verdict, faults, findings: diagnose({ properties }).map(({ title }) => title) };
 }
 
-for (const bug of flags.bugs.split(',')) {
-  if (!Object.hasOwn(bugs, bug)) throw new Error(`--bugs takes ${Object.keys(bugs).join(', ')}`);
-  if (flags.etcd && bugs[bug]!.some(([file]) => file.startsWith('go/'))) {
-    console.error(`skipped: ${bug} is a bug in the example, which is no part of etcd`);
-    continue;
-  }
+// A bug in the example is no part of etcd.
+const usable = Object.keys(bugs).filter(
+  (bug) => !flags.etcd || bugs[bug]!.every(([file]) => file.startsWith('raft/')),
+);
+for (const bug of chosenFrom(usable, flags.bugs?.split(','))) {
   const scratch = mkdtempSync(join(tmpdir(), 'crucible-planted-'));
   try {
     plant(scratch, bug);

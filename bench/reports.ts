@@ -7,9 +7,10 @@
  */
 
 import { execFileSync, spawnSync, type StdioOptions } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { findHistories } from '../properties/testing/publicData';
 import { buildGoModule } from './goModule';
 import { median } from './measure';
 
@@ -67,19 +68,21 @@ function summary(runs: readonly Cost[]): readonly string[] {
   return [runs[0]!.verdict, cpu.toFixed(2), megabytes.toFixed(0)];
 }
 
-function measureArchives(directory: string, checkers: readonly Checker[]): void {
+function measureArchives(checkers: readonly Checker[]): void {
   const extension = '.tar.gz';
-  const names = existsSync(directory) ? readdirSync(directory) : [];
+  const directory = findHistories('etcd-robustness');
+  const names = directory === undefined ? [] : readdirSync(directory);
   const archives = names.filter((name) => name.endsWith(extension));
   if (archives.length === 0) {
-    process.stderr.write(`no reports in ${directory}: npm run bench -- reports REPORT...\n`);
+    const folder = '$RAFT_CRUCIBLE_HISTORIES/etcd-robustness';
+    process.stderr.write(`no reports in ${folder}: npm run bench -- reports REPORT...\n`);
     process.exitCode = 64;
   }
   for (const archive of archives) {
     const scratch = mkdtempSync(join(tmpdir(), 'bench-reports-'));
     try {
       // Each archive contains one directory with the archive's name.
-      spawnSync('tar', ['xzf', join(directory, archive), '-C', scratch], { stdio: 'inherit' });
+      spawnSync('tar', ['xzf', join(directory!, archive), '-C', scratch], { stdio: 'inherit' });
       measure(join(scratch, archive.slice(0, -extension.length)), checkers);
     } finally {
       rmSync(scratch, { recursive: true });
@@ -92,13 +95,9 @@ try {
   const binary = buildGoModule('robustness', BINARY_DIRECTORY);
   const checkers =
     binary === undefined ? [crucibleChecker] : [crucibleChecker, etcdChecker(binary)];
-  const defaultDirectory = join(__dirname, '..', '..', 'shared', 'histories');
   const reports = process.argv.slice(2);
   for (const report of reports) measure(report, checkers);
-  if (reports.length === 0) {
-    const histories = process.env['RAFT_CRUCIBLE_HISTORIES'] ?? defaultDirectory;
-    measureArchives(join(histories, 'etcd-robustness'), checkers);
-  }
+  if (reports.length === 0) measureArchives(checkers);
 } finally {
   rmSync(BINARY_DIRECTORY, { recursive: true });
 }

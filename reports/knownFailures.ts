@@ -8,7 +8,7 @@
 import type { Finding } from '../models/check';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
-import { currentName } from './diagnosis/upstream';
+import { acceptingNames, currentName } from './diagnosis/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
 import { whyUnmatchable } from './knownNames';
@@ -41,7 +41,7 @@ export function namesOf({
 }: RootCause): readonly string[] {
   const otherSignatures = properties.flatMap((one) => (one.finding ? ownNames(one.finding) : []));
   // A crash that only resembles an upstream issue may be a new defect, so it gets no issue id.
-  const issues = finding.crash === undefined && upstream !== undefined ? [upstream.id] : [];
+  const issues = finding.crash === undefined && upstream ? acceptingNames(upstream) : [];
   return [
     ...new Set([signature, finding.signature, ...otherSignatures, ...issues].map(storedSignature)),
   ];
@@ -99,7 +99,7 @@ export function withoutKnownMarks<T extends MarkableReport>(report: T): T {
 
 /** Like `namesOf`, but without an upstream issue that only resembles the defect. */
 export function certainNamesOf(cause: RootCause): readonly string[] {
-  return namesOf({ ...cause, upstream: undefined });
+  return namesOf(cause.upstream?.condition ? { ...cause, upstream: undefined } : cause);
 }
 
 /** Returns the names of the defect behind each failure, and an `isCrash` predicate. */
@@ -118,7 +118,7 @@ export function defectNamesIn(
     for (const result of cause.properties) names.set(result, causeNames);
     for (const one of cause.symptoms) {
       const { finding, upstream } = failures.get(one)!;
-      const issue = upstream === undefined || upstream.condition ? [] : [upstream.id];
+      const issue = upstream === undefined || upstream.condition ? [] : acceptingNames(upstream);
       names.set(one, [...ownNames(finding), ...issue, ...(isCrash(one) ? [] : causeNames)]);
     }
   }

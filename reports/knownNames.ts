@@ -1,5 +1,5 @@
 /** The ways in which people name a defect in known.yaml, and the names that no finding can have. */
-import { idsOf, issueWithId } from './diagnosis/upstream';
+import { currentName, idsOf, issueWithId } from './diagnosis/upstream';
 import { upstreamIssues } from './diagnosis/upstreamIssues';
 import type { KnownFailure } from './knownLines';
 
@@ -15,10 +15,9 @@ export function canonicalName(name: string): string {
   const [, repository = '', number] = ISSUE_URL.exec(name) ?? ISSUE.exec(name) ?? [];
   if (number === undefined) return name;
   const ending = `${repository.toLowerCase()}#${number}`;
-  const [only, ...others] = upstreamIssues.filter((issue) =>
-    idsOf(issue).some((id) => id.endsWith(ending)),
-  );
-  return only !== undefined && others.length === 0 ? only.id : name;
+  const ids = upstreamIssues.flatMap(idsOf).filter((id) => id.endsWith(ending));
+  const [only, ...others] = new Set(ids.map(currentName));
+  return only !== undefined && others.length === 0 ? only : name;
 }
 
 /** Says why no finding can have the name of this entry, if that is so. */

@@ -8,6 +8,7 @@ import { kineIssues } from '../../reports/diagnosis/kineIssues';
 import { describeIssue } from '../../reports/diagnosis/upstream';
 import {
   affects,
+  isUnreported,
   compareVersions,
   newestReleases,
   type UpstreamIssue,
@@ -17,7 +18,7 @@ import { listed } from '../../src/basics/words';
 import { code, codeList, page, table } from '../../src/testing/reference/markdown';
 import type { ReleaseRecord, Sighting } from './record';
 import { robustnessBugs } from './robustnessBugs';
-import { unreportedDefects } from './unreportedDefects';
+import { seenOutsideRecord, unreportedDefects } from './unreportedDefects';
 
 type Store = ReleaseRecord['store'];
 type Releases = readonly ReleaseRecord[];
@@ -46,12 +47,13 @@ function issueTable(issues: readonly UpstreamIssue[], releases: Releases): strin
       id === `etcd-io/etcd#${number}` && typeof measured === 'object' ? measured.release : [],
     );
     return [
-      `[${id.replace(/^.*#/, '#')}](${url})`,
+      url === undefined ? code(id) : `[${id.replace(/^.*#/, '#')}](${url})`,
       issue.formerId ? `${title} (formerly ${issue.formerId.replace(/^.*#/, '#')})` : title,
       issue.fixedIn?.length ? versions : statusWithoutFix(issue),
       seenIn(releases, (sighting) => sighting.issue === id, [
         ...(issue.seenIn ?? []),
         ...reproducedIn,
+        ...(seenOutsideRecord[id] ?? []),
       ]),
       issue.trigger,
       isSent === undefined ? 'unknown' : isSent ? 'yes' : 'no',
@@ -174,12 +176,15 @@ export function knownDefectsPage(record: Releases): string {
     `The status is current as of etcd ${listed(newestReleases)}.`,
     '### Issues without a known fix',
     issueTable(
-      etcdIssues.filter((issue) => !isFixed(issue)),
+      etcdIssues.filter((issue) => !isFixed(issue) && !isUnreported(issue)),
       etcd,
     ),
     '### Fixed issues',
     issueTable(etcdIssues.filter(isFixed), etcd),
     '### Defects without an upstream issue',
+    'A report names the defects of this table, and `known.yaml` accepts them by those names.',
+    issueTable(etcdIssues.filter(isUnreported), etcd),
+    'The following defects appear under the signatures of their findings.',
     unreportedTable('etcd', etcd),
     "### The bugs of etcd's robustness suite",
     "etcd's own robustness suite lists 17 bugs. This table gives the `crucible` command for " +

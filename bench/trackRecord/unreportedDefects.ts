@@ -1,6 +1,6 @@
 /**
- * Defects that match no upstream issue. The page adds the releases in which the track record has a
- * failure of the check.
+ * Defects that no entry of `upstreamIssues` names. The page adds the releases in which the track
+ * record has a failure of the check.
  *
  * Never describe how to trigger a crash here before the store's maintainers have published it.
  */
@@ -15,6 +15,14 @@ export interface UnreportedDefect {
   /** For kine: the databases on which the defect was seen outside those runs. */
   readonly alsoSeenOn?: readonly string[];
 }
+
+/** Releases in which an entry of `upstreamIssues` was seen outside the runs of the track record. */
+export const seenOutsideRecord: Readonly<Record<string, readonly string[]>> = {
+  'etcd-io/etcd#12578': ['3.7.5'],
+  'etcd-io/etcd#13871': ['3.4.23', '3.7.5'],
+  'etcd-io/etcd#22327': ['3.5.0', '3.7.5'],
+  'etcd:first-events-without-prev-kv': ['3.4.23', '3.7.5'],
+};
 
 export const unreportedDefects: readonly UnreportedDefect[] = [
   {
@@ -31,12 +39,6 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   {
     store: 'etcd',
     title: 'A kill during a commit and a power failure during the restart corrupt the database',
-    checks: ['crash-points'],
-    alsoSeenIn: ['3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A member never serves after a kill or a power failure during its first start',
     checks: ['crash-points'],
     alsoSeenIn: ['3.7.5'],
   },
@@ -77,12 +79,6 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
-    title: 'A read at a negative revision is rejected as compacted inside a transaction',
-    checks: [],
-    alsoSeenIn: ['3.4.23', '3.7.5'],
-  },
-  {
-    store: 'etcd',
     title: 'Disarming an alarm for member id 0 leaves the alarms of the members',
     checks: ['generated-cases'],
     alsoSeenIn: ['3.5.0', '3.7.5'],
@@ -90,12 +86,6 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   {
     store: 'etcd',
     title: 'Errors of the Lock and Election services lack their status codes',
-    checks: ['generated-cases'],
-    alsoSeenIn: ['3.5.0', '3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'Responses of the Maintenance service, such as to a defragmentation, lack a header',
     checks: ['generated-cases'],
     alsoSeenIn: ['3.5.0', '3.7.5'],
   },

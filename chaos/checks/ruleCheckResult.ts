@@ -86,6 +86,7 @@ export function findingForViolation(
     ...(culprit && { step: stepOf(culprit) }),
     ...(fault && { fault }),
     ...(counts && { counts }),
+    ...(violation.traits && { traits: violation.traits }),
     ...(expected !== undefined && { expected }),
     ...(actual !== undefined && { actual }),
     ...(trigger && { trigger }),

@@ -21,7 +21,10 @@ export interface WatchStep {
   readonly line?: string;
 }
 
-export interface Violation extends Pick<FindingDetails, 'counts' | 'expected' | 'actual'> {
+export interface Violation extends Pick<
+  FindingDetails,
+  'counts' | 'expected' | 'actual' | 'traits'
+> {
   /** One sentence with the values that contradict each other. */
   readonly message: string;
   /** The operations that prove the violation, in time order; may be empty. */

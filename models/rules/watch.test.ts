@@ -163,6 +163,19 @@ describe('the watch rules on a faulty watch', () => {
     expect(verdict({ ...log, cancelCall: 10 })).toEqual({});
   });
 
+  it('watch-prev-kv marks a watch on which only the first events lack their previous value', () => {
+    const traitsWith = (...later: readonly WatchEvent[]) => {
+      const log = watch({ ...allKeys, prevKv: true }, response(events[0]!, events[1]!, ...later));
+      const results = checkWatches([log], replay, { expectPreviousValues: true });
+      return results.find(({ rule }) => rule === 'watch-prev-kv')!.violation!.traits;
+    };
+    const update = put(9, 'a', '3');
+    expect(traitsWith({ ...update, prev: { value: '2' } })).toEqual([
+      'only the first events lack prev_kv',
+    ]);
+    expect(traitsWith(update)).toEqual([]);
+  });
+
   it('watch-not-future fails an event newer than its response or older than the start', () => {
     expect(checkAll({ rev: 1, events: [events[0]!] })).toHaveProperty('watch-not-future');
     const early = watch({ ...allKeys, revision: 5 }, response(...events.slice(3)));

@@ -266,7 +266,11 @@ function violationOf(log: WatchLog, rule: WatchRule, context: WatchContext): Vio
   const shortest = shortestViolating(log, rule.check, context);
   const problem = rule.check(shortest, context)!;
   const { why, kind, evidence } = typeof problem === 'string' ? { why: problem } : problem;
-  const violation = { ...blameWatch(`${watchName(log)}: ${why}`, shortest), kind };
+  // The responses after the violation can show which defect it is.
+  const inFull = rule.check(log, context)!;
+  const traits = typeof inFull === 'string' ? undefined : inFull.traits;
+  const blamed = blameWatch(`${watchName(log)}: ${why}`, shortest);
+  const violation = { ...blamed, kind, ...(traits && { traits }) };
   if (!rule.needsReplay) return violation;
   const writer = evidence && writerOf(evidence, context.options.operations ?? []);
   const nearby = evidence ? [evidence] : context.replay!.near(eventsOf(shortest).at(-1)?.rev ?? 0);

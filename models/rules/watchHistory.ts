@@ -3,6 +3,7 @@
 import { firstResult } from '../../src/basics/lists';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
 import type { FindingKind } from '../check';
+import { traitsOfWatchLog } from './missingPrevious';
 import type { Replay, ReplayedEvent } from './replay';
 import {
   deliveredUpTo,
@@ -33,6 +34,7 @@ export interface WatchProblem {
   readonly evidence?: ReplayedEvent | undefined;
   /** Set if the violation proves a different kind of defect than the rule's own. */
   readonly kind?: FindingKind;
+  readonly traits?: readonly string[];
 }
 
 export type WatchCheck = (
@@ -129,7 +131,9 @@ function show(value: unknown): string {
 export const prevKvCheck: WatchCheck = (log, { replay, options }) =>
   findInEvents(log, (event, response) => {
     const why = wrongPrevious(log, event, response, { replay, options });
-    return why && { why: `${eventName(event)} ${why}`, evidence: lastBefore(replay!, event) };
+    if (why === undefined) return undefined;
+    const traits = event.prev === undefined ? traitsOfWatchLog(log) : [];
+    return { why: `${eventName(event)} ${why}`, evidence: lastBefore(replay!, event), traits };
   });
 
 function wrongPrevious(

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { modelFor, modelNamed, type RegisteredModel, type Verdict } from '../../models';
 import { readHistory, type History } from '../../src/history';
-import { findHistories, NO_PUBLIC_DATA } from '../testing/publicData';
+import { findHistories, jepsenLogs, keyValueLogs, NO_PUBLIC_DATA } from '../testing/publicData';
 
 type Expected = Verdict['verdict'];
 
@@ -58,15 +58,6 @@ describe('generated histories get their known verdicts', () => {
   });
 });
 
-/** The numbers of the Jepsen logs that Porcupine finds linearizable. */
-const linearizableLogs = new Set([
-  2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51, 53, 56, 67, 75, 76, 80, 87, 92, 98, 100, 101, 102,
-]);
-
-function verdictOfLog({ name }: Fixture): Expected {
-  return linearizableLogs.has(Number(/\d+/.exec(name)![0])) ? 'ok' : 'fail';
-}
-
 describe('recorded histories get their known verdicts', () => {
   /** Defines a test on the first of `folders` that exists, or skips it if none does. */
   function testIn(folders: readonly string[], title: string, body: (folder: string) => void): void {
@@ -75,15 +66,12 @@ describe('recorded histories get their known verdicts', () => {
     else test(title, () => body(folder));
   }
 
-  testIn(['porcupine/test_data/jepsen', 'jepsen-etcd'], 'for the Jepsen etcd logs', (folder) => {
-    // Log 95 is from a cluster that did not start.
-    expectVerdicts(loadFrom(folder, /^etcd_(?!095)\d+\.log$/), verdictOfLog);
+  testIn(jepsenLogs.folders, 'for the Jepsen etcd logs', (folder) => {
+    expectVerdicts(loadFrom(folder, jepsenLogs.names), ({ name }) => jepsenLogs.verdictOf(name));
   });
 
-  testIn(['porcupine/test_data/kv', 'kv'], 'for the key-value logs of Porcupine', (folder) => {
-    expectVerdicts(loadFrom(folder, /^c(?:01|10)-/), ({ name }) =>
-      name.includes('-ok') ? 'ok' : 'fail',
-    );
+  testIn(keyValueLogs.folders, 'for the key-value logs of Porcupine', (folder) => {
+    expectVerdicts(loadFrom(folder, /^c(?:01|10)-/), ({ name }) => keyValueLogs.verdictOf(name));
   });
 
   for (const [kind, expected] of [

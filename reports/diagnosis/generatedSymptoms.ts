@@ -57,6 +57,7 @@ export const generatedSymptoms: Readonly<Record<string, readonly Symptom[]>> = {
     ),
   ],
   'etcd-io/etcd#14102': [perhaps(having('damaged data'))],
+  'etcd-io/etcd#22327': [having('field Maintenance.header')],
   'etcd-io/etcd#22445': [crash],
   'etcd-io/etcd#13554': [crash],
   'etcd-io/etcd#14110': [crash],

@@ -60,9 +60,20 @@ export const requestIssues: readonly UpstreamIssue[] = [
     fixedIn: [],
   },
   {
-    id: 'etcd-io/etcd#13871',
+    id: 'etcd:limit-before-sort',
+    formerId: 'etcd-io/etcd#13871',
     title: 'A range with a sort target and no sort order is limited before it is sorted',
     checks: inRequests('limit without a sort order'),
+    trigger: 'client',
+    isSentByKubernetes: false,
+    fixedIn: [],
+  },
+  {
+    id: 'etcd-io/etcd#13871',
+    title: 'A read at a negative revision is rejected as compacted inside a transaction',
+    checks: [
+      { check: 'behaviours', signature: 'api:transactions-a-negative-revision-means-the-newest' },
+    ],
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: [],

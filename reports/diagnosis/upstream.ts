@@ -9,6 +9,7 @@ import {
   affects,
   describeVersions,
   INCIDENTAL,
+  isUnreported,
   type Panic,
   type Symptom,
   type UpstreamIssue,
@@ -18,7 +19,8 @@ import { upstreamIssues } from './upstreamIssues';
 export interface Upstream {
   readonly id: string;
   readonly title: string;
-  readonly url: string;
+  /** Missing if the defect is not reported upstream. */
+  readonly url?: string;
   /** The affected and fixed versions as text, such as `fixed in 3.4.25, 3.5.8`. */
   readonly versions: string;
   /** The first fixed release of each minor version. Empty if unfixed, undefined if unknown. */
@@ -46,11 +48,19 @@ const emulatedVersions = ['3.4.0', '3.4.31'];
 const SHRUNK_STEPS_MAX = 4;
 
 export function issueWithId(id: string | undefined): UpstreamIssue | undefined {
-  return upstreamIssues.find((issue) => id !== undefined && idsOf(issue).includes(id));
+  return (
+    upstreamIssues.find((issue) => issue.id === id) ??
+    upstreamIssues.find((issue) => id !== undefined && issue.formerId === id)
+  );
 }
 
 export function idsOf({ id, formerId }: UpstreamIssue): readonly string[] {
   return formerId === undefined ? [id] : [id, formerId];
+}
+
+/** The names that accept an issue. They include a former id that now belongs to another issue. */
+export function acceptingNames({ id }: Upstream): readonly string[] {
+  return [...new Set(idsOf(issueWithId(id)!).map(currentName))];
 }
 
 /** Replaces the former id of an issue with its current one, and keeps any other name. */
@@ -63,12 +73,12 @@ export function describeIssue(issue: UpstreamIssue): Upstream {
   const path = id.includes('#')
     ? id.replace('#', '/issues/')
     : `etcd-io/etcd/security/advisories/${id}`;
-  const url = `https://github.com/${path}`;
+  const versions = describeVersions(issue);
   return {
     id,
     title,
-    url,
-    versions: describeVersions(issue),
+    ...(!isUnreported(issue) && { url: `https://github.com/${path}` }),
+    versions: isUnreported(issue) ? `no upstream issue is known; ${versions}` : versions,
     ...(fixedIn && { fixedIn }),
     ...(isIntended && { isIntended }),
   };
@@ -117,10 +127,11 @@ function hasTraits({ traits = [] }: Finding, requiredTraits: readonly string[] =
   return requiredTraits.every((trait) => traits.includes(trait));
 }
 
-function hasSymptom(finding: Finding, { kinds, traits, fault }: Symptom): boolean {
+function hasSymptom(finding: Finding, { kinds, traits, signature, fault }: Symptom): boolean {
   return (
     (kinds?.includes(finding.kind) ?? finding.kind !== 'hang') &&
     hasTraits(finding, traits) &&
+    (signature === undefined || finding.signature === signature) &&
     !hasTraits(finding, [INCIDENTAL]) &&
     (fault === undefined || `${finding.fault?.name} `.startsWith(`${fault} `))
   );
@@ -134,6 +145,7 @@ function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): C
   const { id, panics = [], crashTriggers = [] } = issue;
   const symptoms = symptomsOf(issue, checkId);
   const { crash, counts, traits: own = [] } = finding;
+  if (issue.trait !== undefined && own.includes(issue.trait)) return { id };
   // A plan that the deadline left unshrunk may have the traits by chance.
   const isUnshrunk = counts?.['replays'] === 0;
   if (crash === undefined) {

@@ -10,6 +10,7 @@ export interface Symptom {
   /** The kinds of finding that match. Default: all except `hang`, which has many causes. */
   readonly kinds?: readonly string[];
   readonly traits?: readonly string[];
+  readonly signature?: string;
   /** The kind of fault that must precede the failure, on any member: `kill`, `pause`. */
   readonly fault?: string;
   /** Set if other defects have the same symptom; a report then only suggests this issue. */
@@ -29,15 +30,17 @@ export interface Panic {
 }
 
 export interface UpstreamIssue {
-  /** `owner/repository#number`, or the id of a security advisory of etcd. */
+  /** `owner/repository#number`, the id of a security advisory, or `etcd:NAME` if unreported. */
   readonly id: string;
-  /** The id that earlier versions reported, which is that of a backport. It remains valid. */
+  /** The id that earlier versions reported, such as that of a backport. It remains valid. */
   readonly formerId?: string;
   readonly title: string;
   /** Set if the defect is known to be more severe than the failures by which it is found. */
   readonly category?: Category;
   /** The checks that detect the defect. A string is short for `{ check: id }`. */
   readonly checks: readonly (string | Symptom)[];
+  /** A trait that identifies the defect, whichever check was running. */
+  readonly trait?: string;
   readonly panics?: readonly Panic[];
   /** The traits of the requests that cause the crash, whatever a release prints for it. */
   readonly crashTriggers?: readonly (readonly string[])[];
@@ -70,6 +73,10 @@ export const UPSTREAM_CHECKED_ON = '2026-12-26';
 export function newestReleaseOf(version: string): string {
   const line = releaseLineOf(version);
   return newestReleases.find((release) => releaseLineOf(release) === line) ?? version;
+}
+
+export function isUnreported({ id }: UpstreamIssue): boolean {
+  return id.startsWith('etcd:');
 }
 
 export function releaseLineOf(version: string): string {

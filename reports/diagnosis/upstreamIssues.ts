@@ -1,11 +1,12 @@
 /**
- * Defects that a store's maintainers already know about. Reports, `advise` and
- * docs/reference/known-defects.md all come from this list.
+ * Defects that a store's maintainers already know about, and unreported ones that a finding can
+ * identify. Reports, `advise` and docs/reference/known-defects.md all come from this list.
  *
  * The versions come from etcd's CHANGELOGs. For issues without a CHANGELOG entry (#9921, #13119,
  * #13554, #22376 and #22386) and for those that only `explore` finds, they come from the
  * source code of the releases.
  */
+import { FIRST_WITHOUT_PREVIOUS } from '../../models/rules/missingPrevious';
 import { accessIssues } from './accessIssues';
 import { generatedSymptoms } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
@@ -361,6 +362,36 @@ const issues: readonly UpstreamIssue[] = [
     title: 'A member serves a wrong value after a bit has flipped in its database file',
     checks: [{ check: 'corrupted-files', kinds: ['invented'] }],
     trigger: 'fault',
+    fixedIn: [],
+  },
+  {
+    id: 'etcd-io/etcd#12578',
+    title: 'A single member never serves after a crash during its first start',
+    checks: [{ check: 'crash-points', kinds: ['hang'], traits: ['first-start'] }],
+    deployment: { memberCount: 1 },
+    trigger: 'fault',
+    isSentByKubernetes: true,
+    fixedIn: [],
+  },
+  {
+    // The change is merged for 3.8.0, which is not released.
+    id: 'etcd-io/etcd#22327',
+    title: 'Responses of the Maintenance service, such as to a defragmentation, lack a header',
+    checks: [],
+    trigger: 'administrator',
+    isSentByKubernetes: false,
+    fixedIn: [],
+  },
+  {
+    id: 'etcd:first-events-without-prev-kv',
+    title: 'The first events of a new watch can lack their previous values, without any fault',
+    checks: ['watch-prev-kv', 'kubernetes-events', 'generated-cases'].map((check) => ({
+      check,
+      traits: [FIRST_WITHOUT_PREVIOUS],
+    })),
+    trait: FIRST_WITHOUT_PREVIOUS,
+    trigger: 'client',
+    isSentByKubernetes: true,
     fixedIn: [],
   },
   ...leaseIssues,

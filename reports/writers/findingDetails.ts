@@ -20,7 +20,7 @@ export function findingMarkup(cause: RootCause, rows?: Readonly<Record<string, C
   const [issue, href] = [tag('a', upstream?.id, { href: upstream?.url }), vulnerability?.policyUrl];
   const all = Object.entries({
     ...details,
-    ...(upstream && { upstream: html`${issue}, ${upstreamDetails(upstream)}` }),
+    ...(upstream?.url && { upstream: html`${issue}, ${upstreamDetails(upstream)}` }),
     ...(href && { security: tag('a', details['security'], { href }) }),
     ...rows,
     reproduce: again && copyable(pastable(again), 'the command'),

@@ -81,7 +81,7 @@ function checkRow(property: PropertyResult): Piece {
 }
 
 export function detailLine({ upstream }: RootCause, [label, text]: Detail): string {
-  return label === 'upstream' && upstream !== undefined
+  return label === 'upstream' && upstream?.url !== undefined
     ? `- **${label}**: [${upstream.id}](${upstream.url}), ${upstreamDetails(upstream)}`
     : `- **${label}**: ${escapeMarkdown(truncate(text, REASON_LENGTH_MAX))}`;
 }

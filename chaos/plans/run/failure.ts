@@ -28,7 +28,7 @@ export interface Failure {
   /** What should have made the store reject a request that it served. */
   readonly ignored?: RejectionGround;
   readonly crash?: Crash;
-  /** Tags that a situation adds to its finding. */
+  /** Tags for the finding, which distinguish defects with the same symptom. */
   readonly traits?: readonly string[];
   /** If a member exited as the plan allows, but in a wrong way: a text in its log. */
   readonly logText?: string;

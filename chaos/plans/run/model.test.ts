@@ -225,6 +225,22 @@ it.each<[string | undefined, Partial<Watch>]>([
   expect(failureOfWatch(watch, model)?.symptom).toBe(symptom);
 });
 
+it('a watch fails with a trait of its own if only its first events lack previous values', () => {
+  const { model } = modelAfter([2, 3, 4].map((revision): Row => [put, served(revision)]));
+  const third = { type: 'put', kv: pair('1', 4, 3, 2) } as const;
+  const failureWith = (...events: Watch['events']) => {
+    const request = { f: 'watch', key: 'a', value: { prevKv: true } };
+    const watch = { request, stream: {}, start: 2, events, marks: [] } as unknown as Watch;
+    return failureOfWatch(watch, model);
+  };
+  expect(failureWith(one!, two!, { ...third, prevKv: two!.kv })).toMatchObject({
+    symptom: 'watch:previous',
+    traits: ['only the first events lack prev_kv'],
+  });
+  expect(failureWith(one!, second, third)?.traits).toEqual([]);
+  expect(failureWith(one!, two!, third)?.traits).toEqual([]);
+});
+
 it('a transaction may be rejected for its size only if that is near the limit', () => {
   const txn = op.txn({ success: [put, ...Array.from({ length: 120 }, () => get)] });
   const symptomAt = (bytes: number) =>

@@ -352,8 +352,8 @@ class Case {
     const results = judgeRules(this.recorder.history(), { findsCauses: false });
     for (const { check, rule, violation } of results) {
       if (violation === undefined) continue;
-      const { kind = check, message: actual, expected = check.title } = violation;
-      const failure = { kind, symptom: `rule:${rule}`, actual, expected } as const;
+      const { kind = check, message: actual, expected = check.title, traits = [] } = violation;
+      const failure = { kind, symptom: `rule:${rule}`, actual, expected, traits } as const;
       if (this.isKnown(failure)) continue;
       this.scene.lines.push(...counterexampleOf(violation, '').lines);
       throw new CaseFailure(failure);

@@ -2,6 +2,7 @@
 import { findingKinds } from '../../../models';
 import { describeKv, quoted } from '../../../models/etcd/etcdDescribe';
 import type { NaiveModel, OracleEvent } from '../../../models/oracle/naiveModel';
+import { traitsOfMissingPrevious } from '../../../models/rules/missingPrevious';
 import { counted } from '../../../src/basics/words';
 import { covers, type EtcdKeyValue } from '../../../src/history';
 import { reasonIn } from '../../../src/client';
@@ -161,12 +162,12 @@ class Comparison {
       const [actual = 'missing', expected = 'missing'] = [event.prevKv, before].map(
         (pair) => pair && withoutPadding(this.describe(pair)),
       );
-      if (actual !== expected)
-        return this.failed(
-          'previous',
-          `the value before ${this.list([event])} is ${actual}`,
-          expected,
-        );
+      if (actual === expected) continue;
+      const text = `the value before ${this.list([event])} is ${actual}`;
+      const changes = got.filter((_, j) => this.due[j]!.prevKv !== undefined);
+      const hasPrevious = changes.map(({ prevKv }) => prevKv !== undefined);
+      const traits = event.prevKv === undefined ? traitsOfMissingPrevious(hasPrevious) : [];
+      return { ...this.failed('previous', text, expected), traits };
     }
     return undefined;
   }

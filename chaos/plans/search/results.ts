@@ -112,6 +112,7 @@ export function detailsOf(defect: Defect): FindingDetails {
     traits: [
       ...new Set([
         phraseOf(symptom),
+        ...(failure.traits ?? []),
         ...(hasTraits ? traitsOf(defect) : []),
         ...(defect.distinction ? [INCIDENTAL] : []),
       ]),

@@ -15,6 +15,7 @@ import {
   type WatchLog,
   type WatchResponse,
 } from '../../../src/history';
+import { traitsOfWatchLog } from '../missingPrevious';
 import { defineRule, excusedIfLive, ruleResult, type RuleResult, type Violation } from '../rule';
 import type { RuleInput } from '../subject';
 import { absentFrom, eventName, eventsOf } from '../watchExpectations';
@@ -58,6 +59,7 @@ interface Problem {
   readonly responses: number;
   /** The kind of finding. Default: that of the violated rule. */
   readonly kind?: FindingKind;
+  readonly traits?: readonly string[];
   readonly operations?: readonly Operation[];
   /** Lines that show what other watches received. */
   readonly lines?: readonly string[];
@@ -95,10 +97,15 @@ function firstProblem(logs: readonly WatchLog[], check: WatchTest): Violation | 
   for (const log of logs) {
     const problem = check(log);
     if (problem === undefined) continue;
-    const { why, responses, kind, operations = [], lines = [] } = problem;
+    const { why, responses, kind, traits, operations = [], lines = [] } = problem;
     const shown = { ...log, responses: log.responses.slice(0, responses) };
     const violation = blameWatch(`${watchName(log)} ${why}`, shown, ...operations);
-    return { ...violation, kind, lines: [...violation.lines!, ...lines] };
+    return {
+      ...violation,
+      kind,
+      ...(traits && { traits }),
+      lines: [...violation.lines!, ...lines],
+    };
   }
   return undefined;
 }
@@ -217,12 +224,12 @@ function findOldProgress({ responses }: WatchLog): Problem | undefined {
 }
 
 function checkPrevValues(
-  { request, responses }: WatchLog,
+  log: WatchLog,
   ledger: ObjectLedger,
   compactedBefore: (time: number) => number,
 ): Problem | undefined {
-  if (request.prevKv !== true) return undefined;
-  for (const [i, { events, time = 0 }] of responses.entries()) {
+  if (log.request.prevKv !== true) return undefined;
+  for (const [i, { events, time = 0 }] of log.responses.entries()) {
     for (const event of events) {
       // A store reads an event's previous value at send time, when it may already be compacted.
       if (compactedBefore(time) >= event.rev) continue;
@@ -234,6 +241,7 @@ function checkPrevValues(
         why: `shows ${eventName(event)} ${why}`,
         responses: i + 1,
         kind,
+        ...(!event.isCreate && !event.prev && { traits: traitsOfWatchLog(log) }),
         ...proofOf(before),
       };
     }

@@ -93,7 +93,8 @@ export function builtInCheckIds(): readonly string[] {
     'chaos/plans/ledger/sweeps.ts',
   );
   const checks = [...historyChecks(), ...memberChecks(), ...requestChecks(), ...searches];
-  return [...checks.map(({ id }) => id), ...situations.map(({ name }) => name)];
+  // The rows of the conformance table share the check `api/behaviours`.
+  return [...checks.map(({ id }) => id), 'behaviours', ...situations.map(({ name }) => name)];
 }
 
 function workloadBlocks(): readonly string[] {
