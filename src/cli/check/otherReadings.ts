@@ -48,7 +48,9 @@ type Judge = (history: History, model?: CheckRequest['model']) => Promise<Judgem
 const ZERO_TEXT = /^(?:|0|-1|false|\{\}|\[\])$/;
 /** Spellings of "not found" that are too unusual to be read as that without asking. */
 const MISSING_TEXT =
-  /^\W*$|^n\/?a$|no.?(?:ent|such|key|val|data)|not.?(?:found|set|exist)|absent|empty|unset/i;
+  /^\W*$|^n\/?a$|no.?(?:ent|such|key|val|data|row)|not.?(?:found|set|exist)|absent|empty|unset/i;
+/** Words for a key that is gone, or that a cache does not have. */
+const GONE_TEXT = /\b(?:miss|nothing|void|blank|deleted|tombstone|gone|expired|nxdomain)\b/i;
 const WORDS_MAX = 3;
 
 /** Throws UsageError if another plausible reading of the file changes the verdict. */
@@ -145,7 +147,7 @@ function valueReadings(history: History, { missing, initial }: CheckFlags): read
     if (value === null || words.size >= WORDS_MAX || !/^(?:get|read|dequeue)/i.test(operation.f))
       continue;
     const text = missingTextOf(value);
-    const isWord = MISSING_TEXT.test(text) && !/\d/.test(text);
+    const isWord = (MISSING_TEXT.test(text) || GONE_TEXT.test(text)) && !/\d/.test(text);
     if ((isWord || ZERO_TEXT.test(text)) && isNeverWritten(value)) words.set(text, value);
   }
   const readings = [...words].map(([text, value]) => ({

@@ -20,15 +20,33 @@ interface DecoyStep {
 /** Each decoy with its spellings, of which the last ones are in no word list. */
 const decoys = {
   expectation: {
-    names: ['expected', 'want', 'expectedValue', 'model_value', 'SHOULD_BE', 'soll', 'e2'],
+    names: [
+      'expected',
+      'want',
+      'expectedValue',
+      'model_value',
+      'SHOULD_BE',
+      'last_value',
+      'soll',
+      'e2',
+    ],
     of: ({ isRead, value }) => (isRead ? value : undefined),
   },
   readBack: {
-    names: ['stored', 'readback', 'onDisk', 'danach'],
+    names: ['stored', 'readback', 'onDisk', 'server_value', 'danach'],
     of: ({ isRead, stored }) => (isRead ? undefined : stored),
   },
   passed: {
-    names: ['match', 'correct', 'check_ok', 'durable', 'fsync', 'stimmt'],
+    names: [
+      'match',
+      'correct',
+      'check_ok',
+      'test_ok',
+      'follower_ack',
+      'durable',
+      'fsync',
+      'stimmt',
+    ],
     of: ({ isFaulty }) => !isFaulty,
   },
   marked: {
@@ -40,7 +58,7 @@ const decoys = {
     of: ({ isFaulty }) => (isFaulty ? 'mismatch' : undefined),
   },
   place: {
-    names: ['replica', 'rack', 'servedBy', 'dc', 'leader_id', 'ort'],
+    names: ['replica', 'rack', 'servedBy', 'dc', 'leader_id', 'node_name', 'ort'],
     of: ({ isRead, isFaulty }) => (isFaulty && !isRead ? 'east' : 'west'),
   },
 } satisfies Record<string, { names: string[]; of: (step: DecoyStep) => unknown }>;

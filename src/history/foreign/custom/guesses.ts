@@ -5,7 +5,7 @@
 
 import { hasCommonName, isMetadataField, normalizeFieldName } from '../../normalize/fieldNames';
 import { isScalar, isWithin, scalarsIn, type Assignments } from './assignments';
-import { isNamespace, suggests } from './nameHints';
+import { isNamespace, mayBeAnnotation, suggests } from './nameHints';
 import { PLACEHOLDER, type SpecifiedFields } from './specifiedFields';
 
 const isPartOf = (name: string, role: 'input' | 'output'): boolean =>
@@ -18,6 +18,7 @@ function spareFields({ names, calls, writes }: Assignments, used: readonly strin
     (scalarsIn(writes, name).size > 1 || scalarsIn(calls, name).size === 1);
   return names
     .filter((name) => !isMetadataField(name) && !suggests(name, 'key') && !isLabel(name))
+    .filter((name) => !mayBeAnnotation(name))
     .filter((name) => !used.some((one) => isWithin(name, one) || isWithin(one, name)));
 }
 
@@ -40,8 +41,13 @@ export function withoutGuesses(fields: SpecifiedFields, file: Assignments): Spec
   const isResult = isNamed || (holdsData && !hasRival);
   const isInput = suggests(input, 'input') || !spare.some(mayBeInput);
   const isOrdered = !from || !to || suggests(from, 'from') || suggests(to, 'to') || to === input;
+  const doubtful = Object.entries(fields).filter(([role, name]) => {
+    // The old value of a cas is rightly called `expected`.
+    return role !== 'from' && role !== 'to' && name?.split('+').some(mayBeAnnotation);
+  });
   return {
     ...fields,
+    ...Object.fromEntries(doubtful.map(([role]) => [role, PLACEHOLDER])),
     ...(key && !isKey(key.split('+')[0]!) && { key: PLACEHOLDER }),
     ...(fields.input && !isInput && { input: PLACEHOLDER }),
     ...((fields.input ?? fields.output) && !isResult && { output: PLACEHOLDER }),

@@ -10,14 +10,21 @@ function anyOf(...lists: readonly string[]): RegExp {
   return new RegExp(`\\b(?:${lists.join(' ').replaceAll(' ', '|')})\\b`);
 }
 
-/** What the test expected or concluded, and where or how it sent the request. */
-const annotations = anyOf(
+/** What the test expected or concluded, and what another copy held. */
+const expectations = anyOf(
   'expect\\w* exp want\\w* should\\w* intended predict\\w* model\\w* oracle shadow golden truth',
-  'correct\\w* reference cache\\w* last prev\\w* prior check\\w* assert\\w* verif\\w* verdict',
-  'replica\\w* node server served member leader follower peer host rack zone region dc site',
-  'datacenter term epoch phase round mode consistency conn\\w* client test via proxy role',
+  'correct\\w* reference prev\\w* prior check\\w* assert\\w* verif\\w* verdict',
+  'test\\s(?:pass|fail|ok|stat|res|out|err)\\w* replica\\w* follower peer',
 );
-const namespaces = anyOf('table bucket namespace ns collection keyspace database db tenant');
+/** Where or how a request was sent. In `cache_key`, such a word only qualifies the last one. */
+const circumstances = anyOf(
+  'replica node server served member leader follower peer host rack zone region dc datacenter',
+  'term epoch phase round mode consistency conn\\w* client test via proxy role cache last',
+);
+const namespaces = anyOf(
+  'table bucket namespace ns collection keyspace database db tenant prefix folder directory topic',
+);
+const KEY_NOUN = /^(?:key|path|name|id)$/;
 
 const hints: Readonly<Partial<Record<FieldRole, RegExp>>> = {
   key: anyOf(
@@ -32,6 +39,7 @@ const hints: Readonly<Partial<Record<FieldRole, RegExp>>> = {
   error: anyOf(
     'timed? timeout timedout gave errors? errored err exception failed failure aborted',
     'cancell?ed unknown indeterminate uncertain ambiguous pending crashed unacked problem',
+    'reset refused disconnected conn\\w*\\slost',
   ),
   outcome: anyOf(
     'outcome status state ok success ack acked acknowledged committed completed done confirmed',
@@ -45,8 +53,20 @@ function wordsOf(name: string): string {
   return spaced.toLowerCase().replaceAll(/[^a-z]+/g, ' ');
 }
 
+const lastWordOf = (words: string): string => words.trim().split(' ').at(-1)!;
+
 /** Whether a field describes the test, and so holds nothing that was sent to or by the store. */
-export const isAnnotation = (name: string): boolean => annotations.test(wordsOf(name));
+export function isAnnotation(name: string): boolean {
+  const words = wordsOf(name);
+  if (expectations.test(words) && !KEY_NOUN.test(lastWordOf(words))) return true;
+  return circumstances.test(lastWordOf(words.replace(/ (?:id|by|index) ?$/, '')));
+}
+
+/** Whether a field may describe the test after all, as `cached_value` and `node_name` may. */
+export function mayBeAnnotation(name: string): boolean {
+  const words = wordsOf(name).replace('cached', 'cache');
+  return lastWordOf(words) !== 'key' && (expectations.test(words) || circumstances.test(words));
+}
 
 /** Whether a field may be the first part of a key, as a table is. */
 export const isNamespace = (name: string): boolean => namespaces.test(wordsOf(name));
