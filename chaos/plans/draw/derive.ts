@@ -11,7 +11,7 @@ import { without } from '../format/shapes';
 import { plans, type Scope } from './drawPlan';
 
 /** A larger plan would cost as much as several cases. */
-const workMax = { requests: 150, 'other clients': 0, 'ms of waiting': 2_000 } as const;
+const workMax = { requests: 150, 'ms of waiting': 2_000 } as const;
 /** These steps need a tool or a second version. */
 const unusualSteps: readonly Step['f'][] = ['force', 'restore', 'upgrade', 'lock', 'campaign'];
 /** These steps expect a state that the drawn ones may change. */
@@ -25,12 +25,18 @@ function isBeyondModel(step: Step): boolean {
   return unusualSteps.includes(step.f) || (isRequest(step) && step.expect === 'either');
 }
 
+/** Among drawn faults, a request may well wait until its deadline. */
+function isCostly(step: Step): boolean {
+  return isRequest(step) && ('clients' in step || (step.cancelMs ?? 0) > workMax['ms of waiting']);
+}
+
 function isUsable(plan: Plan): boolean {
   const work = workOf(plan);
   const isSmall = Object.entries(workMax).every(
     ([name, max]) => work[name as keyof typeof workMax]! <= max,
   );
-  return isSmall && plan.cluster.ledger === undefined && !plan.steps.some(isBeyondModel);
+  const isUnfit = (step: Step): boolean => isCostly(step) || isBeyondModel(step);
+  return isSmall && plan.cluster.ledger === undefined && !plan.steps.some(isUnfit);
 }
 
 /** Mixes the steps of a saved plan, or of one of these, with those of a drawn one. */

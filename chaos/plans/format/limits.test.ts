@@ -26,12 +26,29 @@ it.each<[string, string]>([
   ['the plan expands to', textOf([growing([growing([growing([op.put('a', '{}')])])])])],
   ['1000000 requests', textOf([{ ...put, times: 1_000, clients: 1_000 }])],
   ['20000000 requests', textOf([{ f: 'scan', value: { times: 2e7 } }])],
-  ['2000 other clients', textOf(copies(2, { ...put, clients: 1_000 }))],
   ['bytes to send', textOf([{ ...put, padding: 1e6, times: 1_000 }])],
   ['1000000 ms of waiting', textOf([repeat(1_000, [{ f: 'wait', ms: 1_000 }])])],
   ['1001 flags', textOf([], { cluster: { members: 1, flags: copies(1_001, '--a') } })],
 ])('a plan is refused before it is expanded: %s', (message, text) => {
   expect(() => parsePlan(text)).toThrow(message);
+});
+
+it.each([{ cancelMs: 30_000 }, { clients: 50 }])(
+  'requests with %j do not add up to a limit',
+  (how) => {
+    expect(parsePlan(textOf([repeat(100, [{ ...put, ...how }])])).plan.steps).toHaveLength(100);
+  },
+);
+
+it('CRUCIBLE_PLAN_SCALE admits a larger plan', () => {
+  const text = textOf([{ f: 'wait', ms: 1_000_000 }]);
+  expect(() => parsePlan(text)).toThrow('CRUCIBLE_PLAN_SCALE');
+  const environment = jest.replaceProperty(process, 'env', { CRUCIBLE_PLAN_SCALE: '2' });
+  try {
+    expect(parsePlan(text).plan.steps).toHaveLength(1);
+  } finally {
+    environment.restore();
+  }
 });
 
 it('a plan may have as many steps as the limit, besides its notes', () => {

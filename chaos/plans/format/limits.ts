@@ -12,7 +12,6 @@ export const planLimits = {
   characters: 64 * MIB,
   flags: 1_000,
   requests: 100_000,
-  'other clients': 1_000,
   'bytes to send': 256 * MIB,
   'ms of waiting': 600_000,
 };
@@ -21,9 +20,15 @@ export type Amounts = Readonly<Partial<Record<keyof typeof planLimits, number>>>
 
 /** @throws Error with the first amount that is too large, and its limit. */
 export function assertWithinLimits(amounts: Amounts, subject = 'the plan has'): void {
-  for (const [name, limit] of Object.entries(planLimits)) {
+  const scale = Math.max(1, Number(process.env['CRUCIBLE_PLAN_SCALE']) || 1);
+  for (const [name, usualLimit] of Object.entries(planLimits)) {
+    // Deeper nesting would overflow the stack.
+    const isFixed = name === 'levels of nesting';
+    const limit = isFixed ? usualLimit : Math.floor(scale * usualLimit);
     const amount = amounts[name as keyof Amounts] ?? 0;
-    if (amount > limit) throw new Error(`${subject} ${amount} ${name}; the limit is ${limit}`);
+    if (amount <= limit) continue;
+    const advice = isFixed ? '' : ' (CRUCIBLE_PLAN_SCALE multiplies it)';
+    throw new Error(`${subject} ${amount} ${name}; the limit is ${limit}${advice}`);
   }
 }
 
@@ -56,10 +61,10 @@ export function workOf({ cluster, steps }: Plan): Amounts {
     requests:
       total((step) => (step.f === 'scan' ? step.value.times : 1)) +
       sum(steps.map((step) => (step.f === 'manyLeases' ? step.count : 0))),
-    'other clients': sum(requests.map(({ clients = 0 }) => clients)),
     'bytes to send':
       total((step) => JSON.stringify(step, encode).length + (step.padding ?? 0)) +
       sum(steps.flatMap((step) => (step.f === 'diverge' ? step.valueSizes : []))),
-    'ms of waiting': sum(waits) + sum(requests.map(({ cancelMs = 0 }) => cancelMs)),
+    // `cancelMs` is only a deadline, which a request to a healthy store does not reach.
+    'ms of waiting': sum(waits),
   };
 }

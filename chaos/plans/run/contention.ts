@@ -17,9 +17,13 @@ import { Watches } from './watches';
 
 /** How long a client waits after a request that got no response. */
 const RETRY_MS = 100;
+/** Each client has a connection of its own, so further clients wait for earlier ones to end. */
+const CLIENTS_AT_ONCE_MAX = 1_000;
 
 export class Contention implements AsyncDisposable {
   private readonly clients = new Set<Promise<unknown>>();
+  /** The clients that have been started last, oldest first. */
+  private readonly latest: Promise<unknown>[] = [];
   /** The first result of each read at each revision. */
   private readonly results = new Map<string, string>();
   private phase: 'running' | 'finishing' | 'ended' = 'running';
@@ -36,10 +40,13 @@ export class Contention implements AsyncDisposable {
 
   start(addressed: Addressed): void {
     for (let i = 0; i < addressed.step.clients!; i++) {
-      const client: Promise<unknown> = this.repeat(addressed)
+      const earlier = this.latest.length < CLIENTS_AT_ONCE_MAX ? undefined : this.latest.shift();
+      const work = earlier?.then(() => this.repeat(addressed)) ?? this.repeat(addressed);
+      const client: Promise<unknown> = work
         .catch((error: Error) => (this.error ??= error))
         .finally(() => this.clients.delete(client));
       this.clients.add(client);
+      this.latest.push(client);
     }
   }
 

@@ -28,6 +28,7 @@ const environmentVariables: Readonly<Record<string, string>> = {
   ETCDCTL_ENDPOINTS: 'Never selects a target; it only appears in hints.',
   CRUCIBLE_REDIS: 'Default of `--redis`.',
   CRUCIBLE_LOG_MIB: 'Size limit for the log of each process that a run starts. Default 32.',
+  CRUCIBLE_PLAN_SCALE: 'Multiplies the limits on the size of a plan. Default 1.',
   NO_COLOR: 'Turns colours off.',
   DOCKER_HOST: 'The Docker Engine for containers.',
   'GITHUB_SERVER_URL GITHUB_REPOSITORY GITHUB_RUN_ID CI_JOB_URL': 'Default of `--report-url`.',
