@@ -91,6 +91,7 @@ describe('generated plans', () => {
     const mostOperations = (parts: object): number =>
       Math.max(...sample({ isAimed: true, ...parts }).map(({ operations }) => operations.length));
     expect(mostOperations({})).toBe(12);
+    expect(mostOperations({ operations: 1 })).toBe(1);
     expect(mostOperations({ burst: 32 })).toBeGreaterThan(32);
   });
 });

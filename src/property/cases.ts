@@ -170,6 +170,8 @@ export class CaseRunner<State> {
     const missingEvidence =
       evidence.missingEvidence ?? (hasGeneratedPlans ? evidence.shortfall : undefined);
     if (missingEvidence !== undefined) throw new NoEvidence(missingEvidence);
+    if (hasGeneratedPlans && evidence.untestedFault !== undefined)
+      console.warn(`linearizable(): ${evidence.untestedFault}`);
   }
 
   private async yieldToTest(): Promise<void> {

@@ -58,7 +58,8 @@ async function search<State>(cases: CaseRunner<State>): Promise<void> {
     await (sweep ? trySweep(cases, sweep) : tryPlans(cases, { numRuns: numRuns - replays }));
     const runsMax = runsForEvidence[isDeterministic ? 'virtual' : 'real'];
     for (let runs = numRuns; runs < runsMax && performance.now() < endMs; runs++) {
-      if (evidence.shortfall === undefined || evidence.neverSucceeded.length > 0) break;
+      const gap = evidence.shortfall ?? evidence.untestedFault;
+      if (gap === undefined || evidence.neverSucceeded.length > 0) break;
       await tryPlans(cases, { numRuns: 1, path: String(runs - replays) });
     }
     if (isDeterministic && evidence.needsCalmRuns)

@@ -142,6 +142,17 @@ describe('a property test with a single run', () => {
     await expect(linearizable({ ...lossy, path: failure.path })).rejects.toThrow(PropertyFailure);
   });
 
+  it('only warns if no write from before a fault happened to be read after it', async () => {
+    const warn = jest.spyOn(console, 'warn').mockReturnValue();
+    // The fault ends all service, so no read can follow it.
+    const freeze = (store: ReturnType<typeof start>) => {
+      store.get = () => new Promise(() => {}) as never;
+    };
+    await linearizable({ ...short, faults: { freeze } });
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('before the fault "freeze"'));
+    warn.mockRestore();
+  });
+
   it.each<[string, object]>([
     ['the fault "lost" never fired', { faults: { lost: true } }],
     ['"get" never succeeded', { start: () => ({ ...start(), get: () => new Promise(() => {}) }) }],

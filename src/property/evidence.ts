@@ -59,6 +59,8 @@ const ATTEMPTS_MAX = 10;
 const SUSPECT_UNKNOWN_SHARE = 1 / 3;
 /** Number of operations without faults that give a reliable share of unknown outcomes. */
 const CALM_OPERATIONS_WANTED = 200;
+const READ_ADVICE =
+  'Add a read of the written keys to "operations", use fewer keys, or raise numRuns';
 
 export class RunEvidence {
   runs = 0;
@@ -227,14 +229,17 @@ export class RunEvidence {
       ([name, { fired, failed }]) => fired <= failed && this.expected.faults.includes(name),
     );
     if (idle !== undefined) return `the fault "${idle[0]}" never fired in ${runs}`;
-    if (!this.hasWrite) return undefined;
-    const advice =
-      'Add a read of the written keys to "operations", use fewer keys, or raise numRuns';
-    if (!this.hasReadOfWrite) return `no write was read in ${runs}. ${advice}`;
+    if (!this.hasWrite || this.hasReadOfWrite) return undefined;
+    return `no write was read in ${runs}. ${READ_ADVICE}`;
+  }
+
+  /** Describes a fault that may have gone untested. Correct tests miss one by chance, too. */
+  get untestedFault(): string | undefined {
     const unread = this.expected.faults.find((name) => !this.survivedFaults.has(name));
-    return (
-      unread && `no write from before the fault "${unread}" was read after it in ${runs}. ${advice}`
-    );
+    if (!this.hasWrite || unread === undefined) return undefined;
+    const runs = counted(this.runs, 'run');
+    const problem = `no write from before the fault "${unread}" was read after it`;
+    return `${problem} in ${runs}. ${READ_ADVICE}`;
   }
 
   private get unknownOutcomesError(): string | undefined {

@@ -50,6 +50,7 @@ interface StoreKind<Store> {
   readonly onLongRun?: OnLongRun | undefined;
   readonly routines?: readonly string[];
   readonly sentinel?: PlanParts['sentinel'];
+  readonly hasGoroutines?: boolean;
   /** Custom faults that the test did not ask for, so that a short run may miss them. */
   readonly optionalFaults?: readonly string[];
 }
@@ -172,7 +173,7 @@ export function propertyOf<State, Store>(
     eventuallyMs: options.eventuallyMs ?? 10_000,
     eventsMax: options.eventsMax ?? 100_000,
   };
-  const { nodes, routines = [], sentinel } = kind;
+  const { nodes, routines = [], sentinel, hasGoroutines } = kind;
   const inOrder: PlanRunOptions<Store> = { ...runOptions, links: 'one link' };
   return {
     ...property,
@@ -184,6 +185,7 @@ export function propertyOf<State, Store>(
       nodes,
       routines,
       sentinel,
+      hasGoroutines,
       hasOutages,
       isAimed: nodes > 0,
       isVirtual: true,

@@ -28,6 +28,8 @@ export interface PlanParts extends PlanSizes {
   readonly sentinel?: Pick<PlannedOperation, 'f' | 'argument'> | undefined;
   /** Whether some plans aim their steps at events. */
   readonly isAimed?: boolean;
+  /** Whether the fault `stall` holds a goroutine, and is not a test's own of that name. */
+  readonly hasGoroutines?: boolean | undefined;
   /** Whether some plans end in an outage, for the failover check. */
   readonly hasOutages?: boolean;
 }
@@ -115,9 +117,11 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     if (parts.sentinel && this.faultNames.includes('tornWrites')) this.focuses.push('races');
     if (leaderFaults.every((name) => this.faultNames.includes(name)))
       this.focuses.push('first election');
-    if (parts.isAimed === true && parts.faults > 0 && eventsOf(this.faultNames).length > 0)
+    // An aimed plan has an operation before its event, and one after it.
+    const canAim = parts.isAimed === true && parts.faults > 0 && parts.operations > 1;
+    if (canAim && eventsOf(this.faultNames).length > 0)
       this.focuses.push('events', 'events', 'events', 'events');
-    if (parts.isAimed === true && this.faultNames.includes('stall'))
+    if (parts.hasGoroutines === true && this.faultNames.includes('stall'))
       this.focuses.push('stalls', 'stalls');
     if ((parts.burst ?? 0) > 0) this.focuses.push('burst');
   }

@@ -202,6 +202,7 @@ export function goProperty(
     routines: profile.accepts.filter((type) => options.faults?.[type] !== false),
     optionalFaults: options.faults?.['stall'] === true ? [] : ['stall'],
     sentinel: { f: 'write', argument: '3' },
+    hasGoroutines: true,
     onLongRun,
     search: { ...search, isMeasured: true, ignoresHistories: !checks.linearizable },
   }) as PropertyUnderTest<unknown>;
