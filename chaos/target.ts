@@ -287,7 +287,10 @@ export interface RunningCluster extends AsyncDisposable {
   log(name: string): string | undefined;
   /** Kills the process immediately (SIGKILL). */
   kill(name: string): Promise<void>;
-  /** Stops the process gracefully and waits for it to exit. After `limitMs`, it is killed. */
+  /**
+   * Stops the process gracefully and waits for it to exit. After `limitMs`, it is killed. A number
+   * that could be the index of a member is ignored, so that `names.map(cluster.stop)` works.
+   */
   stop(name: string, limitMs?: number): Promise<void>;
   /** Restarts a stopped member with its data. Resolves once the process is running. */
   start(name: string): Promise<void>;

@@ -4,7 +4,7 @@ import { healEverything } from '../faults/healing';
 import { capabilities, type Capability, type RunningCluster } from '../target';
 import { checkOptions } from '../checkOptions';
 import { tryReadFile } from '../targets/systemFiles';
-import { noteFault } from './substance';
+import { noteFault, noteIdleFault } from './substance';
 
 /** The members that a fault targets. There is always at least one. */
 export type Struck = readonly [string, ...string[]];
@@ -22,28 +22,27 @@ export interface OwnFault {
   readonly heal?: (cluster: RunningCluster, members: Struck) => unknown;
 }
 
-/** The faults whose last injection had no `hasStruck`, and gave no sign of an effect. */
-export const idleFaults = new WeakSet<Fault>();
-
 /** Returns the number of writes that this thread has made; undefined if that is unknown. */
 function writeCount(): string | undefined {
   return /syscw: (\d+)/.exec(tryReadFile('/proc/thread-self/io') ?? '')?.[1];
 }
 
-/** Runs `inject`, and returns whether it used the cluster, wrote or waited for anything. */
-async function showsEffect(cluster: RunningCluster, inject: (cluster: RunningCluster) => unknown) {
-  let hasActed = false;
-  const get = (_: unknown, name: PropertyKey): unknown => {
-    hasActed ||= name !== 'members';
-    const value: unknown = Reflect.get(cluster, name);
-    return typeof value === 'function' ? value.bind(cluster) : value;
-  };
+/**
+ * Runs `inject`, and returns whether it wrote or waited for anything. A call of the cluster may do
+ * neither, so a function that takes the cluster is assumed to use it.
+ */
+async function showsEffect(
+  inject: OwnFault['inject'],
+  cluster: RunningCluster,
+  members: Struck,
+): Promise<boolean> {
+  let hasWaited = false;
   // An `inject` that waits for anything outside this process lets the event loop turn.
-  const immediate = setImmediate(() => (hasActed = true));
+  const immediate = setImmediate(() => (hasWaited = true));
   const before = writeCount();
-  await inject(new Proxy<RunningCluster>(cluster, { get }));
+  await inject(cluster, members);
   clearImmediate(immediate);
-  return hasActed || before === undefined || writeCount() !== before;
+  return inject.length > 0 || hasWaited || before === undefined || writeCount() !== before;
 }
 
 /** Creates a custom fault from `{ name, inject, heal?, aim?, needs?, hasStruck? }`. */
@@ -63,14 +62,14 @@ export function makeFault({ aim = 'random', ...parts }: OwnFault): Fault {
     const names = Object.keys(capabilities).join(', ');
     throw new TypeError(`makeFault: unknown capability "${unknownNeed}"; valid ones: ${names}`);
   }
-  const fault: Fault = fromParts({
+  const fault = fromParts({
     name,
     needs,
     aim,
     colour: '#6b7280',
     inject: async (cluster, members) => {
-      const hasEffect = await showsEffect(cluster, (own) => inject(own, members as Struck));
-      idleFaults[hasEffect || hasStruck ? 'delete' : 'add'](fault);
+      const hasEffect = await showsEffect(inject, cluster, members as Struck);
+      if (!hasEffect && !hasStruck) noteIdleFault(name);
     },
     hasStruck: async (cluster, members) =>
       !hasStruck || Boolean(await hasStruck(cluster, members as Struck)),

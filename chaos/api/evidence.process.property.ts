@@ -2,7 +2,6 @@
  * Breaks a correct chaos test in random ways. The member only runs `sleep`; the store is in this
  * process, and may forget everything whenever the member is down.
  */
-import assert from 'node:assert';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -97,7 +96,19 @@ function workloadOf(cluster: TestCluster, parts: Parts, isLossy: boolean): OwnWo
   };
 }
 
-/** Returns the failure message, or undefined on a pass. */
+/** Returns the failure message, else the warnings, or undefined on a silent pass. */
+async function outcomeOf(test: () => Promise<void>): Promise<string | undefined> {
+  const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+  try {
+    await test();
+    return write.mock.calls.map(([text]) => String(text)).join('') || undefined;
+  } catch (error) {
+    return `failure: ${(error as Error).message}`;
+  } finally {
+    write.mockRestore();
+  }
+}
+
 function runTest(
   changes: Partial<Parts>,
   isLossy: boolean,
@@ -112,26 +123,25 @@ function runTest(
       if (action === 'start')
         clients = cluster.clients(workloadOf(cluster, parts, isLossy), { clients: 4, pauseMs: 1 });
       else if (action === 'work') await clients.acknowledged(50);
-      else if (action === 'expect') expect(action).toBe('expect');
       else if (action === 'check') await assertHolds(clients);
       else if (parts.fault === 'control') await control.kill('m1').then(() => control.start('m1'));
       else await cluster.during(faults[parts.fault](), () => cluster.sleep(30));
     }
   });
-  return test().catch(({ message }: Error) => message);
+  return outcomeOf(test);
 }
 
 describe('a chaos test', () => {
-  it('never passes on a store that loses its data, however it is broken', () => {
+  it('never passes silently on a store that loses its data, however it is broken', () => {
     const entries = Object.entries(choices).map(
       ([name, all]) =>
         [name, fc.oneof(fc.constant(all[0]), fc.constantFrom<unknown>(...all))] as const,
     );
     const broken = fc.record(Object.fromEntries(entries)) as fc.Arbitrary<Parts>;
-    const property = fc.asyncProperty(
-      broken,
-      async (parts) => (await runTest(parts, true)) !== undefined,
-    );
+    const property = fc.asyncProperty(broken, async (parts) => {
+      const expected = parts.order.endsWith('check') ? /^failure/ : /^(?:failure|warning)/;
+      expect(await runTest(parts, true)).toMatch(expected);
+    });
     return fc.assert(property, { numRuns: Number(process.env['PROPERTY_RUNS'] ?? 25) });
   });
 
@@ -172,9 +182,8 @@ describe('a chaos test', () => {
   it.each<[Partial<Parts>, string]>([
     [{ record: 'put' }, 'start work fault'],
     [{ readBack: 'none' }, 'start work check fault'],
-  ])('with %j and "%s" only passes with assertions of its own', async (changes, order) => {
-    expect(await runTest(changes, true, order)).toContain('ownAssertions');
-    expect(await runTest(changes, true, `${order} expect`)).toBeUndefined();
+  ])('with %j and "%s" only gets a warning', async (changes, order) => {
+    expect(await runTest(changes, true, order)).toMatch(/^warning/);
   });
 
   it('does not count the reads of `readBack` as acknowledged operations', () =>
@@ -188,7 +197,7 @@ describe('a chaos test', () => {
       expect(puts()).toBeGreaterThanOrEqual(before + 2);
     })());
 
-  describe('that proves nothing', () => {
+  describe('that may prove nothing', () => {
     const idle = () => makeFault({ name: 'idle', inject: async () => {} });
     const withClients =
       (work: (cluster: TestCluster) => unknown) => async (cluster: TestCluster) => {
@@ -202,10 +211,13 @@ describe('a chaos test', () => {
     const kill = during(() => faults.kill());
 
     it.each<[string, (cluster: TestCluster) => unknown]>([
-      ['"kill all" was never injected', withClients(() => faults.kill('all'))],
-      ['compares no data', (cluster) => kill(cluster).then(() => expect(cluster).toHold())],
+      ['failure: the fault "kill all" was never injected', withClients(() => faults.kill('all'))],
       [
-        'no data was checked',
+        'warning: .*compares no data',
+        (cluster) => kill(cluster).then(() => expect(cluster).toHold()),
+      ],
+      [
+        'warning: .*no data was checked',
         (cluster) => {
           cluster.clients(workloadOf(cluster, correct, false), { loadOnly: true });
           return kill(cluster);
@@ -213,27 +225,21 @@ describe('a chaos test', () => {
       ],
       // Only Linux counts the writes of a thread.
       ...(existsSync('/proc/thread-self/io')
-        ? [['"idle" changed nothing', withClients(during(idle))] as never]
+        ? [['warning: .*"idle" changed nothing', withClients(during(idle))] as never]
         : []),
-    ])('fails with: %s', async (message, body) => {
-      await expect(withCluster(store, body)()).rejects.toThrow(message);
-      await withCluster({ ...store, ownAssertions: true }, body)();
+    ])('ends with %s', async (pattern, body) => {
+      expect(await outcomeOf(withCluster(store, body))).toMatch(new RegExp(`^${pattern}`));
+      expect(await outcomeOf(withCluster({ ...store, ownAssertions: true }, body))).toBeUndefined();
     });
 
     it.each<OwnFault['inject']>([
       (cluster) => cluster.allowExit('m1'),
       () => writeFileSync(join(out, 'flag'), 'on'),
       () => new Promise((resolve) => setTimeout(resolve, 5)),
-    ])('is not one whose custom fault is %s', (inject) =>
-      withCluster(store, withClients(during(() => makeFault({ name: 'own', inject }))))(),
-    );
-
-    it('is not one that uses node:assert', () =>
-      withCluster(store, async (cluster) => {
-        await kill(cluster);
-        await expect(cluster).toHold();
-        assert.equal(cluster.members[0]!.state, 'running');
-      })());
+    ])('is not one whose custom fault is %s', async (inject) => {
+      const body = withClients(during(() => makeFault({ name: 'own', inject })));
+      expect(await outcomeOf(withCluster(store, body))).toBeUndefined();
+    });
   });
 
   const skipReason = fileGateSkipReason();

@@ -1,21 +1,35 @@
 /**
- * A test without assertions of its own must inject the faults that it has, and check some data.
- * Otherwise it would pass on any store.
+ * Notices a test that would pass on any store.
+ *
+ * Invariant: only a fault that was never injected fails a test. Everything else here is a guess,
+ * because a runner does not count every kind of assertion, and so it only gives a warning.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
+
 import { faults as builtInFaults } from '../faults/faults';
 import type { Fault } from '../faults/fault';
 import type { Stage } from '../stage';
 import { faultsOf } from './testedFaults';
 
-export const OWN_ASSERTIONS_ADVICE =
+const OWN_ASSERTIONS_ADVICE =
   'If the test has assertions that its runner does not count, set { ownAssertions: true }.';
 
-const runningTests = new Set<Substance>();
+const currentTest = new AsyncLocalStorage<Substance>();
 
-/** Notes a fault for the test that has made it. With several tests at once, that is unknown. */
+export function warn(message: string): void {
+  process.stderr.write(`warning: ${message}\n`);
+}
+
+/** Notes a fault for the test that has made it. That test may also call `inject` by itself. */
 export function noteFault(fault: Fault): Fault {
-  if (runningTests.size === 1) for (const test of runningTests) test.madeFault ??= fault.name;
-  return fault;
+  const test = currentTest.getStore();
+  if (test === undefined) return fault;
+  test.madeFault ??= fault.name;
+  const inject: Fault['inject'] = (...args) => {
+    test.hasUsedFault = true;
+    return fault.inject(...args);
+  };
+  return { ...fault, inject };
 }
 
 /** Factories for the built-in faults, such as `faults.kill('leader')`. */
@@ -25,6 +39,11 @@ export const faults = Object.fromEntries(
     (...args: never[]) => noteFault(make(...args)),
   ]),
 ) as typeof builtInFaults;
+
+/** Notes a custom fault that was injected without any sign of an effect. */
+export function noteIdleFault(name: string): void {
+  currentTest.getStore()?.idleFaults.push(name);
+}
 
 export class Substance {
   hasOwnAssertions = false;
@@ -37,28 +56,34 @@ export class Substance {
   /** Whether the test waits for a condition of its own, or sweeps work of its own. */
   hasConditions = false;
   madeFault: string | undefined;
-  /** The custom faults that were injected without any sign of an effect. */
+  /** Whether it has tried to inject a fault, even one that the store cannot have. */
+  hasUsedFault = false;
   readonly idleFaults: string[] = [];
 
   /** Runs the body of a test. `count` returns the number of assertions that the runner has seen. */
   async observe(body: () => unknown, count: () => number): Promise<void> {
     const before = count();
-    runningTests.add(this);
     try {
-      await body();
+      await currentTest.run(this, body);
     } finally {
-      runningTests.delete(this);
       this.hasOwnAssertions ||= count() - before > this.matcherCalls;
     }
   }
 
-  /** Says why a pass would prove nothing; undefined if it proves something. */
-  findGap(stage: Stage, hasClients: boolean): string | undefined {
-    const { madeFault, idleFaults, clusterCheck } = this;
-    if (this.hasOwnAssertions) return undefined;
+  /** Throws if the test has made a fault and injected none, and warns of other gaps. */
+  check(stage: Stage, hasClients: boolean): void {
+    if (this.hasOwnAssertions) return;
     const { length: faultCount } = faultsOf(stage);
-    if (faultCount === 0 && madeFault !== undefined)
-      return `the fault "${madeFault}" was never injected. Pass it to cluster.during()`;
+    if (faultCount === 0 && this.madeFault !== undefined && !this.hasUsedFault) {
+      const problem = `the fault "${this.madeFault}" was never injected`;
+      throw new Error(`${problem}. Pass it to cluster.during().\n${OWN_ASSERTIONS_ADVICE}`);
+    }
+    const gap = this.guessGap(stage, faultCount, hasClients);
+    if (gap !== undefined) warn(`the test may prove nothing: ${gap}.\n${OWN_ASSERTIONS_ADVICE}`);
+  }
+
+  private guessGap(stage: Stage, faultCount: number, hasClients: boolean): string | undefined {
+    const { idleFaults, clusterCheck } = this;
     const hasErrors = (): boolean =>
       stage.histories().some(({ history }) => history.operations.some(({ error }) => error));
     if (faultCount > 0 && faultCount === idleFaults.length && !hasErrors()) {

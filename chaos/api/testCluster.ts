@@ -27,7 +27,7 @@ import { BULK_KEY, checkBulkWrites } from './bulkWrites';
 import { assertHolds, registerSubject } from './matcher';
 import { checkOptions, type Schema } from '../checkOptions';
 import { CustomClients } from './customClients';
-import { idleFaults, type Struck } from './customFault';
+import type { Struck } from './customFault';
 import type { ClientsOptions, OwnWorkload } from './ownWorkload';
 import { RequestedSkip } from './skips';
 import { CrashSweep } from './sweep/crashSweep';
@@ -210,14 +210,12 @@ export class TestCluster {
       const example = "during(faults.kill('leader'), () => clients.acknowledged(100))";
       throw new TypeError(`during takes a fault and a function, as in ${example}`);
     }
+    this.state.substance.hasUsedFault = true;
     return this.state.step(`during(${fault.name})`, async () => {
       await this.state.evidence.beforeFault(fault.needs);
       // Wait for an election, or else the fault would hit a random member instead of that role.
       if (fault.aim === 'leader' || fault.aim === 'follower') await this.stage[fault.aim]();
-      return this.stage.during(this.asNestable(fault), (members) => {
-        if (idleFaults.has(fault)) this.state.substance.idleFaults.push(fault.name);
-        return work(members as Struck);
-      });
+      return this.stage.during(this.asNestable(fault), (members) => work(members as Struck));
     });
   }
 

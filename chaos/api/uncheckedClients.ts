@@ -9,7 +9,7 @@ import { awaitProgress } from './evidence';
 import { withCause, withParagraphs } from './failure';
 import { messageOf } from './matcher';
 import { findBuiltInGap } from './readEvidence';
-import { OWN_ASSERTIONS_ADVICE } from './substance';
+import { warn } from './substance';
 import type { ClientGroup, TestState } from './testState';
 
 const ADVICE =
@@ -49,15 +49,14 @@ function uncheckedClients({ clientsToCheck, checkResults }: TestState): readonly
   return clientsToCheck.filter(({ name }) => !checkResults.has(name));
 }
 
-/** Throws if the test has passed without proving anything, or if clients that it left fail. */
+/** Throws if clients that the test has left unchecked fail, or if it never injected its fault. */
 export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<void> {
   await checkForgotten(state, isSkipped);
   const hasClients = state.clientsToCheck.length > 0 || state.groups.some((one) => !one.isRunning);
-  const gap = isSkipped ? undefined : state.substance.findGap(state.stage, hasClients);
-  if (gap) throw new Error(`the test proves nothing: ${gap}.\n${OWN_ASSERTIONS_ADVICE}`);
+  if (!isSkipped) state.substance.check(state.stage, hasClients);
 }
 
-/** An inconclusive check is only a warning for a test that has assertions of its own. */
+/** An inconclusive check only warns, unless no operation succeeded: the test did not ask for it. */
 async function checkForgotten(state: TestState, isSkipped: boolean): Promise<void> {
   const hasSucceeded = (clients: ClientGroup): boolean =>
     clients.history().operations.some(({ outcome }) => outcome === 'ok');
@@ -72,13 +71,8 @@ async function checkForgotten(state: TestState, isSkipped: boolean): Promise<voi
     if (verdict === 'ok') continue;
     const message = `${messageOf(results, state)}\n\n${ADVICE}`;
     if (verdict === 'fail' || !hasSucceeded(clients)) throw new Error(message);
-    if (!isSkipped) failUnlessAsserted(state, message);
+    if (!isSkipped) warn(message);
   }
-}
-
-function failUnlessAsserted({ substance }: TestState, message: string): void {
-  if (!substance.hasOwnAssertions) throw new Error(`${message}\n${OWN_ASSERTIONS_ADVICE}`);
-  process.stderr.write(`warning: ${message}\n`);
 }
 
 /** Reads the data back once more, if a fault came after the last `toHold`. */
@@ -91,17 +85,15 @@ async function checkLaterFault(state: TestState, isSkipped: boolean): Promise<vo
   const advice = `"${faults[0]!.name}" came after toHold(). Call it after the last fault.`;
   const canRead = stage.running.length === stage.names.length;
   const results = (canRead ? await clients.readAgain?.() : undefined) ?? [];
-  // A test with assertions may have written to the keys itself, so only a loss fails it.
-  const failures = results.filter(({ finding }) =>
-    substance.hasOwnAssertions ? finding?.kind === findingKinds.lost.kind : finding,
-  );
-  if (failures.length > 0) {
-    checkResults.set(clients.name, failures);
-    throw new Error(`${messageOf(failures, state)}\n\n${advice}`);
+  // The test may have written to the keys itself, so only a loss is certainly a violation.
+  const losses = results.filter(({ finding }) => finding?.kind === findingKinds.lost.kind);
+  if (losses.length > 0) {
+    checkResults.set(clients.name, losses);
+    throw new Error(`${messageOf(losses, state)}\n\n${advice}`);
   }
+  if (overallVerdict(results) === 'fail') return warn(`${messageOf(results, state)}\n\n${advice}`);
   const hasEvidence = results.length > 0 && clients.findGap(faults) === undefined;
-  if (!hasEvidence && !isSkipped && substance.clusterCheck !== 'comparedData')
-    failUnlessAsserted(state, advice);
+  if (!hasEvidence && !isSkipped && substance.clusterCheck !== 'comparedData') warn(advice);
 }
 
 /**

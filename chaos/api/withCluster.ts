@@ -70,9 +70,6 @@ const schema: Schema<ClusterOptions> = {
   ownAssertions: 'a boolean',
 };
 
-/** No runner counts the calls of `node:assert` or Chai, but they show in the test's source. */
-const ASSERT_CALL = /\bassert\w*(?<!Holds)\s*[.(]|_assert_?\d*\./;
-
 type TestBody = (cluster: TestCluster) => unknown;
 /** A function to pass to `test`. If you call it yourself, forward the runner's test context. */
 type TestFunction = (...context: readonly unknown[]) => Promise<void>;
@@ -171,10 +168,8 @@ class TestRun {
     const { signal } = this.interruption;
     const { runner, options } = this;
     const state = new TestState(stage, this.startMs + (runner.timeoutMs ?? Infinity));
-    const {
-      ownAssertions = options.memoryBytesMax !== undefined || ASSERT_CALL.test(String(body)),
-    } = options;
-    state.substance.hasOwnAssertions = ownAssertions;
+    state.substance.hasOwnAssertions =
+      options.ownAssertions ?? options.memoryBytesMax !== undefined;
     this.state = state;
     const checkClients = (isSkipped: boolean): Promise<void> =>
       state.step('the final check of the clients', () => checkAtEnd(state, isSkipped));

@@ -228,7 +228,9 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     if (action === 'start' && this.members().every(({ state }) => state === 'down'))
       this.coldStartsMs.push(performance.now());
     const { unit } = this.memberNamed(name);
-    await (action === 'stop' ? unit.stop(limitMs) : unit[action]());
+    // `names.map(cluster.stop)` passes the index of each name, which must not cut the stop short.
+    const isLimit = limitMs !== undefined && limitMs >= this.parts.placed.length;
+    await (action === 'stop' && isLimit ? unit.stop(limitMs) : unit[action]());
   }
 
   protected memberNamed(name: string): Placed {

@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
+import { warn } from '../substance';
 import type { TestState } from '../testState';
 import { Agenda } from './agenda';
 import { Failures } from './failures';
@@ -70,7 +71,7 @@ export class CrashSweep {
     }
     if (failures.all.length > 0) throw failures.conclude(describeProgress(result));
     if (result.visited === 0) throw new Error(`the sweep injected no fault: ${this.obstacle()}`);
-    if (result.remaining > 0) process.stderr.write(`warning: ${result.warnings[0]}\n`);
+    if (result.remaining > 0) warn(result.warnings[0]!);
     return result;
   }
 

@@ -1,6 +1,6 @@
 /** A user's project in a temporary folder, linked to the current build of this package. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -33,6 +33,10 @@ export class Project {
 
   write(name: string, text: string): void {
     writeFileSync(join(this.folder, name), text);
+  }
+
+  copy(source: string, name: string): void {
+    cpSync(source, join(this.folder, name), { recursive: true });
   }
 
   jest(...argv: readonly string[]): JestRun {
