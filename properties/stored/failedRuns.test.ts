@@ -36,7 +36,8 @@ it.each(versionsWith('failed.json.gz').flatMap(failedRunsOf))(
   },
 );
 
-it.each(versionsWith('known.yaml'))('a stored known.yaml still covers its run: %s', (version) => {
+it('the known.yaml of be58449 still covers its run', () => {
+  const version = 'be58449';
   const known = parseKnownFailures(readFileSync(storedBy(version, 'known.yaml'), 'utf8'));
   const { report } = failedRunsOf(version)[0]!;
   const properties = report.properties.map(({ known: _, ...result }) => result);

@@ -8,6 +8,7 @@ import { findingKinds, findingOf } from '../../models';
 import { failed } from '../../reports';
 import { writeJson } from '../../reports/writers/json';
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
+import { unmatchableNotes } from '../../reports/knownFailures';
 import { openKnownFile } from './knownOptions';
 import { earlierDefects } from './knownPlans';
 
@@ -19,6 +20,17 @@ it.each(versionsWith(FILE))('the plans that %s stored are read with their entrie
   const { plans } = earlierDefects({ known: openKnownFile(storedBy(version, FILE), false) });
   const numbers = [21845, 22209, 22209, 22209];
   expect(plans.map(({ names }) => names)).toEqual(numbers.map((one) => [`etcd-io/etcd#${one}`]));
+});
+
+it('the known.yaml of 7bf058ca keeps its entries and its three plans', () => {
+  const known = openKnownFile(storedBy('7bf058ca', 'known.yaml'), false);
+  expect(known.entries).toHaveLength(9);
+  expect(unmatchableNotes(known.entries)).toEqual([]);
+  expect(earlierDefects({ known }).plans.flatMap(({ names }) => names)).toEqual([
+    'etcd-io/etcd#22209',
+    'etcd-io/etcd#22445',
+    'explore:field-Maintenance.header',
+  ]);
 });
 
 it('a plan whose entry was deleted is not replayed, and gets a warning', () => {

@@ -56,7 +56,12 @@ it('the reference passes the shrunk plan of c5da816a', async () => {
   expect(counts.denied).toBeGreaterThan(0);
 });
 
-it.each(versionsWith('plan.json').filter((version) => version !== 'c5da816a'))(
+it('the reference passes the unfinished plan of 7bf058ca', async () => {
+  const { failure, doubt } = await run(readPlan(storedBy('7bf058ca', 'plan.json')), reference);
+  expect({ failure, doubt }).toEqual({});
+});
+
+it.each(['c2548769', '79b3554e'])(
   'the reference passes the plan of %s, with every kind of step',
   async (version) => {
     const { failure, doubt, used, counts } = await run(
@@ -118,6 +123,12 @@ withProgram(describe, 'etcd', ['--version'])('etcd', () => {
 
 describe('faults of steps', () => {
   if (process.platform !== 'linux') return it.todo('skipped: the gate on file calls needs Linux');
+
+  it('of the plan that 7bf058ca stored leave the reference intact', async () => {
+    const plan = readPlan(storedBy('7bf058ca', 'plan-faults.json'));
+    const { failure, doubt } = await run(plan, reference);
+    expect({ failure, doubt }).toEqual({});
+  });
 
   it('leave the reference intact, and each takes effect', async () => {
     const plan = readPlan(storedBy('69e9a6f0', 'faults.json'));

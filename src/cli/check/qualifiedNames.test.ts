@@ -24,7 +24,8 @@ function withLostWrite(mark: Fields, plain: Fields = {}): readonly Fields[] {
 async function expectQuestion(records: readonly Fields[], advice: string, answer: string) {
   const lines = sequential(...records);
   const asked = await check(lines);
-  expect(asked).toEqual({ verdict: 'error', out: expect.stringContaining(advice) });
+  expect(asked.out).toContain(advice);
+  expect(asked.verdict).toBe('error');
   expect((await check(lines, { fields: answer })).verdict).toBe('ok');
 }
 
@@ -70,10 +71,9 @@ it.each(['MISS', 'deleted', 'no rows'])('check asks whether %s means "not found"
     { op: 'put', key: 'x', value: 'a' },
     { ...get, result: 'a' },
   );
-  expect(await check(lines)).toEqual({
-    verdict: 'error',
-    out: expect.stringContaining('--missing'),
-  });
+  const { verdict, out } = await check(lines);
+  expect(out).toContain('--missing');
+  expect(verdict).toBe('error');
 });
 
 it.each(['replica', 'leader_id', 'served_by'])('%s is never taken for the key', async (name) => {

@@ -42,7 +42,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(Object.keys(faults)).toEqual(expect.arrayContaining(expected));
   });
 
-  it.each(['c5da816a', '48f0788a'])('replays the plan that %s stored', (version) => {
+  it.each(['c5da816a', '48f0788a', '7bf058ca'])('replays the plan that %s stored', (version) => {
     const { stdout, status } = simulate(
       `--node docs/go/etcd --plan properties/stored/${version}/go-plan.json --json`,
     );
