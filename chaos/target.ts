@@ -135,7 +135,7 @@ export interface UnexpectedExit {
   readonly isCompanion?: true;
   readonly exitCode: number | null;
   readonly signal: string | null;
-  /** The last lines of the process's log. */
+  /** The last lines of the process's log. Their secrets are not masked. */
   readonly logTail: string;
   /**
    * Set if the process has not exited, but logged a panic, a data race or a sanitizer's report.

@@ -89,6 +89,8 @@ export interface Crash {
   readonly hasSurvived?: true;
   /** The panic message, or else the last line of the process's log, quoted verbatim. */
   readonly reason?: string;
+  /** If a secret is masked in `reason`: the patterns of upstream issues that it matched before. */
+  readonly reasonPatterns?: readonly string[];
   /** Whether the log of the crashed process contains a panic or a fatal error. */
   readonly isPanic?: boolean;
   /** The function that panicked: `mvcc.(*store).restore`. */

@@ -7,7 +7,6 @@
  */
 import { isPlainWord } from '../src/basics/credentials';
 import { withoutSecrets, withoutSecretsIn } from '../src/runtime/secrets';
-import type { CliInvocation } from './invocation';
 
 /** Matches the paths that end in one of these fields. */
 function pathsTo(...lists: readonly string[]): RegExp {
@@ -18,7 +17,7 @@ const ownInResults = pathsTo(
   // These describe checks and findings.
   'id promise verdict symptomOf shows evidence kind signature aliases names category traits effect',
   'trigger scenario point place plan outcome role member process exit function line afterRestart',
-  'digest panics level',
+  'reasonPatterns level',
   // The titles of counterexamples and of changed responses are missing, as they quote the store.
   '^title plainTitle (?:properties|findings?|trial|replays|series).title',
   // These identify the run and its target, by which known.yaml and the nightly report match.
@@ -31,23 +30,17 @@ const ownInResults = pathsTo(
 
 /** Keys stay as they are, because a masked key could leave the ranges that were read. */
 const ownInHistories = pathsTo(
-  'f type outcome member fault phase targets key end compare.result',
-  '(?:^|meta.)(?:name|model|recorder|workload|judge.*)',
+  'f type outcome member fault phase targets keys? end compare.result',
+  '(?:^|meta.|moreMeta.)(?:name|model|recorder|workload|judge.*)',
 );
 
-interface Owner {
-  readonly invocation?: CliInvocation;
-  readonly variables?: readonly string[];
-}
-
-function isOwn(path: string, text: string, { invocation, variables }: Owner): boolean {
-  if (path.includes('histories.history.')) return ownInHistories.test(path);
+function isOwn(path: string, text: string, owner: object): boolean {
+  if (/^(?:histories\.)?history\./.test(path)) return ownInHistories.test(path);
   // A script takes its secrets from variables. Those of older versions lack that list.
-  if (path.endsWith('script.text')) return variables !== undefined;
+  if (path.endsWith('script.text')) return 'variables' in owner;
   if (/(?:options\.value|operands)$/.test(path)) return isPlainWord(text);
-  if (!path.endsWith('command') || invocation === undefined) return ownInResults.test(path);
-  const words = [...invocation.operands, ...invocation.options.flatMap(({ value }) => value ?? [])];
-  return words.every((word) => isPlainWord(word) || withoutSecrets(word) === word);
+  if (/(?:command|replay)$/.test(path)) return text.split(' ').every(isPlainWord);
+  return ownInResults.test(path);
 }
 
 export function maskedResult<Result extends object>(result: Result): Result {
@@ -57,6 +50,9 @@ export function maskedResult<Result extends object>(result: Result): Result {
 /** Masks one line of a history file. */
 export function maskedHistoryLine(line: string): string {
   if (withoutSecrets(line) === line) return line;
-  const event = withoutSecretsIn(JSON.parse(line) as object, (path) => ownInHistories.test(path));
+  const event = withoutSecretsIn(JSON.parse(line) as object, (path, text, row) =>
+    // The rows of a watch hold a revision, a key and a value.
+    path === 'watch' ? (row as unknown[])[1] === text : ownInHistories.test(path),
+  );
   return `${JSON.stringify(event)}\n`;
 }

@@ -98,3 +98,15 @@ export function sampleReport(): RunReport {
     notes: ['ended early'],
   };
 }
+
+/** Returns the short strings in a result and the words of all its strings, in a fixed order. */
+export function wordsIn(result: object): string[] {
+  const words = new Set<string>();
+  JSON.stringify(result, (_, value: unknown) => {
+    if (typeof value !== 'string') return value;
+    if (/^[ -~]{6,80}$/.test(value)) words.add(value);
+    for (const word of value.match(/[a-z][\w-]{7,40}/gi) ?? []) words.add(word);
+    return value;
+  });
+  return [...words].sort();
+}

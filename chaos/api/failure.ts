@@ -5,6 +5,7 @@ import { crashFinding, crashOf } from '../checks/crash';
 import { relocated, reportOf } from '../report';
 import { MemberCrash, type Stage } from '../stage';
 import { membersAndHelpers } from '../target';
+import { withoutSecrets } from '../../src/runtime/secrets';
 import { fileTail } from '../targets/memberProcess';
 import { defineCheck, findingOf } from '../../models';
 import { failed, writeReports, type CheckResult } from '../../reports';
@@ -65,7 +66,9 @@ export function describeCluster(stage: Stage, listsFaults = true): readonly stri
     const status = exit
       ? `exited unexpectedly, ${exit.signal ?? `exit code ${exit.exitCode}`}`
       : state;
-    const text = stripVTControlCharacters(exit?.logTail ?? fileTail(file, 16_384)).trimEnd();
+    const text = stripVTControlCharacters(
+      exit ? withoutSecrets(exit.logTail) : fileTail(file, 16_384),
+    ).trimEnd();
     const lines = (text || '(empty)').split('\n');
     return paragraph(`Log of ${name} (${status})`, exit ? lines : lines.slice(-LOG_LINES));
   });

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { noteVariables } from '../../src/runtime/secrets';
 import { differencesOf } from './differences';
 import type { Observation, Recording } from './recording';
 
@@ -83,4 +84,14 @@ it.each([
   const old = run(call({ header: {} }, { mayWrite: true }), call({ count: 1 }));
   const now = run(call({ header: {}, ...fields }, { mayWrite: true }), call({}));
   expect(namesIn([old], [now])).toHaveLength(count);
+});
+
+it('the name of a changed error keeps an ordinary word of a variable, and omits a secret', () => {
+  noteVariables({ SERVICE: 'etcdserver', PLAIN: 'MadeUpSecret' });
+  const errors = ['etcdserver: denied', 'etcdserver: wrong MadeUpSecret'].map((error) => ({
+    error,
+  }));
+  expect(namesIn(runsOf(errors[0]!), runsOf(errors[1]!))).toEqual([
+    'error:etcdserver-denied:etcdserver-wrong',
+  ]);
 });

@@ -3,6 +3,7 @@
  * one that varies between the baseline's own runs is compared only for its presence.
  */
 import { shortened } from '../../src/basics/words';
+import { withoutSecrets } from '../../src/runtime/secrets';
 import type { Pair } from './build';
 import type { Message, Observation, Recording } from './recording';
 
@@ -140,10 +141,13 @@ function fieldDifference(
   };
 }
 
-/** Returns an error text without the values that it quotes. */
+/**
+ * Returns an error text without the values that it quotes, and without secrets. A value that is an
+ * ordinary word stays, since a harmless variable must not change a signature.
+ */
 function wordsOf(error: unknown): string {
   const words =
-    String(error)
+    withoutSecrets(String(error), (spelling) => (/^[a-z]+$/.test(spelling) ? spelling : ''))
       .replaceAll(/"[^"]*"/g, '')
       .match(/\b[a-z]+\b/gi) ?? [];
   return words.slice(0, 8).join('-');

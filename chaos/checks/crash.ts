@@ -8,6 +8,8 @@ import {
   type Finding,
   type FindingDetails,
 } from '../../models';
+import { reasonPatternsOf } from '../../reports/diagnosis/upstream';
+import { withoutSecrets } from '../../src/runtime/secrets';
 import type { RunningCluster, UnexpectedExit } from '../target';
 import { lastLine, panicOf, SURVIVAL } from '../targets/exitReason';
 
@@ -33,11 +35,10 @@ export function crashOf(exit: UnexpectedExit, log = exit.logTail): Crash {
  * quoted values. A crash without a panic is identified by `context` and the exit status.
  */
 export function crashSignature(crash: Crash, context: string): string {
-  const { function: name, line, reason = '', isPanic, exit } = crash;
+  const { function: name, line, isPanic, exit } = crash;
   if (line !== undefined) return `crash:${[name, line].filter(Boolean).join('@')}`;
   if (!isPanic) return `crash:${context}:${exit.replaceAll(' ', '-')}`;
-  const message = withoutValues(reason);
-  return `crash:${[name, crc32(message).toString(16).padStart(8, '0')].filter(Boolean).join('@')}`;
+  return `crash:${[name, digestOf(crash)].filter(Boolean).join('@')}`;
 }
 
 const restartSuffixes = {
@@ -52,7 +53,7 @@ export function describeCrash(crash: Crash): string {
   const event = crash.hasSurvived ? SURVIVAL : `crashed (${exit})`;
   const summary = `${process} ${event}${restartSuffixes[crash.afterRestart ?? 'serves']}`;
   if (reason === undefined) return summary;
-  return `${summary}: ${reason}${name === undefined ? '' : `, in ${name}`}`;
+  return `${summary}: ${withoutSecrets(reason)}${name === undefined ? '' : `, in ${name}`}`;
 }
 
 /** Builds the finding for a crash. `context` is a stable name of the check or the request. */
@@ -70,16 +71,25 @@ export function crashFinding(
     signature: crashSignature(crash, context),
     title: `${title}${location === undefined ? '' : ` in ${location}`}`,
     observed: describeCrash(crash),
-    crash,
+    crash: withReasonPatterns(crash),
     ...details,
   });
 }
 
-type Panic = Pick<Crash, 'function' | 'reason'>;
+/** Masking may hide the words by which a later command would find the upstream issue. */
+function withReasonPatterns(crash: Crash): Crash {
+  const { reason = '' } = crash;
+  if (withoutSecrets(reason) === reason) return crash;
+  return { ...crash, reasonPatterns: reasonPatternsOf(reason) };
+}
 
-/** Returns the fields of a crash that `isSameCrash` compares. */
-export function panicFields({ function: name, reason }: Crash): Panic {
-  return { ...(name !== undefined && { function: name }), ...(reason !== undefined && { reason }) };
+/** A stored plan has the digest of its panic message, or the message if the plan is older. */
+type Panic = Pick<Crash, 'function' | 'reason'> & { readonly digest?: string };
+
+/** Returns what `isSameCrash` compares. It omits the message, which may hold a secret. */
+export function panicFields(crash: Crash): Panic {
+  const { function: name } = crash;
+  return { ...(name !== undefined && { function: name }), digest: digestOf(crash) };
 }
 
 /** Whether one test crashed two builds in the same way. Their line numbers may differ. */
@@ -89,9 +99,11 @@ export function isSameCrash(one: Panic, other: Panic): boolean {
 }
 
 export function hasSameReason(one: Panic, other: Panic): boolean {
-  return withoutValues(one.reason ?? '') === withoutValues(other.reason ?? '');
+  return digestOf(one) === digestOf(other);
 }
 
-function withoutValues(reason: string): string {
-  return reason.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:0x)?[\da-f]*\d[\da-f]*\b/g, '#');
+/** Returns a checksum of a panic message without its numbers and quoted values. */
+function digestOf({ reason = '', digest }: Panic): string {
+  const message = reason.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:0x)?[\da-f]*\d[\da-f]*\b/g, '#');
+  return digest ?? crc32(message).toString(16).padStart(8, '0');
 }

@@ -9,6 +9,7 @@ import {
   type ModelResult,
   type Violation,
 } from '../../models';
+import { maskedResult } from '../../reports/maskedResult';
 import type { History } from '../../src/history';
 import {
   responseEvidence,
@@ -87,7 +88,9 @@ function explain(
   const picture = model.picture(history, verdict, options);
   const page = `${id}.html`;
   mkdirSync(directory, { recursive: true });
-  const text = writeCheckPage({ title: `${name}: ${title}`, history, picture, rules: [] });
+  const text = writeCheckPage(
+    maskedResult({ title: `${name}: ${title}`, history, picture, rules: [] }),
+  );
   writeFileSync(join(directory, page), text);
   const links = { history: name, page, replay: `${replay} --model ${model.name}` };
   const primary = counterexamples.find(({ culprit }) => culprit === violation.culprit);

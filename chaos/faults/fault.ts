@@ -11,7 +11,7 @@ import {
   type MemberState,
   type RunningCluster,
 } from '../target';
-import { describeExit, exitReason, lastLine } from '../targets/exitReason';
+import { describeExit, whyExited } from '../targets/exitReason';
 import { endOfLog } from '../targets/memberProcess';
 import { waitUntil, type WaitOptions } from '../wait';
 
@@ -141,8 +141,7 @@ function describeDeadProcess(
     // Some faults allow their members to exit, so that no crash is recorded.
     const logFile = healed.includes(name) ? cluster.log(name) : undefined;
     if (logFile === undefined) continue;
-    const log = endOfLog(logFile);
-    const reason = exitReason(log) ?? (lastLine(log) || 'its log is empty');
+    const reason = whyExited(endOfLog(logFile)) || 'its log is empty';
     return `${name} is down after healing: ${reason}`;
   }
   return undefined;

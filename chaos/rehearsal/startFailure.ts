@@ -1,5 +1,7 @@
 /** Detects and describes members that fail to restart during an upgrade rehearsal. */
-import { readFileSync } from 'node:fs';
+import { statSync } from 'node:fs';
+import { noteInheritedCredentials, withoutSecrets } from '../../src/runtime/secrets';
+import { unmaskedTail } from '../targets/logFiles';
 
 import { untilAllFollowOneLeader } from '../faults/fault';
 import { TargetError, type RunningCluster, type UnexpectedExit } from '../target';
@@ -84,13 +86,17 @@ function exitError(exit: UnexpectedExit, cluster: RunningCluster, restart: Resta
 }
 
 export function startFailureOf(log: string): StartFailure {
-  return { reason: reasonIn(log), log: shortened(log), isLate: false };
+  // The members may run in a sealed process, which has noted no secret yet.
+  noteInheritedCredentials();
+  const masked = withoutSecrets(log);
+  return { reason: reasonIn(masked), log: shortened(masked), isLate: false };
 }
 
 function logSince(cluster: RunningCluster, { name, logBytes }: Restart): string {
   const file = cluster.log(name);
   if (file === undefined) return '';
-  return readFileSync(file).subarray(logBytes).subarray(-LOG_BYTES_MAX).toString('utf8');
+  // One more byte includes the end of the line before, which is dropped as incomplete.
+  return unmaskedTail(file, Math.min(statSync(file).size - logBytes + 1, LOG_BYTES_MAX));
 }
 
 /** Prefers the fatal log line's `error` field, as its message is just "discovery failed". */

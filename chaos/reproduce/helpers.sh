@@ -9,7 +9,15 @@ show() { printf '%.300s\n' "$1" | tr -d '\000-\011\013-\037'; }
 
 # run DIRECTORY COMMAND...: the command may begin with variables.
 run() { (mkdir -p "$1" && cd "$1" && exec env "${@:2}") >>"$DIR/.setup" 2>&1; }
-configure() { mkdir -p "${1%/*}" && printf %s "$2" >"$1"; }
+# configure PATH TEXT NAME VALUE...: fills in each {NAME} of the text, but no ${NAME}.
+configure() {
+  local path=$1 text=${2//'${'/$'\1'}
+  while shift 2 && [ $# -gt 0 ]; do
+    while [[ $text = *"{$1}"* ]]; do text=${text%%"{$1}"*}${2//'{'/$'\2'}${text#*"{$1}"}; done
+  done
+  text=${text//$'\1'/'$'$'\2'}
+  mkdir -p "${path%/*}" && printf %s "$text" | tr '\2' '{' >"$path"
+}
 is_listening() { (: <"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 retry() {
   local end=$((SECONDS + 30))

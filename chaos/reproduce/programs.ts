@@ -1,7 +1,9 @@
 /** Writes the commands of members and companions for a script, without the user's values. */
+import { basename } from 'node:path';
+
 import { withoutSecrets } from '../../src/runtime/secrets';
 import { isStoreVariable, withoutNamedVariables } from '../targets/programEnvironment';
-import type { Program, RecordedCompanion } from './transcript';
+import type { FileTemplate, Program, RecordedCompanion } from './transcript';
 import { identifier, isReserved, type Variables } from './variables';
 
 const BINARY = '"$BINARY"';
@@ -39,6 +41,17 @@ export function programWords(program: Program, variables: Variables, isStore = f
   const flags = rest.map((word) => (/^'?--/.test(word) ? `\\\n    ${word}` : word));
   const words = isInShell ? [first, ...flags, BINARY] : [isStore ? BINARY : first, ...flags];
   return [variables.word(workingDirectory), ...settings, ...words].join(' ');
+}
+
+/** Writes a configuration file. Any part of it may be secret, so it comes from a variable. */
+export function configureLine(
+  { path, name, text, values }: FileTemplate,
+  variables: Variables,
+): string {
+  const input = variables.input(`FILE_${identifier(basename(name)).toUpperCase()}`, text);
+  const used = Object.entries(values).filter(([key]) => text.includes(`{${key}}`));
+  const pairs = used.map(([key, value]) => `${key} ${variables.word(String(value))}`);
+  return ['configure', variables.word(path), `"${input}"`, ...pairs].join(' ');
 }
 
 export function companionLines(companion: RecordedCompanion, variables: Variables): string[] {

@@ -21,7 +21,7 @@ const outcomes = ['not reproduced', 'reproduced'] as const;
 
 /** Runs a script on free ports. Returns nothing if the signal stops it. */
 export async function runScript(
-  { text = '', portCount = 0, variables = [] }: Script,
+  { text = '', portCount = 0 }: Script,
   signal?: AbortSignal,
 ): Promise<ScriptRun | undefined> {
   using ports = new PortReservation();
@@ -33,7 +33,7 @@ export async function runScript(
     writeFileSync(file, text);
     // A companion may run as another user, who must reach its directory.
     chmodSync(directory, 0o711);
-    const inputs = [...scriptInputs].filter(([name]) => variables.includes(name));
+    const inputs = scriptInputs.get(text) ?? [];
     const PORTS = (await ports.take(portCount)).join(' ');
     const environment = { ...Object.fromEntries(inputs), PORTS, TMPDIR: directory };
     const program = { command: 'bash', argv: [file], environment };

@@ -157,7 +157,7 @@ describe('a script for etcd', () => {
       KINE_X: 'Zq7-four',
     });
     const checks = [
-      '[ -s {config}/store.conf ]',
+      `grep -qx "url = unnamed.{port} & [$]"'[{]port[}]' {config}/store.conf`,
       'echo "$WORD $SHORT" | grep -q "^Zq7.*one on$"',
       '[ "$KINE_X" ] && ! env | grep -q ^KINE_X',
       ': --password Zq7-two postgres://kine:Zq7-three@db',
@@ -165,15 +165,17 @@ describe('a script for etcd', () => {
     const script = await scriptFor({
       command: `${checks.join(' && ')} && exec ${MEMBER}`,
       environment: { WORD: "Zq7 'one", SHORT: 'on' },
-      files: { 'store.conf': 'password = Zq7-five' },
+      files: { 'store.conf': 'password = Zq7-five\nurl = unnamed-{port} & ${port}\n' },
       init: 'true',
       companions: {
         db: { prepare: 'touch prepared', command: 'sleep 600', ready: '[ -e prepared ]' },
       },
     });
     environment.restore();
-    expect(JSON.stringify(script)).not.toMatch(/Zq7-|Zq7 |SHORT=on/);
-    expect(script.variables).toEqual(expect.arrayContaining(['WORD', 'SHORT', 'KINE_X']));
+    expect(JSON.stringify(script)).not.toMatch(/Zq7-|Zq7 |SHORT=on|unnamed-/);
+    expect(script.variables).toEqual(
+      expect.arrayContaining(['WORD', 'SHORT', 'KINE_X', 'FILE_STORE_CONF']),
+    );
     expect(await outcomeOf(script)).toBe('reproduced');
     const { status, stdout } = spawnSync('bash', ['-c', script.text!], { encoding: 'utf8' });
     expect([status, stdout]).toEqual([2, expect.stringContaining(script.variables!.join(' '))]);

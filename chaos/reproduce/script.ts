@@ -4,7 +4,7 @@
  * Invariants:
  * - Text from users and stores appears only in single quotes, or in a comment of one line.
  * - A script exits with 0 only if it observed the correct behaviour.
- * - A script holds no secret.
+ * - A script holds no secret, and no configuration file. Those come from its variables.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ import { withoutSecrets } from '../../src/runtime/secrets';
 import { storeVariables, withoutNamedVariables } from '../targets/programEnvironment';
 import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
 import { gatewayPath, gatewayValue } from '../../src/client/gateway';
-import { binaryOf, companionLines, programWords } from './programs';
+import { binaryOf, companionLines, configureLine, programWords } from './programs';
 import {
   isRead,
   isServed,
@@ -30,7 +30,7 @@ import {
   type StreamWrite,
 } from './steps';
 import type { Message, Program, Transcript } from './transcript';
-import { identifier, Variables } from './variables';
+import { identifier, scriptInputs, Variables } from './variables';
 import { comment, expectationOf, verdictLines } from './verdict';
 
 const STEPS_MAX = 200;
@@ -47,7 +47,8 @@ const STORE_VARIABLES = storeVariables.map(({ source }) => source.replaceAll('(?
 
 /** Returns what identifies a crash in a log, as far as possible on other releases too. */
 export function offenceOfCrash({ function: name, line, isPanic, reason = '' }: Crash): Offence {
-  return { logText: name ?? line ?? (isPanic ? /^[^\d".]*/.exec(reason)![0] : '') };
+  const [words] = /^[^\d".]*/.exec(withoutSecrets(reason, () => '.'))!;
+  return { logText: name ?? line ?? (isPanic ? words : '') };
 }
 
 export function scriptOf(transcript: Transcript | undefined, offence: Offence): Script {
@@ -71,7 +72,6 @@ function textOf(transcript: Transcript, offence: Offence): Script {
   if (steps.length > STEPS_MAX) return { whyNone: `it would have ${steps.length} steps` };
   try {
     const script = new Writer(transcript, offence, steps).script();
-    if (withoutSecrets(script.text) !== script.text) return { whyNone: 'it would show a secret' };
     return script.text.length > CHARACTERS_MAX ? { whyNone: 'its data is too large' } : script;
   } catch (error) {
     if (!(error instanceof NotExpressible)) throw error;
@@ -146,6 +146,7 @@ class Writer {
       '}\n',
       helpers,
     ].join('\n');
+    scriptInputs.set(text, variables.inputs);
     return { text, portCount: ports.length, variables: names };
   }
 
@@ -213,7 +214,7 @@ class Writer {
     const { variables, lines } = this;
     const { files, isHelper } = this.transcript.members.find(({ name }) => name === member)!;
     for (const file of this.configured.has(member) ? [] : files)
-      lines.push(`configure ${variables.words(file).join(' ')}`);
+      lines.push(configureLine(file, variables));
     this.configured.add(member);
     const words = programWords(program, variables, !isHelper);
     lines.push(
@@ -318,7 +319,7 @@ class Writer {
       lines.push(...verdictLines(step, { variables, hasGateway, hasRevision }));
     } else if (number !== undefined || this.verbOf(step) === 'send') {
       const isSignalled = this.stepsDuring(step).some(({ type }) => type === 'signal');
-      lines.push(expectationOf(step, isCrash && !isSignalled));
+      lines.push(expectationOf(step, isCrash && !isSignalled, variables));
     }
     const { token, member } = (responses[0] ?? {}) as Partial<MemberAddResponse & { token: '' }>;
     const [field, value] = token === undefined ? ['ID', member?.ID] : ['token', token];

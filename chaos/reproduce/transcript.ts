@@ -47,13 +47,20 @@ interface RecordedProcess {
   readonly ports: Readonly<Record<string, readonly number[]>>;
 }
 
+/** An entry of `files` in a cluster file, with the values of its placeholders for one member. */
+export interface FileTemplate {
+  readonly path: string;
+  readonly name: string;
+  readonly text: string;
+  readonly values: Readonly<Record<string, string | number>>;
+}
+
 export interface RecordedMember extends RecordedProcess {
   readonly clientUrl: string;
   /** The address that it listens on. A script has no proxies, so it always uses 127.0.0.1. */
   readonly host: string;
   readonly configDirectory: string;
-  /** The text of each configuration file, by its path. */
-  readonly files: ReadonlyMap<string, string>;
+  readonly files: readonly FileTemplate[];
   readonly isHelper: boolean;
 }
 

@@ -2,6 +2,7 @@
  * Quotes text for a script, with variables for the ports, ids and paths that differ next time, and
  * for the secrets that the script must read from its environment.
  */
+import type { Secret } from '../../src/basics/credentials';
 import { shellWord } from '../../src/basics/shell';
 import { withoutSecrets } from '../../src/runtime/secrets';
 
@@ -14,8 +15,8 @@ const SEPARATOR = '\u0001';
 const OWN_NAME = /^(?:BINARY|CLIENT|CONTENTS|CRASH|DIR|NEEDS|PORTS|PATH|TMPDIR|SECONDS)$/;
 const UNSAFE_NAME = /^(?:LD_|BASH|\d)|[^A-Z\d_]/;
 
-/** The values of the variables that scripts need. They stay out of the results, which are saved. */
-export const scriptInputs = new Map<string, string>();
+/** The variables that each script needs, by its text. They stay out of the saved results. */
+export const scriptInputs = new Map<string, ReadonlyMap<string, string>>();
 
 export function isReserved(name: string): boolean {
   return OWN_NAME.test(name) || UNSAFE_NAME.test(name);
@@ -48,7 +49,6 @@ export class Variables {
     let name = first;
     for (let i = 2; (this.inputs.get(name) ?? value) !== value; i++) name = `${first}_${i}`;
     this.inputs.set(name, value);
-    scriptInputs.set(name, value);
     return `$${name}`;
   }
 
@@ -73,11 +73,16 @@ export class Variables {
           EXPRESSION + (this.texts.get(found) ?? this.ports.get(found) ?? repetition) + EXPRESSION
         );
       });
-    const masked = withoutSecrets(marked, (spelling, { name }) => {
+    const inputOf = (spelling: string, { name }: Secret): string => {
       const own = `SECRET_${identifier(name.replace(/^-+/, '')).toUpperCase()}`;
       const wanted = this.inputs.get(name) === spelling ? name : own;
       return EXPRESSION + this.input(wanted, spelling) + EXPRESSION;
-    });
+    };
+    // Every other part is one of our expressions, which must stay intact.
+    const parts = marked.split(EXPRESSION);
+    const masked = parts
+      .map((part, i) => (i % 2 ? part : withoutSecrets(part, inputOf)))
+      .join(EXPRESSION);
     return masked.split(SEPARATOR).map(quoted);
   }
 }

@@ -32,13 +32,17 @@ export function comment(label: string, messages: readonly Message[]): string {
 }
 
 /** Returns what a step that only prepares the defect must get, for the rest to prove anything. */
-export function expectationOf(step: Exchange, mayHaveCrashed: boolean): string {
+export function expectationOf(
+  step: Exchange,
+  mayHaveCrashed: boolean,
+  variables: Variables,
+): string {
   const { error, atMs, endMs } = step;
   if (isServed(step)) return 'expect is_answer';
   const isAbandoned = error !== undefined && isUnanswered(step) && endMs - atMs < PATIENCE_MS_MIN;
   if (error?.code === 'unavailable' || isUnanswered(step))
     return `expect ${mayHaveCrashed && !isAbandoned ? 'is_answer' : 'is_understood'}`;
-  return `expect has_error ${shellWord(error!.error)}`;
+  return `expect has_error ${variables.word(error!.error, 'request')}`;
 }
 
 /** Returns the lines that compare a response with the defect, and with the correct behaviour. */
@@ -48,7 +52,8 @@ export function verdictLines(step: Exchange, options: VerdictOptions): readonly 
   const json = (message: Message): string =>
     options.variables.word(responseJson(options.hasRevision, message), 'request');
   const lines = pick === undefined ? [] : [pick];
-  if (error !== undefined) lines.push(`defect_if has_error ${shellWord(error)}`);
+  if (error !== undefined)
+    lines.push(`defect_if has_error ${options.variables.word(error, 'request')}`);
   else if (correct?.type === 'rejection') lines.push('defect_if is_served');
   else {
     const texts = responses.map(json).join(' ');

@@ -24,8 +24,8 @@ import {
 } from '../stage';
 import { hangInScript } from '../stage/hangs';
 import type { UnexpectedExit } from '../target';
-import { crashExcerpt, hasLostPort, panicOf, REASON_BYTES } from '../targets/exitReason';
-import { fileTail } from '../targets/memberProcess';
+import { crashExcerpt, hasLostPort, panicOf } from '../targets/exitReason';
+import { unmaskedTail } from '../targets/logFiles';
 import { pause } from '../wait';
 import { checkOf, signatureOf, type Situation } from './situation';
 
@@ -140,7 +140,7 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
 function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedExit): string {
   if (panicOf(logTail).line !== undefined || isCompanion) return logTail;
   const file = cluster.log(member);
-  const log = file === undefined ? '' : fileTail(file, REASON_BYTES);
+  const log = file === undefined ? '' : unmaskedTail(file);
   return panicOf(log).reason === undefined ? logTail : log;
 }
 

@@ -1,5 +1,5 @@
 /** The options of the clusters that a run starts. */
-import type { Program } from '../reproduce/transcript';
+import type { FileTemplate, Program } from '../reproduce/transcript';
 import type { Capability, StoreAccess } from '../target';
 import type { VersionPair } from './binaryVersions';
 import type { CompanionOptions, RunningCompanions } from './clusterFile/companions';
@@ -104,6 +104,8 @@ export interface MemberProgram extends Pick<PlacedMember, 'ready' | 'init'> {
   readonly stopSignal?: NodeJS.Signals;
   readonly workingDirectory?: string;
   readonly files?: MemberFiles | undefined;
+  /** The same files as they are written in the cluster file, for a script. */
+  readonly templates?: readonly FileTemplate[];
   /** The command that `init` runs, for a script. */
   readonly initProgram?: Program | undefined;
 }

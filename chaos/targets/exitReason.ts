@@ -1,6 +1,10 @@
-/** Extracts a crash's reason and source location from a log, to tell different bugs apart. */
+/**
+ * Extracts a crash's reason and source location from a log, to tell different bugs apart. The log
+ * is not masked, or a variable could change a signature. The texts for people are masked here.
+ */
 
 import { shortened } from '../../src/basics/words';
+import { withoutSecrets } from '../../src/runtime/secrets';
 import type { UnexpectedExit } from '../target';
 import type { Crash } from '../../models';
 
@@ -57,8 +61,10 @@ export function hasLostPort({ logTail }: Pick<UnexpectedExit, 'logTail'>): boole
   return /address already in use|EADDRINUSE/i.test(logTail);
 }
 
+export type Panic = Pick<Crash, 'reason' | 'function' | 'line'>;
+
 /** Returns why and where a process panicked, as far as its log shows. */
-export function panicOf(log: string): Pick<Crash, 'reason' | 'function' | 'line'> {
+export function panicOf(log: string): Panic {
   const lines = log.split('\n');
   const index = reasonLineIndex(lines);
   if (index < 0) return {};
@@ -81,7 +87,8 @@ export function panicOf(log: string): Pick<Crash, 'reason' | 'function' | 'line'
 
 export function exitReason(log: string): string | undefined {
   const { reason, function: location } = panicOf(log);
-  return location === undefined ? reason : `${reason}, in ${location}`;
+  if (reason === undefined) return undefined;
+  return `${withoutSecrets(reason)}${location === undefined ? '' : `, in ${location}`}`;
 }
 
 /** The lines that Node prints after the message of an uncaught or fatal error. */
@@ -91,6 +98,11 @@ const TRACE_LINE = /^(?:\s|$|Node\.js v|at |\d+: 0x|#$|#FailureMessage |-+ Nativ
 export function lastLine(log: string): string {
   const message = log.split('\n').findLast((line) => !TRACE_LINE.test(line));
   return shortened(message ?? '', CHARACTERS_MAX);
+}
+
+/** Returns the panic in a log, or else its last line. */
+export function whyExited(log: string): string {
+  return exitReason(log) ?? withoutSecrets(lastLine(log));
 }
 
 /** Returns a readable excerpt of a log: the lines around the panic, or else its end. */
@@ -112,15 +124,14 @@ const EXCERPT_LINES_MAX = 18;
 export function crashExcerpt(log: string): readonly string[] {
   const lines = log.trimEnd().split('\n');
   const index = reasonLineIndex(lines);
-  if (index < 0) return lines.slice(-EXCERPT_LINES_MAX);
-  const start = Math.max(0, index - LINES_BEFORE);
-  return lines.slice(start, start + EXCERPT_LINES_MAX);
+  const start = Math.max(0, index < 0 ? lines.length - EXCERPT_LINES_MAX : index - LINES_BEFORE);
+  return lines.slice(start, start + EXCERPT_LINES_MAX).map((line) => withoutSecrets(line));
 }
 
 /** Describes an exit: `m1 crashed (exit code 2): panic: it broke`. */
 export function describeExit(exit: UnexpectedExit): string {
   const { member, exitCode, signal, logTail, survived } = exit;
-  const reason = exitReason(logTail) ?? lastLine(logTail);
+  const reason = whyExited(logTail);
   const event = survived ? SURVIVAL : `crashed (${signal ?? `exit code ${exitCode}`})`;
   return `${member} ${event}${reason === '' ? '' : `: ${reason}`}`;
 }

@@ -6,6 +6,8 @@ import { waitFor } from '../wait';
 import { afterStart, START_ATTEMPTS_MAX } from './clusterStart';
 import { freePorts } from './freePorts';
 import { MemberProbe } from './memberProbe';
+import { whyExited } from './exitReason';
+import { maskLog } from './logFiles';
 import { MemberProcess } from './memberProcess';
 
 const NAME = 'grpc-proxy';
@@ -52,7 +54,7 @@ async function startProxy(
     }
     if (unit.state !== 'down') return withProxy(running, unit, clientUrl);
     if (attempt < START_ATTEMPTS_MAX) continue;
-    const reason = unit.logTail().trim().split('\n').at(-1);
+    const reason = whyExited(unit.logTail());
     throw new TargetError('notCapable', `${command} ${NAME} does not start: ${reason}`);
   }
 }
@@ -64,6 +66,7 @@ function withProxy(running: RunningCluster, unit: MemberProcess, url: string): R
     log: (name) => (name === NAME ? unit.logFile : running.log(name)),
     [Symbol.asyncDispose]: async () => {
       await unit.killUnlessDown();
+      maskLog(unit.logFile);
       await running[Symbol.asyncDispose]();
     },
   };

@@ -8,7 +8,7 @@
  */
 import { spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { resolve as resolvePath, sep, dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
@@ -16,10 +16,10 @@ import { withoutSecrets } from '../../src/runtime/secrets';
 import type { Action, Program } from '../reproduce/transcript';
 import { MachineLimit, TargetError } from '../target';
 import { waitUntil } from '../wait';
-import { lastLines, REASON_BYTES } from './exitReason';
+import { lastLines } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
-import { superviseLog } from './logFiles';
+import { superviseLog, unmaskedTail } from './logFiles';
 import { chainFrom, familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { forgetChild, MARKER_VARIABLE, rememberChild } from './processRegistry';
 import type { FileContents } from './memberSetup';
@@ -282,27 +282,12 @@ export function isStopped(pid: number, thread?: string): boolean | undefined {
   return state === undefined ? undefined : /^[Tt]/.test(state);
 }
 
-/** Returns the end of a log, or the lines around a panic further up. */
+/** Returns the end of a log, or the lines around a panic further up. It is not masked. */
 export function endOfLog(file: string): string {
-  return lastLines(fileTail(file, REASON_BYTES));
+  return lastLines(unmaskedTail(file));
 }
 
 /** The last `bytesMax` bytes of a file, in whole lines and masked; empty when it is missing. */
 export function fileTail(file: string, bytesMax: number): string {
-  let descriptor: number;
-  try {
-    descriptor = openSync(file, 'r');
-  } catch {
-    return '';
-  }
-  try {
-    const { size } = fstatSync(descriptor);
-    const start = Math.max(0, size - bytesMax);
-    const buffer = Buffer.alloc(size - start);
-    const bytesRead = readSync(descriptor, buffer, 0, buffer.length, start);
-    const text = withoutSecrets(buffer.toString('utf8', 0, bytesRead));
-    return start === 0 ? text : text.slice(text.indexOf('\n') + 1);
-  } finally {
-    closeSync(descriptor);
-  }
+  return withoutSecrets(unmaskedTail(file, bytesMax));
 }

@@ -2,6 +2,7 @@
 import { isAbsolute, join, normalize, sep } from 'node:path';
 import { inspect } from 'node:util';
 
+import { noteCredentials } from '../../src/runtime/secrets';
 import type { Address, NamedPorts } from '../addresses';
 import { TargetError, TestMistake } from '../target';
 
@@ -144,8 +145,10 @@ export function buildMemberFiles(files: MemberFiles | undefined, setup: MemberSe
           'use a relative path, or one in its data directory',
       );
     }
-    if (typeof text === 'string') return [path, text] as const;
-    throw new TestMistake(`the file "${file}" of ${name} must be a string, got ${inspect(text)}`);
+    if (typeof text !== 'string')
+      throw new TestMistake(`the file "${file}" of ${name} must be a string, got ${inspect(text)}`);
+    noteCredentials(text);
+    return [path, text] as const;
   });
   return new Map(entries);
 }

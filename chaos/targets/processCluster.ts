@@ -166,7 +166,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
 
   private async placeMember(layout: ProcessLayout, own: MemberLocation): Promise<PlacedProcess> {
     const { options } = this;
-    const { directory, token, locations: all, companions, tls } = layout;
+    const { directory, token, locations: all, companions, tls, transcript } = layout;
     const { name } = own;
     const memberPath = join(directory, name);
     const configDirectory = join(memberPath, `config-${token}`);
@@ -194,10 +194,10 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       const gate = gateFor(dataDirectory, this.capabilities, lies);
       const contents = buildMemberFiles(files, setup);
       const clientUrl = options.clientUrlOf?.(own) ?? setup.clientUrl;
-      const { transcript } = layout;
+      const isHelper = own.helper !== undefined;
       const place = { ...paths, name, clientUrl, host: own.host, ports: portsOf(own) };
-      transcript.members.push({ ...place, files: contents, isHelper: own.helper !== undefined });
-      if (own.index === 0 && own.helper === undefined)
+      transcript.members.push({ ...place, files: fromFile?.templates ?? [], isHelper });
+      if (own.index === 0 && !isHelper)
         transcript.startup = { isOneByOne: options.oneByOne === true, init: fromFile?.initProgram };
       const texts = [...(fromFile?.argv ?? argv), ...contents.values()];
       const socksPort = new RegExp(`\\b${own.socksPort}\\b`);

@@ -20,7 +20,8 @@ import {
 } from '../target';
 import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../wait';
 import type { RunningCompanions } from './clusterFile/companions';
-import { exitReason, lastLine } from './exitReason';
+import { whyExited } from './exitReason';
+import { maskLog } from './logFiles';
 import { fileTail } from './memberProcess';
 import { UnitGroup, type MemberUnit, type UnitAction } from './memberUnit';
 import {
@@ -180,7 +181,10 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    this.disposal ??= this.stopAll().then(this.parts.cleanUp);
+    const { placed, cleanUp } = this.parts;
+    this.disposal ??= this.stopAll()
+      .then(cleanUp)
+      .finally(() => placed.forEach(({ unit }) => maskLog(unit.logFile)));
     return this.disposal;
   }
 
@@ -207,7 +211,7 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     const exit = this.unexpectedExits()[0];
     if (!exit) return;
     const status = exit.signal === null ? `exit code ${exit.exitCode}` : exit.signal;
-    const reason = exitReason(exit.logTail) ?? lastLine(exit.logTail);
+    const reason = whyExited(exit.logTail);
     const message = `${exit.member} exited during startup (${status})${reason && `: ${reason}`}`;
     throw new TargetError('notReady', message);
   }

@@ -5,7 +5,6 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 
 import { MIB } from '../../src/basics/sizes';
-import { withoutSecrets } from '../../src/runtime/secrets';
 import type { UnexpectedExit } from '../target';
 import { isSurvivedPanic, isToolReport, lastLines } from './exitReason';
 
@@ -66,7 +65,7 @@ export class SurvivedPanics {
     if (this.hasPanicked) return;
     this.hasPanicked = !isToolReport(headline);
     const survived = { atMs: this.seenMs!, isDamaged: this.hasPanicked };
-    const logTail = lastLines(withoutSecrets(lines.join('\n')), EXCERPT_LINES);
+    const logTail = lastLines(lines.join('\n'), EXCERPT_LINES);
     this.all.push({ member: this.member, exitCode: null, signal: null, logTail, survived });
   }
 

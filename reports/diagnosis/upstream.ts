@@ -137,8 +137,16 @@ function hasSymptom(finding: Finding, { kinds, traits, signature, fault }: Sympt
   );
 }
 
-function hasPanic({ reason = '', function: functionName = '' }: Crash, panic: Panic): boolean {
-  return panic.reason.test(reason) && (panic.function?.test(functionName) ?? true);
+/** Returns the source of each pattern in the table of issues that matches a panic message. */
+export function reasonPatternsOf(message: string): readonly string[] {
+  const all = upstreamIssues.flatMap(({ panics = [] }) => panics);
+  return all.filter(({ reason }) => reason.test(message)).map(({ reason }) => reason.source);
+}
+
+function hasPanic(crash: Crash, panic: Panic): boolean {
+  const { reason = '', reasonPatterns = [], function: functionName = '' } = crash;
+  const hasReason = panic.reason.test(reason) || reasonPatterns.includes(panic.reason.source);
+  return hasReason && (panic.function?.test(functionName) ?? true);
 }
 
 function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): Candidate | false {

@@ -8,7 +8,7 @@ export interface Secret {
 }
 
 const CREDENTIAL_NAME =
-  /passw|passphrase|secret|token|credential|(?:pass|pwd?|\w[-_.]?key|auth|creds|bearer|basic)$/i;
+  /pass(?:w|ph)|secret|token|credential|cookie|(?:pass|pwd?|\w[-_.]?key|auth|creds|bearer|basic)$/i;
 /** These names describe a credential without holding it. */
 const SETTING_NAME = /(?:file|path|dir|ttl|stdin|encryption|cert-auth)$/i;
 /** A file name, a placeholder, the next flag, and etcd's default kind of token. */
@@ -24,7 +24,7 @@ const assignment = new RegExp(
   'g',
 );
 const commandShapes = [
-  String.raw`(?:\s-u|--user\w*|user add)[= ]*["']?(?<name>[^\s:'"]+):`,
+  String.raw`(?:\s-u|--user\w*|user add|_user\w*(?==))[= ]*["']?(?<name>[^\s:'"]+):`,
   String.raw`\b(?:mysql|mariadb|sshpass).*?\s(?<name>-p) ?`,
   String.raw`\b(?:redis|valkey)-cli.*?\s(?<name>-a) `,
   String.raw`(?<name>identified by) `,
@@ -34,6 +34,15 @@ const literalShapes = [
   /\/\/(?<name>)(?<value>[^\s/:@]+)@/g,
   /(?<![\w.-])(?<name>[\w.-]+):(?<value>[^\s:]+)@(?:tcp|unix)\(/g,
   /(?<name>PRIVATE KEY)-----(?<value>[^-]+)/g,
+  /(?<name>authorization)["']?: *["']?(?:[a-z]+ +(?=[^\s'"-]))?(?<value>[^\s'"]+)/gi,
+];
+/** A command can hold a configuration file: an element of XML, a list, and a value of YAML. */
+const fieldShapes = [
+  /<(?<name>[\w.:-]+)(?: [^<>]*)?>(?:<!\[CDATA\[)?(?<value>[^<]+?)(?:\]\]>)?</g,
+  /["'](?<name>-[\w.-]+)["'],\s*(?=(?<quote>["'])(?<value>.*?)\k<quote>)/g,
+  /^ *- +["']?(?<name>-[\w.-]+)["']?\r?\n(?= *- +["']?(?<value>.*[^"'\s]))/gm,
+  /^(?<indent> *)(?:- )?(?<name>[\w.-]+): +[>|][+\d-]*(?<value>(?:\r?\n\k<indent> +.*)+)/gm,
+  /^[ -]*(?<name>[\w.-]+)(?::| =) +(?<value>[^\s"'>|].*?)(?: #.*)?$/gm,
 ];
 
 export function isCredentialName(name: string): boolean {
@@ -71,7 +80,11 @@ export function credentialsIn(text: string | readonly string[]): readonly Secret
     });
     return [quoted.join(' '), ...text].flatMap(credentialsIn);
   }
-  const assigned = matchesOf(text, [assignment]).filter(({ name }) => isCredentialName(name));
-  const words = [...assigned, ...matchesOf(text, commandShapes)];
-  return [...words.flatMap(readingsOf), ...matchesOf(text, literalShapes)];
+  // A shell joins a line that ends in a backslash with the next one.
+  const joined = text.replaceAll(/\\\r?\n/g, '');
+  const named = (shapes: readonly RegExp[]): readonly Secret[] =>
+    matchesOf(joined, shapes).filter(({ name }) => isCredentialName(name));
+  const words = [...named([assignment]), ...matchesOf(joined, commandShapes)];
+  const fields = named(fieldShapes).filter(({ value }) => !NO_CREDENTIAL.test(value));
+  return [...words.flatMap(readingsOf), ...fields, ...matchesOf(joined, literalShapes)];
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { hasSecrets, withoutSecrets } from './secrets';
 
-/** Histories can be huge, and are masked as they are recorded. */
-const TEXT_FILE = /\.(?:log|txt|tsv|html)$/;
+/** Histories and pages are masked as data before they are written, which keeps them valid. */
+const TEXT_FILE = /\.(?:log|txt)$/;
 
 /** Rewrites a file in place, so that a program that has it open still appends to it. */
 export function maskFile(file: string): void {

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 
 import { shellWord } from '../basics/shell';
+import { shortened } from '../basics/words';
 import type * as Secrets from './secrets';
 
 /** Returns the module with nothing noted yet. */
@@ -60,6 +61,16 @@ const plainShapes = [
   (secret) => `curl -H "Authorization: Bearer ${secret}" http://db`,
   (secret) => `auth:\n  password: ${secret}\nport: 1\n`,
   (secret) => `psql -c "create user kine password '${secret}'"`,
+  (secret) => `export ETCDCTL_USER=root:${secret}`,
+  (secret) => `db --password \\\n  ${secret} --port 1`,
+  (secret) => `db --user \\\n  root:${secret}`,
+  (secret) => `curl -H 'Authorization: ${secret}' http://db`,
+  (secret) => `curl -H 'Proxy-Authorization: Digest ${secret}' http://db`,
+  (secret) => `curl -H 'Cookie: id=${secret}' -H 'X-Api-Key: ${secret}' http://db`,
+  (secret) => `cat >a <<END\npassword: >-\n  ${secret}\nport: 1\nEND`,
+  (secret) => `cat >a <<END\nargs: ["--password", "${secret}"]\nEND`,
+  (secret) => `cat >a <<END\nargs:\n  - --password\n  - ${secret}\nEND`,
+  (secret) => `echo '<password>${secret}</password>' >a`,
 ] satisfies ((secret: string) => string)[];
 
 function expectMasked({ withoutSecrets }: typeof Secrets, secret: string): void {
@@ -95,6 +106,30 @@ it('finds a credential in every shape of a command, and masks it everywhere', ()
       expect(secrets.withoutSecrets([shape(secret)].flat().join(' '))).not.toMatch(/Zq7|Xk9/);
     }),
     { numRuns: 500 },
+  );
+});
+
+it('masks a phrase in a configuration file', () => {
+  const { noteCredentials, withoutSecrets } = freshSecrets();
+  const file = 'port: 1\npassphrase: my Zq7 own words # note\n';
+  noteCredentials(file);
+  expect(withoutSecrets(file)).toBe('port: 1\npassphrase: REDACTED # note\n');
+});
+
+it('masks the start of a secret in a text that was shortened', () => {
+  fc.assert(
+    fc.property(
+      anySecret,
+      fc.constantFrom(spellings[0]!, spellings[1]!, spellings[4]!),
+      fc.nat(),
+      (end, spell, n) => {
+        const secrets = freshSecrets();
+        secrets.noteVariables({ ANYTHING: `Start${end}` });
+        const text = spell(`Start${end}`);
+        const cut = shortened(text, text.indexOf('Start') + 5 + (n % text.length));
+        expect(secrets.withoutSecrets(cut)).not.toMatch(/Start|Zq7/);
+      },
+    ),
   );
 });
 

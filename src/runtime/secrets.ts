@@ -20,11 +20,23 @@ const ORDINARY_VALUE =
 const AFTER_NAME = String.raw`(?:[^\w\n]{1,5}(?:variable-value\W{1,5})?|(?<=-p))`;
 /** A log may show the lines of a key one by one, and a pattern has a limited size. */
 const PIECE = /.{1,300}/gu;
+/** A text that was shortened may end inside a secret. This many characters give it away. */
+const FRAGMENT_LENGTH_MIN = 4;
+const ELLIPSIS = '...';
+/** Marks a line of a log that may have lost its start, and so may begin inside a secret. */
+export const CUT_LINE = '[line cut] ';
+const AFTER_CUT = /(\[line cut\] ).+/g;
 const VARIABLE_REFERENCE = /^\$\{?(\w+)\}?$/;
 
+interface Noted extends Secret {
+  /** The longest run of letters and digits in the value. Every spelling contains it. */
+  readonly anchor: string;
+}
+
 /** Each secret by the source of the pattern that finds it. */
-const secrets = new Map<string, Secret>();
-let finder: { readonly pattern: RegExp; readonly secrets: readonly Secret[] } | undefined;
+const secrets = new Map<string, Noted>();
+/** The common spellings of each secret, whose start may remain in a shortened text. */
+const shortenable = new Map<string, Secret>();
 
 /** Matches a character as itself, or as JSON, a URL, a shell, Markdown or HTML escapes it. */
 function characterPattern(character: string): string {
@@ -54,9 +66,8 @@ function percentDecoded(text: string): string {
 }
 
 function add(source: string, secret: Secret): void {
-  if (secrets.has(source)) return;
-  secrets.set(source, secret);
-  finder = undefined;
+  const [anchor = ''] = secret.value.split(/[^a-z\d]+/i).sort((a, b) => b.length - a.length);
+  if (!secrets.has(source)) secrets.set(source, { ...secret, anchor });
 }
 
 export function noteSecret({ name, value }: Secret): void {
@@ -70,6 +81,9 @@ export function noteSecret({ name, value }: Secret): void {
       const base64 = Buffer.from(secret.value).toString('base64').replace(/.?=+$/, '');
       add(pattern, secret);
       add(patternOf(base64), { name, value: base64 });
+      const json = JSON.stringify(secret.value).slice(1, -1);
+      const url = encodeURIComponent(Buffer.from(secret.value).toString());
+      for (const spelling of [secret.value, json, url, base64]) shortenable.set(spelling, secret);
     } else if (name !== '') {
       add(
         String.raw`${pattern}(?<=(?<!\w)${patternOf(name)}${AFTER_NAME}${pattern})(?!\w)`,
@@ -117,24 +131,38 @@ export function hasSecrets(): boolean {
   return secrets.size > 0;
 }
 
+type Replace = (spelling: string, secret: Secret) => string;
+
 /** Replaces each secret that was noted. `replace` also gets the secret as the text spells it. */
-export function withoutSecrets(
-  text: string,
-  replace: (spelling: string, secret: Secret) => string = () => MASK,
-): string {
+export function withoutSecrets(text: string, replace: Replace = () => MASK): string {
   if (secrets.size === 0) return text;
-  finder ??= newFinder();
-  const { pattern, secrets: all } = finder;
+  const parts = withoutWholeSecrets(text.replaceAll(AFTER_CUT, `$1${MASK}`), replace).split(
+    ELLIPSIS,
+  );
+  const last = parts.pop()!;
+  return [...parts.map((part) => withoutFragment(part, replace)), last].join(ELLIPSIS);
+}
+
+function withoutWholeSecrets(text: string, replace: Replace): string {
+  const likely = [...secrets].filter(([, { anchor }]) => text.includes(anchor));
+  if (likely.length === 0) return text;
+  // The longest secret comes first, since a shorter one may be a part of it.
+  likely.sort(([, a], [, b]) => b.value.length - a.value.length);
+  const pattern = new RegExp(likely.map(([source]) => `(${source})`).join('|'), 'g');
   return text.replaceAll(pattern, (spelling, ...groups: readonly unknown[]) =>
-    replace(spelling, all[groups.indexOf(spelling)]!),
+    replace(spelling, likely[groups.indexOf(spelling)]![1]),
   );
 }
 
-/** The longest secret comes first, since a shorter one may be a part of it. */
-function newFinder(): NonNullable<typeof finder> {
-  const sorted = [...secrets].sort(([, a], [, b]) => b.value.length - a.value.length);
-  const pattern = new RegExp(sorted.map(([source]) => `(${source})`).join('|'), 'g');
-  return { pattern, secrets: sorted.map(([, secret]) => secret) };
+/** Replaces the start of a secret at the end of a text. */
+function withoutFragment(text: string, replace: Replace): string {
+  for (const [spelling, secret] of shortenable) {
+    const start = spelling.slice(0, FRAGMENT_LENGTH_MIN);
+    let at = text.indexOf(start, text.length - spelling.length);
+    while (at >= 0 && !spelling.startsWith(text.slice(at))) at = text.indexOf(start, at + 1);
+    if (at >= 0) return text.slice(0, at) + replace(text.slice(at), secret);
+  }
+  return text;
 }
 
 /** Whether to keep a string. `path` names its fields, such as `finding.kind`, without indexes. */

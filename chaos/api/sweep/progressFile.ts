@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-import { writeAtomically } from '../../../reports/writeAtomically';
+import { realPathOf, rewriteText } from '../../../reports/writeAtomically';
 import { TestMistake } from '../../target';
 
 /** @throws TestMistake if the file holds something else, which must not be overwritten. */
@@ -26,8 +26,8 @@ export function writeProgress(
   passes?: ReadonlyMap<string, number>,
 ): void {
   if (file === undefined) return;
-  if (passes === undefined) return rmSync(file, { force: true });
+  if (passes === undefined) return rmSync(realPathOf(file), { force: true });
   mkdirSync(dirname(file), { recursive: true });
   const passedVisits = Object.fromEntries(passes);
-  writeAtomically(file, `${JSON.stringify({ passedVisits }, undefined, 2)}\n`);
+  rewriteText(file, `${JSON.stringify({ passedVisits }, undefined, 2)}\n`);
 }

@@ -51,7 +51,7 @@ const shownShape = record(
   {
     /** Missing if another runner found the defect. It then shows in the plan's last step. */
     symptom: symptomShape,
-    crash: record({}, { function: text, reason: text }),
+    crash: record({}, { function: text, reason: text, digest: text }),
     /** The features and options without which the defect does not show. */
     needs: listOf(text),
     phase: oneOf('steps', 'checks', 'probes'),

@@ -3,6 +3,7 @@ import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Script } from '../../../reports/runReport';
 import type { Unsynced } from '../../../src/disk/crashState';
+import { maskFile } from '../../../src/runtime/secretFiles';
 import type { RunningCluster } from '../../target';
 import type { FeatureName } from '../draw/features';
 import type { Plan, Step } from '../format/plan';
@@ -58,6 +59,9 @@ export async function keepLogs(cluster: RunningCluster, directory: string): Prom
   await mkdir(directory, { recursive: true });
   for (const { name } of cluster.members()) {
     const log = cluster.log(name);
-    if (log !== undefined) await copyFile(log, join(directory, `${name}.log`));
+    if (log === undefined) continue;
+    const copy = join(directory, `${name}.log`);
+    await copyFile(log, copy);
+    maskFile(copy);
   }
 }

@@ -5,8 +5,7 @@ import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
 import type { Correct } from '../../reproduce/correct';
 import type { ProvenFinding } from '../../stage';
 import type { RunningCluster, UnexpectedExit } from '../../target';
-import { panicOf, REASON_BYTES } from '../../targets/exitReason';
-import { fileTail } from '../../targets/memberProcess';
+import { panicInLog, unmaskedTail } from '../../targets/logFiles';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
@@ -52,7 +51,7 @@ export function isAboutPermissions({ kind }: Failure): boolean {
 /** Reads a crash from the member's log file, since the tail in `exit` may miss the panic. */
 export function crashIn(cluster: RunningCluster, exit: UnexpectedExit): Crash {
   const log = cluster.log(exit.member);
-  return crashOf(exit, log && fileTail(log, REASON_BYTES));
+  return crashOf(exit, log && unmaskedTail(log));
 }
 
 export function failureOfCrash(crash: Crash): Failure {
@@ -72,7 +71,7 @@ export function failureOfCrash(crash: Crash): Failure {
 
 /** Looks for a runtime error in the log of a member that exited while it started or stopped. */
 export function failureInLog(process: string, logFile: string, exit: string): Failure | undefined {
-  const panic = panicOf(fileTail(logFile, REASON_BYTES));
+  const panic = panicInLog(logFile);
   // Any other panic may be the store's way to reject its flags, or to give up.
   const isRuntimeError = /^(?:fatal error|panic: (?:runtime error|.* closed channel))/;
   if (!isRuntimeError.test(panic.reason ?? '')) return undefined;

@@ -16,7 +16,7 @@ import { isTargetError, TargetError, type Companions, type CompanionView } from 
 import { waitUntil, type WaitOptions } from '../../wait';
 import { freePorts } from '../freePorts';
 import { LinkProxies, type LinkRoute } from '../linkProxies';
-import { superviseLog } from '../logFiles';
+import { maskLog, superviseLog } from '../logFiles';
 import { fileTail, MemberProcess } from '../memberProcess';
 import { UnitGroup, type UnitAction } from '../memberUnit';
 import { forgetDirectory, rememberDirectory } from '../processRegistry';
@@ -175,6 +175,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
   async [Symbol.asyncDispose](): Promise<void> {
     this.links.close();
     await Promise.all(this.units.map((unit) => unit.killUnlessDown()));
+    for (const { logFile } of this.units) maskLog(logFile);
     await rm(this.dataRoot, { recursive: true, force: true, maxRetries: 3 });
     forgetDirectory(this.dataRoot);
   }

@@ -1,5 +1,7 @@
 /** Expands the templates of a cluster file into the programs and files of members and helpers. */
 
+import { resolve } from 'node:path';
+
 import { programOutput } from '../../../src/runtime/runProgram';
 import type { Address, NamedPorts } from '../../addresses';
 import type { MemberProgram, Placement } from '../clusterOptions';
@@ -82,6 +84,10 @@ export function programOf(
     const options = { cwd: workingDirectory, env, limitMs: document.readySeconds * 1_000 };
     return () => programOutput(program, argv, { ...options, killSignal: 'SIGKILL' });
   };
+  const templates = Object.entries(files).map(([name, text]) => {
+    const path = resolve(place.setup.configDirectory, expandTemplate(name, variables));
+    return { path, name, text, values: variables };
+  });
   const contents = Object.entries(files).map(
     ([path, text]) => [expandTemplate(path, variables), expandTemplate(text, variables)] as const,
   );
@@ -90,6 +96,7 @@ export function programOf(
     stopSignal,
     workingDirectory,
     files: () => Object.fromEntries(contents),
+    templates,
     ready: runnerOf(helper?.ready),
     init: runnerOf(document.init),
     initProgram:

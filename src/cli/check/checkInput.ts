@@ -1,6 +1,5 @@
 /** Checks one input of `crucible check` and prints the result. All printed text is escaped. */
 
-import { writeFileSync } from 'node:fs';
 import {
   EXPLAIN_MS_DEFAULT,
   JudgeOptionsError,
@@ -9,6 +8,7 @@ import {
   type RegisteredModel,
 } from '../../../models';
 import type * as CheckPage from '../../../reports/checkPage';
+import { writeAtomically } from '../../../reports/writeAtomically';
 import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { describeInternalError } from '../../basics/internalError';
 import { counted, listed } from '../../basics/words';
@@ -220,7 +220,7 @@ class FileCheck {
       budgetMs: EXPLAIN_MS_DEFAULT,
       counterexamples,
     });
-    writeFileSync(html, page.writeCheckPage({ title: file, history, picture, rules }));
+    writeAtomically(html, page.writeCheckPage({ title: file, history, picture, rules }));
     if (options.json !== true) printLine(`wrote    ${html}`, io);
   }
 

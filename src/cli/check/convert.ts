@@ -1,8 +1,9 @@
 /** Writes a history in another format: as a file, or as a directory for multi-file formats. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { modelFor } from '../../../models';
+import { rewriteText } from '../../../reports/writeAtomically';
 import {
   missingInEtcdReport,
   writableFormats,
@@ -20,7 +21,7 @@ export function convert(history: History, format: WritableFormat, out: string): 
   return writeHistory(format, history).map(({ path, lines }) => {
     const file = path === '' ? out : join(out, path);
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, [...lines].join(''));
+    rewriteText(file, [...lines].join(''));
     return file;
   });
 }

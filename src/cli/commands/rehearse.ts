@@ -1,5 +1,5 @@
 /** `crucible rehearse`: tests an etcd upgrade on temporary local members with the user's data. */
-import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import {
@@ -10,6 +10,7 @@ import {
   type RehearsalStep,
 } from '../../../chaos';
 import { commandLineOf } from '../../../reports';
+import { writeAtomically } from '../../../reports/writeAtomically';
 import { warnOnError, nameFlag } from '../notify';
 import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
@@ -120,7 +121,7 @@ async function run(sources: string[], options: RehearseOptions, command: Command
   if (html === undefined) return;
   const context = { name, sources, startedAt, command: commandLineOf(invocationOf(command)) };
   const page = rehearsalPage(plan!, outcome, context);
-  await warnOnError(`--html ${html}`, () => writeFileSync(html, page));
+  await warnOnError(`--html ${html}`, () => writeAtomically(html, page));
 }
 
 /** Validates the arguments up front; returns the snapshot, or undefined for data directories. */
