@@ -2,7 +2,7 @@
  * The machine that runs the tests, and the only place that decides whether it is busy.
  *
  * The machine is busy while a step that needs no time of its own, such as a timer or a small
- * request, ends late. A timeout during that time proves nothing about a store, so time limits count
+ * request, ends late. A timeout during that time proves nothing about a store, so `clock.ts` counts
  * only responsive time. The scheduler avoids that state by starting tests only on idle CPU time.
  */
 import { randomUUID } from 'node:crypto';
@@ -17,31 +17,9 @@ import { tryReadFile } from './targets/systemFiles';
 /** A step that ends this much later than it should shows that the machine is busy. */
 const LATE_MS = 250;
 
-/** A wait for responsive time ends when it has lasted this many times its limit. */
-export const PATIENCE = 5;
-
 /** Whether a step that usually takes `usualMs` took so long that the machine must be busy. */
 export function isLate(tookMs: number, usualMs = 0): boolean {
   return tookMs > usualMs + LATE_MS;
-}
-
-/** A stopwatch that stands still while the machine is busy. */
-export class ResponsiveTime {
-  elapsedMs = 0;
-  private lapStartMs = performance.now();
-
-  /** Ends a lap that usually takes `usualMs`. Its time counts only if it was not late. */
-  lap(usualMs = 0): void {
-    const nowMs = performance.now();
-    const tookMs = nowMs - this.lapStartMs;
-    if (!isLate(tookMs, usualMs)) this.elapsedMs += tookMs;
-    this.lapStartMs = nowMs;
-  }
-
-  restart(): void {
-    this.elapsedMs = 0;
-    this.lapStartMs = performance.now();
-  }
 }
 
 /** Syncs a small file. A member whose disk is as slow as this step cannot be blamed for waiting. */

@@ -1,5 +1,5 @@
 /** All waits for real processes use these helpers, so each is bounded, abortable and named. */
-import { isLate } from './machine';
+import { ResponsiveTime, type ClockOptions } from './clock';
 
 /** Resolves after `delayMs`, or early (without an error) when the signal aborts. */
 export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
@@ -30,13 +30,35 @@ export function withGracePeriod(signal: AbortSignal | undefined, graceMs: number
   return graceController.signal;
 }
 
-export interface WaitOptions {
-  /** The awaited condition, phrased to complete "waited 10000 ms for ...". */
-  readonly what: string;
+export interface PollOptions extends ClockOptions {
+  /** The limit of the wait, in responsive time. */
   readonly limitMs: number;
   /** Delay between attempts. Default 25 ms, which is short compared with a 1 s election. */
   readonly intervalMs?: number;
   readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Polls a condition, which gets the time waited so far. Returns whether it became true in time.
+ * @throws MachineBusy, an error of the condition, or the reason of the signal.
+ */
+export async function pollUntil(
+  condition: (waitedMs: number) => boolean | Promise<boolean>,
+  options: PollOptions,
+): Promise<boolean> {
+  const { limitMs, intervalMs = 25, signal } = options;
+  using time = new ResponsiveTime(options);
+  while (!(await condition(time.elapsedMs))) {
+    if (time.hasReached(limitMs)) return false;
+    await pause(intervalMs, signal);
+    signal?.throwIfAborted();
+  }
+  return true;
+}
+
+export interface WaitOptions extends PollOptions {
+  /** The awaited condition, phrased to complete "waited 10000 ms for ...". */
+  readonly what: string;
   /** Whether an error from an attempt ends the wait immediately. Default: never. */
   readonly isFinal?: (error: unknown) => boolean;
 }
@@ -49,35 +71,25 @@ export class WaitTimeout extends Error {
   }
 }
 
-/**
- * Polls until `attempt` returns a value. Errors are retried, and the last is kept as `cause`. Time
- * in which the machine was busy does not count toward the limit, up to the limit itself.
- */
+/** Polls until `attempt` returns a value. Errors are retried, and the last is kept as `cause`. */
 export async function waitFor<T>(
   attempt: () => Promise<T | undefined> | T | undefined,
   options: WaitOptions,
 ): Promise<T> {
-  const { limitMs, intervalMs = 25 } = options;
-  const deadline = performance.now() + limitMs;
-  let busyMs = 0;
+  options.signal?.throwIfAborted();
+  let result: T | undefined;
   let lastError: unknown;
-  for (;;) {
-    options.signal?.throwIfAborted();
+  await pollUntil(async () => {
     try {
-      const result = await attempt();
-      if (result !== undefined) return result;
+      result = await attempt();
     } catch (error) {
       if (options.isFinal?.(error)) throw error;
       lastError = error;
     }
-    const nowMs = performance.now();
-    if (nowMs >= deadline + Math.min(busyMs, limitMs)) {
-      throw new WaitTimeout(options.what, limitMs, { cause: lastError });
-    }
-    await pause(intervalMs, options.signal);
-    const pausedMs = performance.now() - nowMs;
-    if (isLate(pausedMs, intervalMs)) busyMs += pausedMs;
-  }
+    return result !== undefined;
+  }, options);
+  if (result !== undefined) return result;
+  throw new WaitTimeout(options.what, options.limitMs, { cause: lastError });
 }
 
 /** Like `waitFor`, for a condition. */
@@ -96,17 +108,20 @@ export async function settleAll<T>(promises: readonly Promise<T>[]): Promise<rea
   return Promise.all(promises);
 }
 
+/** Like `pause`, but in responsive time. It also ends if the machine stays busy. */
+export async function pauseResponsively(delayMs: number, signal: AbortSignal): Promise<void> {
+  using time = new ResponsiveTime();
+  while (!signal.aborted && time.elapsedMs < delayMs && !time.isHopeless(delayMs))
+    await pause(delayMs - time.elapsedMs, signal);
+}
+
 /** Rejects with WaitTimeout if `work` takes too long. The work itself is not cancelled. */
 export async function withTimeout<T>(limitMs: number, label: string, work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new WaitTimeout(label, limitMs)), limitMs);
-  });
-  try {
-    return await Promise.race([work, timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const done = new AbortController();
+  const timeout = pauseResponsively(limitMs, done.signal).then(() =>
+    done.signal.aborted ? work : Promise.reject(new WaitTimeout(label, limitMs)),
+  );
+  return Promise.race([work, timeout]).finally(() => done.abort());
 }
 
 /** Returns the result of the work, or nothing if the work fails after the signal has aborted. */
@@ -115,4 +130,13 @@ export function unlessAborted<T>(
   signal: AbortSignal | undefined,
 ): Promise<T | undefined> {
   return work.catch((error: Error) => (signal?.aborted ? undefined : Promise.reject(error)));
+}
+
+/** Returns the result of the work, or nothing as soon as the signal aborts. */
+export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const onAbort = (): void => resolve(undefined);
+    signal.addEventListener('abort', onAbort);
+    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', onAbort));
+  });
 }

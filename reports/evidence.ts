@@ -39,7 +39,7 @@ function shortfall(evidence: Evidence, { evidence: min }: RequiredEvidence): str
 }
 
 /** If a smaller share of the requests than this got a response, the store was barely tested. */
-const RESPONSE_SHARE_MIN = 0.1;
+export const RESPONSE_SHARE_MIN = 0.1;
 /** A check cannot pass if the store was unresponsive for a larger share of the fault-free time. */
 const SILENT_SHARE_MAX = 0.5;
 /** Unresponsive time allowed in scripted tests, whose fault-free time may be one election. */

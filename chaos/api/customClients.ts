@@ -6,6 +6,7 @@
  */
 import { checkExercised } from '../checks/exercised';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
+import { ResponsiveTime } from '../clock';
 import { chaosDefaults } from '../options';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
@@ -383,10 +384,10 @@ export class CustomClients<Client extends object, State> {
   private async readUntilCaughtUp(limitMs: number): Promise<readonly CheckResult[]> {
     const { readBack, model } = this.workload;
     if (readBack === undefined || this.stage.signal.aborted) return [];
-    const endMs = performance.now() + limitMs;
+    using time = new ResponsiveTime();
     for (let pauseMs = ERROR_PAUSE_MS; ; pauseMs *= 2) {
       const result = await this.readBack(limitMs);
-      const leftMs = endMs - performance.now();
+      const leftMs = limitMs - time.elapsedMs;
       const mayCatchUp = model.guarantee !== undefined && leftMs > 0;
       if (!mayCatchUp || !findLostWrites(this.recorder.history(), registered(model)))
         return [result];

@@ -3,6 +3,7 @@
  * its chart style. Its targets are resolved at injection time, when the leader is known.
  */
 import type { Random } from '../random';
+import { waitForService } from '../service';
 import {
   allNames,
   membersAndHelpers,
@@ -13,7 +14,7 @@ import {
 } from '../target';
 import { describeExit, whyExited } from '../targets/exitReason';
 import { endOfLog } from '../targets/memberProcess';
-import { waitUntil, type WaitOptions } from '../wait';
+import { WaitTimeout, type WaitOptions } from '../wait';
 
 /**
  * Which members a fault targets: `minority` is just under half, `majority` just over half. Helpers
@@ -158,20 +159,22 @@ export async function untilAllFollowOneLeader(
   healed: readonly string[] = [],
 ): Promise<void> {
   const members = cluster.members();
-  let death: string | undefined;
-  const agree = async (): Promise<boolean> => {
-    death = describeDeadProcess(cluster, healed);
+  const probe = async (names: readonly string[], timeoutMs: number): Promise<Error | undefined> => {
+    signal?.throwIfAborted();
+    const death = describeDeadProcess(cluster, healed);
     if (death !== undefined) throw new TargetError('notReady', death);
-    const statuses = await Promise.all(
-      allNames(cluster).map((name) => cluster.status(name, 1_000)),
-    );
-    if (!cluster.capabilities.has('leader')) return true;
-    const reports = statuses.slice(0, members.length).filter(({ isFollower }) => !isFollower);
-    const leaders = new Set(reports.map(({ leaderId }) => leaderId));
-    const [leader] = leaders;
-    return leaders.size === 1 && leader !== 0n;
+    try {
+      const statuses = await Promise.all(names.map((name) => cluster.status(name, timeoutMs)));
+      if (!cluster.capabilities.has('leader')) return undefined;
+      const reports = statuses.slice(0, members.length).filter(({ isFollower }) => !isFollower);
+      const leaders = new Set(reports.map(({ leaderId }) => leaderId));
+      return leaders.size === 1 && !leaders.has(0n) ? undefined : new Error('no common leader');
+    } catch (error) {
+      return error as Error;
+    }
   };
+  const options = { limitMs, intervalMs: 50, signal, firstTimeoutMs: 1_000 };
+  const [cause] = await waitForService([allNames(cluster)], probe, options);
   const what = `all ${members.length} members to respond and follow one leader`;
-  const isFinal = (): boolean => death !== undefined;
-  await waitUntil(what, limitMs, agree, { intervalMs: 50, signal, isFinal });
+  if (cause !== undefined) throw new WaitTimeout(what, limitMs, { cause });
 }

@@ -1,4 +1,5 @@
 /** Injects and heals faults for the nemesis and for tests, records each phase, and counts them. */
+import { MachineBusy } from '../clock';
 import type { HistoryRecorder } from '../../src/history';
 import { chaosDefaults } from '../options';
 import type { Random } from '../random';
@@ -85,9 +86,9 @@ export class Injector {
     recorder.fault({ fault: fault.name, phase: 'healed', targets, ...(detail && { detail }) });
   }
 
-  /** Records an error in injecting or healing. After an abort it does not count as a failure. */
+  /** Records an error in injecting or healing. An abort or a busy machine is no failure. */
   failed(fault: string, members: readonly string[], error: unknown, isUnsupported = false): void {
-    if (this.healOptions.signal?.aborted) {
+    if (this.healOptions.signal?.aborted || error instanceof MachineBusy) {
       this.isRecoveryUnverified = true;
       return;
     }

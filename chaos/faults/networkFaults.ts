@@ -3,7 +3,7 @@
  * can still reach every member, so stale responses can be detected.
  */
 import { allNames, type Capability, type LinkShape, type RunningCluster } from '../target';
-import { pause } from '../wait';
+import { pollUntil } from '../wait';
 import { defineFault, describeAim, each, faultsIn, type Aim, type Fault } from './fault';
 import { healLinks } from './healing';
 
@@ -18,14 +18,12 @@ const linkFault = faultsIn('#3c9d8f');
 const TRAFFIC_LIMIT_MS = 2_000;
 
 /** Whether the target confirms that the fault affected traffic on at least one of the links. */
-async function hitsTraffic(cluster: RunningCluster, links: Links): Promise<boolean> {
-  const deadline = performance.now() + TRAFFIC_LIMIT_MS;
-  for (;;) {
-    const isLastPoll = links.length === 0 || performance.now() >= deadline;
+function hitsTraffic(cluster: RunningCluster, links: Links): Promise<boolean> {
+  const wasHit = async (): Promise<boolean> => {
     for (const [from, to] of links) if (await cluster.wasHit?.(from, to)) return true;
-    if (isLastPoll) return false;
-    await pause(25);
-  }
+    return false;
+  };
+  return pollUntil(wasHit, { limitMs: links.length === 0 ? 0 : TRAFFIC_LIMIT_MS });
 }
 
 /** `among` lists the processes whose links can be chosen. Default: the members and the helpers. */

@@ -22,6 +22,7 @@ import {
   situationResults,
 } from './situationResults';
 import { HANG_SIGNATURE, runSituation, type SituationRun } from './situationRun';
+import { Timeouts } from './timeouts';
 
 export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onProgress'> {
   readonly situations: readonly Situation[];
@@ -66,12 +67,15 @@ export async function runSituations(options: SituationsOptions): Promise<readonl
 
 export class SituationJobs {
   private readonly history = new Map<Situation, readonly SituationRun[]>();
-  private readonly jobs = new Set<Job>();
+  private readonly jobs = new Map<Job, Situation>();
   private readonly budget: Budget | undefined;
   private readonly hasTimeLimit: boolean;
   /** The tests whose clusters did not start. They are retried once another cluster has. */
   private readonly unstarted = new Set<Situation>();
   private readonly hung = new Set<Situation>();
+  private readonly timeouts = new Timeouts();
+  /** The jobs that were taken from the queue because the store seemed broken. */
+  private readonly withdrawn: Job[] = [];
   private hasStartedCluster = false;
 
   constructor(
@@ -102,7 +106,7 @@ export class SituationJobs {
     const reason = this.brokenReason ?? this.scheduler.leftOutReason;
     const isRequired = (test: Situation): boolean => hasTag(test, 'search') && !this.budget;
     const results = options.situations.flatMap((test) => {
-      if (history.has(test)) return situationResults(test, history.get(test)!);
+      if (history.has(test)) return situationResults(test, this.runsOf(test));
       const notRun = [{ what: test.name, reason }];
       return isRequired(test) ? [{ ...inconclusive(checkOf(test), {}, reason), notRun }] : [];
     });
@@ -118,6 +122,11 @@ export class SituationJobs {
       results: [...results, leftOutResult(notRun, reasonOf, supported)],
       notes: isForTime ? leftOutNotes(supported) : [],
     };
+  }
+
+  /** Returns the runs of a test. One whose timeout has not recurred is inconclusive. */
+  private runsOf(test: Situation): readonly SituationRun[] {
+    return this.timeouts.confirmedIn(test, this.history.get(test)!);
   }
 
   private get brokenReason(): string | undefined {
@@ -137,13 +146,13 @@ export class SituationJobs {
       seconds: test.seconds,
       // A long test that ran again only after all others would leave the machine idle at the end.
       ...(!this.hasTimeLimit && kind === 'fixed' && { priority: test.seconds }),
-      isAlone: hasTag(test, 'measured'),
+      isAlone: hasTag(test, 'measured') || this.isInDoubt(test),
       isOptional: kind !== 'generated' || this.budget !== undefined,
       // A search starts long before the fixed tests, so it must not start their budget's clock.
       budget: kind === 'generated' ? this.budget && { ...this.budget } : this.budget,
       run: (slot) => this.runOnce(test, slot),
     };
-    this.jobs.add(job);
+    this.jobs.set(job, test);
     this.scheduler.add(job);
   }
 
@@ -157,22 +166,39 @@ export class SituationJobs {
     if (run.isInterrupted && !hasFailed(run) && options.signal?.aborted !== true) return;
     const runs = [...earlier, run];
     this.history.set(test, runs);
-    if (hasFailed(run)) options.onFailure?.(test.name, situationResults(test, runs));
+    this.timeouts.add(test, runs);
+    const confirmed = this.runsOf(test);
+    if (hasFailed(confirmed.at(-1)!))
+      options.onFailure?.(test.name, situationResults(test, confirmed));
     if (isInconclusive(run) && !run.failedToStart && 'reason' in run.judgement)
       options.onNotice?.(`${test.name}: a run was inconclusive: ${run.judgement.reason}`);
     if (run.failures.some(({ finding }) => finding.signature === HANG_SIGNATURE))
       this.hung.add(test);
+    else if (hasPassed(run) && !confirmed.some(hasFailed)) this.hung.delete(test);
     if (!run.failedToStart && run.judgement.verdict !== 'skipped') this.hasStartedCluster = true;
     if (this.hasStartedCluster) {
       for (const ended of [...unstarted, test]) this.queueNextRun(ended);
       unstarted.clear();
     } else if (run.failedToStart) unstarted.add(test);
-    if (this.brokenReason !== undefined) this.scheduler.drop((job) => this.jobs.has(job));
+    if (this.brokenReason === undefined) this.scheduler.add(...this.withdrawn.splice(0));
+    else this.scheduler.drop((job) => this.withdraws(job));
+  }
+
+  /** A confirmation stays in the queue, since it shows whether the store is really broken. */
+  private withdraws(job: Job): boolean {
+    const test = this.jobs.get(job);
+    if (test === undefined || this.isInDoubt(test)) return false;
+    this.withdrawn.push(job);
+    return true;
+  }
+
+  private isInDoubt(test: Situation): boolean {
+    return this.timeouts.needsRun(test, this.history.get(test) ?? []);
   }
 
   private queueNextRun(test: Situation): void {
-    const runs = this.history.get(test)!;
-    if (needsAnotherRun(test, runs)) return this.queue(test, 'fixed');
+    const runs = this.runsOf(test);
+    if (this.isInDoubt(test) || needsAnotherRun(test, runs)) return this.queue(test, 'fixed');
     const isWorthRepeating =
       runs.length < SPARE_RUNS_MAX &&
       !runs.some(hasFailed) &&

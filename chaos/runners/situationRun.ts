@@ -8,6 +8,7 @@ import { Random } from '../random';
 import { denial } from '../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../reproduce/script';
 import {
+  hasResponse,
   hasTag,
   runTest,
   noVerdict,
@@ -29,11 +30,16 @@ import { unmaskedTail } from '../targets/logFiles';
 import { pause } from '../wait';
 import { checkOf, signatureOf, type Situation } from './situation';
 
+export interface SituationFailure extends ProvenFinding {
+  /** Whether the offending request got no response. Default false. */
+  readonly lacksResponse?: boolean;
+}
+
 /** The outcome of one run. It is plain data, since it may come from another process. */
 export interface SituationRun {
   readonly judgement: TestVerdict;
   /** The failures that the test itself found, as opposed to a crash. */
-  readonly failures: readonly ProvenFinding[];
+  readonly failures: readonly SituationFailure[];
   readonly crashes: readonly ProvenFinding[];
   /** Whether the cluster failed to start. */
   readonly failedToStart: boolean;
@@ -44,7 +50,7 @@ export interface SituationRun {
 /** The signature of a member that hangs although the test did nothing to it. */
 export const HANG_SIGNATURE = findingKinds.hang.kind;
 
-/** Request timeout; generous, so that a busy machine alone does not make a request fail. */
+/** Request timeout. A failure that follows from it must recur, as `timeouts.ts` demands. */
 const TIMEOUT_MS = 5_000;
 /** Time to wait after a failure, since the member exit that caused it is noticed a bit later. */
 const EXIT_NOTICE_MS = 100;
@@ -144,7 +150,7 @@ function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedE
   return panicOf(log).reason === undefined ? logTail : log;
 }
 
-function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): ProvenFinding {
+function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): SituationFailure {
   const { trigger } = situation;
   const { actual, expected, kind = checkOf(situation), title, traits, step: mark } = failure;
   const { step, fault } = stage.describeOffence(mark);
@@ -166,7 +172,8 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Pr
     sinceMs: kind.category === 'resources' ? undefined : stage.sendTimeOf(mark),
     correct: kind.category === 'access' ? denial : undefined,
   });
-  return { finding, lines: [...stage.trace(mark), ...comparisonLines(actual, expected)], script };
+  const lines = [...stage.trace(mark), ...comparisonLines(actual, expected)];
+  return { finding, lines, script, lacksResponse: typeof mark === 'object' && !hasResponse(mark) };
 }
 
 function crashIn(

@@ -107,7 +107,7 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
   if (signal.aborted) quota[Symbol.dispose]();
   await clients.scope();
   const possible = faults.filter((kind) => missingCapabilities(kind, stage.target).length === 0);
-  const supervision = new Supervision(stage, clients.liveness, signal);
+  using supervision = new Supervision(stage, clients.liveness, signal);
   const supervised = { ...work, faults: possible, quota, signal, supervision };
   await injectFaults(stage, clients, supervised, report);
   const cause = signal.reason as Error | undefined;
@@ -126,9 +126,8 @@ export async function underFaults(stage: Stage, work: Work): Promise<readonly Ch
     stage.faults.unsupportedFaults,
   );
   const missing = missingWork(stage, { ...work, faults: possible }, quota.answered);
-  const reason = missing && [missing, stopReason].filter(Boolean).join('; ');
   const results = supervision.withHang(await clients.properties(faults));
-  return [...withoutPasses(results, reason), ...skippedChecks];
+  return [...withoutPasses(results, missing, stopReason), ...skippedChecks];
 }
 
 /** Says which part of its minimum work a run did not do; undefined if it did all of it. */
@@ -152,15 +151,18 @@ function missingWork({ faults }: Stage, work: Work, answered: number): string | 
 /** Makes the passes inconclusive. If a failure ended the run, they count as its symptoms. */
 function withoutPasses(
   results: readonly CheckResult[],
-  reason: string | undefined,
+  missing: string | undefined,
+  stopReason: string | undefined,
 ): readonly CheckResult[] {
-  if (reason === undefined) return results;
+  if (missing === undefined) return results;
   const cause = results.find(
     (result) =>
       result.verdict === 'fail' &&
       result.symptomOf === undefined &&
       ['alive', 'available', 'recovers', 'responsive'].includes(result.id),
   );
+  // More time would not help a store that has failed, so the deadline is then left out.
+  const reason = [missing, cause?.reason ?? stopReason].filter(Boolean).join('; ');
   return results.map((result) =>
     result.verdict === 'ok'
       ? { ...asInconclusive(result, reason), ...(cause && { symptomOf: cause.id }) }
@@ -204,7 +206,7 @@ async function injectFaults(
   const progress = setInterval(() => {
     checkTime();
     if (quota.isUsedUp) liveness.onIdle();
-    supervision.inspectIfSuspicious(quota.unanswered);
+    supervision.inspectIfSuspicious(quota);
     if (tooLong.signal.aborted) quota[Symbol.dispose]();
     report(signal.aborted && faults.length > 0 ? 'healing' : 'working', fault);
   }, PROGRESS_INTERVAL_MS);
@@ -243,6 +245,7 @@ async function injectFaults(
     await quota.untilAnswered(required);
   } finally {
     clearInterval(progress);
+    supervision.onEnd(quota);
     await supervision.beforeFault();
   }
 }

@@ -17,7 +17,6 @@ import type { ChangesRead } from '../checks/readBack/changeLog';
 import { runFinalPhase } from '../checks/readBack/finalPhase';
 import { settleOpenWatches } from '../checks/readBack/openWatches';
 import type { Fault } from '../faults/fault';
-import { touchDisk } from '../machine';
 import { chaosDefaults, type ChaosOptions } from '../options';
 import { clientOf } from '../storeClient';
 import { createScope, wholeStoreScope, type StoreScope } from '../storeScope';
@@ -96,9 +95,7 @@ export class Clients {
           !this.stopping.signal.aborted && faults.faultedMembers.length === 0;
         if (isResponseExpected) session.options.onNotice?.(text);
       },
-      touchDisk: async () => {
-        if (!this.stopping.signal.aborted) await touchDisk(session.options.directory);
-      },
+      directory: session.options.directory,
     });
     // Every pausing client adds a listener to this signal.
     setMaxListeners(0, this.stopping.signal);

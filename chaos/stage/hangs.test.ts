@@ -84,7 +84,10 @@ it.each<[string, State]>([
   ['a healed member lacks a quorum', { silent: ['m2'], withoutQuorum: names, script: partitionM2 }],
   ['a member has limits', { silent: ['m2'], script: ({ cluster }) => cluster.limit('m2', {}) }],
   ['a partition is active', { silent: ['m3'], script: (stage) => stage.cluster.cut('m1', 'm2') }],
-  ['the disk of this machine is stalled', { silent: names, diskMs: 3_000 }],
 ])('nothing hangs if %s', async (_, state) => {
   expect(await hangIn(state)).toBeUndefined();
+});
+
+it('nothing can be said about a hang if the disk of this machine is stalled', async () => {
+  await expect(hangIn({ silent: names, diskMs: 3_000 })).rejects.toThrow('machine is too busy');
 });

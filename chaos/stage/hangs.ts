@@ -4,9 +4,9 @@
  */
 import { findingKinds } from '../../models';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/client';
-import { PATIENCE, ResponsiveTime, touchDisk } from '../machine';
+import { waitForService } from '../service';
 import type { RunningCluster } from '../target';
-import { pause } from '../wait';
+import { untilAborted } from '../wait';
 import { hasResponse, type Session } from './session';
 import { violation, type FailVerdict } from './test';
 
@@ -30,8 +30,6 @@ export interface HangOptions {
   readonly probe?: Probe;
   /** How long a member may be silent. Default 20,000 ms. */
   readonly limitMs?: number;
-  /** When to give up on a machine that is too busy. Default: a multiple of `limitMs`. */
-  readonly patienceMs?: number;
   /** Whether the probes appear in the test's history. Default false. */
   readonly isRecorded?: boolean;
   /** Whether something else has come to explain the silence. Default: nothing can. */
@@ -40,9 +38,7 @@ export interface HangOptions {
 }
 
 const LIMIT_MS_DEFAULT = 20_000;
-const PROBE_MS = 2_000;
 const RETRY_MS = 100;
-const LAP_MS = 500;
 /** These actions leave a member's process and files as they were. */
 const transientActions: readonly (keyof RunningCluster & string)[] = [
   'cut',
@@ -59,43 +55,27 @@ const linearizableRead: Probe = (client, options) =>
 const serializableRead: Probe = (client, options) =>
   client.range({ key: client.healthKey, serializable: true }, options);
 
-/** Waits until the members respond, and returns those that did not. It is quick if all do. */
+/**
+ * Waits until the members respond, and returns those that did not. It is quick if all do.
+ * @throws MachineBusy if it cannot find out.
+ */
 export async function findHangs(
   session: Session,
   options: HangOptions = {},
 ): Promise<readonly Hang[]> {
   const { members = session.running, probe = linearizableRead, signal = session.signal } = options;
-  const { limitMs = LIMIT_MS_DEFAULT, isRecorded = false } = options;
-  const { patienceMs = PATIENCE * limitMs } = options;
+  const { limitMs = LIMIT_MS_DEFAULT, isRecorded = false, isMoot = () => false } = options;
+  if (signal.aborted) return [];
   const client = session.connect({ isRecorded });
-  const done = new AbortController();
-  const stop = AbortSignal.any([done.signal, signal]);
-  const silent = new Map<string, Hang>();
-  const untilResponse = async (member: string): Promise<void> => {
-    const endpoint = session.names.indexOf(member);
-    while (!stop.aborted && session.running.includes(member)) {
-      const outcome = await probe(client, { endpoint, timeoutMs: PROBE_MS });
-      if (hasResponse(outcome)) break;
-      silent.set(member, { member, limitMs, outcome });
-      await pause(RETRY_MS, stop);
-    }
-    silent.delete(member);
+  const hangOf = async (member: string, timeoutMs: number): Promise<Hang | undefined> => {
+    if (isMoot() || !session.running.includes(member)) return undefined;
+    const outcome = await probe(client, { endpoint: session.names.indexOf(member), timeoutMs });
+    return hasResponse(outcome) || isMoot() ? undefined : { member, limitMs, outcome };
   };
-  const probing = Promise.allSettled(members.map(untilResponse)).then(() => done.abort());
-  try {
-    const time = new ResponsiveTime();
-    const endMs = performance.now() + patienceMs;
-    while (time.elapsedMs < limitMs) {
-      await pause(LAP_MS, stop);
-      if (stop.aborted || performance.now() > endMs || options.isMoot?.()) return [];
-      await touchDisk(session.options.directory);
-      time.lap(LAP_MS);
-    }
-    return [...silent.values()];
-  } finally {
-    done.abort();
-    void probing.then(() => client.close());
-  }
+  const { directory } = session.options;
+  const wait = { limitMs, intervalMs: RETRY_MS, signal, directory };
+  const waiting = waitForService(members, hangOf, wait).finally(() => client.close());
+  return (await untilAborted(waiting, signal)) ?? [];
 }
 
 /**
@@ -109,7 +89,7 @@ export async function hangInScript(session: Session): Promise<FailVerdict | unde
   const { names, running, restarted, untouched } = session;
   if (session.describeOffence().fault?.isActive || 2 * running.length <= names.length)
     return undefined;
-  const probeAll = (members: readonly string[], probe: Probe) =>
+  const probeAll = (members: readonly string[], probe: Probe): Promise<readonly Hang[]> =>
     findHangs(session, { members, probe, isRecorded: true });
   const unharmed = session.touchedOnlyBy(transientActions);
   const hadFaults = restarted.length > 0 || unharmed.length > untouched.length;

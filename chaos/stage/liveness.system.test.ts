@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { PropertyResult } from '../../reports';
+import { ResponsiveTime } from '../clock';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
 import { runChaos } from '../runners/underFaults';
 import type { Cluster, RunningCluster } from '../target';
@@ -10,6 +11,8 @@ import { endpoints } from '../targets/endpoints';
 import { referenceProcess } from '../targets/referenceProcess';
 import { quickTimings } from '../testing';
 import { registerWorkload } from '../workloads';
+import { OutOfTime } from './errors';
+import { stubCluster } from './testing';
 
 let directory: string;
 beforeAll(() => {
@@ -61,6 +64,53 @@ it('if the store hangs early, the availability check fails and no check passes',
     await store.close();
   }
 });
+
+it.each([
+  ['until the run gives up', 4_000, Infinity],
+  ['until the deadline', 15_000, 10_000],
+])(
+  'a store that serves its probes but hardly any client is hung: %s',
+  async (_, healLimitMs, deadlineMs) => {
+    let count = 0;
+    let isWorking = true;
+    const rarely = <Request extends { key: Buffer }, Response>(
+      request: Request,
+      next: (request: Request) => Promise<Response>,
+    ): Promise<Response> => {
+      const isOfClient = isWorking && !String(request.key).includes('health');
+      const isServed = !isOfClient || ++count % 25 === 0;
+      return isServed ? next(request) : new Promise(() => {});
+    };
+    const store = await FaultyStore.start({
+      put: rarely,
+      range: rarely,
+      txn: (request, next) => rarely({ key: request.compare[0]!.key }, () => next(request)),
+    });
+    try {
+      const deadline = new AbortController();
+      using time = new ResponsiveTime();
+      const { properties } = await runChaos({
+        target: stubCluster(store.urls[0]!),
+        ...defaults(),
+        operations: 2_000,
+        timeoutMs: 200,
+        healLimitMs,
+        signal: deadline.signal,
+        onProgress: ({ phase }) => {
+          isWorking &&= phase !== 'reading back';
+          if (time.elapsedMs > deadlineMs) deadline.abort(new OutOfTime());
+        },
+      });
+      const failures = properties.filter(({ verdict }) => verdict === 'fail');
+      expect(failures).toMatchObject([{ id: 'responsive', finding: { kind: 'hang' } }]);
+      expect(failures[0]!.reason).toMatch(/^only \d+ of \d+ requests got a response/);
+      expect(properties.map(({ reason }) => reason).join()).not.toContain('--minutes');
+    } finally {
+      await store.close();
+    }
+  },
+  120_000,
+);
 
 it('a chaos run reports a crash immediately, and stops early if restarts do not help', async () => {
   const inner = referenceProcess({ ...quickTimings, memberCount: 1 });

@@ -1,12 +1,19 @@
 /** Tests on virtual time when a silent store is reported, and when the run gives up on it. */
+import { MachineBusy } from '../clock';
+import * as machine from '../machine';
+import { pause } from '../wait';
 import { Liveness } from './liveness';
 
 const LIMIT_MS = 30_000;
 const healthy = { members: () => [], unexpectedExits: () => [] };
-const quiet = { limitMs: LIMIT_MS, report: () => undefined, touchDisk: () => Promise.resolve() };
-const diskThatTakes = (ms: number) => () => new Promise<void>((resolve) => setTimeout(resolve, ms));
+const quiet = { limitMs: LIMIT_MS, report: () => undefined };
+const diskTakes = (ms: number) =>
+  jest.spyOn(machine, 'touchDisk').mockImplementation(() => pause(ms));
 
-beforeEach(() => jest.useFakeTimers());
+beforeEach(() => {
+  jest.useFakeTimers();
+  diskTakes(20);
+});
 afterEach(() => jest.useRealTimers());
 
 it('reports 5 s of unresponsiveness outside faults once, then the recovery', async () => {
@@ -35,19 +42,21 @@ it('gives up after 3 s of silence if a process that the store needs has crashed'
 });
 
 it('gives up at the limit if the disk responds', async () => {
-  using liveness = new Liveness(healthy, { ...quiet, touchDisk: diskThatTakes(20) });
+  using liveness = new Liveness(healthy, quiet);
   await jest.advanceTimersByTimeAsync(LIMIT_MS);
   expect(liveness.silenceSignal.aborted).toBe(true);
 });
 
 it('does not blame the store for a stall of the disk that outlasts the limit', async () => {
-  using liveness = new Liveness(healthy, { ...quiet, touchDisk: diskThatTakes(2 * LIMIT_MS) });
+  diskTakes(2 * LIMIT_MS);
+  using liveness = new Liveness(healthy, quiet);
   await jest.advanceTimersByTimeAsync(3 * LIMIT_MS);
   expect(liveness.silentMs).toBeLessThan(3_000);
 });
 
 it('gives up in the end if the disk never responds', async () => {
-  using liveness = new Liveness(healthy, { ...quiet, touchDisk: () => new Promise(() => {}) });
+  diskTakes(100 * LIMIT_MS);
+  using liveness = new Liveness(healthy, quiet);
   await jest.advanceTimersByTimeAsync(7 * LIMIT_MS);
-  expect(liveness.silenceSignal.aborted).toBe(true);
+  expect(liveness.silenceSignal.reason).toBeInstanceOf(MachineBusy);
 });

@@ -2,7 +2,7 @@
  * Monitors a store while clients run. An unresponsive store is reported within seconds, and gets
  * no requests for the rest of the run.
  */
-import { PATIENCE, ResponsiveTime } from '../machine';
+import { MachineBusy, ResponsiveTime } from '../clock';
 import type { RunningCluster, UnexpectedExit } from '../target';
 
 const POLL_MS = 250;
@@ -11,25 +11,20 @@ const POLL_MS = 250;
 const CRASHED_LIMIT_MS = 3_000;
 /** Time without a response before a notice is printed; longer than an election takes. */
 const NOTICE_MS = 5_000;
-/** Time without a response before the disk is probed; a healthy store is not slowed by probes. */
-const DISK_PROBE_MS = 2_000;
 
 export interface LivenessOptions {
   /** How long the store may be unresponsive while no fault is active. */
   readonly limitMs: number;
   readonly report: (text: string) => void;
-  /** Writes to this machine's disk. The store's silence does not count while that is slow. */
-  readonly touchDisk: () => Promise<void>;
+  /** A directory on the members' disk. The store's silence does not count while that is slow. */
+  readonly directory?: string | undefined;
 }
 
 export class Liveness implements Disposable {
   private readonly silence = new AbortController();
   private readonly timer: NodeJS.Timeout;
-  private readonly silentTime = new ResponsiveTime();
+  private readonly silentTime: ResponsiveTime;
   private hungMs = 0;
-  private isDiskPending = false;
-  /** For how long the disk has kept the present silence from counting. */
-  private diskWaitMs = 0;
   private isFaultActive = false;
   private isReported = false;
   private isExcused = false;
@@ -38,6 +33,7 @@ export class Liveness implements Disposable {
     private readonly cluster: Pick<RunningCluster, 'members' | 'companions' | 'unexpectedExits'>,
     private readonly options: LivenessOptions,
   ) {
+    this.silentTime = new ResponsiveTime(options);
     this.timer = setInterval(() => this.poll(), POLL_MS);
     this.timer.unref();
   }
@@ -55,7 +51,6 @@ export class Liveness implements Disposable {
   onResponse(): void {
     if (this.isReported) this.options.report('the store responds again');
     this.isReported = false;
-    this.diskWaitMs = 0;
     this.silentTime.restart();
   }
 
@@ -67,7 +62,11 @@ export class Liveness implements Disposable {
   /** Ends the run because one member hangs, even if the others respond. */
   onHang(member: string, silentMs: number): void {
     this.hungMs = silentMs;
-    this.silence.abort(new Error(`${member} did not respond for ${silentMs / 1_000} s`));
+    this.giveUp(new Error(`${member} did not respond for ${silentMs / 1_000} s`));
+  }
+
+  giveUp(reason: Error): void {
+    this.silence.abort(reason);
   }
 
   /** Keeps the silence from ending the run while `work` looks for its cause, or removes that. */
@@ -89,25 +88,17 @@ export class Liveness implements Disposable {
 
   [Symbol.dispose](): void {
     clearInterval(this.timer);
+    this.silentTime[Symbol.dispose]();
   }
 
   private poll(): void {
-    const { options } = this;
-    if (this.isDiskPending && this.diskWaitMs < PATIENCE * options.limitMs) {
-      this.diskWaitMs += POLL_MS;
-      return;
-    }
-    this.silentTime.lap(POLL_MS);
-    const { silentMs } = this;
-    if (silentMs >= DISK_PROBE_MS && !this.isDiskPending) {
-      this.isDiskPending = true;
-      void options.touchDisk().then(() => (this.isDiskPending = false));
-    }
+    const { options, silentMs } = this;
     const limitMs = disablingCrash(this.cluster) === undefined ? options.limitMs : CRASHED_LIMIT_MS;
     if (silentMs >= NOTICE_MS && !this.isReported && this.hungMs === 0) {
       this.isReported = true;
       options.report(`the store has not responded for ${NOTICE_MS / 1_000} s`);
     }
+    if (this.silentTime.isHopeless(limitMs)) this.silence.abort(new MachineBusy());
     if (silentMs < limitMs || this.isExcused || this.silence.signal.aborted) return;
     const seconds = Math.round(silentMs / 1_000);
     this.silence.abort(new Error(`the store did not respond for ${seconds} s`));

@@ -11,7 +11,7 @@ import { chaosDefaults } from '../options';
 import { Random } from '../random';
 import { clientOf } from '../storeClient';
 import { unsupportedReason, type Capability, type Cluster, type RunningCluster } from '../target';
-import { pause, withGracePeriod, waitFor } from '../wait';
+import { pause, pollUntil, withGracePeriod, waitFor } from '../wait';
 import { loggedCluster, scriptedFaults, precedingFault, type ScriptedFault } from './actions';
 import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
@@ -164,15 +164,17 @@ export class Session {
     send: (attempt: number) => Promise<RequestOutcome<T>>,
     limitMs = RETRY_LIMIT_MS,
   ): Promise<Ok<T>> {
-    const endMs = performance.now() + limitMs;
-    for (let attempt = 0; ; attempt += 1) {
-      this.signal.throwIfAborted();
-      const outcome = await send(attempt);
-      if (outcome.type === 'ok') return outcome;
-      const isFinal = outcome.code === 'unimplemented' || performance.now() > endMs;
-      if (isFinal || disablingCrash(this.cluster)) this.failWith(outcome);
-      await this.sleep(RETRY_MS);
-    }
+    const { signal } = this;
+    signal.throwIfAborted();
+    let attempt = 0;
+    let outcome!: RequestOutcome<T>;
+    const isFinal = async (): Promise<boolean> => {
+      outcome = await send(attempt++);
+      if (outcome.type === 'ok' || outcome.code === 'unimplemented') return true;
+      return disablingCrash(this.cluster) !== undefined;
+    };
+    await pollUntil(isFinal, { limitMs, intervalMs: RETRY_MS, signal });
+    return outcome.type === 'ok' ? outcome : this.failWith(outcome);
   }
 
   /** Like `retried`, but each attempt goes to the next member. */
@@ -199,16 +201,8 @@ export class Session {
   }
 
   /** Waits up to `limitMs` for a condition, and returns whether it became true. */
-  async becomesTrue(
-    limitMs: number,
-    condition: () => boolean | Promise<boolean>,
-  ): Promise<boolean> {
-    const endMs = performance.now() + limitMs;
-    while (!(await condition())) {
-      if (performance.now() > endMs) return false;
-      await this.sleep(POLL_MS);
-    }
-    return true;
+  becomesTrue(limitMs: number, condition: () => boolean | Promise<boolean>): Promise<boolean> {
+    return pollUntil(() => condition(), { limitMs, intervalMs: POLL_MS, signal: this.signal });
   }
 
   /** @throws MemberCrash if crashes have left the store unable to respond. */

@@ -36,8 +36,6 @@ export interface SupervisorOptions {
 const RESTART = 'restart after a failure';
 /** Once a hang is proven, a further one only has to be noticed. */
 const REPEATED_SILENCE_MS = 2_000;
-/** If the supervisor gave up on a busy machine, the next request would be blamed for the hang. */
-const PATIENCE_MS = 120_000;
 
 /** Sends a read, and a write that changes nothing, since a deadlock may stop only the writes. */
 const readAndWrite: Probe = async (client, options) => {
@@ -66,13 +64,16 @@ export class Supervisor {
     return this.newCrashes().length > 0;
   }
 
-  /** Waits until all members respond, and returns what has gone wrong since the last call. */
+  /**
+   * Waits until all members respond, and returns what has gone wrong since the last call.
+   * @throws MachineBusy, since the next request would be blamed for a hang that goes unnoticed.
+   */
   async inspect(signal = this.stage.signal): Promise<readonly Incident[]> {
     const { stage, silenceMs: limitMs } = this;
     // After a crash the others may lack a quorum, so their silence proves nothing.
     const isWhole = (): boolean => !this.hasNewCrash && stage.running.length === stage.names.length;
     const options = { limitMs, signal, probe: readAndWrite, isMoot: () => !isWhole() };
-    const hangs = isWhole() ? await findHangs(stage, { ...options, patienceMs: PATIENCE_MS }) : [];
+    const hangs = isWhole() ? await findHangs(stage, options) : [];
     const crashes = this.newCrashes();
     for (const crash of crashes) this.seenCrashes.add(crash);
     if (hangs.length > 0) this.silenceMs = Math.min(limitMs, REPEATED_SILENCE_MS);

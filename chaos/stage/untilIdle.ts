@@ -4,8 +4,8 @@
  * be starved of CPU. So a store counts as idle only if it repeatedly responds quickly while nothing
  * arrives.
  */
-import { isLate, ResponsiveTime } from '../machine';
-import { pause } from '../wait';
+import { Control, MachineBusy, ResponsiveTime } from '../clock';
+import { pollUntil } from '../wait';
 
 export interface IdleOptions {
   readonly isDone: () => boolean;
@@ -15,6 +15,7 @@ export interface IdleOptions {
   readonly ping: () => Promise<boolean>;
   /** How long that request takes on this store when nothing is busy. Default 0. */
   readonly pingMs?: number;
+  /** The responsive time after which a store that is not idle is `busy`. */
   readonly limitMs: number;
   /** Number of 2.5 s periods without a message after which the store is idle. Default 3. */
   readonly rounds?: number;
@@ -28,26 +29,25 @@ const POLL_MS = 20;
 const ROUND_MS = 2_500;
 const ROUNDS_DEFAULT = 3;
 
-export async function untilIdle(options: IdleOptions): Promise<WaitOutcome> {
-  const { isDone, count, ping, limitMs, rounds = ROUNDS_DEFAULT, signal } = options;
-  const endMs = performance.now() + limitMs;
-  for (let quietRounds = 0; quietRounds < rounds;) {
-    const countBefore = count();
-    const time = new ResponsiveTime();
-    while (!isDone() && count() === countBefore && time.elapsedMs < ROUND_MS) {
-      if (performance.now() > endMs) return 'busy';
-      await pause(POLL_MS, signal);
-      signal?.throwIfAborted();
-      time.lap(POLL_MS);
-    }
-    if (isDone()) return 'done';
-    if (count() !== countBefore) quietRounds = 0;
-    else if (await respondsQuickly(ping, options.pingMs)) quietRounds += 1;
-  }
-  return 'still';
+export function untilIdle(options: IdleOptions): Promise<WaitOutcome> {
+  return waitInRounds(options).catch((error: unknown) => {
+    if (error instanceof MachineBusy) return 'busy';
+    throw error;
+  });
 }
 
-async function respondsQuickly(ping: () => Promise<boolean>, usualMs = 0): Promise<boolean> {
-  const startMs = performance.now();
-  return (await ping()) && !isLate(performance.now() - startMs, usualMs);
+async function waitInRounds(options: IdleOptions): Promise<WaitOutcome> {
+  const { isDone, count, ping, limitMs, rounds = ROUNDS_DEFAULT, signal } = options;
+  const control = new Control(options.pingMs);
+  using time = new ResponsiveTime();
+  for (let quietRounds = 0; quietRounds < rounds;) {
+    if (time.hasReached(limitMs)) return 'busy';
+    const countBefore = count();
+    const hasNews = (): boolean => isDone() || count() !== countBefore;
+    await pollUntil(hasNews, { limitMs: ROUND_MS, intervalMs: POLL_MS, signal });
+    if (isDone()) return 'done';
+    if (count() !== countBefore) quietRounds = 0;
+    else if ((await control.run(ping)) && !control.isLate) quietRounds += 1;
+  }
+  return 'still';
 }

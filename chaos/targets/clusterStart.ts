@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { counted, listed, plural } from '../../src/basics/words';
 import type { Address } from '../addresses';
+import { waitForService } from '../service';
 import {
   allNames,
   isTargetError,
@@ -15,11 +16,11 @@ import {
   type LogTail,
   type RunningCluster,
 } from '../target';
-import { WaitTimeout, waitFor } from '../wait';
+import { WaitTimeout } from '../wait';
 import type { Abilities } from './abilities';
 import type { StartedClusterOptions } from './clusterOptions';
 import type { HelperOptions } from './customStore';
-import { FIRST_CONTACT_MS, measureLatency } from './memberProbe';
+import { measureLatency } from './memberProbe';
 import {
   buildMemberCommand,
   flagsOf,
@@ -152,13 +153,13 @@ export async function untilReady(
   leaderHint?: string,
 ): Promise<void> {
   const { memberCount, target } = running.description;
-  let problems = '';
-  const startMs = performance.now();
-  const attempt = async (): Promise<true | undefined> => {
+  signal?.throwIfAborted();
+  // The members are probed together, since they are ready only if they know a leader at one time.
+  const probe = async (
+    names: readonly string[],
+    timeoutMs: number,
+  ): Promise<string | undefined> => {
     running.assertNoneExited();
-    const names = allNames(running);
-    // The timeout grows, since the store may be slow and its latency is not known yet.
-    const timeoutMs = Math.min(FIRST_CONTACT_MS, STATUS_MS + performance.now() - startMs);
     const needsLeader = running.capabilities.has('leader');
     const statuses = await Promise.all(
       names.map((name) =>
@@ -177,23 +178,22 @@ export async function untilReady(
       const hint = leaderHint === undefined ? '' : `: ${leaderHint}`;
       phrases.push(`${listed(leaderless)} ${verbs} no leader${hint}`);
     }
-    problems = phrases.join('; ');
-    if (problems !== '') return undefined;
-    if (needsLeader && (await running.leader(timeoutMs)) === undefined) {
-      problems = 'no member reports that it is the leader';
+    if (phrases.length > 0) return phrases.join('; ');
+    try {
+      if (needsLeader && (await running.leader(timeoutMs)) === undefined)
+        return 'no member reports that it is the leader';
+      const { latency } = running.access;
+      if (latency) latency.ms = await measureLatency(() => running.status(names[0]!, timeoutMs));
       return undefined;
+    } catch (error) {
+      if (isTargetError(error)) throw error;
+      return (error as Error).message;
     }
-    const { latency } = running.access;
-    if (latency) latency.ms = await measureLatency(() => running.status(names[0]!, timeoutMs));
-    return true;
   };
+  const options = { limitMs, intervalMs: 50, signal, firstTimeoutMs: STATUS_MS };
+  const [problem] = await waitForService([allNames(running)], probe, options);
   const what = `${counted(memberCount, 'member')} of ${target} to be ready`;
-  try {
-    await waitFor(attempt, { what, limitMs, intervalMs: 50, signal, isFinal: isTargetError });
-  } catch (error) {
-    if (!(error instanceof WaitTimeout) || problems === '') throw error;
-    throw new WaitTimeout(`${what}: ${problems}`, limitMs, { cause: error.cause });
-  }
+  if (problem !== undefined) throw new WaitTimeout(`${what}: ${problem}`, limitMs);
 }
 
 /** Builds the error for a failed start. `logs` holds the members' last log lines. */

@@ -1,4 +1,5 @@
 /** Base class of all running clusters. Disposal is idempotent. */
+import { ResponsiveTime } from '../clock';
 import { Latency } from '../../src/client';
 import { HEALTH_KEY } from '../../src/kubernetes';
 import type { MemberInfo, NamedPorts } from '../addresses';
@@ -272,11 +273,11 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
       this.assertNoneExited();
       // `init` may wait for a member that exits meanwhile.
       const working = Promise.resolve(work()).then(() => true);
-      const endMs = performance.now() + limitMs;
+      using time = new ResponsiveTime();
       while (!(await Promise.race([working, pause(EXIT_POLL_MS)]))) {
         this.assertNoneExited();
         signal?.throwIfAborted();
-        if (performance.now() > endMs) throw new WaitTimeout('it to return', limitMs);
+        if (time.hasReached(limitMs)) throw new WaitTimeout('it to return', limitMs);
       }
       return true;
     };

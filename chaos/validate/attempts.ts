@@ -1,6 +1,7 @@
 /** Runs the probe of one row, with its own connection, keys and lease. */
 import { withSteps, type ApiResult } from '../../reports';
 import { HistoryRecorder } from '../../src/history';
+import { MachineBusy, ResponsiveTime } from '../clock';
 import { hasResponse, type Stage } from '../stage';
 import { RequestLog } from '../stage/requestLog';
 import { traceOf } from '../stage/trace';
@@ -23,6 +24,7 @@ export interface Attempt {
 }
 
 const WITHHELD_REASON = 'on a live cluster, requests may touch only the keys of this run';
+const BUSY_TRIES_MAX = 3;
 const LEASE_ROOT_DEFAULT = 1_000n;
 
 export class Attempts {
@@ -35,7 +37,18 @@ export class Attempts {
     public writeMode: WriteMode,
   ) {}
 
-  async run({ run, needs }: Pick<Probe, 'run' | 'needs'>): Promise<Attempt> {
+  /** Runs a probe. A freeze can expire its leases or its requests, so it is then run again. */
+  async run(probe: Pick<Probe, 'run' | 'needs'>): Promise<Attempt> {
+    for (let tries = 0; tries < BUSY_TRIES_MAX; tries++) {
+      using time = new ResponsiveTime();
+      const attempt = await this.runOnce(probe);
+      const isDoubtful = time.wasBusy && ['wrong', 'noResponse'].includes(attempt.result);
+      if (!isDoubtful || this.stage.signal.aborted) return attempt;
+    }
+    return attemptOf(new MachineBusy());
+  }
+
+  private async runOnce({ run, needs }: Pick<Probe, 'run' | 'needs'>): Promise<Attempt> {
     const { stage, writeMode } = this;
     const { part, access } = stage.cluster;
     const how = needs && unsupportedReason([needs], stage.target);
@@ -71,6 +84,7 @@ export class Attempts {
 }
 
 function attemptOf(error: Error): Attempt {
+  if (error instanceof MachineBusy) return { result: 'notTested', how: error.message };
   if (!(error instanceof RequestFailed)) return { result: 'wrong', how: error.message };
   // Our own client blocked this request to protect a live cluster; the store never saw it.
   if (error.reason === 'blocked') return { result: 'notTested', how: WITHHELD_REASON };

@@ -138,6 +138,18 @@ it.concurrent('validate distinguishes a timeout from a rejection', async () => {
   expect(resultsOf(/^hash of all/)).toMatchObject([{ answer: 'refused' }]);
 }, 120_000);
 
+it.concurrent('validate reports no timeout that does not recur', async () => {
+  // The first compaction gets no response, as may happen on a busy machine.
+  let compactions = 0;
+  const store = await FaultyStore.start({
+    compact: (request, next) => (++compactions === 1 ? new Promise(() => {}) : next(request)),
+  });
+  const cluster = stubCluster(store.urls[0]!);
+  const { findings } = await validate({ cluster }).finally(() => store.close());
+  expect(compactions).toBeGreaterThan(1);
+  expect(findings.filter(({ result }) => result === 'noResponse')).toEqual([]);
+}, 120_000);
+
 describeWithEtcd('the API table of a real etcd', () => {
   it('has only the one row in which etcd departs from its documentation', async () => {
     const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });

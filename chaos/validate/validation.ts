@@ -3,8 +3,10 @@
  *
  * Rows overlap, so that a slow store gets its table in time. A row that got no response, or that
  * ran beside a hang or a panic, is tried again alone. Invariant: a hang or a panic is blamed on a
- * row only if the row causes it on a member that was just restarted, so it spoils no other row.
+ * row only if the row causes it on a member that was just restarted, so it spoils no other row. A
+ * timeout counts only if it recurs while its row runs alone.
  */
+import { MachineBusy } from '../clock';
 import { stopReasonOf, type Stage } from '../stage';
 import { Supervisor, type Incident } from '../stage/supervisor';
 import { SETTLE_MS } from '../targets/survivedPanics';
@@ -41,6 +43,8 @@ export class Validation {
   readonly outcomes = new Map<Row, Outcome>();
   /** The first occurrence of each hang or crash, by its signature. */
   private readonly incidents = new Map<string, Incident>();
+  /** The rows that have got no response at least once. */
+  private readonly timedOut = new Set<Row>();
   private readonly supervisor: Supervisor;
   /** Whether the store has had no probe since its last restart. */
   private isFresh = false;
@@ -102,6 +106,7 @@ export class Validation {
         row &&
         attempts.run(row).then((attempt) => {
           running.delete(ended!);
+          if (attempt.result === 'noResponse') this.timedOut.add(row);
           if (['works', 'unsupported'].includes(attempt.result))
             aliveMs = Math.max(aliveMs, startMs);
           recent.set(row, { ...attempt, endMs: performance.now() });
@@ -134,6 +139,10 @@ export class Validation {
       const tookMs = performance.now() - startMs;
       // The race detector reports each race once, at whichever request happens to meet it.
       const incident = (await this.inspect()).find(({ needsRestart }) => needsRestart);
+      // The members have responded to the supervisor, so a timeout counts once it has recurred.
+      const isFirstTimeout = attempt.result === 'noResponse' && !this.timedOut.has(row);
+      if (isFirstTimeout) this.timedOut.add(row);
+      if (incident === undefined && isFirstTimeout) continue;
       if (incident === undefined) return this.decide(row, attempt);
       if (!wasFresh && this.givenUpReason === undefined) continue;
       const { crash, observed } = incident.finding;
@@ -157,7 +166,11 @@ export class Validation {
     const { supervisor, stage } = this;
     // The first look at the logs starts the time in which a report may be completed.
     if (!supervisor.hasNewCrash) await pause(SETTLE_MS + 10, stage.signal);
-    const incidents = await supervisor.inspect();
+    const incidents = await supervisor.inspect().catch((error: Error) => {
+      if (!(error instanceof MachineBusy)) throw error;
+      this.givenUpReason = error.message;
+      return [];
+    });
     const [first] = incidents;
     if (first === undefined) return [];
     this.listener.onIncident?.();

@@ -4,6 +4,7 @@
  * The checker uses the changes to decide which indeterminate operations took effect. This also
  * tests the watch itself, since every member must deliver the same changes in the same order.
  */
+import { pauseResponsively } from '../../wait';
 import type {
   EtcdClient,
   Vocabulary,
@@ -124,7 +125,7 @@ export async function readChanges(options: ReadChangesOptions): Promise<ChangesR
     let reopenTimer: NodeJS.Timeout | undefined;
     const finish = (read: ChangesRead): void => {
       isOver = true;
-      clearTimeout(timer);
+      over.abort();
       clearTimeout(reopenTimer);
       signal.removeEventListener('abort', onAbort);
       stream.close();
@@ -132,10 +133,12 @@ export async function readChanges(options: ReadChangesOptions): Promise<ChangesR
     };
     const onAbort = (): void => finish(abortedResult);
     signal.addEventListener('abort', onAbort);
-    const timer = setTimeout(() => {
+    const over = new AbortController();
+    void pauseResponsively(limitMs, over.signal).then(() => {
+      if (isOver) return;
       const progress = `revision ${collector.lastRevision} of ${toRevision}`;
       finish({ reason: `the watch reached only ${progress} within ${limitMs} ms` });
-    }, limitMs);
+    });
     const handlers: WatchHandlers = {
       onResponse: ({ events, canceled, compactRevision, cancelReason }) => {
         if (isOver) return;

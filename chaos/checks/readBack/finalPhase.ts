@@ -8,10 +8,12 @@ import { OperationClient, type EtcdClient } from '../../../src/client';
 import type { HistoryRecorder } from '../../../src/history';
 import { readChanges, type ChangesRead } from './changeLog';
 import { compareMembers, type MemberComparison, type MemberData } from './memberComparison';
+import { MachineBusy, ResponsiveTime } from '../../clock';
+import { waitForService } from '../../service';
 import { clientOf } from '../../storeClient';
 import type { StoreScope } from '../../storeScope';
 import type { RunningCluster } from '../../target';
-import { pause, waitFor, WaitTimeout, waitUntil } from '../../wait';
+import { pause, waitFor, WaitTimeout } from '../../wait';
 import type { Workload } from '../../workloads';
 
 export interface FinalPhaseOptions {
@@ -67,7 +69,13 @@ const NOTICE_MS = 5_000;
 /** Minimum wait for a member, even if an earlier outage has already used up the time limit. */
 const RESPONSE_WAIT_MS_MIN = 3_000;
 
-export async function runFinalPhase(options: FinalPhaseOptions): Promise<FinalPhaseResult> {
+/** The options of the phase, with a way to abort it because the machine stays busy. */
+type Phase = FinalPhaseOptions & { readonly onBusy: (error: MachineBusy) => void };
+
+export async function runFinalPhase(given: FinalPhaseOptions): Promise<FinalPhaseResult> {
+  const busy = new AbortController();
+  const signal = AbortSignal.any([given.signal, busy.signal]);
+  const options: Phase = { ...given, signal, onBusy: (error) => busy.abort(error) };
   const members = options.cluster.members();
   using client = clientOf(options.cluster, { timeoutMs: REQUEST_TIMEOUT_MS });
   // Wait in parallel, because a dead member uses up the whole limit.
@@ -76,7 +84,7 @@ export async function runFinalPhase(options: FinalPhaseOptions): Promise<FinalPh
   for (const [i, wait] of waits.entries()) reads.push(await readFrom(options, client, i, wait));
   const isSilent = (endpoint: number): boolean => reads[endpoint]!.answeredMs === undefined;
   const revision = Math.max(0, ...reads.map((read) => read.revision));
-  const { scope, limitMs, signal, workload } = options;
+  const { scope, limitMs, workload } = options;
   const { lists } = workload;
   const mayHash = options.cluster.capabilities.has('hash') && lists === undefined;
   const silent = new Set([...members.keys()].filter(isSilent));
@@ -114,26 +122,31 @@ function noticeTimer({ onNotice, limitMs }: FinalPhaseOptions, member: string): 
 
 /** Waits until the member serves a linearizable read. */
 async function untilServing(
-  options: FinalPhaseOptions,
+  options: Phase,
   client: EtcdClient,
   endpoint: number,
 ): Promise<ServingResult> {
   const { limitMs, silentMs, signal, cluster } = options;
-  const start = performance.now();
+  using time = new ResponsiveTime();
   const { name, state } = cluster.members()[endpoint]!;
   // Healing the faults restarted every member, so one that is down has crashed since.
   if (state === 'down') return { answeredMs: undefined, reason: `${name} has exited` };
   const leftMs = Math.max(RESPONSE_WAIT_MS_MIN, limitMs - silentMs);
   const notice = noticeTimer(options, name);
+  const probe = async (_: number, timeoutMs: number): Promise<string | undefined> =>
+    (await client.healthy({ endpoint, timeoutMs })) ? undefined : name;
   try {
-    const serves = (): Promise<boolean> => client.healthy({ endpoint });
-    await waitUntil('a linearizable read', leftMs, serves, { intervalMs: 50, signal });
-    return { answeredMs: performance.now() - start };
-  } catch (error) {
-    const wasWaitShortened = error instanceof WaitTimeout && leftMs < limitMs;
+    signal.throwIfAborted();
+    const wait = { limitMs: leftMs, intervalMs: 50, signal };
+    const [silent] = await waitForService([endpoint], probe, wait);
+    if (silent === undefined) return { answeredMs: time.elapsedMs };
     const seconds = Math.round((silentMs + leftMs) / 1_000);
-    const reason = wasWaitShortened ? `no response for ${seconds} s` : (error as Error).message;
+    const timeout = new WaitTimeout('a linearizable read', limitMs);
+    const reason = leftMs < limitMs ? `no response for ${seconds} s` : timeout.message;
     return { answeredMs: undefined, reason };
+  } catch (error) {
+    if (error instanceof MachineBusy) options.onBusy(error);
+    return { answeredMs: undefined, reason: (error as Error).message };
   } finally {
     clearTimeout(notice);
   }
@@ -141,7 +154,7 @@ async function untilServing(
 
 /** Performs the workload's final reads on a responsive member. */
 async function readFrom(
-  options: FinalPhaseOptions,
+  options: Phase,
   client: EtcdClient,
   endpoint: number,
   { answeredMs, reason: silenceReason }: ServingResult,
@@ -173,6 +186,7 @@ async function readFrom(
         { what: `the final ${request.f} of ${request.key}`, limitMs, intervalMs: 100, signal },
       );
     } catch (error) {
+      if (error instanceof MachineBusy) options.onBusy(error);
       if (!(error instanceof WaitTimeout) && !signal.aborted) throw error;
       // If the member has stopped responding, skip its hash and its change log too.
       const isSilent = !signal.aborted && !(await client.healthy({ endpoint }));

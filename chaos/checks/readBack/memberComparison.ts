@@ -25,6 +25,7 @@ import {
   revisionInStore,
   type StoreScope,
 } from '../../storeScope';
+import { ResponsiveTime } from '../../clock';
 import { pause, waitFor } from '../../wait';
 import type { Workload } from '../../workloads';
 
@@ -107,7 +108,7 @@ async function compareBy(
   options: ComparisonOptions,
 ): Promise<MemberComparison> {
   const { client, signal } = options;
-  const endMs = performance.now() + options.limitMs;
+  using time = new ResponsiveTime();
   let { revision } = options;
   for (let round = 1; ; round += 1) {
     const members = await Promise.all(
@@ -116,7 +117,8 @@ async function compareBy(
     const comparison = { by, revision, members };
     if (signal.aborted || !racedWithCompaction(members)) return comparison;
     // A member that is behind has not applied the last compaction yet, and needs more time.
-    const isWorthWaiting = performance.now() < endMs && !isAtCompaction(comparison, options.scope);
+    const isWorthWaiting =
+      time.elapsedMs < options.limitMs && !isAtCompaction(comparison, options.scope);
     if (round >= ROUNDS_MIN && !isWorthWaiting) return comparison;
     await pause(RETRY_DELAY_MS, signal);
     revision = Math.max(revision, await newestRevision(options));

@@ -7,6 +7,7 @@ import { membersInState } from '../../faults/fault';
 import { faults } from '../../faults/faults';
 import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
+import { waitForService } from '../../service';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
 import { MachineLimit, type UnexpectedExit } from '../../target';
 import { crashExcerpt } from '../../targets/exitReason';
@@ -22,7 +23,7 @@ const BYTES_MAX = 40 * MIB;
 const POLL_MS = 15;
 /** A request that is lost during an election is repeated soon. Later ones get more time. */
 const FIRST_TIMEOUT_MS = 300;
-const TIMEOUT_MS_MAX = 5_000;
+const RESTART_LIMIT_MS = 5_000;
 
 /** A member did not respond in time, or exited. */
 class NoService extends Undecided {
@@ -274,22 +275,28 @@ export class Testbed {
     limitMs = this.stage.healLimitMs,
   ): Promise<Ok<T>> {
     const { stage } = this;
-    const startMs = performance.now();
     const exitCount = stage.unexpectedExits.length;
-    for (;;) {
-      const waitedMs = performance.now() - startMs;
+    let response: Ok<T> | undefined;
+    const probe = async (_: number, timeoutMs: number): Promise<NoService | undefined> => {
       const connection = this.reconnects[endpoint] ?? 0;
-      const outcome = await send(Math.min(TIMEOUT_MS_MAX, FIRST_TIMEOUT_MS + waitedMs / 2));
-      if (outcome.type === 'ok') return outcome;
+      const outcome = await send(timeoutMs);
+      if (outcome.type === 'ok') return void (response = outcome);
+      // The exit that has caused the failure is noticed a little later.
       await stage.sleep(POLL_MS);
-      const hasExited = this.isDown(endpoint) || stage.unexpectedExits.length > exitCount;
-      if (hasExited || waitedMs > limitMs) throw new NoService(stage.names[endpoint]!, outcome);
+      const problem = new NoService(stage.names[endpoint]!, outcome);
+      if (this.isDown(endpoint) || stage.unexpectedExits.length > exitCount) throw problem;
       // A new connection avoids the backoff after a refused one.
       // Requests that wait side by side must not keep closing each other's connections.
-      if (outcome.type !== 'fail' || connection !== (this.reconnects[endpoint] ?? 0)) continue;
-      this.reconnects[endpoint] = connection + 1;
-      this.ledger.client.reconnect(endpoint);
-    }
+      if (outcome.type === 'fail' && connection === (this.reconnects[endpoint] ?? 0)) {
+        this.reconnects[endpoint] = connection + 1;
+        this.ledger.client.reconnect(endpoint);
+      }
+      return problem;
+    };
+    const options = { limitMs, firstTimeoutMs: FIRST_TIMEOUT_MS, intervalMs: 0 };
+    const [problem] = await waitForService([endpoint], probe, options);
+    if (problem !== undefined) throw problem;
+    return response!;
   }
 
   /** Restarts a member that crashed, to learn whether the crash is permanent. */
@@ -300,7 +307,7 @@ export class Testbed {
     if (membersInState(cluster, [exit.member], 'down').length > 0) {
       await cluster.start(exit.member);
       cluster.allowExit(exit.member);
-      afterRestart = await this.untilWrites(endpoint, TIMEOUT_MS_MAX).then(
+      afterRestart = await this.untilWrites(endpoint, RESTART_LIMIT_MS).then(
         () => 'serves',
         () => (this.isDown(endpoint) ? 'crashes' : undefined),
       );

@@ -10,6 +10,7 @@ import type { FeatureName } from '../draw/features';
 import { kinds } from '../format/kinds';
 import { isBulkLease } from '../format/plan';
 import type { StatePart } from '../format/symptoms';
+import { ResponsiveTime } from '../../clock';
 import { withoutPadding } from '../format/traits';
 import { CaseFailure } from './failure';
 import { memberListAt } from './memberList';
@@ -68,7 +69,7 @@ export class ContentsReader {
     const { scene } = this;
     let part: StatePart | undefined;
     let previous = '';
-    let sinceMs = 0;
+    using unchanged = new ResponsiveTime();
     let hasDiverged = false;
     await scene.waitFor(async () => {
       const all = await Promise.all(members.map((member) => this.read(member)));
@@ -82,9 +83,9 @@ export class ContentsReader {
       const text = all
         .map((one, i) => `${scene.names[members[i]!]} has ${one!.parts[part!] ?? 'none'}`)
         .join('; ');
-      if (text !== previous) sinceMs = performance.now();
+      if (text !== previous) unchanged.restart();
       previous = text;
-      hasDiverged = performance.now() - sinceMs > DIVERGED_MS;
+      hasDiverged = unchanged.elapsedMs > DIVERGED_MS;
       return hasDiverged ? undefined : `the ${inWords(part)} of the members keep changing`;
     });
     if (!hasDiverged) return;

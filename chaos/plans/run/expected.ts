@@ -304,3 +304,10 @@ function changeAccess(state: State, { value }: Request & { f: 'access' }): Outco
 export function nameOfGrant(grant: { access: string; key: string; end?: string }): string {
   return `${grant.access} ${JSON.stringify([grant.key, grant.end ?? ''])}`;
 }
+
+/** Whether a member responds from its own state, without asking the others if that is current. */
+export function isAnsweredLocally(request: Request): boolean {
+  if (request.f === 'range') return request.value.serializable === true;
+  if (request.f === 'login' || request.f === 'leaseKeepAlive') return true;
+  return !mayWrite(request) && !['rangeStream', 'txn', 'scan'].includes(request.f);
+}

@@ -22,7 +22,6 @@ import type { Membership } from './membership';
 import type { Model } from './model';
 import type { Requester } from './requester';
 import type { Scene } from './scene';
-import { isAnswer } from './reply';
 import { alterMark, assertAlterationNoticed, MARK, MARKED_KEY } from './tampering';
 
 /** A member may write to its files a little after its response. */
@@ -88,7 +87,7 @@ export class FaultSteps {
       around: (heal) =>
         this.during(step, absent, async () => {
           await heal();
-          if (step.fault !== undefined) await this.untilBack(absent);
+          if (step.fault !== undefined) await members.untilUpOrDown(absent);
         }),
     });
     // The new leader has committed every entry that it will ever commit of its predecessors.
@@ -208,7 +207,7 @@ export class FaultSteps {
     cluster.transcript?.endAt('a damaged file');
     members.onInterruption([name]);
     await this.scene.startDoubtful(name);
-    await this.untilBack([member], REFUSAL_MS);
+    await members.untilUpOrDown([member], REFUSAL_MS);
   }
 
   private async replace(member: number): Promise<void> {
@@ -236,20 +235,6 @@ export class FaultSteps {
     if (expected !== (await keysAt(members.serving[0]!))) return;
     const failure = { kind: kinds.servesDamage, symptom: 'damaged-data', expected } as const;
     throw new CaseFailure({ ...failure, actual: `${scene.names[member]} has ${actual}` });
-  }
-
-  /** Waits a while until each of these members serves a read, or is down. */
-  private async untilBack(
-    targets: readonly number[],
-    limitMs = this.scene.patienceMs / 4,
-  ): Promise<void> {
-    const { scene } = this;
-    const isBack = async (member: number): Promise<boolean> =>
-      this.parts.members.isDown(member) ||
-      isAnswer(await scene.send(member, op.range(scene.sender.client.healthKey)));
-    const problemOf = async () =>
-      (await Promise.all(targets.map(isBack))).every(Boolean) ? undefined : 'starting';
-    await scene.problemAfterWait(problemOf, limitMs);
   }
 
   /** Only root may ask a member for its id, if authentication is on. */

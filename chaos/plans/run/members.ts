@@ -1,10 +1,10 @@
 /** The faults and roles of the members in a case, and the steps that change them. */
 import { findingKinds } from '../../../models';
 import { listed } from '../../../src/basics/words';
-import { op } from '../../../src/history';
 import { ROOT } from '../../../src/kubernetes';
 import { update } from '../../../src/kubernetes/requests';
 import type { BuiltState } from '../../../src/disk/crashState';
+import { ResponsiveTime } from '../../clock';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { injectLasting } from '../faults/inject';
@@ -93,17 +93,25 @@ export class Members {
   /** Waits until each serving member has applied all that was committed before. */
   async settle(): Promise<void> {
     const { scene } = this;
-    const { client } = scene.sender;
-    const failure = { ...noReads, expected: 'a response' };
-    const problemAt = async (member: number): Promise<string | undefined> => {
-      const reply = await scene.send(member, op.range(client.healthKey));
-      if (reply.type !== 'lost' && reply.type !== 'void') return undefined;
-      Object.assign(failure, 'isTokenRejected' in reply ? noToken : noReads);
-      return `${scene.names[member]} has a quorum, but serves no read (${reply.error})`;
+    scene.assertAlive();
+    const silence = await scene.firstSilent(this.serving, scene.patienceMs);
+    if (silence === undefined) return;
+    const { member, reply, sentMs } = silence;
+    const problem = `${scene.names[member]} has a quorum, but serves no read (${reply.error})`;
+    const failure = {
+      ...('isTokenRejected' in reply ? noToken : noReads),
+      expected: 'a response',
+      actual: `${problem}, after ${scene.patienceMs / 1_000} s`,
     };
-    await scene.expect(failure, async () =>
-      (await Promise.all(this.serving.map(problemAt))).find(Boolean),
-    );
+    throw new CaseFailure({ ...failure, needsRepeat: true, isTimeout: true }, sentMs);
+  }
+
+  /** Waits a while until each of these members serves a read, or is down. */
+  async untilUpOrDown(
+    members: readonly number[],
+    limitMs = this.scene.patienceMs / 4,
+  ): Promise<void> {
+    await this.scene.firstSilent(members, limitMs, (member) => this.isDown(member));
   }
 
   /** Injects a lasting fault into those targets that have none. Returns the crash states. */
@@ -127,13 +135,13 @@ export class Members {
 
   private async stop(members: readonly number[]): Promise<void> {
     const { cluster, names } = this.scene;
-    const startMs = performance.now();
+    using time = new ResponsiveTime();
     await this.forEach(members, (name) => cluster.stop(name, STOP_MS));
     for (const name of members.map((member) => names[member]!)) {
       const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
       if (failure !== undefined) throw new CaseFailure(failure);
     }
-    if (performance.now() - startMs < STOP_MS) return;
+    if (time.elapsedMs < STOP_MS) return;
     const actual = `${this.list(members)} had not exited after ${STOP_MS / 1_000} s`;
     const failure = {
       kind: kinds.endlessStop,

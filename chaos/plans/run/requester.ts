@@ -2,6 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
 import { op, type RangeOutput } from '../../../src/history';
+import { MachineBusy, ResponsiveTime } from '../../clock';
 import { Undecided } from '../../stage';
 import { blockingRpcs } from '../calls/rpcs';
 import type { Limits } from '../format/flags';
@@ -18,7 +19,7 @@ import { preconditionsOf } from '../format/preconditions';
 import { isSelfExplaining } from '../format/symptoms';
 import { describePlanned } from '../format/traits';
 import { Contention } from './contention';
-import { inspectionsOf, mayWrite } from './expected';
+import { inspectionsOf, isAnsweredLocally, mayWrite } from './expected';
 import { CaseFailure, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
@@ -36,6 +37,8 @@ import type { Watches } from './watches';
 interface Sent extends Exchange, Addressed {
   /** The reply itself. `reply` is void in its place if it proves nothing. */
   readonly actual: Reply;
+  /** Whether the machine was busy meanwhile, so that a timeout proves nothing. */
+  readonly wasBusy: boolean;
 }
 
 /** The timeout at a member that cannot be expected to respond. */
@@ -169,6 +172,7 @@ export class Requester {
     const attemptsMs = [firstMs, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
     let sinceMs: number | undefined;
     let hung: Sent | undefined;
+    let wasBusy = false;
     for (const [attempt, timeoutMs] of attemptsMs.entries()) {
       const isLocal = isAnsweredLocally(step);
       if (attempt > 0 || (isLocal && (this.hasUnsettledWrite || !this.model.isSettled)))
@@ -176,6 +180,7 @@ export class Requester {
       const sent = await this.send(addressed, timeoutMs, true);
       const { actual } = sent;
       sinceMs ??= sent.startMs;
+      wasBusy = sent.wasBusy;
       const hasResult = !isDue || isAnswer(actual) || 'isUnsupported' in actual;
       await this.check([sent], isQuiet && hasResult);
       if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
@@ -197,6 +202,8 @@ export class Requester {
       scene.assertAlive();
     }
     await this.settle();
+    // The last attempt is the one with the full time limit.
+    if (wasBusy) throw new MachineBusy();
     const failure = {
       kind: kinds.broken,
       symptom: `no-response:${step.f}`,
@@ -210,8 +217,8 @@ export class Requester {
   }
 
   /** A member may lose a request in an election, but not while the same leader goes on. */
-  private async hasHung({ actual, startMs, endMs }: Sent): Promise<boolean> {
-    if (isAnswer(actual) || endMs - startMs < 2 * REQUEST_MS) return false;
+  private async hasHung({ actual, startMs, endMs, wasBusy }: Sent): Promise<boolean> {
+    if (isAnswer(actual) || wasBusy || endMs - startMs < 2 * REQUEST_MS) return false;
     const { sender } = this.scene;
     const { term } = sender;
     await this.settle();
@@ -321,6 +328,7 @@ export class Requester {
     const timeoutMs = step.cancelMs ?? (isServing ? usualMs : DOUBTFUL_MS);
     const isQuiet = isAlone && !this.hasLostWrite && this.model.isSettled;
     const startMs = performance.now();
+    using time = new ResponsiveTime();
     const actual = this.withoutDenial(
       await this.watches.send({ request, user, via }, member, timeoutMs),
     );
@@ -351,6 +359,7 @@ export class Requester {
       isAlone: isQuiet,
       startMs,
       endMs: performance.now(),
+      wasBusy: time.wasBusy,
     };
   }
 
@@ -432,11 +441,4 @@ export class Requester {
 function mayTakeLong(step: RequestStep, { compactsSlowly }: Limits): boolean {
   const name = step.f === 'call' ? step.rpc : step.f;
   return blockingRpcs.includes(name) || (name === 'compact' && compactsSlowly);
-}
-
-/** Whether a member responds from its own state, without asking the others if that is current. */
-function isAnsweredLocally(request: Request): boolean {
-  if (request.f === 'range') return request.value.serializable === true;
-  if (request.f === 'login' || request.f === 'leaseKeepAlive') return true;
-  return !mayWrite(request) && !['rangeStream', 'txn', 'scan'].includes(request.f);
 }

@@ -2,14 +2,14 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { ResponseHeader } from '../../../src/api';
 import type { Method } from '../../../src/client';
-import type { EtcdRequest } from '../../../src/history';
+import { op, type EtcdRequest } from '../../../src/history';
 import { crashOf } from '../../checks/crash';
-import { PATIENCE, ResponsiveTime, touchDisk } from '../../machine';
 import type { Correct } from '../../reproduce/correct';
+import { waitForService } from '../../service';
 import { Undecided } from '../../stage';
 import type { RunningCluster, UnexpectedExit } from '../../target';
 import { hasLostPort } from '../../targets/exitReason';
-import { pause } from '../../wait';
+import { pause, pollUntil } from '../../wait';
 import type { FeatureName } from '../draw/features';
 import type { Request } from '../format/plan';
 import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
@@ -20,13 +20,17 @@ import type { WireAudit } from './wireAudit';
 export const REQUEST_MS = 2_000;
 /** A member may respond just before it exits. */
 export const EXIT_DELAY_MS = 150;
-const POLL_MS = 25;
-const LAP_MS = 250;
-/** The disk is probed only once in this many laps, so that a healthy store is not slowed down. */
-const DISK_PROBE_LAPS = 8;
+const POLL_MS = 50;
 
 /** Returns what is still wrong, or nothing. */
 type Poll = () => Promise<string | undefined> | string | undefined;
+
+/** The last read that a member did not serve. */
+interface Silence {
+  readonly member: number;
+  readonly reply: Extract<Reply, { type: 'lost' | 'void' }>;
+  readonly sentMs: number;
+}
 
 export class Scene {
   /** The steps that were taken and their results, for people. */
@@ -87,35 +91,34 @@ export class Scene {
     this.assertAlive();
   }
 
-  /**
-   * Polls until `problemOf` returns nothing. Returns its last text if that takes too long, counting
-   * only the time in which this machine and its disk respond.
-   */
+  /** Polls until `problemOf` returns nothing. Returns its last text if that takes too long. */
   async problemAfterWait(problemOf: Poll, limitMs = this.patienceMs): Promise<string | undefined> {
-    const time = new ResponsiveTime();
-    const endMs = performance.now() + PATIENCE * limitMs;
-    const done = new AbortController();
-    const keepTime = async (): Promise<void> => {
-      for (let laps = 1; !done.signal.aborted; laps++) {
-        await pause(LAP_MS, done.signal);
-        if (laps % DISK_PROBE_LAPS === 0) await touchDisk();
-        time.lap(LAP_MS);
-      }
+    let problem: string | undefined;
+    const isSolved = async (): Promise<boolean> => {
+      this.lastPollMs = performance.now();
+      problem = await problemOf();
+      this.assertAlive();
+      return problem === undefined;
     };
-    void keepTime();
-    try {
-      for (let polls = 1; ; polls++) {
-        const isLast = time.elapsedMs >= limitMs;
-        this.lastPollMs = performance.now();
-        const problem = await problemOf();
-        this.assertAlive();
-        if (problem === undefined || isLast) return problem;
-        if (performance.now() > endMs) throw new Undecided(`the machine is too busy: ${problem}`);
-        await this.sleep(Math.min(LAP_MS, polls * POLL_MS));
-      }
-    } finally {
-      done.abort();
-    }
+    await pollUntil(isSolved, { limitMs, intervalMs: POLL_MS, signal: this.signal });
+    return problem;
+  }
+
+  /** Waits until these members serve a linearizable read. Returns the first one that does not. */
+  async firstSilent(
+    members: readonly number[],
+    limitMs: number,
+    isExcused: (member: number) => boolean = () => false,
+  ): Promise<Silence | undefined> {
+    const read = op.range(this.sender.client.healthKey);
+    const probe = async (member: number, timeoutMs: number): Promise<Silence | undefined> => {
+      if (isExcused(member)) return undefined;
+      const sentMs = performance.now();
+      const reply = await this.send(member, read, timeoutMs);
+      this.assertAlive();
+      return reply.type === 'lost' || reply.type === 'void' ? { member, reply, sentMs } : undefined;
+    };
+    return (await waitForService(members, probe, { limitMs, signal: this.signal }))[0];
   }
 
   /** Like `problemAfterWait`, but a problem that remains leaves the case without a verdict. */

@@ -11,7 +11,7 @@ import {
   type WatchStream,
 } from '../../../src/client';
 import { op, mapFields } from '../../../src/history';
-import { pause } from '../../wait';
+import { pauseResponsively } from '../../wait';
 import { WatchAudit } from './watchAudit';
 import { FORGER, type Request, type StepOf } from '../format/plan';
 import { describePlanned } from '../format/traits';
@@ -163,7 +163,7 @@ export class Watches implements Disposable {
     });
     const { id, ...init } = mapFields({ key: request.key, ...value }, toStore);
     stream.call.create({ ...init, ...(id !== undefined && { watchId: BigInt(id) }) });
-    await pause(options.timeoutMs!, answered.signal);
+    await pauseResponsively(options.timeoutMs!, answered.signal);
     return { ...outcome, ...('error' in outcome && reasonIn(outcome.error)) };
   }
 

@@ -1,10 +1,12 @@
 /** Observes a cluster after a crash: how many members it takes, and whether they come back. */
 import type { Outage } from '../../../models/controls';
 import { op } from '../../../src/history';
+import { MachineBusy } from '../../clock';
 import { healCompanions, inOrder, startStopped } from '../../faults/healing';
+import { waitForService } from '../../service';
 import { TargetError } from '../../target';
 import { hasLostPort } from '../../targets/exitReason';
-import { pause, waitUntil, WaitTimeout } from '../../wait';
+import { pause } from '../../wait';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/reply';
 
@@ -23,21 +25,24 @@ export async function observeOutage(scene: Scene, signal: AbortSignal): Promise<
   const survivors = (): readonly string[] => names.filter((name) => !hasCrashed(name));
   const hasQuorum = (): boolean => 2 * survivors().length > names.length;
   // A linearizable read shows that a member has applied whatever crashed the others.
-  const serves = async (name: string): Promise<boolean> => {
-    const member = names.indexOf(name);
-    const isServed = isAnswer(await scene.send(member, op.range(client.healthKey)));
-    if (!isServed) client.reconnect(member);
-    return isServed;
-  };
-  const allServe = async (members: readonly string[]): Promise<boolean> =>
-    (await Promise.all(members.map(serves))).every(Boolean);
-  const reaches = async (condition: () => boolean | Promise<boolean>): Promise<boolean> => {
-    try {
-      await waitUntil('the members', LIMIT_MS, condition, { signal, intervalMs: 100 });
-    } catch (error) {
-      if (error instanceof WaitTimeout) return false;
+  const serveUnless = async (
+    members: readonly string[],
+    isExcused: (name: string) => boolean,
+  ): Promise<boolean> => {
+    const probe = async (name: string, timeoutMs: number): Promise<string | undefined> => {
+      if (isExcused(name)) return undefined;
+      const member = names.indexOf(name);
+      if (isAnswer(await scene.send(member, op.range(client.healthKey), timeoutMs))) return;
+      client.reconnect(member);
+      return name;
+    };
+    const options = { limitMs: LIMIT_MS, signal, intervalMs: 100 };
+    const silent = await waitForService(members, probe, options).catch((error: unknown) => {
+      // The crash is a finding even if its effect cannot be measured.
+      if (error instanceof MachineBusy) return members;
       throw error;
-    }
+    });
+    if (silent.length > 0) return false;
     await pause(EXIT_DELAY_MS, signal);
     signal.throwIfAborted();
     return true;
@@ -45,7 +50,7 @@ export async function observeOutage(scene: Scene, signal: AbortSignal): Promise<
 
   const isCompanionDown = cluster.unexpectedExits().some(({ isCompanion }) => isCompanion);
   const isSettled =
-    !isCompanionDown && (await reaches(() => !hasQuorum() || allServe(survivors())));
+    !isCompanionDown && (await serveUnless(names, (name) => !hasQuorum() || hasCrashed(name)));
   const crashed = names.filter(hasCrashed);
   const othersServe = isSettled ? hasQuorum() : undefined;
   const outage = { members: names.length, crashed: crashed.length, othersServe };
@@ -56,7 +61,7 @@ export async function observeOutage(scene: Scene, signal: AbortSignal): Promise<
   await inOrder(healCompanions, startStopped)(cluster, restarted).catch((error: unknown) => {
     if (!(error instanceof TargetError)) throw error;
   });
-  const isKnown = await reaches(() => exitCount() > countBefore || allServe(restarted));
+  const isKnown = await serveUnless(restarted, () => exitCount() > countBefore);
   if (!isKnown || cluster.unexpectedExits().some(hasLostPort)) return outage;
   const again = cluster.unexpectedExits().slice(countBefore);
   if (again.some(({ member, isCompanion }) => isCompanion ?? crashed.includes(member)))

@@ -1,6 +1,7 @@
 /** Tests the checks for leftovers and their time limits, on a fake clock. */
 import { pass, runTest, type Stage, type TestVerdict } from '../../stage';
 import { stubCluster } from '../../stage/testing';
+import { VirtualMachine } from '../../testing/virtualMachine';
 import { pause } from '../../wait';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../../runners/situation';
@@ -9,21 +10,13 @@ import { gaugesOf } from './gauges';
 
 jest.mock('./gauges');
 
-beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] }));
-afterEach(() => jest.useRealTimers());
-
 const base = { name: 'test', needs: [] } as unknown as Situation;
 
 async function verdictOf(situation: Situation): Promise<TestVerdict> {
-  let verdict: TestVerdict | undefined;
+  using machine = new VirtualMachine();
   const makeCluster = () => Promise.resolve(stubCluster('http://127.0.0.1:1'));
-  void runTest(situation, { makeCluster, seed: '' }).then((run) => {
-    verdict = run.stop === undefined ? run.result : run.stop;
-  });
-  for (;;) {
-    if (verdict !== undefined) return verdict;
-    await jest.advanceTimersByTimeAsync(500);
-  }
+  const run = await machine.run(runTest(situation, { makeCluster, seed: '' }));
+  return run.stop === undefined ? run.result : run.stop;
 }
 
 it.each<readonly [string, string, (sample: number) => number]>([

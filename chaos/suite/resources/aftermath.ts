@@ -1,8 +1,8 @@
 /** The checks at the end of a test: no watch got an excess response, and nothing is left behind. */
 import type { FindingKind } from '../../../models';
 import { firstResult } from '../../../src/basics/lists';
-import { ResponsiveTime } from '../../machine';
-import { violation, Undecided, unlessUnsupported, type FailVerdict, type Stage } from '../../stage';
+import { Control, ResponsiveTime } from '../../clock';
+import { violation, unlessUnsupported, type FailVerdict, type Stage } from '../../stage';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../../runners/situation';
 import { auditsByStage } from '../watches/listener';
@@ -10,7 +10,6 @@ import { gaugesOf, type Gauges } from './gauges';
 
 /** For how much responsive time a gauge may stay too high without falling. */
 const SETTLE_MS = 15_000;
-const WAIT_MS_MAX = 300_000;
 /** Most gauges recover at once, so the pause between samples starts short and doubles. */
 const pauseMs = { first: 25, longest: 500 };
 
@@ -31,11 +30,11 @@ export async function unrecoveredGauges(
   before: Gauges,
   isWrong: (name: string, growth: number) => boolean,
 ): Promise<string | undefined> {
-  const endMs = performance.now() + WAIT_MS_MAX;
   let lowestSum = Infinity;
-  const time = new ResponsiveTime();
+  const control = new Control(stage.cluster.access.latency?.ms);
+  using time = new ResponsiveTime({ isStopped: () => control.isLate });
   for (let waitMs = pauseMs.first; ; waitMs = Math.min(pauseMs.longest, 2 * waitMs)) {
-    const now = await gaugesOf(stage, endpoint);
+    const now = await control.run(() => gaugesOf(stage, endpoint));
     const growthOf = (name: string): number => now.get(name)! - before.get(name)!;
     const wrong = [...now.keys()].filter(
       (name) => before.has(name) && isWrong(name, growthOf(name)),
@@ -46,13 +45,11 @@ export async function unrecoveredGauges(
       lowestSum = sum;
       time.restart();
     }
-    if (time.elapsedMs > SETTLE_MS) {
+    if (time.hasReached(SETTLE_MS)) {
       const changes = wrong.map((name) => `${name} ${now.get(name)}, was ${before.get(name)}`);
       return `${changes.join('; ')}, unchanged for ${SETTLE_MS / 1_000} s`;
     }
-    if (performance.now() > endMs) throw new Undecided('the machine was too busy to find leaks');
     await stage.sleep(waitMs);
-    time.lap(waitMs + (stage.cluster.access.latency?.ms ?? 0));
   }
 }
 

@@ -5,6 +5,7 @@
  * entries are enough.
  */
 import { faults } from '../../faults/faults';
+import { waitForService } from '../../service';
 import { Undecided, type Stage } from '../../stage';
 
 const ENTRIES_MISSED = 160;
@@ -37,10 +38,14 @@ export async function leaveBehind(stage: Stage, endpoint: number): Promise<numbe
 /** Waits until a member serves a linearizable read, which proves that a quorum is up. */
 export async function untilServes(stage: Stage, endpoint: number): Promise<void> {
   const name = stage.names[endpoint]!;
-  const hasCrashed = (): boolean =>
-    !stage.running.includes(name) && stage.unexpectedExits.some(({ member }) => member === name);
-  await stage.retried(() => {
-    if (hasCrashed()) throw new Undecided(`${name} has crashed`);
-    return stage.client.range({ key: stage.client.healthKey }, { endpoint, timeoutMs: 1_000 });
-  }, LIMIT_MS);
+  const probe = async (_: number, timeoutMs: number): Promise<string | undefined> => {
+    stage.assertNotDisabled();
+    const hasExited = stage.unexpectedExits.some(({ member }) => member === name);
+    if (hasExited && !stage.running.includes(name)) throw new Undecided(`${name} has crashed`);
+    const read = await stage.client.range({ key: stage.client.healthKey }, { endpoint, timeoutMs });
+    return read.type === 'ok' ? undefined : `${name} serves no read: ${read.code}: ${read.error}`;
+  };
+  const options = { limitMs: LIMIT_MS, firstTimeoutMs: 1_000, signal: stage.signal };
+  const [problem] = await waitForService([endpoint], probe, { ...options, intervalMs: 100 });
+  if (problem !== undefined) throw new Undecided(problem);
 }

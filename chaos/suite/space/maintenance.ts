@@ -8,6 +8,7 @@ import { passed, inconclusive, type CheckResult } from '../../../reports';
 import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../../src/api';
 import { MIB } from '../../../src/basics/sizes';
 import type { RunSettings, Stage } from '../../stage';
+import { ResponsiveTime } from '../../clock';
 import { SteadyWriter } from '../../workloads/clients/steadyWriter';
 import { scenarioOf, decided } from '../../runners/scenario';
 
@@ -40,18 +41,14 @@ async function runMaintenance(stage: Stage, quota: number): Promise<readonly Che
     const pauseCheck = checkWritePause(pauseSeconds, stage.names.length, writer.writes);
     stage.progress('filling the quota');
     const putCount = await fill(stage, key, (2 * quota) / VALUE_BYTES);
-    const startMs = performance.now();
+    using time = new ResponsiveTime();
     const writesBefore = writer.writes;
     await freeSpace(stage);
     const isRecovered = await stage.becomesTrue(
       RECOVERY_LIMIT_SECONDS * 1_000,
       () => writer.writes > writesBefore + 1,
     );
-    return [
-      pauseCheck,
-      checkQuota(putCount),
-      checkRecovery(isRecovered, (performance.now() - startMs) / 1_000),
-    ];
+    return [pauseCheck, checkQuota(putCount), checkRecovery(isRecovered, time.elapsedMs / 1_000)];
   } finally {
     await writer.stop();
   }

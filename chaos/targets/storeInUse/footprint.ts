@@ -7,6 +7,7 @@
  */
 import { EtcdClient, prefixEnd, type EtcdClientOptions } from '../../../src/client';
 import { op, type EtcdKeyValue, type EtcdRequest, type OutputOf } from '../../../src/history';
+import { ResponsiveTime } from '../../clock';
 import { pause } from '../../wait';
 import { RunLeases } from './runLeases';
 
@@ -191,15 +192,14 @@ export class Footprint {
 
   /** Tries the endpoints in turn until one succeeds. Authorization errors are not retried. */
   private async retry<R extends EtcdRequest>(request: R): Promise<OutputOf<R['f']>> {
-    const start = performance.now();
+    using time = new ResponsiveTime();
     for (let attempt = 0; ; attempt += 1) {
       const endpoint = attempt % this.client.endpoints.length;
       const outcome = await this.client.send(request, { endpoint });
       if (outcome.type === 'ok') return outcome.value;
       const { code, error } = outcome;
       const isFinal = code === 'permissionDenied' || code === 'unauthenticated';
-      if (isFinal || performance.now() - start > RETRY_LIMIT_MS)
-        throw new Error(`${code}: ${error}`);
+      if (isFinal || time.hasReached(RETRY_LIMIT_MS)) throw new Error(`${code}: ${error}`);
       await pause(RETRY_MS);
     }
   }

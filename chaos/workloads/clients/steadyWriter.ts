@@ -1,4 +1,5 @@
 /** A client that writes continuously, to measure how long writes stall. */
+import { ResponsiveTime } from '../../clock';
 import { pause } from '../../wait';
 import type { EtcdClient } from '../../../src/client';
 
@@ -6,7 +7,7 @@ const WRITE_LIMIT_MS = 1_000;
 const WRITE_PAUSE_MS = 5;
 
 export class SteadyWriter {
-  private lastSuccessMs = performance.now();
+  private readonly sinceSuccess = new ResponsiveTime();
   private longestMs = 0;
   writes = 0;
   private readonly stopping = new AbortController();
@@ -21,13 +22,14 @@ export class SteadyWriter {
 
   /** Returns the longest time without a successful write since the previous call. */
   takeLongestMs(): number {
-    const longest = Math.max(this.longestMs, performance.now() - this.lastSuccessMs);
+    const longest = Math.max(this.longestMs, this.sinceSuccess.elapsedMs);
     this.longestMs = 0;
     return longest;
   }
 
   async stop(): Promise<void> {
     this.stopping.abort();
+    this.sinceSuccess[Symbol.dispose]();
     await this.writing;
   }
 
@@ -38,9 +40,8 @@ export class SteadyWriter {
       const put = { key: this.key, value: String(this.writes) };
       const outcome = await this.client.put(put, { endpoint, timeoutMs: WRITE_LIMIT_MS });
       if (outcome.type === 'ok') {
-        const now = performance.now();
-        this.longestMs = Math.max(this.longestMs, now - this.lastSuccessMs);
-        this.lastSuccessMs = now;
+        this.longestMs = Math.max(this.longestMs, this.sinceSuccess.elapsedMs);
+        this.sinceSuccess.restart();
         this.writes++;
       } else {
         endpoint = (endpoint + 1) % this.client.endpoints.length;

@@ -1,0 +1,20 @@
+/** A row is not blamed for what a freeze of the machine has done to its attempt. */
+import { stageAt } from '../stage/testing';
+import { VirtualMachine } from '../testing/virtualMachine';
+import { Attempts } from './attempts';
+
+it.each([
+  [0, 'wrong'],
+  [1, 'works'],
+  [Infinity, 'notTested'],
+])('after %d freezes, a row whose first attempt fails is %s', async (freezes, result) => {
+  using machine = new VirtualMachine();
+  await using stage = await machine.run(stageAt(1, 'test'));
+  let count = 0;
+  const run = (): Promise<string | undefined> => {
+    const isFrozen = ++count <= freezes;
+    if (isFrozen) machine.freeze(35_000);
+    return Promise.resolve(isFrozen || count === 1 ? 'the lease has expired' : undefined);
+  };
+  expect(await machine.run(new Attempts(stage, 'puts').run({ run }))).toMatchObject({ result });
+});
