@@ -275,10 +275,12 @@ export interface RunningCluster extends AsyncDisposable {
   readonly coldStartsMs?: readonly number[];
   /** Returns the crashes of members and their companion processes so far, oldest first. */
   unexpectedExits(): readonly UnexpectedExit[];
-  /** Forgets those crashes, for a test that starts again. */
+  /** Forgets those crashes and the survived panics, for a test that starts again. */
   forgetExits?(): void;
   /** Returns the panics and reports after which a member kept running. Needs its log. */
   survivedPanics?(): readonly UnexpectedExit[];
+  /** Resolves once `survivedPanics` has every report that a member has begun to log. */
+  untilLogsRead?(): Promise<void>;
   /** Queries a member's status. Rejects if it does not respond in time. */
   status(name: string, timeoutMs?: number): Promise<MemberStatus>;
   /** Returns the member that claims leadership in the highest term, if any. */

@@ -106,6 +106,7 @@ export class CustomClients<Client extends object, State> {
       record: anObject,
       step: aFunction,
       readBack: aFunction,
+      reset: aFunction,
       close: aFunction,
     };
     checkOptions('clients', workload, schema, ['model', 'connect', 'record', 'step']);
@@ -193,6 +194,10 @@ export class CustomClients<Client extends object, State> {
     this.stopController.abort();
     await this.clientLoops;
     if (this.testBug) throw this.testBug.error;
+  }
+
+  forgetData(): void {
+    this.workload.reset?.();
   }
 
   private get timeoutMs(): number {

@@ -89,6 +89,7 @@ export function storageWorkload(options: StorageOptions): OwnWorkload<StorageCli
       if (!isNew && random.chance(READ_SHARE)) return client.get(key);
       return client.put(key, `v${unique()}-${drawSize(random, sizeMax)}-`);
     },
+    reset: () => (keyCount = 0),
     readBack: (client) => {
       let next = 0;
       const read = async (): Promise<void> => {

@@ -19,6 +19,8 @@ export interface ClientGroup extends CheckSubject, Witness {
   stop(): Promise<void>;
   /** Keeps the clients from beginning steps, until the returned function is called. */
   hold?(): () => void;
+  /** Is called on stopped clients whose data has been removed, before new ones replace them. */
+  forgetData?(): void;
   /** Checks what the last fault has left, without stopping the clients. */
   checkSoFar(): Promise<readonly CheckResult[]>;
   /** Repeats the final reads and the checks after `properties`. Without such reads, it is empty. */
@@ -44,6 +46,7 @@ export class GroupSlot {
 
   restart(): void {
     const { name } = this.current;
+    this.current.forgetData?.();
     this.current = this.start();
     this.restarted.push(name, this.current.name);
   }

@@ -33,6 +33,7 @@ import {
   type StatusProbe,
 } from './customStore';
 import type { MemberSetup } from './memberSetup';
+import { SETTLE_MS } from './survivedPanics';
 
 /** A member with its addresses, and its process or container. */
 export interface PlacedMember<Unit extends MemberUnit = MemberUnit> {
@@ -148,7 +149,16 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
 
   forgetExits(): void {
     this.exits.clear();
-    for (const { unit } of this.parts.placed) unit.unexpectedExits.length = 0;
+    for (const { unit } of this.parts.placed) {
+      unit.unexpectedExits.length = 0;
+      unit.survivedPanics?.forget();
+    }
+  }
+
+  async untilLogsRead(): Promise<void> {
+    this.survivedPanics();
+    if (this.parts.placed.some(({ unit }) => unit.survivedPanics?.isSettling))
+      await pause(SETTLE_MS + 10);
   }
 
   survivedPanics(): readonly UnexpectedExit[] {

@@ -63,6 +63,13 @@ it('each data race counts, but only the first panic of a process', () => {
   expect(signaturesAfter(rust(4), reader).slice(2)).toEqual(['crash:kv.rs:1', 'crash:kv.rs:4']);
 });
 
+it('a test that starts again sees only later reports', () => {
+  const reader = new SurvivedPanics('m1', file, () => false);
+  signaturesAfter(rust(1), reader);
+  reader.forget();
+  expect(signaturesAfter(rust(2), reader)).toEqual(['crash:kv.rs:2']);
+});
+
 it('a process that the test stops, or allows to fail, may panic', () => {
   expect(signaturesAfter(rust(1), new SurvivedPanics('m1', file, () => true))).toEqual([]);
 });

@@ -40,6 +40,17 @@ export class SurvivedPanics {
     this.hasPanicked = false;
   }
 
+  /** Forgets the reports so far, and the one that is being written. */
+  forget(): void {
+    this.all.length = 0;
+    this.beginProcess();
+  }
+
+  /** Whether `poll` has seen a report that it will return once that is complete. */
+  get isSettling(): boolean {
+    return this.seenMs !== undefined;
+  }
+
   poll(): readonly UnexpectedExit[] {
     const size = this.size();
     if (this.mayFail() || this.hasPanicked || this.all.length >= REPORTS_MAX) this.offset = size;

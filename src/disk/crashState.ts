@@ -55,6 +55,8 @@ export interface UnsyncedLog {
   unsynced(model: DiskModel): Unsynced;
   /** Changes the files of a member that is down. What remains counts as synced. */
   build(state: CrashState): BuiltState;
+  /** Forgets the files of a directory that was wiped. New files may get their inode numbers. */
+  forgetFiles(): void;
 }
 
 export function lossOf(label: string, first = 1, last = Infinity): Loss {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import {
+  faults,
   storageWorkload,
   withCluster,
   type Address,
@@ -96,6 +97,50 @@ describe('a sweep with an undo log', () => {
     expect(sweep('inPlace', { only: ['power:write:side:create@append:log'] })).rejects.toThrow(
       /Cause: +kill of m1 at a call to write side/,
     ));
+
+  describe('with a torn record', () => {
+    const tearing = { only: ['power@append:log=2-'], rounds: 20 };
+    const logOf = (message: string): Buffer =>
+      readFileSync(join(/Files: +(.*)/.exec(message)![1]!, 'm1', 'log'));
+
+    it('does not blame a kill for the survived panic of an earlier trial', async () => {
+      const message = await failureOf(sweep('panic', tearing));
+      expect(message).toMatch(/internal error.*Cause: +power failure/s);
+      expect(logOf(message).toString()).not.toMatch(/\n$/);
+    });
+
+    it('notices that panic without any clients', () => {
+      const test = onStore('panic', (cluster) =>
+        cluster.sweepCrashPoints(() => put(cluster.members[0]!, 'k', 'v'.repeat(9_000)), tearing),
+      );
+      return expect(test).rejects.toThrow(/internal error.*Cause: +power failure/s);
+    });
+
+    it('does not shrink its crash to another one', () => {
+      const test = onStore('twoExits', (cluster) =>
+        cluster.sweepCrashPoints(() => put(cluster.members[0]!, 'k', 'v'.repeat(9_000)), tearing),
+      );
+      return expect(test).rejects.toThrow(/Cause: +power failure.*observed.*a torn record/s);
+    });
+
+    it('keeps the first files and history if the store fails again without data', async () => {
+      const message = await failureOf(sweep('outside', tearing));
+      expect(message).toMatch(/After: +power failure.*It was not repeated/s);
+      expect(logOf(message).toString()).not.toMatch(/\n$/);
+      expect(readdirSync(/Folder: (.*)/.exec(message)![1]!)).toContain('custom-1');
+    });
+  });
+
+  it('does not blame its first fault for an earlier panic', async () => {
+    const test = onStore('panic', async (cluster) => {
+      const [member] = cluster.members;
+      await cluster.during(faults.kill(), () => writeFileSync(`${member!.dataDirectory}/log`, '1'));
+      await cluster.sweepCrashPoints(() => put(member!, 'k', 'v'));
+    });
+    const message = await failureOf(test);
+    expect(message).toContain('internal error');
+    expect(message).not.toMatch(/Cause:|After:/);
+  });
 
   it('does not pass if a fault of `only` was never injected', () =>
     expect(

@@ -63,6 +63,7 @@ export class CrashSweep {
     if (options.aim === 'leader' || options.aim === 'follower') stage.require(['leader']);
     let result: SweepResult;
     try {
+      await failures.attempt(() => this.visitor.checkMembers());
       await (this.only ? this.repeat(this.only) : this.search());
       result = this.result();
       await failures.shrinkAll();

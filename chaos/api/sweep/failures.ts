@@ -2,6 +2,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import type { Finding } from '../../../models';
 import type { CheckResult } from '../../../reports';
 import { MIB } from '../../../src/basics/sizes';
 import { counted } from '../../../src/basics/words';
@@ -10,7 +11,14 @@ import { fileTail } from '../../targets/memberProcess';
 import { describeCluster } from '../failure';
 import { messageOf } from '../matcher';
 import type { TestState } from '../testState';
-import { causeLines, causesOf, describeFailure, describeStrike, type Failure } from './report';
+import {
+  causeLines,
+  causesOf,
+  describeFailure,
+  describeStrike,
+  isRepeated,
+  type Failure,
+} from './report';
 import { exactVisit, shrink } from './shrink';
 import { nameOfVisit, type Visit } from './visit';
 import { Defect, type Visitor } from './visitor';
@@ -25,6 +33,14 @@ export class SweepFailure extends Error {}
 
 function namesOf({ strikes }: Failure): readonly string[] {
   return strikes.map((strike) => nameOfVisit(exactVisit(strike)));
+}
+
+/** Distinguishes crashes, so that shrinking does not drift from one defect to another. */
+function kindOf({ category, crash, signature }: Finding): string {
+  if (crash === undefined) return category;
+  // Without a panic, the signature has only the exit status. A signal leaves no reason in the log.
+  const hasOwnReason = !crash.isPanic && !crash.exit.startsWith('SIG');
+  return hasOwnReason ? `${signature} ${crash.reason?.replaceAll(/\S*\d\S*/g, '')}` : signature;
 }
 
 /** Puts the faults of a failure into a result, so that its bug report can stand alone. */
@@ -53,7 +69,9 @@ export class Failures {
     private readonly state: TestState,
     private readonly visitor: Visitor,
   ) {
-    this.canStartAfresh = state.stage.cluster.capabilities.has('firstStart');
+    const { capabilities, companions } = state.stage.cluster;
+    // A companion, such as a database, would keep its data from one trial to the next.
+    this.canStartAfresh = capabilities.has('firstStart') && !companions?.list().length;
   }
 
   /** Runs a part of the sweep, and returns its failure. An error before any fault is thrown. */
@@ -113,8 +131,10 @@ export class Failures {
     }
     // A test that expects this failure goes on, and its clients have nothing more to show.
     state.substance.hasOwnAssertions = true;
+    // A failure that cannot be repeated has no other record of what its clients did.
+    const needed = all.flatMap((failure) => (isRepeated(failure) ? [] : failure.histories));
     for (const name of state.groups.splice(0).flatMap(({ restarted }) => restarted))
-      if (!checkResults.has(name)) stage.recordings.discard(name);
+      if (!checkResults.has(name) && !needed.includes(name)) stage.recordings.discard(name);
     const summary = all.length > 1 ? [`The sweep found ${counted(all.length, 'failure')}.`] : [];
     const paragraphs = [...summary, ...this.describe(), progress, ...all[0]!.paragraphs];
     return new SweepFailure(paragraphs.join('\n\n'));
@@ -154,9 +174,10 @@ export class Failures {
     const ownMessage = `The work or the check failed after a fault: ${defect.message}`;
     return {
       strikes,
-      kind: finding?.category ?? 'own',
+      kind: finding ? kindOf(finding) : 'own',
       message: finding ? messageOf(all, state) : ownMessage,
       results,
+      histories: state.groups.map(({ current }) => current.name),
       directory,
       paragraphs: describeCluster(stage, false),
       shrinking: 'stopped',

@@ -17,6 +17,8 @@ export interface Failure {
   readonly message: string;
   /** The results of the checks, by the name of a history. */
   readonly results: ReadonlyMap<string, readonly CheckResult[]>;
+  /** The names of the histories of the clients that ran. */
+  readonly histories: readonly string[];
   /** Holds the members' files as the last fault left them, and their logs. */
   readonly directory: string;
   /** The last steps and the members' logs. */
@@ -62,7 +64,7 @@ function describeCause(strike: Strike): string {
   return [cause, describeStates(strike)].filter(Boolean).join('; ');
 }
 
-function isRepeated({ shrinking }: Failure): boolean {
+export function isRepeated({ shrinking }: Failure): boolean {
   return shrinking === 'complete' || shrinking === 'partial';
 }
 

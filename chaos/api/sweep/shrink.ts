@@ -6,7 +6,7 @@ import { nameOfVisit, plainRestart, type Visit } from './visit';
 
 /** Data and timing differ between runs, so a fault may fail only some of the time. */
 const TRIES = 3;
-const TRIALS_MAX = 30;
+const TRIALS_MAX = 40;
 
 export interface Trials {
   /** Returns the failure that these visits cause, if any. */
@@ -34,19 +34,32 @@ function milderVisits(strike: Strike): readonly Visit[] {
   ];
 }
 
+/** A milder fault replaces a failure, and so its files, only after it has failed twice. */
 export async function shrink(failure: Failure, trials: Trials): Promise<Failure> {
   const tried = new Set<string>();
   let trialCount = 0;
   let isCutShort = false;
-  const firstFailing = async (candidates: readonly (readonly Visit[])[]) => {
+  let hasDoubt = false;
+  const recurrence = async (visits: readonly Visit[]): Promise<Failure | undefined> => {
+    for (let i = 0; i < TRIES; i += 1) {
+      if ((isCutShort ||= trialCount++ >= TRIALS_MAX || !trials.canGoOn())) return undefined;
+      const next = await trials.run(visits);
+      if (next?.kind === failure.kind) return next;
+    }
+    return undefined;
+  };
+  const confirmedRecurrence = async (visits: readonly Visit[]): Promise<Failure | undefined> => {
+    if ((await recurrence(visits)) === undefined) return undefined;
+    const again = await recurrence(visits);
+    hasDoubt ||= again === undefined;
+    return again;
+  };
+  const firstFailing = async (candidates: readonly (readonly Visit[])[], run = recurrence) => {
     for (const visits of candidates) {
       const name = visits.map(nameOfVisit).join();
-      for (let i = tried.has(name) ? TRIES : 0; i < TRIES; i += 1) {
-        if ((isCutShort ||= trialCount++ >= TRIALS_MAX || !trials.canGoOn())) return undefined;
-        tried.add(name);
-        const next = await trials.run(visits);
-        if (next?.kind === failure.kind) return next;
-      }
+      const next = tried.has(name) ? undefined : await run(visits);
+      tried.add(name);
+      if (next !== undefined) return next;
     }
     return undefined;
   };
@@ -60,8 +73,10 @@ export async function shrink(failure: Failure, trials: Trials): Promise<Failure>
     const visits = strikes.map(exactVisit);
     const next = await firstFailing(
       strikes.flatMap((strike, i) => milderVisits(strike).map((one) => visits.with(i, one))),
+      confirmedRecurrence,
     );
-    if (next === undefined) return { ...best, shrinking: isCutShort ? 'partial' : 'complete' };
+    if (next === undefined)
+      return { ...best, shrinking: isCutShort || hasDoubt ? 'partial' : 'complete' };
     best = next;
   }
 }

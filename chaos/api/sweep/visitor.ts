@@ -1,7 +1,8 @@
 /**
  * Runs the work of a sweep with at most one fault, lets the store recover, and checks its data.
  *
- * Invariant: no fault begins before the data that the previous one left has been checked.
+ * Invariants: no fault begins before the data that the previous one left has been checked, and no
+ * state of one trial reaches the next.
  */
 import { mkdirSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
@@ -120,7 +121,11 @@ export class Visitor {
     await this.mustSucceed(errorOf(this.options.work));
   }
 
-  /** Removes all data and replaces the clients. @throws Defect if the test cannot begin again. */
+  /**
+   * Removes all data and whatever else the last trial has left, and replaces the clients. Then it
+   * runs the work and every check, so that no fault is blamed for what fails without it.
+   * @throws Defect if the test cannot begin again.
+   */
   async startAfresh(): Promise<void> {
     const { stage, groups } = this.state;
     const { cluster } = stage;
@@ -129,16 +134,26 @@ export class Visitor {
     for (const { current } of running) stage.recordings.end(current.name);
     await withTimeout(stage.healLimitMs, 'the work to end', this.working);
     await wipeAll(cluster);
+    for (const name of allNames(cluster)) {
+      // An old panic at the end of a log would be taken for the reason of the next exit.
+      truncateSync(cluster.log(name)!);
+      cluster.gateOf?.(name)?.log?.forgetFiles();
+    }
     cluster.forgetExits!();
-    // An old panic at the end of a log would be taken for the reason of the next exit.
-    for (const name of allNames(cluster)) truncateSync(cluster.log(name)!);
     stage.faults.notHealed.length = 0;
     this.strikes = [];
     await this.startAll();
     stage.restartTrace();
     for (const group of running) group.restart();
     await this.workWithoutFault();
+    const release = this.holdClients();
+    await this.checkClients().finally(release);
     await this.checkOwn();
+  }
+
+  /** @throws Defect if a member has already crashed, so that no fault is blamed for that. */
+  checkMembers(): Promise<void> {
+    return this.mustSucceed(Promise.resolve(undefined));
   }
 
   private ambush(choose: AmbushOptions['choose']): Ambush {
@@ -183,8 +198,8 @@ export class Visitor {
 
   /** Completes a fault, starts the members, and checks the clients before they write again. */
   private async strike(ambush: Ambush, visit: Visit): Promise<void> {
-    const { stage, clientsToCheck } = this.state;
-    const releases: (() => void)[] = [];
+    const { stage } = this.state;
+    let release = (): void => undefined;
     const fault = defineFault({
       name: describeStrike(visit),
       needs: callFaults[visit.fault],
@@ -192,7 +207,7 @@ export class Visitor {
       colour: '#b0569a',
       inject: async () => {
         this.strikes.push(await ambush.finish(visit));
-        releases.push(...clientsToCheck.flatMap((clients) => clients.hold?.() ?? []));
+        release = this.holdClients();
         await this.keepFiles();
       },
       heal: startStopped,
@@ -203,15 +218,25 @@ export class Visitor {
       const error = await errorOf(() => stage.during(fault, () => undefined));
       if (error && (this.strikes.length === length || error instanceof TestMistake)) throw error;
       if (error) await this.mustSucceed(Promise.resolve(error));
-      const failures = new Map<string, readonly CheckResult[]>();
-      for (const { current, isLoad, isRunning } of this.state.groups) {
-        const results = isRunning && !isLoad ? await current.checkSoFar() : [];
-        if (results.some(({ verdict }) => verdict === 'fail')) failures.set(current.name, results);
-      }
-      if (failures.size > 0) throw new Defect(failures);
+      await this.checkClients();
     } finally {
-      for (const release of releases) release();
+      release();
     }
+  }
+
+  /** Keeps the clients from writing, until the returned function is called. */
+  private holdClients(): () => void {
+    const releases = this.state.clientsToCheck.flatMap((clients) => clients.hold?.() ?? []);
+    return () => releases.forEach((release) => release());
+  }
+
+  private async checkClients(): Promise<void> {
+    const failures = new Map<string, readonly CheckResult[]>();
+    for (const { current, isLoad, isRunning } of this.state.groups) {
+      const results = isRunning && !isLoad ? await current.checkSoFar() : [];
+      if (results.some(({ verdict }) => verdict === 'fail')) failures.set(current.name, results);
+    }
+    if (failures.size > 0) throw new Defect(failures);
   }
 
   private async keepFiles(): Promise<void> {
@@ -231,16 +256,17 @@ export class Visitor {
     return this.mustSucceed(errorOf(() => this.options.sweep.check?.()));
   }
 
-  /** @throws Defect if the step has failed, or if a member has exited by itself. */
+  /** @throws Defect if the step has failed, or if a member has crashed or logged a panic. */
   private async mustSucceed(step: Promise<Error | undefined>): Promise<void> {
     const { stage } = this.state;
     const error = await step;
     stage.signal.throwIfAborted();
     // A client notices the exit of a member before the runner does.
     if (error) await pause(EXIT_NOTICE_MS);
+    await stage.cluster.untilLogsRead?.();
     const seconds = stage.recordings.clock() / 1e9;
     const results = [
-      ...checkAlive(stage.unexpectedExits, stage.names.length, seconds, { hasFaults: true }),
+      ...checkAlive(stage.crashes, stage.names.length, seconds, { hasFaults: true }),
       checkHealed(stage.faults, stage.healLimitMs),
     ];
     if (results.some(({ verdict }) => verdict === 'fail'))

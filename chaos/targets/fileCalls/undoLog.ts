@@ -86,6 +86,11 @@ export class UndoLog implements UnsyncedLog {
     this.inodes.closeAllBut(new Set());
   }
 
+  forgetFiles(): void {
+    this.clear();
+    this.mapped.clear();
+  }
+
   onStart(): void {
     this.settle();
     this.atExit = undefined;
