@@ -2,6 +2,7 @@
 import { stageAt } from '../stage/testing';
 import { VirtualMachine } from '../testing/virtualMachine';
 import { Attempts } from './attempts';
+import { Validation } from './validation';
 
 it.each([
   [0, 'wrong'],
@@ -17,4 +18,18 @@ it.each([
     return Promise.resolve(isFrozen || count === 1 ? 'the lease has expired' : undefined);
   };
   expect(await machine.run(new Attempts(stage, 'puts').run({ run }))).toMatchObject({ result });
+});
+
+it('a row that the machine is too busy for makes the table incomplete', async () => {
+  using machine = new VirtualMachine();
+  await using stage = await machine.run(stageAt(1, 'test'));
+  jest.spyOn(stage, 'running', 'get').mockReturnValue([]);
+  const run = (): Promise<string> => {
+    machine.freeze(35_000);
+    return Promise.resolve('the lease has expired');
+  };
+  const validation = new Validation(stage, new Attempts(stage, 'puts'), {});
+  await machine.run(validation.run([{ run } as never]));
+  expect(validation.outcomes.size).toBe(0);
+  expect(validation.busyReason).toContain('too busy');
 });

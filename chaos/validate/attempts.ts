@@ -18,6 +18,8 @@ export interface Attempt {
   readonly result: ApiResult;
   /** How the response differs, or why the request was rejected or not sent. */
   readonly how?: string;
+  /** Set if the machine was too busy for a result. */
+  readonly isBusy?: true;
   readonly plan?: ProbePlan | undefined;
   /** The requests and their responses, if the row did not work. */
   readonly lines?: readonly string[];
@@ -84,7 +86,8 @@ export class Attempts {
 }
 
 function attemptOf(error: Error): Attempt {
-  if (error instanceof MachineBusy) return { result: 'notTested', how: error.message };
+  if (error instanceof MachineBusy)
+    return { result: 'notTested', how: error.message, isBusy: true };
   if (!(error instanceof RequestFailed)) return { result: 'wrong', how: error.message };
   // Our own client blocked this request to protect a live cluster; the store never saw it.
   if (error.reason === 'blocked') return { result: 'notTested', how: WITHHELD_REASON };

@@ -71,7 +71,8 @@ async function probeAll(stage: Stage, options: ValidateOptions): Promise<Validat
     },
   });
   await validation.run(rows);
-  const { outcomes, stopReason = '', otherIncidents: incidents } = validation;
+  const { outcomes, otherIncidents: incidents } = validation;
+  const stopReason = validation.stopReason ?? validation.busyReason ?? '';
   const findings = rows.map((row): ApiTableRow => {
     const { area, what, title, isOptional, source } = row;
     const { result, how } = outcomes.get(row) ?? { result: 'notTested', how: stopReason };

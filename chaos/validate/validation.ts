@@ -41,6 +41,8 @@ const runOrder = ['recent revisions', 'the past', 'the members'];
 
 export class Validation {
   readonly outcomes = new Map<Row, Outcome>();
+  /** Set if a busy machine has left a row without a result. The other rows are still tested. */
+  busyReason: string | undefined;
   /** The first occurrence of each hang or crash, by its signature. */
   private readonly incidents = new Map<string, Incident>();
   /** The rows that have got no response at least once. */
@@ -186,6 +188,7 @@ export class Validation {
   private decide(row: Row, outcome: Outcome): void {
     // A request that the end of the run has cut off says nothing about the store.
     if (this.stage.signal.aborted && outcome.result !== 'works') return;
+    if (outcome.isBusy) return void (this.busyReason = outcome.how);
     this.outcomes.set(row, outcome);
     this.listener.onOutcome?.(row, outcome);
   }
