@@ -2,6 +2,7 @@
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, withSteps, type CheckResult } from '../../reports';
 import { MachineBusy } from '../clock';
+import { chaosDefaults } from '../options';
 import type { Stage } from '../stage';
 import type { Liveness } from '../stage/liveness';
 import { Supervisor, type Incident } from '../stage/supervisor';
@@ -122,12 +123,16 @@ export class Supervision implements Disposable {
   private async inspectOnce(): Promise<void> {
     const { stage, supervisor, liveness, signal } = this;
     if (this.hasGivenUp || signal.aborted) return;
+    const startMs = performance.now();
     const incidents = await liveness.excused(supervisor.inspect(signal)).catch((error: Error) => {
       if (!(error instanceof MachineBusy)) throw error;
       liveness.giveUp(error);
       return [];
     });
     if (!incidents.some(({ needsRestart }) => needsRestart)) {
+      // The probes are the control. If they are served as slowly, the load may be the cause.
+      const isSlow = performance.now() - startMs > chaosDefaults.timeoutMs;
+      if (isSlow && !signal.aborted) this.starvation.restart();
       this.starved ??= this.starvation.describe(stage.healLimitMs);
       if (this.starved !== undefined) liveness.giveUp(new Error(this.starved));
       return;

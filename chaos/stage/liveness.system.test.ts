@@ -10,8 +10,10 @@ import type { Cluster, RunningCluster } from '../target';
 import { endpoints } from '../targets/endpoints';
 import { referenceProcess } from '../targets/referenceProcess';
 import { quickTimings } from '../testing';
+import { pause } from '../wait';
 import { registerWorkload } from '../workloads';
 import { OutOfTime } from './errors';
+import { Supervisor } from './supervisor';
 import { stubCluster } from './testing';
 
 let directory: string;
@@ -65,52 +67,60 @@ it('if the store hangs early, the availability check fails and no check passes',
   }
 });
 
-it.each([
-  ['until the run gives up', 4_000, Infinity],
-  ['until the deadline', 15_000, 10_000],
-])(
-  'a store that serves its probes but hardly any client is hung: %s',
-  async (_, healLimitMs, deadlineMs) => {
+describe('a store that serves hardly any client', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  /** The probes of the supervisor are stubs, so that their duration does not depend on the load. */
+  async function runWith(limits: { healLimitMs: number; deadlineMs: number; probeMs: number }) {
+    const { healLimitMs, deadlineMs, probeMs } = limits;
+    jest
+      .spyOn(Supervisor.prototype, 'inspect')
+      .mockImplementation(() => (probeMs > 0 ? pause(probeMs) : Promise.resolve()).then(() => []));
     let count = 0;
     let isWorking = true;
-    const rarely = <Request extends { key: Buffer }, Response>(
+    const rarely = <Request, Response>(
       request: Request,
       next: (request: Request) => Promise<Response>,
-    ): Promise<Response> => {
-      const isOfClient = isWorking && !String(request.key).includes('health');
-      const isServed = !isOfClient || ++count % 25 === 0;
-      return isServed ? next(request) : new Promise(() => {});
-    };
-    const store = await FaultyStore.start({
-      put: rarely,
-      range: rarely,
-      txn: (request, next) => rarely({ key: request.compare[0]!.key }, () => next(request)),
-    });
-    try {
-      const deadline = new AbortController();
-      using time = new ResponsiveTime();
-      const { properties } = await runChaos({
-        target: stubCluster(store.urls[0]!),
-        ...defaults(),
-        operations: 2_000,
-        timeoutMs: 200,
-        healLimitMs,
-        signal: deadline.signal,
-        onProgress: ({ phase }) => {
-          isWorking &&= phase !== 'reading back';
-          if (time.elapsedMs > deadlineMs) deadline.abort(new OutOfTime());
-        },
-      });
-      const failures = properties.filter(({ verdict }) => verdict === 'fail');
+    ): Promise<Response> =>
+      !isWorking || ++count % 25 === 0 ? next(request) : new Promise(() => {});
+    const store = await FaultyStore.start({ put: rarely, range: rarely, txn: rarely });
+    const deadline = new AbortController();
+    using time = new ResponsiveTime();
+    const { properties } = await runChaos({
+      target: stubCluster(store.urls[0]!),
+      ...defaults(),
+      operations: 2_000,
+      timeoutMs: 200,
+      healLimitMs,
+      signal: deadline.signal,
+      onProgress: ({ phase }) => {
+        isWorking &&= phase !== 'reading back';
+        if (time.elapsedMs > deadlineMs) deadline.abort(new OutOfTime());
+      },
+    }).finally(() => store.close());
+    const reasons = properties.map(({ reason }) => reason).join();
+    return { failures: properties.filter(({ verdict }) => verdict === 'fail'), reasons };
+  }
+
+  it.each([
+    ['after the limit', 4_000, Infinity],
+    ['at an earlier deadline', 15_000, 10_000],
+  ])(
+    'is hung %s, and needs no more minutes',
+    async (_, healLimitMs, deadlineMs) => {
+      const { failures, reasons } = await runWith({ healLimitMs, deadlineMs, probeMs: 0 });
       expect(failures).toMatchObject([{ id: 'responsive', finding: { kind: 'hang' } }]);
-      expect(failures[0]!.reason).toMatch(/^only \d+ of \d+ requests got a response/);
-      expect(properties.map(({ reason }) => reason).join()).not.toContain('--minutes');
-    } finally {
-      await store.close();
-    }
-  },
-  120_000,
-);
+      expect(failures[0]!.reason).toMatch(/^only \d+ of [\d,]+ requests got a response/);
+      expect(reasons).not.toContain('--minutes');
+    },
+    120_000,
+  );
+
+  it('is not hung if the probes are slow too', async () => {
+    const { failures } = await runWith({ healLimitMs: 15_000, deadlineMs: 10_000, probeMs: 1_200 });
+    expect(failures).toEqual([]);
+  }, 120_000);
+});
 
 it('a chaos run reports a crash immediately, and stops early if restarts do not help', async () => {
   const inner = referenceProcess({ ...quickTimings, memberCount: 1 });
