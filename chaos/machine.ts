@@ -22,8 +22,26 @@ export function isLate(tookMs: number, usualMs = 0): boolean {
   return tookMs > usualMs + LATE_MS;
 }
 
-/** Syncs a small file. A member whose disk is as slow as this step cannot be blamed for waiting. */
-export async function touchDisk(directory = tmpdir()): Promise<void> {
+/** The probe of each directory that is running, or that has just ended on time. */
+const diskProbes = new Map<string, Promise<void>>();
+
+/**
+ * Syncs a small file. A member whose disk is as slow as this step cannot be blamed for waiting.
+ * Concurrent waits share a probe, since hundreds of syncs would slow the disk down themselves.
+ */
+export function touchDisk(directory = tmpdir()): Promise<void> {
+  const shared = diskProbes.get(directory);
+  if (shared !== undefined) return shared;
+  const startMs = performance.now();
+  const probe = syncFileIn(directory).then(() => {
+    if (isLate(performance.now() - startMs)) diskProbes.delete(directory);
+    else setTimeout(() => diskProbes.delete(directory), LATE_MS).unref();
+  });
+  diskProbes.set(directory, probe);
+  return probe;
+}
+
+async function syncFileIn(directory: string): Promise<void> {
   const path = join(directory, `.probe-${randomUUID()}`);
   try {
     await writeFile(path, '.', { flush: true });
