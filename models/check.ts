@@ -97,6 +97,10 @@ export interface Crash {
   readonly function?: string;
   /** The line that panicked: `kvstore.go:412`. */
   readonly line?: string;
+  /** The function that called it, outside of loggers and the runtime. */
+  readonly caller?: string;
+  /** Where earlier releases located the panic, if that was elsewhere: in a logger, say. */
+  readonly formerPlace?: string;
   /** What happened when the process was started again, if that was tried. */
   readonly afterRestart?: 'serves' | 'crashes' | 'hangs';
 }
@@ -136,6 +140,12 @@ export interface FindingDetails {
   readonly plan?: string;
   /** The names of the stored plan that this failure repeats, whatever its own signature is. */
   readonly aliases?: readonly string[];
+  /** The signature that earlier releases gave it. Several defects may have had the same one. */
+  readonly formerSignature?: string | undefined;
+  /** The names of stored defects with the same symptom, from which the triage has told it apart. */
+  readonly differsFrom?: readonly string[];
+  /** The failures that the triage has counted as this defect. */
+  readonly absorbed?: readonly { readonly title: string; readonly count: number }[];
   /** True if the counterexample has only requests that Kubernetes sends. Otherwise unknown. */
   readonly isSentByKubernetes?: boolean | undefined;
 }

@@ -1,9 +1,10 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
+import { groupBy, sum } from '../src/basics/lists';
 import { counted } from '../src/basics/words';
 import type { ResponseChange, Tally, Trial } from './changes';
 import { targetText } from './checkNames';
 import { planCommand } from './diagnosis/reproduceCommand';
-import { stateOf, type RunReport } from './runReport';
+import { stateOf, type PropertyResult, type RunReport } from './runReport';
 
 export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'invocation'> &
   Partial<Pick<RunReport, 'properties'>>;
@@ -32,6 +33,14 @@ function describeCounts({ target, baseline, outcome, reason }: Trial): string {
   const [now, old] = [target, baseline].map(describeTally);
   const counts = `failed in ${now}, and in ${old} of the baseline`;
   return reason === undefined ? counts : `${counts}; ${reason}`;
+}
+
+/** Lists the failures that the triage has counted as the defect of these results. */
+export function describeAbsorbed(results: readonly PropertyResult[]): string {
+  const all = results.flatMap(({ finding }) => finding?.absorbed ?? []);
+  return [...groupBy(all, ({ title }) => title)]
+    .map(([title, same]) => `${counted(sum(same.map(({ count }) => count)), 'failure')}: ${title}`)
+    .join('; ');
 }
 
 export function describeTrial(trial: Trial): string {
@@ -63,9 +72,13 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
   const replayed = (wanted: string): readonly ChangeItem[] =>
     replays
       .filter(({ outcome }) => outcome === wanted)
-      .map(({ names, title, tally, reason }) => {
+      .map(({ names, signature, title, tally, reason }) => {
         const counts = tally.runs === 0 ? [] : [`its plan failed in ${describeTally(tally)}`];
-        return { text: `${title} (${[names[0], ...counts, reason].filter(Boolean).join('; ')})` };
+        const absorbed = describeAbsorbed(
+          properties.filter(({ finding }) => finding?.aliases?.includes(signature)),
+        );
+        const facts = [names[0], ...counts, reason, absorbed && `absorbed ${absorbed}`];
+        return { text: `${title} (${facts.filter(Boolean).join('; ')})` };
       });
   const responses = (baseline?.responses ?? []).map((change) => responseItem(change, report));
   const sections: readonly ChangeSection[] = [

@@ -32,7 +32,7 @@ export interface Replay {
 export interface Trial {
   readonly signature: string;
   readonly title: string;
-  /** `undecided` is a race that the runs could not tell apart; `untried` lacks those runs. */
+  /** An open failure is `untried` if the target showed it, and `undecided` if the baseline did. */
   readonly outcome: 'regression' | 'fixed' | 'both' | 'undecided' | 'untried';
   readonly target: Tally;
   readonly baseline: Tally;

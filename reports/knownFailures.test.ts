@@ -85,7 +85,7 @@ const crashAt = (line: number, request = 'alarm { action: 99 }'): Finding =>
       process: 'm1',
       exit: 'exit code 2',
       isPanic: true,
-      function: 'a.(*b).c',
+      function: `a.(*b).${'abcdefghijk'[line]}`,
       line: `c.go:${line}`,
     },
     'test',
@@ -169,7 +169,7 @@ describe('a known.yaml entry for a finding', () => {
 
   it('is suggested by the report for each finding', () => {
     expect(diagnose(firstRun)[0]!.knownYaml).toEqual([
-      '- { finding: "crash:a.(*b).c@c.go:1", reason: "A member crashed in a.(*b).c", ' +
+      `- { finding: "${crashAt(1).signature}", reason: "A member crashed in a.(*b).b", ` +
         'until: 2027-03-20 }',
     ]);
   });
@@ -240,12 +240,12 @@ describe('updating known.yaml', () => {
     const { notes } = withKnown(crashes, parseKnownFailures(oldText), TODAY);
     expect(notes.filter((note) => note.includes('--update-known'))).toHaveLength(2);
     const { text, messages } = updateKnown(oldText, crashes, TODAY);
-    expect(text).toContain('- finding: "crash:a.(*b).c@c.go:3" # ask Kim\n  reason: mine\n');
+    expect(text).toContain(`- finding: "${crashAt(3).signature}" # ask Kim\n  reason: mine\n`);
     expect(parseKnownFailures(text).map(({ finding, promise }) => finding ?? promise)).toEqual([
-      'crash:a.(*b).c@c.go:2',
-      'crash:a.(*b).c@c.go:3',
+      crashAt(2).signature,
+      crashAt(3).signature,
       'requests-alive-4',
-      'crash:a.(*b).c@c.go:1',
+      crashAt(1).signature,
     ]);
     expect(messages).toContainEqual(expect.stringMatching(/^kept entry requests-alive-4/));
   });

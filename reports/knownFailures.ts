@@ -47,8 +47,9 @@ export function namesOf({
   ];
 }
 
-function ownNames({ signature, aliases = [] }: Finding): readonly string[] {
-  return [storedSignature(signature), ...aliases.map(currentName)];
+export function ownNames(finding: Finding): readonly string[] {
+  const { signature, formerSignature = [], aliases = [] } = finding;
+  return [storedSignature(signature), ...aliases.map(currentName)].concat(formerSignature);
 }
 
 export function isCurrent({ until }: KnownFailure, today: string): boolean {
@@ -57,6 +58,10 @@ export function isCurrent({ until }: KnownFailure, today: string): boolean {
 
 export function describeKnownFailure({ reason, until }: KnownFailure): string {
   return until === undefined ? reason : `${reason}, until ${until}`;
+}
+
+export function describeExpiry({ finding, promise, until, reason }: KnownFailure): string {
+  return `the known failure ${finding ?? promise} expired after ${until} (${reason})`;
 }
 
 export function entriesFor(
@@ -94,12 +99,23 @@ export function targetNameIn(property: PropertyResult, report: MarkableReport): 
 
 /** Returns the report with no failure marked as known. The results keep their order. */
 export function withoutKnownMarks<T extends MarkableReport>(report: T): T {
-  return { ...report, properties: report.properties.map(({ known: _, ...rest }) => rest) };
+  return {
+    ...report,
+    properties: report.properties.map(({ known: _, expiry: __, ...rest }) => rest),
+  };
 }
 
 /** Like `namesOf`, but without an upstream issue that only resembles the defect. */
 export function certainNamesOf(cause: RootCause): readonly string[] {
   return namesOf(cause.upstream?.condition ? { ...cause, upstream: undefined } : cause);
+}
+
+/** Leaves out the former signatures, which would join the defects that once shared one. */
+export function withoutFormer(
+  names: readonly string[],
+  results: readonly PropertyResult[],
+): readonly string[] {
+  return names.filter((name) => !results.some(({ finding }) => finding?.formerSignature === name));
 }
 
 /** Returns the names of the defect behind each failure, and an `isCrash` predicate. */
@@ -136,6 +152,7 @@ export function withKnown<T extends MarkableReport>(
   const { names, isCrash } = defectNamesIn(unmarked);
   const notes = new Set<string>();
   const usedEntries = new Set<KnownFailure>();
+  const expiries = new Map<PropertyResult, string>();
   const entryByResult = new Map<PropertyResult, KnownFailure>();
   for (const property of unmarked.properties) {
     const target = targetNameIn(property, report);
@@ -144,6 +161,7 @@ export function withKnown<T extends MarkableReport>(
     const entry = entries.find((entry) => isCurrent(entry, today)) ?? entries[0];
     if (entry === undefined) continue;
     if (property.verdict === 'fail' && isCurrent(entry, today)) entryByResult.set(property, entry);
+    else if (property.verdict === 'fail') expiries.set(property, describeExpiry(entry));
     const note = noteForEntry(entry, property, isCrash(property), today);
     if (note !== undefined) notes.add(note);
   }
@@ -156,7 +174,9 @@ export function withKnown<T extends MarkableReport>(
   };
   const properties = report.properties.map((property, i): PropertyResult => {
     const entry = entryOf(unmarked.properties[i]!, []);
-    return entry === undefined ? property : { ...property, known: describeKnownFailure(entry) };
+    const expiry = expiries.get(unmarked.properties[i]!);
+    if (entry === undefined) return { ...property, ...(expiry && { expiry }) };
+    return { ...property, known: describeKnownFailure(entry) };
   });
   const targets = new Set([
     report.target.name,
@@ -176,14 +196,12 @@ function noteForEntry(
   today: string,
 ): string | undefined {
   const { id, verdict } = property;
-  const { finding, promise, reason, until } = entry;
+  const { promise } = entry;
   if (verdict === 'ok' && !promise?.includes('*')) {
     return `${id} passed: remove its known failure entry, unless the failure depends on timing`;
   }
   if (verdict !== 'fail') return undefined;
-  if (!isCurrent(entry, today)) {
-    return `the known failure ${finding ?? promise} expired after ${until} (${reason})`;
-  }
+  if (!isCurrent(entry, today)) return describeExpiry(entry);
   if (!isCrash || !dependsOnOrder(entry, property)) return undefined;
   return (
     `the known failure ${promise} matches crashes by the order in which they are found, so it ` +

@@ -138,6 +138,8 @@ export interface PropertyResult {
   readonly symptomOf?: string;
   /** For a failure that does not fail the run: the entry of known.yaml, or its trial. */
   readonly known?: string;
+  /** For a failure whose entry in known.yaml no longer applies: says when that expired. */
+  readonly expiry?: string;
   /** For a failure in a run with a baseline: how it was tried on both builds. */
   readonly trial?: Trial;
   /** The check's name that is stable across runs, e.g. `kill/linearizable`. Default: the id. */

@@ -12,6 +12,7 @@ import {
   entriesFor,
   namesOf,
   targetNameIn,
+  withoutFormer,
   withoutKnownMarks,
   type KnownFailure,
   type MarkableReport,
@@ -64,9 +65,10 @@ export function acceptedPlans(
 }
 
 export function plansOfRun(run: DiagnosisInput): readonly StoredPlan[] {
-  return separateCauses(run).flatMap((cause) =>
-    replayableIn(cause).map(({ plan }) => ({ names: certainNamesOf(cause), text: plan })),
-  );
+  return separateCauses(run).flatMap((cause) => {
+    const names = withoutFormer(certainNamesOf(cause), cause.properties);
+    return replayableIn(cause).map(({ plan }) => ({ names, text: plan }));
+  });
 }
 
 /** Drops the failures that a later run showed to be fixed. `runs` begins with the newest. */

@@ -95,8 +95,8 @@ export async function runWithBaseline(options: BaselineOptions): Promise<RunRepo
     const builds = { target, baseline: await openBaseline(targets.baseline, place('baseline')) };
     progress.line('Testing the baseline.');
     const startedAt = new Date().toISOString();
-    const { plans, crashes, accepted } = earlier;
-    const old = await wholeRun('baseline', { plans, crashes, accepted });
+    const { plans, accepted } = earlier;
+    const old = await wholeRun('baseline', { plans, accepted });
     writeReports({ ...old, startedAt, seed }, join(directory, 'baseline'));
     progress.line('Testing the target.');
     const report = await wholeRun('target', withPlansOf(old, earlier));
@@ -174,7 +174,8 @@ async function compare(
       await rm(run.directory, { recursive: true, force: true });
     }
   };
-  const trials = await tryFindings({ builds, results, rerun, signal, onProgress });
+  const hasDeadline = options.deadlineSeconds !== undefined;
+  const trials = await tryFindings({ builds, results, rerun, signal, hasDeadline, onProgress });
   const isListed = (signature: string, outcome: string): boolean =>
     trials.some((one) => one.signature === signature && one.outcome === outcome);
   const crashes = crashesIn(responses).filter(

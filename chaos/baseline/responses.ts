@@ -111,14 +111,14 @@ class Comparison {
     };
     await allSettled(followed.map(follow), signal);
     return {
-      changes: await this.changes(),
+      changes: this.changes(),
       counts,
       doubt: signal.aborted ? 'the run ended first' : this.doubt,
     };
   }
 
   /** Lists each field once, with the shortest plan that shows it, and stores that plan. */
-  private async changes(): Promise<readonly Confirmed[]> {
+  private changes(): readonly Confirmed[] {
     const { directory } = this.options;
     const sizeOf = ({ plan }: Shrunk): number => planText(plan).length;
     const listed = new Set<string>();
@@ -131,7 +131,7 @@ class Comparison {
       for (const [name] of fresh) listed.add(name);
       const texts = fresh.slice(0, FIELDS_SHOWN_MAX).map(([, text]) => text);
       const planFile = directory && join(directory, `change-${changes.length + 1}.json`);
-      if (planFile) await writePlan(planFile, plan);
+      if (planFile) writePlan(planFile, plan);
       changes.push({
         ...change,
         title: `${difference.request}: ${texts.join('; ')}`,

@@ -2,6 +2,7 @@
 import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed, overallVerdict, passed, type PropertyResult } from '../../reports';
 import { op } from '../../src/history';
+import { crashFinding } from '../checks/crash';
 import { planText } from '../plans/format/planFile';
 import type { Build, Side } from './build';
 import { comparedResult, withTrials } from './results';
@@ -69,8 +70,9 @@ describe.each([
     ['xxx.', '.', 'regression', 'fail'],
     ['.', 'x', 'fixed', 'ok'],
     ['x', 'x', 'both', 'ok'],
-    ['x', '...x', 'both', 'ok'],
-    [`x${'.'.repeat(50)}`, '.', 'undecided', 'ok'],
+    ['x.', '..x', 'both', 'ok'],
+    ['x', `${'.'.repeat(2)}x${'.'.repeat(30)}`, 'regression', 'fail'],
+    [`x${'.'.repeat(200)}`, '.', 'untried', 'unknown'],
     ['x', '?', 'untried', 'unknown'],
   ])(
     'with runs %s on the target and %s on the baseline is %s',
@@ -81,11 +83,8 @@ describe.each([
 });
 
 it('a crash is the same on both builds if a patch has only moved its line', async () => {
-  const crashAt = (name: string, line: number, reason = 'nil') => ({
-    ...lost,
-    signature: `crash:${name}@${line}`,
-    crash: { process: 'm1', exit: '2', function: name, reason },
-  });
+  const crashAt = (name: string, line: number, reason = 'nil') =>
+    crashFinding({ process: 'm1', exit: '2', function: name, line: `a.go:${line}`, reason }, '');
   const always = { target: 'x', baseline: 'x' };
   expect(await trialsOf(always, crashAt('put', 1), crashAt('put', 2))).toEqual(['both', 'ok']);
   // The baseline's own crash is not fixed, since the target's script never got that far.

@@ -7,12 +7,11 @@ import type { PropertyResult } from '../../reports';
 import type { Tally, Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { groupBy } from '../../src/basics/lists';
-import { hasSameReason } from '../checks/crash';
 import { fittedOrReason } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
-import { replayOnce, type Replayed } from '../plans/search/replay';
+import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
+import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
 import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
-import { chanceLimits, decide, noRuns, withRun } from './decision';
 
 type Results = readonly PropertyResult[];
 
@@ -23,6 +22,8 @@ export interface TrialOptions {
   /** Runs the tests of these failed checks again, with the same seed. */
   readonly rerun: (side: Side, failures: Results) => Promise<Results>;
   readonly signal: AbortSignal;
+  /** Whether the signal ends the trials at a deadline. Default false. */
+  readonly hasDeadline?: boolean;
   readonly onProgress: (text: string) => void;
 }
 
@@ -32,22 +33,24 @@ interface Suspect {
   readonly finding: Finding;
   readonly failure: PropertyResult;
   readonly tallies: Record<Side, Tally>;
-  outcome?: ReturnType<typeof decide>;
+  outcome?: ReturnType<typeof compareBuilds>;
   /** Why a run had no verdict, and how many had none. */
   reason?: string;
   doubts: number;
+  isInBoth?: boolean;
 }
 
-const planRuns = { atOnce: 5, max: 30, doubtsMax: 5 };
-const checkRuns = { max: 12, doubtsMax: 4 };
+/** A failure that only the target has shown gets `patient` runs, or all the time that is left. */
+const planRuns = { atOnce: 3, usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
+const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
+
+type RunLimits = typeof checkRuns;
 
 /** Returns a trial for each signature of the target's failures, and for the baseline's own. */
 export async function tryFindings(options: TrialOptions): Promise<readonly Trial[]> {
   const { results, signal, onProgress } = options;
   const isOnTarget = ({ finding }: Suspect): boolean =>
-    results.target.some(
-      (one) => isSame(one, finding) || one.finding?.aliases?.includes(finding.signature),
-    );
+    results.target.some((one) => isSame(one, finding));
   const suspects = [
     ...suspectsOf('target', results.target),
     ...suspectsOf('baseline', results.baseline).filter((suspect) => !isOnTarget(suspect)),
@@ -83,18 +86,21 @@ function suspectsOf(finder: Side, results: Results): readonly Suspect[] {
   });
 }
 
-function isSame({ finding }: PropertyResult, { signature, crash }: Finding): boolean {
-  if (finding?.signature === signature) return true;
-  // A patch moves the line that a signature names, and may add another panic to a function.
-  const other = finding?.crash;
-  if (crash?.function === undefined || crash.function !== other?.function) return false;
-  return hasSameReason(crash, other);
+/** The triage has given a failure the names of the defect that it repeats. */
+function isSame({ finding }: PropertyResult, { signature }: Finding): boolean {
+  return finding?.signature === signature || finding?.aliases?.includes(signature) === true;
 }
 
-function settle(suspect: Suspect, runsMax: number): void {
-  const { finder, tallies } = suspect;
+/** Weighs the runs so far, and returns whether the finding needs more. */
+function isOpen(suspect: Suspect, limits: RunLimits, hasDeadline = false): boolean {
+  const { finder, tallies, doubts, isInBoth } = suspect;
+  const [own, other] = [tallies[finder], tallies[otherSide(finder)]];
   const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
-  suspect.outcome = decide(tallies[finder], tallies[otherSide(finder)], { chanceMax, runsMax });
+  suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
+  const patientMax = hasDeadline ? Infinity : limits.patient;
+  const runsMax =
+    finder === 'target' && other.failures === 0 && !isInBoth ? patientMax : limits.usual;
+  return suspect.outcome === undefined && doubts < limits.doubtsMax && other.runs < runsMax;
 }
 
 /** Returns a function that tries a finding by its plan, and says whether that was possible. */
@@ -102,6 +108,7 @@ function planTrials({
   builds,
   results,
   signal,
+  hasDeadline,
 }: TrialOptions): (suspect: Suspect) => Promise<boolean> {
   const grounds = {
     target: builds.target.groundUntil(signal),
@@ -113,9 +120,10 @@ function planTrials({
     const other = otherSide(finder);
     const { plan, shows } = finding.plan === undefined ? {} : parsePlan(finding.plan);
     if (plan === undefined || shows === undefined) return false;
-    // A race may not recur, and the other build's own run has shown it already.
-    const isRace = shows.isMinimal !== true || shows.symptom === undefined;
-    if (isRace && results[other].some((result) => isSame(result, finding))) return false;
+    // A race may not recur, but it is in both builds if the other one's own run has shown it.
+    suspect.isInBoth = results[other].some((result) => isSame(result, finding));
+    const isOfOtherRunner = shows.symptom === undefined || shows.situation !== undefined;
+    if (suspect.isInBoth && isOfOtherRunner) return false;
     const replay = (side: Side): Promise<Replayed> =>
       turns.take(async () => {
         signal.throwIfAborted();
@@ -125,19 +133,21 @@ function planTrials({
           : replayOnce(grounds[side], fitted, shows);
       });
     const run = async (side: Side): Promise<void> => {
-      const { found, doubt } = await replay(side);
-      if (doubt === undefined) tallies[side] = withRun(tallies[side], found !== undefined);
-      else addDoubt(suspect, side, doubt);
+      const result = await replay(side);
+      tallies[side] = withRun(tallies[side], hasFailed(result));
+      if (result.doubt !== undefined) addDoubt(suspect, side, result.doubt);
     };
     // Another runner found this defect, and the checks of a plan may not see it.
-    if (shows.symptom === undefined && (await replay(finder)).found === undefined) return false;
-    await run(other);
-    settle(suspect, planRuns.max);
-    while (suspect.outcome === undefined && suspect.doubts < planRuns.doubtsMax) {
+    if (isOfOtherRunner && (await replay(finder)).found === undefined) return false;
+    // A plan that seldom fails on the target cannot have become far more frequent.
+    if (suspect.isInBoth && 2 * shows.failures <= shows.runs) return true;
+    await allSettled(
+      Array.from({ length: planRuns.failuresMin }, () => run(other)),
+      signal,
+    );
+    while (isOpen(suspect, planRuns, hasDeadline) && !signal.aborted) {
       const pairs = Array.from({ length: planRuns.atOnce }, () => [run(other), run(finder)]);
       await allSettled(pairs.flat(), signal);
-      settle(suspect, planRuns.max);
-      signal.throwIfAborted();
     }
     return true;
   };
@@ -154,21 +164,20 @@ async function tryChecks(
   options: TrialOptions,
   report: () => void,
 ): Promise<void> {
-  const { results, rerun, signal } = options;
+  const { results, rerun, signal, hasDeadline } = options;
   const observe = (some: readonly Suspect[], side: Side, found: Results): void => {
     for (const suspect of some) {
-      const hasFailed = verdictIn(found, suspect, side);
-      suspect.tallies[side] = withRun(suspect.tallies[side], hasFailed);
-      if (hasFailed === undefined) addDoubt(suspect, side, 'its check gave no verdict');
-      settle(suspect, checkRuns.max);
+      const isThere = verdictIn(found, suspect, side);
+      suspect.tallies[side] = withRun(suspect.tallies[side], isThere);
+      if (isThere === undefined) addDoubt(suspect, side, 'its check gave no verdict');
     }
     report();
   };
   observe(suspects, 'target', results.target);
   observe(suspects, 'baseline', results.baseline);
-  for (let side: Side = 'baseline'; !signal.aborted; side = otherSide(side)) {
-    const open = suspects.filter(({ outcome, doubts }) => !outcome && doubts < checkRuns.doubtsMax);
-    if (open.length === 0) return;
+  for (let side: Side = 'baseline'; ; side = otherSide(side)) {
+    const open = suspects.filter((suspect) => isOpen(suspect, checkRuns, hasDeadline));
+    if (open.length === 0 || signal.aborted) return;
     observe(
       open,
       side,
@@ -199,13 +208,14 @@ function verdictIn(
   return hasVerdict ? false : undefined;
 }
 
-function trialOf({ finder, finding, tallies, outcome, reason }: Suspect): Trial {
+function trialOf({ finder, finding, tallies, outcome, reason, isInBoth }: Suspect): Trial {
   const trial = { signature: finding.signature, title: finding.title, ...tallies };
   if (outcome === 'only')
     return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
-  if (outcome !== undefined) return { ...trial, outcome };
-  const why = { reason: reason ?? 'the run ended first' };
-  // Only a failure of the target that may be a regression leaves the run without a verdict.
+  if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
   const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
-  return { ...trial, ...why, outcome: finder === 'target' && !isRace ? 'untried' : 'undecided' };
+  const why =
+    reason ?? (isRace ? 'it fails too seldom to tell the builds apart' : 'the run ended first');
+  // A failure that only the target has shown may be a regression, so the run has no verdict.
+  return { ...trial, reason: why, outcome: finder === 'target' ? 'untried' : 'undecided' };
 }

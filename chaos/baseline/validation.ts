@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import type { ApiTable, ApiTableRow } from '../../reports';
 import type { Trial } from '../../reports/changes';
 import type { BaselineComparison } from '../../reports/runReport';
+import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
 import type { ProfileName } from '../profile';
 import { validate } from '../validate/validate';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { openBaseline } from './baseline';
 import { openBuild, otherSide, type Pair, type Side } from './build';
-import { chanceLimits, decide, noRuns, withRun } from './decision';
 import { compareResponses } from './responses';
 import { crashesIn } from './results';
 import { planCounts, sequentialPlans } from './sequentialPlans';
@@ -106,8 +106,11 @@ function trialOf({ what, title }: ApiTableRow, runs: Pair<readonly ApiTable[]>):
   const tallies = { target: tallyOf('target'), baseline: tallyOf('baseline') };
   const finder = now === worst ? 'target' : 'baseline';
   const change = finder === 'target' ? 'regression' : 'fixed';
-  const limits = { chanceMax: chanceLimits[change], runsMax: RUNS_MAX };
-  const outcome = decide(tallies[finder], tallies[otherSide(finder)], limits);
+  const other = tallies[otherSide(finder)];
+  const lastResort = other.failures > 0 ? 'both' : finder === 'baseline' ? 'undecided' : undefined;
+  const outcome =
+    compareBuilds(tallies[finder], other, chanceLimits[change]) ??
+    (other.runs >= RUNS_MAX ? lastResort : undefined);
   const trial = { signature: what, title, ...tallies };
   if (outcome === undefined)
     return { ...trial, outcome: 'untried', reason: `"${title}" has too few runs on both builds` };

@@ -1,4 +1,4 @@
-/** Turns a crash into a finding whose signature is the panic's location, whatever triggered it. */
+/** Turns a crash into a finding whose signature is the panic's identity, whatever triggered it. */
 import { crc32 } from 'node:zlib';
 
 import {
@@ -31,14 +31,27 @@ export function crashOf(exit: UnexpectedExit, log = exit.logTail): Crash {
 }
 
 /**
- * Returns a stable id for a crash: the panic's location, or else its message without numbers and
- * quoted values. A crash without a panic is identified by `context` and the exit status.
+ * Returns the identity of a crash: its message without numbers and quoted values, and its first two
+ * frames without their lines. A crash without a panic has only `context` and its exit status.
  */
 export function crashSignature(crash: Crash, context: string): string {
-  const { function: name, line, isPanic, exit } = crash;
-  if (line !== undefined) return `crash:${[name, line].filter(Boolean).join('@')}`;
-  if (!isPanic) return `crash:${context}:${exit.replaceAll(' ', '-')}`;
-  return `crash:${[name, digestOf(crash)].filter(Boolean).join('@')}`;
+  const { function: name, caller, line, isPanic, exit } = crash;
+  if (line === undefined && !isPanic) return `crash:${context}:${exit.replaceAll(' ', '-')}`;
+  const place = name === undefined ? line?.replace(/:\d+$/, '') : withoutClosure(name);
+  const digest = digestOf(crash) + (caller ? `-${checksumOf(withoutClosure(caller))}` : '');
+  return `crash:${[place, digest].filter(Boolean).join('@')}`;
+}
+
+/** Earlier releases named a crash by its line, which a patch moves and many panics share. */
+export function formerSignatureOf(crash: Crash): string | undefined {
+  const { function: name, line, formerPlace } = crash;
+  const place = formerPlace ?? [name, line ?? digestOf(crash)].filter(Boolean).join('@');
+  return line === undefined && !crash.isPanic ? undefined : `crash:${place}`;
+}
+
+/** Go numbers the closures of a function, so a patch may change that number too. */
+function withoutClosure(name: string): string {
+  return name.replace(/(?:\.(?:func|gowrap|deferwrap)?\d+)+$/, '');
 }
 
 const restartSuffixes = {
@@ -67,8 +80,10 @@ export function crashFinding(
   const title = crash.hasSurvived
     ? 'A member logged an internal error'
     : findingKinds.crash.failureTitle;
+  const [signature, formerSignature] = [crashSignature(crash, context), formerSignatureOf(crash)];
   return findingOf(findingKinds.crash, {
-    signature: crashSignature(crash, context),
+    signature,
+    ...(formerSignature && formerSignature !== signature && { formerSignature }),
     title: `${title}${location === undefined ? '' : ` in ${location}`}`,
     observed: describeCrash(crash),
     crash: withReasonPatterns(crash),
@@ -84,26 +99,31 @@ function withReasonPatterns(crash: Crash): Crash {
 }
 
 /** A stored plan has the digest of its panic message, or the message if the plan is older. */
-type Panic = Pick<Crash, 'function' | 'reason'> & { readonly digest?: string };
+type Panic = Pick<Crash, 'function' | 'caller' | 'reason'> & { readonly digest?: string };
 
-/** Returns what `isSameCrash` compares. It omits the message, which may hold a secret. */
+/** Returns what a stored plan keeps of a crash. It omits the message, which may hold a secret. */
 export function panicFields(crash: Crash): Panic {
-  const { function: name } = crash;
-  return { ...(name !== undefined && { function: name }), digest: digestOf(crash) };
+  const { function: name, caller } = crash;
+  return { ...(name && { function: name }), ...(caller && { caller }), digest: digestOf(crash) };
 }
 
-/** Whether one test crashed two builds in the same way. Their line numbers may differ. */
-export function isSameCrash(one: Panic, other: Panic): boolean {
-  if (one.function !== undefined && one.function === other.function) return true;
-  return hasSameReason(one, other);
-}
-
-export function hasSameReason(one: Panic, other: Panic): boolean {
-  return digestOf(one) === digestOf(other);
+/** Whether a crash has the message and the first frame of a stored one. */
+export function isSameSite(stored: Panic, crash: Crash): boolean {
+  // An earlier release may have stored a logger's frame, or none.
+  const names = [crash.function, crash.formerPlace?.split('@').at(-2)];
+  const hasName = (name: string | undefined): boolean =>
+    name !== undefined && withoutClosure(name) === withoutClosure(stored.function!);
+  return (
+    digestOf(stored) === digestOf(crash) && (stored.function === undefined || names.some(hasName))
+  );
 }
 
 /** Returns a checksum of a panic message without its numbers and quoted values. */
 function digestOf({ reason = '', digest }: Panic): string {
   const message = reason.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:0x)?[\da-f]*\d[\da-f]*\b/g, '#');
-  return digest ?? crc32(message).toString(16).padStart(8, '0');
+  return digest ?? checksumOf(message);
+}
+
+function checksumOf(text: string): string {
+  return crc32(text).toString(16).padStart(8, '0');
 }

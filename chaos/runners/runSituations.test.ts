@@ -318,6 +318,11 @@ describe('tests that do not fit the time budget', () => {
     expect(results[1]!.reason).toContain('long');
   });
 
+  it('prevent a pass if the user has named them', async () => {
+    const results = await runAll([longTest, situation(script)], {}, { areNamed: true });
+    expect(results.map(({ verdict }) => verdict)).toEqual(['unknown', 'ok']);
+  });
+
   it('are named in a note, unless the store does not support them', async () => {
     const { notes } = await runToDeadline(() => [situation(script), longTest, unsupported]);
     expect(notes).toEqual([expect.stringMatching(/^Did not run long, /)]);

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { groupBy } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
+import { beside } from '../quiet';
 import type { Budget, Job, Slot } from '../schedule/job';
 import { Scheduler } from '../schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
@@ -32,8 +33,8 @@ export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onP
    * repeating those that passed. Default: only the scheduler's deadline applies.
    */
   readonly seconds?: number | undefined;
-  /** Whether the situations that need minutes run even without a time limit. Default false. */
-  readonly includesLong?: boolean;
+  /** Whether the user has named them, so that a pass needs all, however long. Default false. */
+  readonly areNamed?: boolean;
   /** Runs one test once. Default: in this process. */
   readonly runOnce?: typeof runSituation;
   /** Called with the results of a situation after each run that failed. */
@@ -82,11 +83,11 @@ export class SituationJobs {
     private readonly scheduler: Scheduler,
     private readonly options: SituationsOptions,
   ) {
-    const { situations, seconds, includesLong = false } = options;
+    const { situations, seconds, areNamed = false } = options;
     this.budget = seconds === undefined ? undefined : { seconds };
     const limitSeconds = Math.min(seconds ?? Infinity, scheduler.secondsLeft);
     this.hasTimeLimit = limitSeconds < Infinity;
-    const fits = (test: Situation) => !needsMinutes(test) || includesLong || this.hasTimeLimit;
+    const fits = (test: Situation) => !needsMinutes(test) || areNamed || this.hasTimeLimit;
     // Without a limit, no long test may run on alone at the end. With one, most tests should fit.
     const rankOf = (test: Situation): number =>
       needsMinutes(test) || !this.hasTimeLimit ? -test.seconds : test.seconds;
@@ -104,7 +105,8 @@ export class SituationJobs {
   async outcome(): Promise<SituationsOutcome> {
     const { history, options } = this;
     const reason = this.brokenReason ?? this.scheduler.leftOutReason;
-    const isRequired = (test: Situation): boolean => hasTag(test, 'search') && !this.budget;
+    const isRequired = (test: Situation): boolean =>
+      options.areNamed === true || (hasTag(test, 'search') && !this.budget);
     const results = options.situations.flatMap((test) => {
       if (history.has(test)) return situationResults(test, this.runsOf(test));
       const notRun = [{ what: test.name, reason }];
@@ -150,7 +152,9 @@ export class SituationJobs {
       isOptional: kind !== 'generated' || this.budget !== undefined,
       // A search starts long before the fixed tests, so it must not start their budget's clock.
       budget: kind === 'generated' ? this.budget && { ...this.budget } : this.budget,
-      run: (slot) => this.runOnce(test, slot),
+      // A search has its plans held back one by one, and would otherwise wait for itself.
+      run: (slot) =>
+        kind === 'generated' ? this.runOnce(test, slot) : beside(() => this.runOnce(test, slot)),
     };
     this.jobs.set(job, test);
     this.scheduler.add(job);

@@ -11,7 +11,7 @@ import { comparisonLines, offendingAt } from '../../reports';
 import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { shortened } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
-import type { CaseResult } from '../plans/run/caseResult';
+import { planAsRun, type CaseResult } from '../plans/run/caseResult';
 import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';
 import { profiles } from '../profile';
 import {
@@ -31,7 +31,7 @@ import type { TargetOptions } from '../targets/makeTarget';
 import { unlessAborted } from '../wait';
 import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
 import { isFault, type Label, type Plan, type SectionStep } from '../plans/format/plan';
-import { readPlan, SAVED_FOLDER } from '../plans/format/planFile';
+import { planText, readPlan, SAVED_FOLDER } from '../plans/format/planFile';
 import { describePlanned } from '../plans/format/traits';
 import type { Failure } from '../plans/run/failure';
 import { PATIENCE_MS, prefixFor } from '../plans/run/ground';
@@ -41,8 +41,12 @@ import { Scene } from '../plans/run/scene';
 import { Sender } from '../plans/run/sender';
 import { withControls } from '../plans/search/controls';
 import { observeOutage } from '../plans/search/outage';
+import { confirm, needsRepeat, type Confirmation } from '../plans/triage/confirmation';
+import { signsOf } from '../plans/triage/defects';
+import type { Result } from '../plans/triage/investigation';
 import { withAftermathChecks } from '../suite/resources/aftermath';
 import { checkOf, signatureOf, type Situation } from './situation';
+import type { SituationFailure } from './situationRun';
 
 /** The field `situation` of a plan file. CONTRIBUTING.md describes it. */
 interface Header extends Omit<Situation, 'name' | 'run'> {
@@ -143,7 +147,7 @@ async function runSections(
     }
     return runOn(stage, saved, { cluster, steps }, isKubernetes);
   };
-  const findings: ProvenFinding[] = [];
+  const findings: SituationFailure[] = [];
   let verdict: TestVerdict | undefined;
   while (verdict === undefined) {
     const result = await run();
@@ -151,22 +155,53 @@ async function runSections(
     const { failure, stepCount, outage } = result;
     verdict = verdictWithoutFinding(saved, result);
     if (verdict !== undefined || failure === undefined) break;
-    const second = isCertain(saved, failure, stage) ? result : await run();
-    if (second?.failure?.symptom !== failure.symptom) {
-      const isFinished = second !== undefined && second.doubt === undefined;
-      const ending = isFinished ? 'but not in a second run' : 'and a second run did not finish';
-      verdict = (signal?.aborted ? unconfirmedVerdict : noVerdict)(`${failure.actual}, ${ending}`);
+    const { outcome, replays } = await confirmIn(failure, run);
+    if (outcome !== 'confirmed') {
+      const ending =
+        outcome === 'dismissed' ? 'but it did not recur' : 'and its runs did not finish';
+      verdict = (outcome === 'open' ? unconfirmedVerdict : noVerdict)(
+        `${failure.actual}, ${ending}`,
+      );
       break;
     }
     const failed = sectionOf.get(steps[stepCount - 1]!);
     const finding = withControls(findingOfFailure(saved, failure, failed, stage), { outage });
-    findings.push({ finding, lines: traceOf(result), script: result.script });
+    const found = { ...result, failure, plan: planAsRun({ cluster, steps }, result) };
+    findings.push({
+      finding: withSavedPlan(finding, saved, { ...found, replays, isMinimal: false }),
+      lines: traceOf(result),
+      script: result.script,
+      lacksResponse: failure.isTimeout === true,
+    });
     const next = steps.findIndex(({ f }, i) => f === 'section' && i >= stepCount);
     if (failed?.kind === undefined || next < 0) break;
     steps = steps.filter((step, i) => i >= next || sectionOf.get(step) === undefined);
   }
   const { actual = '', expected = '' } = findings[0]?.finding ?? {};
   return findings.length > 0 ? { ...violation(actual, expected), findings } : verdict!;
+}
+
+/** The scheduler repeats a situation by itself, and does so alone if it has timed out. */
+async function confirmIn(
+  failure: Failure,
+  run: () => Promise<SavedRun | undefined>,
+): Promise<Confirmation> {
+  if (!needsRepeat(failure) || failure.isTimeout)
+    return { outcome: 'confirmed', replays: { runs: 1, failures: 1 } };
+  const again = async (): Promise<boolean | undefined> => {
+    const result = await run();
+    return result && !result.doubt ? result.failure?.symptom === failure.symptom : undefined;
+  };
+  return confirm(failure, { again, alone: again });
+}
+
+/** Lets a baseline try the finding by its plan, and a search recognize its other forms. */
+function withSavedPlan(finding: Finding, { name, isProxied }: Saved, result: Result): Finding {
+  // A plan cannot start the proxy.
+  if (isProxied) return finding;
+  const { signature, title } = finding;
+  const shows = { signature, title, ...signsOf(result), situation: name };
+  return { ...finding, plan: planText({ ...result.plan, ignores: ['wrong-versions'] }, shows) };
 }
 
 async function runOn(
@@ -210,13 +245,6 @@ function labelOf({ symptoms }: Saved, { symptom, kind, crash }: Failure): Label 
   if (crash !== undefined) return undefined;
   if (symptoms === undefined) return kind === findingKinds.hang ? undefined : {};
   return symptoms[symptom] ?? symptoms[kind.kind] ?? symptoms[kind.category];
-}
-
-/** An election may explain a rejection or a hang, but not the wrong state that a plan is about. */
-function isCertain(saved: Saved, failure: Failure, { names }: Stage): boolean {
-  const { needsRepeat, isTimeout = false, kind } = failure;
-  const isSought = labelOf(saved, failure) !== undefined && kind !== findingKinds.hang;
-  return !needsRepeat || (isSought && (isTimeout || names.length === 1));
 }
 
 /** The random requests report each difference from etcd's API once, and not for every plan. */

@@ -7,7 +7,7 @@
 import type { Finding } from '../../models';
 import type { Category } from '../../models/check';
 import { failed, inconclusive, passed, skipped, type CheckResult, withSteps } from '../../reports';
-import { groupBy, sum } from '../../src/basics/lists';
+import { firstResult, groupBy, sum } from '../../src/basics/lists';
 import type { ProvenFinding } from '../stage';
 import { checkOf, type Situation } from './situation';
 import type { SituationRun } from './situationRun';
@@ -37,8 +37,12 @@ export function situationResults(
   situation: Situation,
   runs: readonly SituationRun[],
 ): readonly CheckResult[] {
-  if (runs.some(hasFailed)) return failuresOf(situation, runs);
   const check = checkOf(situation);
+  const doubt = firstResult(runs, ({ judgement }) =>
+    'doubt' in judgement ? judgement.doubt : undefined,
+  );
+  const open = doubt && inconclusive({ ...check, id: `${check.id}-completed` }, {}, doubt);
+  if (runs.some(hasFailed)) return [...failuresOf(situation, runs), ...(open ? [open] : [])];
   const unknowns = runs.filter(isInconclusive);
   const passes = runs.filter(hasPassed);
   const isPattern = unknowns.length >= INCONCLUSIVE_RUNS_MIN && unknowns.length > passes.length;

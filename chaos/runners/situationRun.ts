@@ -84,7 +84,9 @@ export async function runSituation(
   const crashes = exits.filter((exit) => !hasLostPort(exit));
   return {
     // The mark of the offending step is a function, and the findings already describe that step.
-    judgement: failure ? violation(failure.actual, failure.expected) : judgement,
+    judgement: failure
+      ? { ...violation(failure.actual, failure.expected), doubt: failure.doubt }
+      : judgement,
     failures: failure?.findings ?? violations.map((one) => failureOf(situation, stage!, one)),
     crashes: crashes.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
     failedToStart: stage === undefined && stop?.verdict === 'unknown',

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 
 import type { TargetReport } from '../../reports';
 import { usableCores } from '../machine';
+import { alone } from '../quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
 import type { TargetChoice } from '../targets/makeTarget';
@@ -14,7 +15,9 @@ import { nodeArgs } from '../targets/reaper';
 import type { runSituation, SituationRun } from './situationRun';
 
 /** The part of a test's options that can be sent to another process. */
-type Settings = Pick<RunTestOptions, 'seed' | 'profile' | 'memberCount'> & { directory: string };
+type Settings = Pick<RunTestOptions, 'seed' | 'profile' | 'memberCount' | 'earlier'> & {
+  directory: string;
+};
 
 export interface StartMessage {
   readonly type: 'start';
@@ -27,7 +30,13 @@ export interface StartMessage {
 /** A situation never runs twice at once, so its name identifies the run in each message. */
 export type ToWorker =
   | StartMessage
-  | { readonly type: 'abort'; readonly name: string; readonly isOutOfTime: boolean };
+  | { readonly type: 'abort'; readonly name: string; readonly isOutOfTime: boolean }
+  | { readonly type: 'held' };
+
+/** A worker asks that no other job starts while it confirms a timeout, and says when it is done. */
+export interface HoldMessage {
+  readonly type: 'hold' | 'release';
+}
 
 export type FromWorker = { readonly name: string } & (
   | { readonly type: 'notice' | 'progress'; readonly text: string }
@@ -77,7 +86,8 @@ export class SituationWorkers implements AsyncDisposable {
           resolve(message.run);
         }
       });
-      const settings = { seed, profile, memberCount, directory };
+      const { plans = [], accepted } = options.earlier ?? {};
+      const settings = { seed, profile, memberCount, directory, earlier: { plans, accepted } };
       send({ type: 'start', name, attempt, target: this.target, settings });
       signal?.addEventListener('abort', abort);
     });
@@ -104,12 +114,23 @@ export class SituationWorkers implements AsyncDisposable {
       detached: true,
     });
     const receivers: Worker['receivers'] = new Map();
-    child.on('message', (message: FromWorker) => receivers.get(message.name)?.(message));
+    let release = (): void => undefined;
+    const hold = (): Promise<void> =>
+      new Promise((resolve) => {
+        release = resolve;
+        child.send({ type: 'held' } satisfies ToWorker, (error) => error && resolve());
+      });
+    child.on('message', (message: FromWorker | HoldMessage) => {
+      if ('name' in message) receivers.get(message.name)?.(message);
+      else if (message.type === 'hold') void alone(hold);
+      else release();
+    });
     const exited = new Promise<string>((resolve) => {
       child.once('exit', (code, signal) => resolve(signal ?? `exit code ${code}`));
       child.once('error', ({ message }) => resolve(message));
     }).then((cause) => {
       this.workers.delete(worker);
+      release();
       for (const [name, receive] of receivers) receive({ type: 'end', name, run: lostRun(cause) });
     });
     const worker = { child, exited, receivers };

@@ -8,16 +8,30 @@ import { sum } from '../../src/basics/lists';
 import { counted } from '../../src/basics/words';
 import type { FaultRecord } from '../../src/history';
 import type { ClusterPlan } from '../plans/format/plan';
-import { sweepChecks, sweepOptions, type SweepName } from '../plans/ledger/sweeps';
+import { sweepChecks, sweepOf, sweepOptions, type SweepName } from '../plans/ledger/sweeps';
 import type { CaseResult } from '../plans/run/caseResult';
 import type { Failure } from '../plans/run/failure';
 import { Ground } from '../plans/run/ground';
-import type { Defect } from '../plans/search/defects';
-import { findingOfDefect, numbered, storyOf, withPlan } from '../plans/search/results';
+import { earlierOn } from '../plans/search/openGround';
+import {
+  findingOfDefect,
+  numbered,
+  openWork,
+  reportedFinding,
+  storyOf,
+  workCheck,
+} from '../plans/search/results';
 import { Search, type Choice } from '../plans/search/search';
+import type { Defect } from '../plans/triage/defects';
 import { scenarioOf, type LongTest, type Scenario } from '../runners/scenario';
 import { needsThreeMembers } from '../runners/situation';
-import { Unsupported, type Stage, type ProvenFinding, type TestContext } from '../stage';
+import {
+  stopReasonOf,
+  Unsupported,
+  type Stage,
+  type ProvenFinding,
+  type TestContext,
+} from '../stage';
 import type { Cluster } from '../target';
 
 export interface SweepOptions {
@@ -94,6 +108,10 @@ export class Sweep {
     this.ground = new Ground({ ...context, isKubernetes, directory, signal });
     this.search = new Search({
       ground: this.ground,
+      earlier: earlierOn(stage, context.earlier),
+      fit: (plan) =>
+        plan.cluster.ledger && sweepOf(plan) === options.name ? plan : 'it is of another search',
+      findingOf: findingOfDefect,
       choose: (number) => this.choose(number),
       cases: () => this.lanes.some((lane) => !this.isOver(lane)),
       hasRoom: () => this.freeLane !== undefined,
@@ -136,8 +154,8 @@ export class Sweep {
         point: pointOf(defect),
         memberCount: defect.plan.cluster.members,
       };
-      const finding = { ...withPlan(findingOfDefect(defect), defect), attempt };
-      const count = this.search.register.sightings.get(defect)!;
+      const finding = { ...reportedFinding(findingOfDefect(defect), defect, this.search), attempt };
+      const count = this.search.triage.register.sightingsOf(defect).length;
       return { finding, lines: storyOf(defect), script: defect.script, count };
     });
   }
@@ -147,6 +165,18 @@ export class Sweep {
     return this.errors.length >= Math.max(1, this.faults / 4);
   }
 
+  /** Why a failure is pending, if one is. */
+  get pending(): string | undefined {
+    return this.search.triage.register.pending[0];
+  }
+
+  /** Why the sweep must not pass even if all its findings are accepted. */
+  get doubt(): string | undefined {
+    const { signal } = this.stage.options;
+    const isCutShort = signal?.aborted === true && this.faults < this.options.faultCount;
+    return this.pending ?? (isCutShort ? stopReasonOf(signal) : undefined);
+  }
+
   /** Returns one result for each of these findings or, without any, a pass. */
   results(findings = this.findings): readonly CheckResult[] {
     const { faults, operations, errors } = this;
@@ -154,10 +184,11 @@ export class Sweep {
     const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
     const evidence = { operations, faults, counts: { ...this.counts, ...unchecked } };
     if (findings.length === 0) {
-      if (this.hasManyErrors) return [inconclusive(check, evidence, errors[0]!)];
+      const reason = this.pending ?? (this.hasManyErrors && errors[0]);
+      if (reason) return [inconclusive(check, evidence, reason)];
       return [passed(needing(check, { faults: this.options.faultCount }), evidence)];
     }
-    return findings.map(({ finding, lines, script, count }, i) => {
+    const failures = findings.map(({ finding, lines, script, count }, i) => {
       const tally = { ...evidence, counts: { ...evidence.counts, 'failed attempts': count } };
       return failed(numbered(check, i + 1), tally, finding, {
         title: finding.observed,
@@ -165,6 +196,7 @@ export class Sweep {
         script,
       });
     });
+    return [...failures, ...openWork(workCheck.id, this.search, this.doubt)];
   }
 
   /** Each replay of a hang waits for its whole limit, so none may take a later scenario's time. */

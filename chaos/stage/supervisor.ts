@@ -11,9 +11,10 @@ import { op } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
 import { defineFault } from '../faults/fault';
 import { startStopped } from '../faults/healing';
+import { alone } from '../quiet';
 import type { UnexpectedExit } from '../target';
 import { crashExcerpt, hasLostPort } from '../targets/exitReason';
-import { describeHang, findHangs, type Hang, type Probe } from './hangs';
+import { describeHang, findHangs, type Hang, type HangOptions, type Probe } from './hangs';
 import { lastRequests, precedingRequest } from './lastRequests';
 import { hasResponse } from './session';
 import type { Stage } from './stage';
@@ -73,7 +74,9 @@ export class Supervisor {
     // After a crash the others may lack a quorum, so their silence proves nothing.
     const isWhole = (): boolean => !this.hasNewCrash && stage.running.length === stage.names.length;
     const options = { limitMs, signal, probe: readAndWrite, isMoot: () => !isWhole() };
-    const hangs = isWhole() ? await findHangs(stage, options) : [];
+    const silent = isWhole() ? await findHangs(stage, options) : [];
+    const isDoubtful = silent.length > 0 && limitMs > REPEATED_SILENCE_MS;
+    const hangs = isDoubtful ? await this.stillSilent(silent, options) : silent;
     const crashes = this.newCrashes();
     for (const crash of crashes) this.seenCrashes.add(crash);
     if (hangs.length > 0) this.silenceMs = Math.min(limitMs, REPEATED_SILENCE_MS);
@@ -104,6 +107,19 @@ export class Supervisor {
     });
     // The stage has recorded a restart that failed.
     return stage.faults.during(restart, () => true).catch(() => false);
+  }
+
+  /** Our own load may have starved a member, so it gets another chance without that. */
+  private async stillSilent(
+    hangs: readonly Hang[],
+    options: HangOptions,
+  ): Promise<readonly Hang[]> {
+    const members = hangs.map(({ member }) => member);
+    const brief = { ...options, members, limitMs: REPEATED_SILENCE_MS };
+    const again = await alone(() => findHangs(this.stage, brief), options.signal);
+    // A deadline ends that wait without a result, and does not take back the first one.
+    if (options.signal?.aborted) return hangs;
+    return hangs.filter(({ member }) => again.some((hang) => hang.member === member));
   }
 
   private newCrashes(): readonly UnexpectedExit[] {

@@ -40,15 +40,13 @@ export interface RunSettings {
   readonly disk?: DiskModel | 'loop' | undefined;
   /** The file of the one plan that the user wants `explore` to run. */
   readonly planFile?: string | undefined;
-  /** The defects that `explore` knows from the start. Default none. */
+  /** The defects that the searches know from the start. Default none. */
   readonly earlier?: EarlierDefects | undefined;
 }
 
 export interface EarlierDefects {
-  /** The plans to replay. Of several with one signature, the first is used. */
+  /** The plans to replay. Of several with one signature, the most shrunk one is used. */
   readonly plans: readonly StoredPlan[];
-  /** The signatures of accepted crashes, whose plans are not stored. */
-  readonly crashes: readonly string[];
   /** All names in known.yaml. A finding with one of them gets no control runs. Default none. */
   readonly accepted?: readonly string[] | undefined;
   /** Whether no case is derived from these plans, or from the saved ones. Default false. */
@@ -115,6 +113,8 @@ export interface FailVerdict extends FailDetails {
   readonly findings?: readonly ProvenFinding[];
   /** Independent failures of the same run, each of another `kind`. Default none. */
   readonly others?: readonly FailVerdict[];
+  /** Why the test has no verdict even if all its findings are accepted. */
+  readonly doubt?: string | undefined;
   /** What the store did in the offending step; `expected` is what it should have done. */
   readonly actual: string;
   readonly expected: string;

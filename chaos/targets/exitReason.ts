@@ -61,7 +61,7 @@ export function hasLostPort({ logTail }: Pick<UnexpectedExit, 'logTail'>): boole
   return /address already in use|EADDRINUSE/i.test(logTail);
 }
 
-export type Panic = Pick<Crash, 'reason' | 'function' | 'line'>;
+export type Panic = Pick<Crash, 'reason'> & Location;
 
 /** Returns why and where a process panicked, as far as its log shows. */
 export function panicOf(log: string): Panic {
@@ -78,8 +78,8 @@ export function panicOf(log: string): Panic {
   const message =
     /(?:"msg":|\bmsg=)"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? fullLine.replace(LOG_PREFIX, '');
   const location =
-    goLocationIn(lines.slice(index + 1)) ?? otherLocationIn(line, lines[index + 1] ?? '');
-  // One fatal message can stand for many errors. Without a line, it is the crash's signature too.
+    goLocationIn(lines.slice(index + 1)) ?? otherLocationIn(line, lines.slice(index + 1));
+  // One fatal message can stand for many errors, unless earlier signatures were made of it alone.
   const [, error] = /"level":"fatal".*?"error":"((?:[^"\\]|\\.)*)"/.exec(line) ?? [];
   const reason = error && location.line !== undefined ? `${message}: ${error}` : message;
   return { reason: shortened(reason, CHARACTERS_MAX), ...location };
@@ -138,13 +138,32 @@ export function describeExit(exit: UnexpectedExit): string {
 
 export const SURVIVAL = 'logged an internal error and kept running';
 
-type Location = Pick<Crash, 'function' | 'line'>;
+type Location = Pick<Crash, 'function' | 'line' | 'caller' | 'formerPlace'>;
 
 /** Frames of loggers and of the standard library, which many different defects pass through. */
 const LIBRARY_FRAMES = new RegExp(
   '^(?:runtime|log|zap|zapcore|capnslog|logrus|klog|v2\\.(?:Fatal|Panic)\\w*|' +
     'sort|slices|maps|bytes|strings|strconv|binary|reflect|sync|atomic|list|heap|rand|time)\\b',
 );
+
+/** A store's own wrapper of a logger, or a frame of the runtime of Rust or Java. */
+const WRAPPER_FRAMES = new RegExp(
+  'Logger\\)?\\.|\\.(?:Panic|Fatal)(?:f|ln|w)?$|^<?(?:std|core|alloc|log|tracing|__rustc)::|' +
+    '^rust_begin_unwind|^(?:java|jdk|sun)\\.',
+);
+
+/** Locates a crash at its first own frame. Earlier releases took the frame `former` for that. */
+function locationOf(frames: readonly Location[], former: Location): Location {
+  const [first = former, next] = frames.filter(
+    ({ function: name = '' }) => !LIBRARY_FRAMES.test(name) && !WRAPPER_FRAMES.test(name),
+  );
+  const formerPlace = [former.function, former.line].filter(Boolean).join('@');
+  return {
+    ...first,
+    ...(next?.function !== undefined && { caller: next.function }),
+    ...(first.function !== former.function && former.line !== undefined && { formerPlace }),
+  };
+}
 
 /** Returns the first frame of store code after the last `panic` of the first stack trace. */
 function goLocationIn(lines: readonly string[]): Location | undefined {
@@ -159,7 +178,8 @@ function goLocationIn(lines: readonly string[]): Location | undefined {
     return [{ function: name, ...(source !== undefined && { line: source }) }];
   });
   const afterPanic = frames.slice(frames.findLastIndex((frame) => frame.function === 'panic') + 1);
-  return afterPanic.find((frame) => !LIBRARY_FRAMES.test(frame.function)) ?? afterPanic[0];
+  const former = afterPanic.find((frame) => !LIBRARY_FRAMES.test(frame.function)) ?? afterPanic[0];
+  return former && locationOf(afterPanic, former);
 }
 
 /** Returns the place that the race detector or a sanitizer blames. */
@@ -182,11 +202,25 @@ function reportedLocationIn([headline = '', ...rest]: readonly string[]): Locati
 const LOGGED_LOCATION =
   /(?:panicked at (?:'.*', )?|"caller":"|^F\d{4} \S+ +\d+ |\tfatal\t)(?:\S*\/)?([\w.-]+:\d+)/i;
 
-/** Returns the location from a Rust panic, a structured log line or the first Java frame. */
-function otherLocationIn(line: string, next: string): Location {
-  const source = LOGGED_LOCATION.exec(line)?.[1] ?? /^\s+at .*\(([\w.$-]+:\d+)\)/.exec(next)?.[1];
-  // zap starts its stack trace at the function that logged.
-  const name = /"stacktrace":"(?:[^"\\]*\/)?([^"\\/]+)\\n/.exec(line)?.[1];
+const JAVA_FRAME = /^\s+at (?:\S+\/)?([\w.$<>]+)\(([\w.$-]+:\d+)\)/;
+const RUST_FRAME = /^ +\d+: +(?:0x\w+ - )?(.+?)(?:::h[\da-f]{16})?$/;
+
+/** Returns the location from a Rust panic, a structured log line or a Java exception. */
+function otherLocationIn(line: string, rest: readonly string[]): Location {
+  const source = LOGGED_LOCATION.exec(line)?.[1] ?? JAVA_FRAME.exec(rest[0] ?? '')?.[2];
   if (source === undefined) return {};
-  return { ...(name !== undefined && { function: name }), line: source };
+  // zap starts its stack trace at the function that logged.
+  const trace = /"stacktrace":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? '';
+  const logged = [...trace.matchAll(/([^\\/]+)\\n\\t(?:[^\\]*\/)?([^\\/]+)(?:\\n|$)/g)].map(
+    ([, name, place]) => ({ function: name!, line: place! }),
+  );
+  const printed = rest.slice(0, LINES_MAX).flatMap((text) => {
+    const [, name, place = source] = JAVA_FRAME.exec(text) ?? RUST_FRAME.exec(text) ?? [];
+    return name === undefined ? [] : { function: name, line: place };
+  });
+  const former = { ...logged[0], line: source };
+  return locationOf(
+    logged.length > 0 ? logged.with(0, { ...logged[0]!, ...former }) : printed,
+    former,
+  );
 }

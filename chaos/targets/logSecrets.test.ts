@@ -7,7 +7,7 @@ import { candidateIssues } from '../../reports/diagnosis/upstream';
 import { MIB } from '../../src/basics/sizes';
 import { maskFile } from '../../src/runtime/secretFiles';
 import { noteVariables, withoutSecrets } from '../../src/runtime/secrets';
-import { crashFinding, crashOf, isSameCrash, panicFields } from '../checks/crash';
+import { crashFinding, crashOf, isSameSite, panicFields } from '../checks/crash';
 import { offenceOfCrash } from '../reproduce/script';
 import { superviseLog } from './logFiles';
 import { endOfLog, fileTail } from './memberProcess';
@@ -79,6 +79,6 @@ it('the signature, the plan and the script of a crash hold no secret of its mess
 
 it('a crash repeats that of an older stored plan, which holds the message', () => {
   const { crash } = findingIn('panic: index 7 is missing\n');
-  expect(isSameCrash(panicFields(crash!), { reason: 'panic: index 9 is missing' })).toBe(true);
-  expect(isSameCrash(panicFields(crash!), { reason: 'panic: other' })).toBe(false);
+  expect(isSameSite({ reason: 'panic: index 9 is missing' }, crash!)).toBe(true);
+  expect(isSameSite({ reason: 'panic: other' }, crash!)).toBe(false);
 });

@@ -16,7 +16,7 @@ function signaturesAfter(log: string, reader = new SurvivedPanics('m1', file, ()
   appendFileSync(file, log);
   reader.poll();
   jest.advanceTimersByTime(SETTLE_MS);
-  return reader.poll().map((panic) => crashFinding(crashOf(panic), 'alive').signature);
+  return reader.poll().map((panic) => crashFinding(crashOf(panic), 'alive').formerSignature);
 }
 
 const rust = (line: number) =>

@@ -3,9 +3,9 @@
  * otherwise be met in a long plan, cost minutes of shrinking, and end the plans that meet it later.
  */
 import type { Sequence } from '../plans/draw/sequences';
+import type { Plan } from '../plans/format/plan';
 import { isUsual } from '../plans/format/requestTraits';
 import { traitsOfStep } from '../plans/format/traits';
-import type { Flaw } from '../plans/search/defects';
 import type { Attempt } from '../validate/attempts';
 
 /** On a slow store, the lists go on growing while the searches run. */
@@ -15,20 +15,20 @@ export interface Leads {
   /** The requests of the wrong rows. `requests` runs them first, and has little to shrink. */
   readonly sequences: () => readonly Sequence[];
   /** The requests that most cases of `explore` leave out. */
-  readonly flaws: () => readonly Flaw[];
+  readonly flaws: () => readonly Plan[];
 }
 
 export function sequencesIn(attempts: readonly Attempt[]): readonly Sequence[] {
   return attempts.flatMap(({ result, plan }) => (result === 'wrong' && plan ? [plan.steps] : []));
 }
 
-export function flawsIn(attempts: readonly Attempt[]): readonly Flaw[] {
-  return attempts.flatMap(({ result, plan }): Flaw | [] => {
+export function flawsIn(attempts: readonly Attempt[]): readonly Plan[] {
+  return attempts.flatMap(({ result, plan }): Plan | [] => {
     const step = plan?.steps.at(-1);
     if (step === undefined || plan!.isInvalid || result === 'noResponse') return [];
     // Without plain requests, or without all transactions, a case could find nothing.
     const traits = traitsOfStep(step).map((trait) => trait.replace(/^txn(?:: |$)/, ''));
     const isPlain = isUsual(new Set(traits.filter(Boolean)));
-    return isPlain ? [] : { plan: { cluster: { members: 1 }, steps: [step] } };
+    return isPlain ? [] : { cluster: { members: 1 }, steps: [step] };
   });
 }

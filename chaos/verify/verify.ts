@@ -139,7 +139,7 @@ function queueSituations(
     ...options,
     situations: selectSituations(options),
     seconds: amounts.situations === 'all' ? undefined : amounts.situations.seconds,
-    includesLong: options.situations !== undefined,
+    areNamed: options.situations !== undefined,
     directory: join(options.directory, 'situations'),
     runOnce: workers.run,
     makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),

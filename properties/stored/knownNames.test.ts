@@ -1,10 +1,10 @@
 /** The known.yaml files that earlier versions wrote for an etcd release still name its defects. */
 import { readFileSync } from 'node:fs';
 
-import { crashSignature } from '../../chaos/checks/crash';
+import { formerSignatureOf } from '../../chaos/checks/crash';
 import { kinds } from '../../chaos/plans/format/kinds';
 import { situations } from '../../chaos/suite';
-import type { Defect } from '../../chaos/plans/search/defects';
+import type { Defect } from '../../chaos/plans/triage/defects';
 import { findingOfDefect } from '../../chaos/plans/search/results';
 import { parseKnownFailures } from '../../reports';
 import { issueWithId } from '../../reports/diagnosis/upstream';
@@ -17,7 +17,7 @@ function isReportable(name: string, release = '3.5.0'): boolean {
   const [, inFunction, line] = /^crash:(.+)@(.+)$/.exec(name) ?? [];
   if (inFunction !== undefined && line !== undefined) {
     const crash = { process: 'm1', exit: 'exit code 2', isPanic: true, function: inFunction, line };
-    return crashSignature(crash, 'requests') === name;
+    return formerSignatureOf(crash) === name;
   }
   if (name.startsWith('explore:')) {
     const failure = { kind: kinds.tokens, symptom: 'no-valid-token', actual: '', expected: '' };

@@ -8,7 +8,13 @@ import {
   type RunReport,
   type Script,
 } from '../runReport';
-import { baselineHeadline, changeCounts, describeTrial, type Changes } from '../changeText';
+import {
+  baselineHeadline,
+  changeCounts,
+  describeAbsorbed,
+  describeTrial,
+  type Changes,
+} from '../changeText';
 import type { RootCause } from './diagnose';
 import { upstreamDetails, type TestedStore } from './upstream';
 import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
@@ -74,6 +80,7 @@ export type Detail = readonly [
     | 'upstream'
     | 'security'
     | 'known'
+    | 'absorbed'
     | 'baseline',
   text: string,
 ];
@@ -85,7 +92,7 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
     upstream,
     vulnerability,
     known,
-    witness: { trial },
+    witness: { trial, expiry },
   } = cause;
   const details = {
     baseline: trial?.outcome === 'regression' && describeTrial(trial),
@@ -95,11 +102,17 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
     trigger: cause.triggerText,
     upstream: upstream && `${upstream.id}, ${upstreamDetails(upstream)}`,
     security: vulnerability && describeVulnerability(vulnerability),
-    known,
+    known: known ?? expiry,
+    absorbed: describeAbsorbed(cause.properties),
   };
   return Object.entries(details).flatMap(([label, text]) =>
     text ? [[label, text] as Detail] : [],
   );
+}
+
+/** Returns a sentence for each entry of known.yaml that would have accepted a failure. */
+export function expiryLines(results: readonly PropertyResult[]): readonly string[] {
+  return [...new Set(results.flatMap(({ expiry }) => (expiry ? capitalized(expiry) : [])))];
 }
 
 type Summarized = Pick<RunReport, 'properties' | 'caveat'> & Changes;

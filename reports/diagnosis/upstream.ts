@@ -99,14 +99,14 @@ export function releasesOf({ version = '', members = [] }: TestedStore): readonl
 function matchForStore(issue: UpstreamIssue, store: TestedStore): Upstream | undefined {
   const { name, memberCount = store.memberCount } = issue.deployment ?? {};
   if (name?.test(store.name) === false || memberCount !== store.memberCount) return undefined;
-  const upstream = describeIssue(issue);
   if (issue.id.startsWith('k3s-io/kine')) {
     // kine reports the version of the etcd that it emulates, never its own.
     const condition = 'if this kine version is affected';
-    return /\bkine\b/i.test(store.name) ? { ...upstream, condition } : undefined;
+    return /\bkine\b/i.test(store.name) ? { ...describeIssue(issue), condition } : undefined;
   }
   const etcdMatch = isEtcd(store);
   if (etcdMatch === 'no' || !releasesOf(store).some((v) => affects(issue, v))) return undefined;
+  const upstream = describeIssue(issue);
   return etcdMatch === 'yes' ? upstream : { ...upstream, condition: 'if this store is etcd' };
 }
 
@@ -174,7 +174,11 @@ function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): C
 }
 
 export function candidateIssues(checkId: string, finding: Finding): readonly Candidate[] {
-  return upstreamIssues.flatMap((issue) => candidateOf(issue, checkId, finding) || []);
+  // An issue that is accepted with its plan must not cover a failure that differs from that plan.
+  const excluded = finding.crash ? [] : (finding.differsFrom ?? []).map(currentName);
+  return upstreamIssues
+    .filter(({ id }) => !excluded.includes(id))
+    .flatMap((issue) => candidateOf(issue, checkId, finding) || []);
 }
 
 /** Returns the first candidate issue that affects this store and version. */

@@ -8,7 +8,7 @@ import { firstResult, groupBy } from '../../src/basics/lists';
 import type { Replay } from '../changes';
 import { checkIdOf, splitCheckName } from '../checkNames';
 import { currentName } from '../diagnosis/upstream';
-import { certainNamesOf, defectNamesIn } from '../knownFailures';
+import { certainNamesOf, defectNamesIn, withoutFormer } from '../knownFailures';
 import type { PropertyResult } from '../runReport';
 import type { StoredRun } from './storedRuns';
 
@@ -95,7 +95,8 @@ export class DefectHistory {
     const distinct = [...new Map(fixed.map((one) => [one.names[0], one])).values()];
     this.records.set(night, { failures, tests: new Set(decided.map(testOf)), fixed: distinct });
     for (const name of fixed.flatMap(({ names }) => names)) open.delete(name);
-    for (const name of failures.keys()) open.add(name);
+    const properties = results.map(({ property }) => property);
+    for (const name of withoutFormer([...failures.keys()], properties)) open.add(name);
   }
 }
 

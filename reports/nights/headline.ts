@@ -11,11 +11,12 @@ import {
   type Nights,
   type TargetNights,
   type Night,
+  type NightState,
 } from './nights';
-import { groupBy } from '../../src/basics/lists';
+import { groupBy, sum } from '../../src/basics/lists';
 
 export interface NightHeadline {
-  /** The verdict that determines the headline's colour. */
+  /** The verdict, which gives the headline its colour. */
   readonly tone: 'fail' | 'unknown' | 'ok';
   readonly sentence: string;
   /** Further facts to show below the headline, one sentence each. */
@@ -23,7 +24,7 @@ export interface NightHeadline {
 }
 
 /** Returns a sentence for each result that is missing from the latest nightly run. */
-export function missingResultLines({ nights, targets }: Nights): readonly string[] {
+function missingResultLines({ nights, targets }: Nights): readonly string[] {
   const last = nights.length - 1;
   const missing = nights.at(-1)?.missing ?? [];
   const absentTargets = targets
@@ -60,65 +61,68 @@ function newlyInconclusiveTests({ tracks }: TargetNights, last: number): readonl
   });
 }
 
-export function nightHeadline(nightly: Nights): NightHeadline {
+/** The one verdict on the latest night, for the exit code, the page and the message. */
+export function nightVerdict(nightly: Nights, isOnlyNew: boolean): NightHeadline['tone'] {
+  const last = nightly.nights.length - 1;
+  const has = (state: NightState): boolean => nightlyFindings(nightly, state).length > 0;
+  if (has('new') || (has('broken') && !isOnlyNew)) return 'fail';
+  // Stored plans fail again even in a night whose tests could not do their work.
+  const hasWorked = nightly.targets.some((target) => wasConclusive(target, last));
+  return hasWorked && !has('unknown') && missingResultLines(nightly).length === 0
+    ? 'ok'
+    : 'unknown';
+}
+
+export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline {
   const last = nightly.nights.length - 1;
   const ranTargets = nightly.targets.filter((target) => nightStateOf(target, last) !== undefined);
-  const total = (state: Parameters<typeof countOf>[2]): number =>
-    ranTargets.reduce((sum, target) => sum + countOf(target, last, state), 0);
-  const missing = missingResultLines(nightly);
+  const total = (state: NightState): number =>
+    sum(ranTargets.map((target) => countOf(target, last, state)));
+  const countLine = (count: number, name: string): readonly string[] =>
+    count > 0 ? [counted(count, name)] : [];
+  const [missing, ...moreMissing] = missingResultLines(nightly);
   const newFindings = nightlyFindings(nightly, 'new');
   const ongoing = nightlyFindings(nightly, 'broken');
-  const knownCount = total('known');
-  const inconclusive = total('unknown');
-  const passed = total('ok');
   const targetsOf = (findings: typeof newFindings): string =>
     listed([...new Set(findings.map(({ target }) => target))], 4);
   const fixedCount = ranTargets.flatMap(({ fixed }) => fixed).length;
-  const fixedLines = fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : [];
-  const otherLines = [
-    ...missing,
-    ...fixedLines,
-    ...missingReasonsIn(nightly.nights.at(-1)?.runs ?? []).map((reason) => `Reason: ${reason}`),
-    ...(inconclusive > 0 ? [counted(inconclusive, 'inconclusive check')] : []),
-    ...(knownCount > 0 ? [`${counted(knownCount, 'known failure')}`] : []),
-  ];
-  const remainingLines =
+  const inconclusive = total('unknown');
+  const remaining =
     ongoing.length === 0
       ? []
       : [`${counted(ongoing.length, 'earlier finding')} on ${targetsOf(ongoing)}`];
+  const otherLines = (inconclusiveCount: number): readonly string[] => [
+    ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
+    ...missingReasonsIn(nightly.nights.at(-1)?.runs ?? []).map((reason) => `Reason: ${reason}`),
+    ...countLine(inconclusiveCount, 'inconclusive check'),
+    ...countLine(total('known'), 'known failure'),
+  ];
+  const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({
+    tone: nightVerdict(nightly, isOnlyNew),
+    sentence,
+    details,
+  });
+  const others = otherLines(inconclusive);
   if (newFindings.length > 0) {
-    return {
-      tone: 'fail',
-      sentence: `${counted(newFindings.length, 'new finding')} on ${targetsOf(newFindings)}.`,
-      details: [...remainingLines, ...otherLines],
-    };
+    const sentence = `${counted(newFindings.length, 'new finding')} on ${targetsOf(newFindings)}.`;
+    return headline(sentence, ...remaining, ...missingResultLines(nightly), ...others);
   }
-  if (missing.length > 0) {
-    return {
-      tone: 'unknown',
-      sentence: `No new findings, but ${missing[0]!}.`,
-      details: [...missing.slice(1), ...remainingLines, ...otherLines.slice(missing.length)],
-    };
+  if (missing !== undefined)
+    return headline(`No new findings, but ${missing}.`, ...moreMissing, ...remaining, ...others);
+  if (nightVerdict(nightly, true) === 'unknown') {
+    const checks = counted(inconclusive, 'check was', 'checks were');
+    const sentence =
+      total('ok') === 0
+        ? 'No check passed in the latest nightly run.'
+        : `No ${ongoing.length > 0 ? 'new ' : ''}findings, but ${checks} inconclusive.`;
+    return headline(sentence, ...remaining, ...otherLines(0));
   }
   if (ongoing.length > 0) {
-    const remaining = counted(ongoing.length, 'earlier finding remains', 'earlier findings remain');
-    const sentence = `No new findings; ${remaining} on ${targetsOf(ongoing)}.`;
-    return { tone: 'fail', sentence, details: otherLines };
+    const count = counted(ongoing.length, 'earlier finding remains', 'earlier findings remain');
+    return headline(`No new findings; ${count} on ${targetsOf(ongoing)}.`, ...others);
   }
-  if (inconclusive > 0 || passed === 0) {
-    const sentence =
-      passed === 0
-        ? 'No check passed in the latest nightly run.'
-        : `No findings, but ${counted(inconclusive, 'check was', 'checks were')} inconclusive.`;
-    return {
-      tone: 'unknown',
-      sentence,
-      details: [...fixedLines, ...(knownCount > 0 ? otherLines.slice(-1) : [])],
-    };
-  }
-  const targetCount = counted(ranTargets.length, 'target');
-  const sentence = `No new findings: ${counted(passed, 'check')} passed on ${targetCount}.`;
-  return { tone: 'ok', sentence, details: otherLines };
+  const [checks, targets] = [counted(total('ok'), 'check'), counted(ranTargets.length, 'target')];
+  return headline(`No new findings: ${checks} passed on ${targets}.`, ...others);
 }
 
 /** Returns the store versions (by target) and machine properties (by name) of a nightly run. */

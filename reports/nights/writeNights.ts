@@ -3,14 +3,14 @@ import { mkdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 
 import { escapeChat } from '../../src/basics/escapes';
-import { redactCause, causeTitle } from '../diagnosis/findingText';
-import { overallVerdict, type Verdict } from '../runReport';
+import { redactCause, causeTitle, expiryLines } from '../diagnosis/findingText';
+import type { Verdict } from '../runReport';
 import { writeAtomically } from '../writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
 import { nightlyFindings } from './findings';
-import { countOf, nightsOf, wasConclusive, type Nights, type NightState } from './nights';
-import { environmentChanges, missingResultLines, nightHeadline } from './headline';
+import { nightsOf, type Nights } from './nights';
+import { environmentChanges, nightHeadline, nightVerdict } from './headline';
 import { storedRuns, type StoredRun } from './storedRuns';
 
 export interface NightsDocuments {
@@ -30,6 +30,8 @@ export interface NightsOptions {
   readonly out?: string;
   /** Transforms each run before it is shown, e.g. to mark known failures. */
   readonly mark?: (run: StoredRun) => StoredRun;
+  /** Whether the job passes in spite of the findings of earlier nights. Default false. */
+  readonly isOnlyNew?: boolean | undefined;
 }
 
 /** Maximum number of new findings in the chat message; the HTML page lists all. */
@@ -57,14 +59,17 @@ function messageOf(all: Nights): string {
     target.fixed.map(({ title }) => `• fixed: ${title}`),
   );
   const findings = [...newFindings, ...fixed].slice(0, FINDINGS_MAX);
-  const lines = [firstLine, ...findings, ...details, ...changes];
+  const expired = expiryLines(
+    all.nights.at(-1)?.runs.flatMap(({ properties }) => properties) ?? [],
+  );
+  const lines = [firstLine, ...findings, ...expired, ...details, ...changes];
   return lines.map(escapeChat).join('\n');
 }
 
 /** Writes the nightly report. Returns undefined if the folder contains no runs. */
 export function writeNights(
   folder: string,
-  { out = folder, mark = (run) => run }: NightsOptions = {},
+  { out = folder, mark = (run) => run, isOnlyNew = false }: NightsOptions = {},
 ): NightsDocuments | undefined {
   const stored = storedRuns(folder);
   const runs = stored.runs.map(mark);
@@ -77,23 +82,12 @@ export function writeNights(
     'index.html': join(directory, 'index.html'),
     'summary.md': join(directory, 'summary.md'),
   };
-  writeAtomically(paths['index.html'], writeNightsPage(all, runs, base));
+  writeAtomically(paths['index.html'], writeNightsPage(all, runs, base, isOnlyNew));
   writeAtomically(paths['summary.md'], writeNightsSummary(all));
-  const lastVerdict = overallVerdict(
-    all.nights.at(-1)?.runs.flatMap(({ properties }) => properties) ?? [],
-  );
-  const last = all.nights.length - 1;
-  const has = (state: NightState): boolean =>
-    all.targets.some((one) => countOf(one, last, state) > 0);
-  // Stored plans fail again even in a night whose tests could not do their work.
-  const isConclusive =
-    has('ok') || (!has('unknown') && all.targets.some((one) => wasConclusive(one, last)));
-  const isIncomplete = missingResultLines(all).length > 0 || !isConclusive;
-  const hasNewFindings = nightlyFindings(all, 'new').length > 0;
   return {
     paths,
-    verdict: lastVerdict === 'ok' && isIncomplete ? 'unknown' : lastVerdict,
-    newVerdict: hasNewFindings ? 'fail' : isIncomplete ? 'unknown' : 'ok',
+    verdict: nightVerdict(all, false),
+    newVerdict: nightVerdict(all, true),
     sentence: nightHeadline(all).sentence,
     message: messageOf(all),
   };

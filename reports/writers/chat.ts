@@ -5,6 +5,7 @@ import { diagnose } from '../diagnosis/diagnose';
 import {
   redactCause,
   causeTitle,
+  expiryLines,
   findingDetails,
   verdictSummary,
   upgradeLines,
@@ -28,7 +29,10 @@ export function chatMessageOf(report: RunReport): string {
       ...facts.map(([, text]) => `   ${escapeChat(text)}`),
     ];
   });
-  const more = causes.length > CAUSES_MAX ? [`• and ${causes.length - CAUSES_MAX} more`] : [];
+  const more = [
+    ...(causes.length > CAUSES_MAX ? [`• and ${causes.length - CAUSES_MAX} more`] : []),
+    ...expiryLines(report.properties).map(escapeChat),
+  ];
   const summaryLine =
     `${report.title} on ${targetText(report.target)}: ` + `${verdictSummary(report, causes)}`;
   if (report.baseline !== undefined || report.replays !== undefined) {

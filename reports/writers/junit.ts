@@ -9,6 +9,7 @@ import { diagnose } from '../diagnosis/diagnose';
 import { plainTitle, checkNameOf, slugOf, targetLabel } from '../checkNames';
 import {
   evidencePhrases,
+  overallVerdict,
   reportHeadline,
   type PropertyResult,
   type RunReport,
@@ -64,7 +65,18 @@ function countedAs({ verdict, known }: PropertyResult): Verdict {
   return known === undefined ? verdict : 'skipped';
 }
 
-export function writeJunit(report: RunReport): string {
+/** A run in which nothing passed has no verdict, but CI would show its skipped cases as green. */
+function withVerdictCase(report: RunReport): RunReport {
+  const { properties } = report;
+  const hasError = properties.some((result) => countedAs(result) === 'unknown');
+  if (hasError || overallVerdict(properties) !== 'unknown') return report;
+  const check = { id: 'verdict', title: 'At least one check passes', evidence: {} };
+  const reason = reportHeadline(report);
+  return { ...report, properties: [...properties, { ...check, verdict: 'unknown', reason }] };
+}
+
+export function writeJunit(run: RunReport): string {
+  const report = withVerdictCase(run);
   const { properties, title, startedAt, seconds, environment, target, seed, command } = report;
   const count = (verdict: Verdict): string =>
     String(properties.filter((result) => countedAs(result) === verdict).length);
@@ -83,9 +95,7 @@ export function writeJunit(report: RunReport): string {
   const changes = changeSections(report).flatMap(({ title, items }) =>
     items.map(({ text }) => `${title}: ${text}`),
   );
-  const summary = hasChanges
-    ? [verdictSummary(report, causes), ...changes]
-    : [reportHeadline(report)];
+  const summary = hasChanges ? [verdictSummary(run, causes), ...changes] : [reportHeadline(run)];
   const cases = results.map((property) => {
     const time = (property.evidence.seconds ?? 0).toFixed(3);
     const name = `${checkNameOf(property)}: ${plainTitle(property)}`;

@@ -204,14 +204,19 @@ function tablesOf({ nights, targets }: Nights, base: string): Markup {
 }
 
 /** `base` is the relative path from the page to the folder of the runs. */
-export function writeNightsPage(all: Nights, runs: readonly StoredRun[], base = ''): string {
+export function writeNightsPage(
+  all: Nights,
+  runs: readonly StoredRun[],
+  base = '',
+  isOnlyNew = false,
+): string {
   const style = `${pageStyle()}\n${pageFiles('nights.css')}`;
   const newest = all.nights.at(-1);
   if (newest === undefined) {
     const header = tag('header', [tag('h1', 'Runs'), tag('p.muted', 'No run has finished yet.')]);
     return htmlDocument('Runs', style, header);
   }
-  const { sentence, details, tone } = nightHeadline(all);
+  const { sentence, details, tone } = nightHeadline(all, isOnlyNew);
   const changes = tags('p', environmentChanges(all));
   const fixed = all.targets.flatMap((one) =>
     one.fixed.map(({ title }) => `${title} (${one.target})`),

@@ -8,7 +8,7 @@ import {
   type KnownFailure,
   type MarkableReport,
 } from '../../reports';
-import { unmatchableNotes } from '../../reports/knownFailures';
+import { describeExpiry, isCurrent, unmatchableNotes } from '../../reports/knownFailures';
 import { KNOWN_BYTES_MAX } from '../../reports/knownLines';
 import { acceptedPlans } from '../../reports/storedPlans';
 import { realPathOf, rewriteText } from '../../reports/writeAtomically';
@@ -55,7 +55,8 @@ export function openKnownFile(path: string, isUpdated: boolean): KnownFile {
       throw new Error('there is no such file; a run with --update-known creates it');
     }
     const entries = parseKnownFailures(textOf(path));
-    for (const note of unmatchableNotes(entries)) printWarning(`${path}: ${note}`);
+    const expired = entries.filter((entry) => !isCurrent(entry, today())).map(describeExpiry);
+    for (const note of [...unmatchableNotes(entries), ...expired]) printWarning(`${path}: ${note}`);
     return { path, entries, isUpdated };
   });
 }

@@ -10,6 +10,7 @@ import {
   type Amounts,
 } from '../../chaos/plans/format/limits';
 import { parsePlan, withFormatRepaired } from '../../chaos/plans/format/planFile';
+import { byProgress } from '../../chaos/plans/triage/stored';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';
 import { storedRuns } from '../../reports/nights/storedRuns';
@@ -48,7 +49,6 @@ export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefec
   const names = known?.entries.flatMap(({ finding }) => finding ?? []) ?? [];
   return {
     plans: [...accepted, ...seen],
-    crashes: names.filter((name) => name.startsWith('crash:')),
     accepted: names,
     isBlind: blind,
   };
@@ -105,10 +105,22 @@ function readPlans(folder: string, entries: readonly KnownFailure[]): readonly S
     });
 }
 
-/** Writes the plans that the folder lacks, and returns how many those were. */
+/** Writes the plans that the folder lacks or that a run has taken further, and counts them. */
 export function storePlans(folder: string, plans: ReadonlyMap<string, string>): number {
-  const missing = [...plans].filter(([file]) => !existsSync(join(folder, file)));
-  if (missing.length > 0) mkdirSync(folder, { recursive: true });
-  for (const [file, text] of missing) rewriteText(join(folder, file), withFormatRepaired(text));
-  return missing.length;
+  const changed = [...plans].filter(([file, text]) => isBetter(text, join(folder, file)));
+  if (changed.length > 0) mkdirSync(folder, { recursive: true });
+  for (const [file, text] of changed) rewriteText(join(folder, file), withFormatRepaired(text));
+  return changed.length;
+}
+
+function isBetter(text: string, path: string): boolean {
+  try {
+    const [own, stored] = [text, readText(path, planLimits.characters)]
+      .map(withFormatRepaired)
+      .map(parsePlan);
+    return byProgress(own!, stored!) < 0;
+  } catch {
+    // The file is missing or damaged.
+    return true;
+  }
 }

@@ -14,7 +14,7 @@ const MAIN = join(__dirname, '../../dist/src/cli/main.js');
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-known-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
 
-/** A proxy that panics on chosen bytes. Arguments: its port, the store's port, `BYTES:LINE`... */
+/** A proxy that panics on chosen bytes. Arguments: its port, the store's port, `BYTES:NAME`... */
 const PROXY = String.raw`
 const { createServer, connect } = require('node:net');
 const [port, storePort, ...bugs] = process.argv.slice(2);
@@ -22,9 +22,9 @@ createServer((client) => {
   const store = connect(storePort, '127.0.0.1');
   for (const socket of [client, store]) socket.setNoDelay().on('error', () => client.destroy());
   client.on('data', (data) => {
-    for (const [bytes, line] of bugs.map((bug) => bug.split(':'))) {
+    for (const [bytes, name] of bugs.map((bug) => bug.split(':'))) {
       if (!data.includes(bytes, 0, 'hex')) continue;
-      const trace = 'goroutine 7 [running]:\nmain.serve(0x1)\n\tserve.go:' + line + ' +0x1d\n';
+      const trace = 'goroutine 7 [running]:\nmain.' + name + '(0x1)\n\tserve.go:1 +0x1d\n';
       require('node:fs').writeSync(2, 'panic: planted\n\n' + trace);
       process.exit(2);
     }
@@ -34,8 +34,8 @@ createServer((client) => {
 `;
 
 /** The requests that crash the proxy: a 600 s grant of lease 1, and a compaction at revision 4. */
-const OLD_BUG = '000000000508d8041001:10';
-const NEW_BUG = '000000000408041001:20';
+const OLD_BUG = '000000000508d8041001:grant';
+const NEW_BUG = '000000000408041001:compact';
 
 function verify(seed: string, bugs: readonly string[], ...more: readonly string[]) {
   const [script, file] = [join(DIRECTORY, 'proxy.cjs'), join(DIRECTORY, 'store.yaml')];
@@ -60,7 +60,10 @@ it('verify --known accepts a crash listed in known.yaml under any seed, but no o
   expect(verify('1', [OLD_BUG], '--update-known')).toEqual({ status: exitCodes.ok, open: [] });
   const text = readFileSync(join(DIRECTORY, 'known.yaml'), 'utf8');
   expect(parseKnownFailures(text)).toMatchObject([
-    { finding: 'crash:main.serve@serve.go:10', reason: 'A member crashed in main.serve' },
+    {
+      finding: expect.stringMatching(/^crash:main.grant@/) as string,
+      reason: 'A member crashed in main.grant',
+    },
   ]);
   expect(verify('2', [OLD_BUG])).toEqual({ status: exitCodes.ok, open: [] });
   // The new crash is found first and takes over the old crash's check id, but must still fail.
@@ -70,7 +73,7 @@ it('verify --known accepts a crash listed in known.yaml under any seed, but no o
       // The new crash comes at every compaction, so the check of compactions has no evidence.
       'not enough evidence: no keys after compactions ' +
         '(request sequences ended early because requests-alive failed)',
-      'crash:main.serve@serve.go:20',
+      expect.stringMatching(/^crash:main.compact@/),
     ],
   });
 }, 600_000);

@@ -13,10 +13,12 @@ import { withScriptRuns } from '../../chaos/reproduce/runScripts';
 import type { EarlierDefects } from '../../chaos/stage/test';
 import {
   commandLineOf,
+  overallVerdict,
   withOptions,
   writeReports,
   createRunDirectory,
   type CliInvocation,
+  type PropertyResult,
   type RunReport,
   type TargetReport,
 } from '../../reports';
@@ -84,10 +86,19 @@ function incompleteReport(
 ): RunReport {
   return {
     ...emptyReport({ title, command }, target, 'not started'),
-    properties: [
-      { id: 'completed', title: 'The run completes', verdict: 'unknown', evidence: {}, reason },
-    ],
+    properties: [incompleteResult(reason)],
   };
+}
+
+function incompleteResult(reason: string): PropertyResult {
+  return { id: 'completed', title: 'The run completes', verdict: 'unknown', evidence: {}, reason };
+}
+
+/** An interrupted run does not exit with code 0, so no output may call it a pass. */
+function withInterruption(report: RunReport, signal: AbortSignal | undefined): RunReport {
+  const { properties } = report;
+  if (signal?.aborted !== true || overallVerdict(properties) !== 'ok') return report;
+  return { ...report, properties: [...properties, incompleteResult('the run was interrupted')] };
 }
 
 /** Writes the final report; if the disk is full, without histories and time series. */
@@ -115,7 +126,7 @@ function isAwaited({ runsDirectory, announcements = {} }: ReportedRunPlan): bool
 
 /** Adds what became of the stored plans to the report of a run. */
 async function withReplays(
-  earlier: EarlierDefects = { plans: [], crashes: [] },
+  earlier: EarlierDefects = { plans: [] },
   run: (earlier: EarlierDefects) => Promise<RunReport>,
 ): Promise<RunReport> {
   const replays: Replay[] = [];
@@ -185,12 +196,12 @@ export async function runWithReport(
       run(directory, { ...context, earlier }),
     );
     report = markKnown({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
-    const spentSeconds = (performance.now() - startedMs) / 1_000;
-    report = await withScriptRuns(report, {
+    const withScripts = await withScriptRuns(report, {
       signal: plan.signal,
-      deadlineSeconds: (plan.deadlineSeconds ?? Infinity) - spentSeconds,
+      deadlineSeconds: (plan.deadlineSeconds ?? Infinity) - (performance.now() - startedMs) / 1_000,
       onProgress: (text) => plan.progress?.update(`bug reports: ${text}`),
     });
+    report = withInterruption(withScripts, plan.signal);
   } catch (error) {
     report = incompleteReport(plan, command, (error as Error).message);
     if (!isDiskFull(error)) failure = error as Error;

@@ -208,9 +208,9 @@ describe('the flags of a plan', () => {
 });
 
 describe('a plan file', () => {
-  it('gives back any plan that was written', async () => {
+  it('gives back any plan that was written', () => {
     for (const plan of drawn) {
-      await writePlan(file, plan);
+      writePlan(file, plan);
       expect(readPlan(file)).toEqual(plan);
     }
   });

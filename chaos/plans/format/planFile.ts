@@ -2,7 +2,7 @@
  * Stores a plan as JSON. In the message of a raw call, `{ "$bytes": "..." }` holds bytes as Latin-1
  * and `{ "$int": "..." }` a 64-bit number. docs/reference/formats.md describes the format.
  */
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { findingKinds } from '../../../models';
@@ -51,8 +51,16 @@ const shownShape = record(
   {
     /** Missing if another runner found the defect. It then shows in the plan's last step. */
     symptom: symptomShape,
-    crash: record({}, { function: text, reason: text, digest: text }),
-    /** The features and options without which the defect does not show. */
+    crash: record({}, each(['function', 'caller', 'reason', 'digest'], text)),
+    /** The harm that the failure does. */
+    category: label.category,
+    /** The conditions without which the plan passes, if they were measured. */
+    trigger: listOf(text),
+    /** Hashes of the smaller plans that passed, while the plan is unfinished. */
+    tried: listOf(text),
+    /** The situation that has this plan, and runs it. */
+    situation: text,
+    /** Unused. The plans of earlier releases have it. */
     needs: listOf(text),
     phase: oneOf('steps', 'checks', 'probes'),
     /** Whether the plan always fails, and nothing can be removed from it. */
@@ -73,9 +81,9 @@ export function withFormatRepaired(text: string): string {
   return text.replace(/(?<="format": ")[^"]*REDACTED[^"]*/, FORMAT);
 }
 
-export async function writePlan(file: string, plan: Plan): Promise<void> {
-  await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, planText(plan));
+export function writePlan(file: string, plan: Plan): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, planText(plan));
 }
 
 function decode(_: string, value: unknown): unknown {

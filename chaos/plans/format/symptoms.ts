@@ -161,5 +161,5 @@ const declared: readonly Symptom[] = [
 export function symptomNamed(name: string): Symptom | undefined {
   if (/^(?:rule|ledger|crash|field|safeguard)[: ]./.test(name))
     return name.replace(/[: ]/, ':') as Symptom;
-  return declared.find((symptom) => symptom === name || phraseOf(symptom) === name);
+  return declared.find((one) => one === name) ?? declared.find((one) => phraseOf(one) === name);
 }

@@ -1,5 +1,6 @@
 /** Labels for what a step does: the features that it uses, and finer traits such as its options. */
 import { describeFields, describeRequest, describeSpan } from '../../../models/etcd/etcdDescribe';
+import { cached } from '../../../src/basics/cached';
 import { groupBy } from '../../../src/basics/lists';
 import { plainMessage } from '../../../src/client';
 import { leavesOf } from '../../../src/history';
@@ -61,7 +62,7 @@ export function leasesIn(request: Request): readonly string[] {
 }
 
 /** Returns the features of a step. Only a run can tell whether `recover` took a snapshot. */
-export function featuresOfStep(step: Step): readonly FeatureName[] {
+export const featuresOfStep = cached((step: Step): readonly FeatureName[] => {
   const leases = isRequest(step) ? leasesIn(step) : [];
   const leaves = isEtcdRequest(step) ? leavesOf(step) : [];
   const isSwitch = step.f === 'access' && /^(?:en|dis)able$/.test(step.value.change);
@@ -81,7 +82,7 @@ export function featuresOfStep(step: Step): readonly FeatureName[] {
   ];
   const ofFault = 'fault' in step && step.f !== 'activity' ? featuresOfFault(step.fault) : [];
   return [...found.filter((name) => typeof name === 'string'), ...ofFault];
-}
+});
 
 export function featuresOfFault(fault: StepFault | undefined): readonly FeatureName[] {
   if (fault === undefined) return [];
@@ -102,10 +103,10 @@ export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): reado
 }
 
 /** Returns labels such as `txn: put with lease`. Steps with the same labels count as alike. */
-export function traitsOfStep(step: Step): readonly string[] {
+export const traitsOfStep = cached((step: Step): readonly string[] => {
   const fault = 'fault' in step && step.fault ? [`with ${step.fault.f}`] : [];
   return [...traitsWithoutFault(step), ...fault];
-}
+});
 
 function traitsWithoutFault(step: Step): readonly string[] {
   if ('direction' in step) return [step.f, 'one-way'];

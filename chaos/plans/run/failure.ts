@@ -33,6 +33,8 @@ export interface Failure {
   readonly logText?: string;
   /** The step that showed the failure. The runner sets it, if there is one. */
   readonly step?: Step | undefined;
+  /** For a request that the runner made itself: a step that makes the same one. */
+  readonly request?: Step | undefined;
   /** The request of that step as it was sent, with the revisions that it had then. */
   readonly sent?: Request;
   /** The member that got that request, and what it replied. */

@@ -25,6 +25,9 @@ const TOKEN_EXPIRY_MS = 2_500;
 const leaseFeatures = ['leases', 'expiry'] as const;
 const loadingFeatures = ['kill', 'stop', 'power', 'snapshot', 'membership'] as const;
 
+/** With this step, a case probes leases without any fault. */
+const leasedPut = op.put('a', '1', { lease: '1' });
+
 /** Ends the probes early: a store with a small quota may rightly stay full. */
 class StillFull extends Error {}
 
@@ -95,6 +98,7 @@ export class Probes {
       kind: findingKinds.noExpiry,
       symptom: 'no-expiry',
       expected: 'the key is deleted',
+      request: leasedPut,
     } as const;
     const problemOf = async (): Promise<string | undefined> => {
       const read = await this.send<'range'>(op.range(leasedKey.key), members.serving[0]!);
@@ -209,6 +213,7 @@ export class Probes {
       kind: kinds.broken,
       symptom: `no-response:${request.f}`,
       expected: 'a response',
+      request: request.f.startsWith('lease') ? leasedPut : undefined,
     } as const;
     await scene.expect(failure, async () => {
       const reply = await scene.sendPlanned(member, request);

@@ -7,7 +7,10 @@ import type { ResponseHeader } from '../../../src/api';
 import { capitalized, shortened } from '../../../src/basics/words';
 import { plainMessage } from '../../../src/client';
 import type { WireTap } from '../../../src/client/wireTap';
+import { rpcs } from '../calls/rpcs';
 import { kinds } from '../format/kinds';
+import type { Step } from '../format/plan';
+import { inspections } from '../format/requestShapes';
 import type { Failure } from './failure';
 import {
   responseFields,
@@ -73,6 +76,14 @@ export function wrongFieldsOf(
   });
 }
 
+/** Returns a step that makes this call. A raw call cannot name a member, whose id will differ. */
+function stepOf(rpc: RpcName, request: object): Step | undefined {
+  const inspection = inspections.find((name) => name === rpc);
+  if (inspection !== undefined) return { f: inspection };
+  if (rpc === 'moveLeader') return { f: 'lead', member: 1 };
+  return rpcs[rpc]?.blank === undefined ? undefined : { f: 'call', rpc, request };
+}
+
 export class WireAudit {
   /** The first failure with each symptom. */
   readonly failures = new Map<string, Failure>();
@@ -92,6 +103,7 @@ export class WireAudit {
     let request: Message = {};
     let previous: Message | undefined;
     let [sentMs, renewedMs] = [0, -Infinity];
+    const add = (failure: Failure): void => this.add({ ...failure, request: stepOf(rpc, request) });
     return {
       onRequest: (message) => {
         request = message as Message;
@@ -107,9 +119,9 @@ export class WireAudit {
         // Only one message of a chunked response needs a header.
         const isChunk = rpc === 'rangeStream' || (rpc === 'snapshot' && previous !== undefined);
         const { header } = response.rangeResponse ?? response;
-        if (header || !isChunk) this.checkHeader(source, header);
+        if (header || !isChunk) this.checkHeader(source, header, add);
         for (const failure of wrongFieldsOf(rpc, response, { request, previous, lease }))
-          this.add(failure);
+          add(failure);
         if (rpc === 'leaseGrant') this.leaseOf(response.ID).ttls.push(response.TTL!);
         if (rpc === 'leaseGrant' || (rpc === 'leaseKeepAlive' && response.TTL! > 0n))
           this.leaseOf(response.ID).renewedMs = sentMs;
@@ -120,7 +132,7 @@ export class WireAudit {
           this.leaseOf(request.ID).openGrants -= 1;
         if (!error?.lacksCode) return;
         const actual = `${rpc} ${describe(request)} -> unknown: ${error.error}`;
-        this.add(wrongField(`${service}.code`, actual, `the status code ${error.code}`));
+        add(wrongField(`${service}.code`, actual, `the status code ${error.code}`));
       },
     };
   };
@@ -131,23 +143,25 @@ export class WireAudit {
     return this.leases.get(id)!;
   }
 
-  private checkHeader({ service, rpc, endpoint, ids }: Source, header?: ResponseHeader): void {
+  private checkHeader(
+    { service, rpc, endpoint, ids }: Source,
+    header: ResponseHeader | undefined,
+    add: (failure: Failure) => void,
+  ): void {
     // A store that lacks these fields in its reads lacks them everywhere, which is one defect.
     if (this.failures.has('field:KV.header')) return;
     const { clusterId = 0n, memberId = 0n, raftTerm = 0n } = header ?? {};
     const actual = `${rpc} -> ${header ? `the header ${describe(header)}` : 'no header'}`;
     // A new member may report its status before it has heard of any term.
     if (!clusterId || !memberId || (!raftTerm && rpc !== 'status'))
-      return this.add(
-        wrongField(`${service}.header`, actual, 'a cluster id, a member id and a term'),
-      );
+      return add(wrongField(`${service}.header`, actual, 'a cluster id, a member id and a term'));
     const known = {
       clusterId: (ids.cluster ??= clusterId),
       memberId: ids.members.get(endpoint) ?? memberId,
     };
     ids.members.set(endpoint, known.memberId);
     if (known.clusterId !== clusterId || known.memberId !== memberId)
-      this.add(wrongField(`${service}.ids`, actual, `as before, ${describe(known)}`));
+      add(wrongField(`${service}.ids`, actual, `as before, ${describe(known)}`));
   }
 
   private add(failure: Failure): void {

@@ -8,6 +8,7 @@ import { op } from '../../../src/history';
 import { kinds } from '../format/kinds';
 import type { Plan } from '../format/plan';
 import type { RunOptions } from '../run/ground';
+import { findingOfDefect } from './results';
 import { Search } from './search';
 import { stubGround } from './testing';
 
@@ -30,6 +31,7 @@ function searchWith(mayShrink: (hasDoneSlice: boolean) => boolean, signal: Abort
   const puts = [op.put('a', '1'), op.put('b', '1')];
   const last = (number: number) => (number === 5 ? op.delete('a') : op.range('a'));
   return new Search({
+    findingOf: findingOfDefect,
     ground,
     choose: (number) => ({ plan: { cluster: { members: 1 }, steps: [...puts, last(number)] } }),
     cases: 30,

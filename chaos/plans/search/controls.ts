@@ -15,7 +15,9 @@ import {
 } from '../../../models/controls';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { candidateIssues } from '../../../reports/diagnosis/upstream';
+import { ownNames } from '../../../reports/knownFailures';
 import { op } from '../../../src/history';
+import { beside } from '../../quiet';
 import { unlessAborted } from '../../wait';
 import type { Scope } from '../draw/drawPlan';
 import { fittedOrReason } from '../format/fit';
@@ -29,8 +31,8 @@ import type { Ground } from '../run/ground';
 import { runCase, type CaseOptions } from '../run/runCase';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/reply';
+import { replayOnce, type Replayed } from '../triage/replay';
 import { observeOutage } from './outage';
-import { replayOnce, type Replayed } from './replay';
 
 export interface ControlOptions {
   readonly ground: Ground;
@@ -75,8 +77,7 @@ export function isAccepted(
   accepted: readonly string[] = [],
 ): boolean {
   const issues = candidateIssues(checkId, finding).map(({ id }) => id);
-  const names = [finding.signature, ...(finding.aliases ?? []), ...issues];
-  return names.some((name) => accepted.includes(name));
+  return [...ownNames(finding), ...issues].some((name) => accepted.includes(name));
 }
 
 /** Adds the results of controls to a finding, and corrects the trigger that its steps suggested. */
@@ -128,7 +129,8 @@ class ControlRuns {
     const { ground, scope, signal } = this.options;
     const fitted = fittedOrReason(plan, scope);
     if (typeof fitted === 'string' || signal.aborted) return undefined;
-    return unlessAborted(replayOnce(ground, fitted, this.shows, { runner }), signal);
+    const run = (): Promise<Replayed> => replayOnce(ground, fitted, this.shows, { runner });
+    return unlessAborted(beside(run), signal);
   }
 
   /** Returns nothing without a verdict. A pass says nothing if the plan sometimes passes. */

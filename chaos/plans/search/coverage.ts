@@ -5,7 +5,9 @@ import type { Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
 
 export class Coverage {
-  private readonly counts = new Map<string, number>();
+  private readonly counts = new Map(
+    featureNames.map((name) => [name, new Map<FeatureName, number>()]),
+  );
 
   /** A used feature that no step has belongs to the cluster, and so lasts through the case. */
   add(steps: readonly Step[], used: ReadonlySet<FeatureName>): void {
@@ -20,7 +22,7 @@ export class Coverage {
     for (const a of spans)
       for (const b of spans)
         if (a.first <= b.last)
-          this.counts.set(`${a.name} ${b.name}`, this.countOf(a.name, b.name) + 1);
+          this.counts.get(a.name)!.set(b.name, this.countOf(a.name, b.name) + 1);
   }
 
   /** Returns how many pairs of features a case could have had, and those that none had. */
@@ -28,11 +30,11 @@ export class Coverage {
     scope: Scope,
     isOrdered: boolean,
   ): { readonly count: number; readonly missing: readonly string[] } {
-    const together = [...scope.features.values()];
+    const together = [...scope.features.values()].map((names) => new Set(names));
     const pairs = featureNames.flatMap((a, i) =>
       featureNames
         .filter((b, j) => (isOrdered ? a !== b : i < j))
-        .filter((b) => together.some((names) => names.includes(a) && names.includes(b)))
+        .filter((b) => together.some((names) => names.has(a) && names.has(b)))
         .filter((b) => features[b].excludes !== a && features[a].excludes !== b)
         .map((b) => [a, b] as const),
     );
@@ -49,6 +51,6 @@ export class Coverage {
   }
 
   private countOf(first: FeatureName, second: FeatureName): number {
-    return this.counts.get(`${first} ${second}`) ?? 0;
+    return this.counts.get(first)!.get(second) ?? 0;
   }
 }

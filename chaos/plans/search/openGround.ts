@@ -1,15 +1,36 @@
 /** Prepares a search: finds out what its plans may use, and where they run. */
 import { tmpdir } from 'node:os';
 import { stopReasonOf, type Stage, type TestContext } from '../../stage';
+import type { EarlierDefects } from '../../stage/test';
+import type { Scope } from '../draw/drawPlan';
 import { survey } from '../draw/survey';
+import type { TriageOptions } from '../triage/triage';
 import { Ground, type GroundOptions } from '../run/ground';
+
+export interface OpenedGround {
+  readonly scope: Scope;
+  readonly ground: Ground;
+  readonly directory: string;
+  readonly signal: AbortSignal;
+  /** Says why the search was stopped, if it was. */
+  readonly stopReason: () => string | undefined;
+}
+
+/** Returns the defects that a search on this stage knows from the start. */
+export function earlierOn(
+  { target: { description } }: Stage,
+  { plans, accepted }: EarlierDefects = { plans: [] },
+): TriageOptions['earlier'] {
+  const own = plans.filter(({ target = description.target }) => target === description.target);
+  return { plans: own, accepted };
+}
 
 /** Closes the stage, unless its cluster is a live one. The caller must dispose of the ground. */
 export async function openGround(
   stage: Stage,
   context: TestContext,
   search: GroundOptions['search'],
-) {
+): Promise<OpenedGround> {
   const { directory = tmpdir(), signal: ofRun = new AbortController().signal } = stage.options;
   const { scope, ...store } = await survey(stage, context);
   const live = scope.isLive ? stage.cluster : undefined;

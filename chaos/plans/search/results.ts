@@ -15,9 +15,9 @@ import {
   type CheckResult,
   type Evidence,
 } from '../../../reports';
-import { INCIDENTAL } from '../../../reports/diagnosis/upstreamIssue';
+import { groupBy } from '../../../src/basics/lists';
 import { counted, listed } from '../../../src/basics/words';
-import { crashFinding, panicFields } from '../../checks/crash';
+import { crashFinding } from '../../checks/crash';
 import type { Scope } from '../draw/drawPlan';
 import { featureNames } from '../draw/features';
 import { hasFault, type Step } from '../format/plan';
@@ -33,8 +33,9 @@ import {
   traitsOfSteps,
 } from '../format/traits';
 import { nameOfRequest } from '../run/responses';
+import { signsOf, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';
-import { describeUnconfirmed, needsOf, type Defect } from './defects';
+import { needsOf } from './needs';
 import type { Search } from './search';
 
 export const casesCheck = defineCheck({
@@ -80,10 +81,10 @@ function unfinishedNote({ plan }: Defect): readonly string[] {
     : [];
 }
 
-function describeReplays({ replays: { runs, failures }, earlier }: Defect): string {
-  if (earlier?.stored !== undefined) return 'This defect is known from a stored plan.';
+function describeReplays({ replays: { runs, failures }, knownBy }: Defect): string {
+  if (knownBy === 'plan') return 'This defect is known from a stored plan.';
   if (runs > 0) return `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
-  if (earlier !== undefined) return 'This crash is accepted, so its plan was not shrunk.';
+  if (knownBy === 'name') return 'This crash is accepted, so its plan was not shrunk.';
   return 'No replay of this plan finished, and it may not be fully shrunk.';
 }
 
@@ -112,9 +113,10 @@ export function detailsOf(defect: Defect): FindingDetails {
     traits: [
       ...new Set([
         phraseOf(symptom),
+        // A streamed read is served like any other, and has the same upstream issues.
+        phraseOf(symptom).replace(/ rangeStream$/, ' range'),
         ...(failure.traits ?? []),
         ...(hasTraits ? traitsOf(defect) : []),
-        ...(defect.distinction ? [INCIDENTAL] : []),
       ]),
     ],
     trigger: triggerOf(plan.steps),
@@ -130,11 +132,8 @@ export function detailsOf(defect: Defect): FindingDetails {
 }
 
 /** Returns what a run of the defect's plan looks for. */
-export function shownBy(defect: Defect, { signature, title }: Finding): Shown {
-  const { failure, replays, phase, isMinimal } = defect;
-  const { symptom, crash } = failure;
-  const shows = { signature, title, ...replays, symptom, needs: needsOf(defect), phase, isMinimal };
-  return { ...shows, ...(crash && { crash: panicFields(crash) }) };
+function shownBy(defect: Defect, { signature, title }: Finding): Shown {
+  return { signature, title, ...signsOf(defect) };
 }
 
 export function controlsOf(
@@ -149,22 +148,27 @@ export function controlsOf(
   );
 }
 
-/** Adds the plan from which a later run replays the defect, and the names that it had before. */
+/** Adds the names that the triage has given a defect, and the plan that later runs replay. */
 export function withPlan(finding: Finding, defect: Defect): Finding {
-  const { plan, failure, replays, earlier } = defect;
-  if (earlier?.stored !== undefined) {
-    const { text, shows } = earlier.stored;
-    // The signature of a crash has its line, which must stay true.
-    const name = failure.crash === undefined ? shows.signature : finding.signature;
-    return { ...finding, signature: name, plan: text, aliases: earlier.names };
-  }
-  if (earlier !== undefined && replays.runs === 0) return finding;
-  const text = planText(plan, shownBy(defect, finding));
-  return { ...finding, plan: text, ...(earlier && { aliases: earlier.names }) };
+  const { plan, names, knownBy, storedText } = defect;
+  const named = { ...finding, ...names };
+  if (knownBy === 'name') return named;
+  return { ...named, plan: storedText ?? planText(plan, shownBy(defect, named)) };
+}
+
+/** Completes a finding with its plan, its control runs and the failures that it has absorbed. */
+export function reportedFinding(finding: Finding, defect: Defect, search: Search): Finding {
+  const byTitle = groupBy(search.triage.register.sightingsOf(defect), (title) => title);
+  const absorbed = [...byTitle].map(([title, { length }]) => ({ title, count: length }));
+  const isWorthListing = absorbed.length > (defect.knownBy === undefined ? 1 : 0);
+  return {
+    ...withControls(withPlan(finding, defect), search.controls.get(defect.planFile)),
+    ...(isWorthListing && { absorbed }),
+  };
 }
 
 export function findingOfDefect(defect: Defect): Finding {
-  const { failure, replays, distinction, earlier } = defect;
+  const { failure, replays, knownBy } = defect;
   const { kind, symptom, sent, crash, proven } = failure;
   if (proven !== undefined) {
     const { finding } = proven;
@@ -175,9 +179,8 @@ export function findingOfDefect(defect: Defect): Finding {
   // The faults of a plan that was not shrunk may be irrelevant. Only lost data is blamed on them.
   const { trigger, ...untriggered } = details;
   // Without a trigger, an accepted crash counts as a vulnerability and stays out of the summaries.
-  const isAccepted = earlier !== undefined && replays.runs === 0;
   if (crash !== undefined)
-    return crashFinding(crash, 'explore', isAccepted ? untriggered : details);
+    return crashFinding(crash, 'explore', knownBy === 'name' ? untriggered : details);
   const needs = replays.failures === 0 ? [] : needsOf(defect);
   const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
   const form = sent && isSelfExplaining(symptom) ? [phraseOf(symptom)] : [];
@@ -185,7 +188,7 @@ export function findingOfDefect(defect: Defect): Finding {
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
   return findingOf(kind, {
     ...(isUnproven ? untriggered : details),
-    signature: ['explore', phraseOf(symptom), needs.join('+'), distinction]
+    signature: ['explore', phraseOf(symptom), needs.join('+')]
       .filter(Boolean)
       .join(':')
       .replaceAll(/:? /g, '-'),
@@ -209,7 +212,7 @@ function evidenceOf(search: Search, scope: Scope): Evidence {
   return { operations: totals.answered, counts };
 }
 
-/** Passes if enough cases had a verdict, and no failure is left unconfirmed. */
+/** Passes if enough cases had a verdict, and no failure is pending. */
 export function workResult(
   check: Check,
   search: Search,
@@ -219,12 +222,18 @@ export function workResult(
 ): CheckResult {
   const { totals, doubts } = search;
   const evidence = evidenceOf(search, scope);
-  const [unconfirmed] = search.register.unconfirmed;
-  if (unconfirmed) return inconclusive(check, evidence, describeUnconfirmed(unconfirmed));
+  const [pending] = search.triage.register.pending;
+  if (pending !== undefined) return inconclusive(check, evidence, pending);
   if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
   const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
   const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
   return inconclusive(check, evidence, reasons.join('; '));
+}
+
+/** Returns a result if a search must not pass even when all its findings are accepted. */
+export function openWork(id: string, search: Search, doubt?: string): readonly CheckResult[] {
+  const reason = search.triage.register.pending[0] ?? doubt;
+  return reason === undefined ? [] : [inconclusive({ ...workCheck, id }, {}, reason)];
 }
 
 /** Returns one result for each defect or, without any, the verdict on the whole search. */
@@ -234,20 +243,19 @@ export function resultsOf(
   casesMin: number,
   stopReason?: string,
 ): readonly CheckResult[] {
-  const { allDefects, sightings } = search.register;
-  if (allDefects.length === 0) return [workResult(casesCheck, search, scope, casesMin, stopReason)];
+  const { defects, triage } = search;
+  if (defects.length === 0) return [workResult(casesCheck, search, scope, casesMin, stopReason)];
   const evidence = evidenceOf(search, scope);
-  return allDefects.map((defect, i) => {
+  return defects.map((defect, i) => {
     const { seconds, caseNumber } = defect;
-    const planned = withPlan(findingOfDefect(defect), defect);
     const finding = {
-      ...withControls(planned, search.controls.get(defect)),
+      ...reportedFinding(findingOfDefect(defect), defect, search),
       ...(scope.isKubernetes && { isSentByKubernetes: true }),
     };
-    const failedCases = sightings.get(defect);
+    const failedCases = triage.register.sightingsOf(defect).length;
     const counts = {
       ...evidence.counts,
-      ...(failedCases && { 'first failed case': caseNumber, 'failed cases': failedCases }),
+      ...(failedCases > 0 && { 'first failed case': caseNumber, 'failed cases': failedCases }),
     };
     return failed(
       numbered(defect.failure.proven?.check ?? casesCheck, i + 1),

@@ -12,9 +12,9 @@ import type { Plan, Step } from '../format/plan';
 import { readPlan } from '../format/planFile';
 import type { Failure } from '../run/failure';
 import type { Ground } from '../run/ground';
-import { explains, type Defect as Found } from './defects';
-import type { Budget } from './investigation';
-import { resultsOf } from './results';
+import type { Defect as Found } from '../triage/defects';
+import type { Budget } from '../triage/investigation';
+import { findingOfDefect, resultsOf } from './results';
 import { drawing, Search } from './search';
 import { shrinkPlan } from '../shrink/shrinkPlan';
 import { after, stubGround, type StubDefect as Defect } from './testing';
@@ -39,6 +39,7 @@ async function searchWith(
   const { signal } = new AbortController();
   const ground = stubGround(defect, changes, doubt);
   const search: Search = new Search({
+    findingOf: findingOfDefect,
     ground,
     choose: drawing(plans(scope), new Random('1')),
     sizes: [1, 3],
@@ -66,10 +67,11 @@ it('a search whose cases have no verdict gives up, and is inconclusive', async (
 });
 
 it('a crash that only a shrinking attempt shows is reported too', async () => {
-  const crash = { process: 'm1', exit: 'exit code 2', isPanic: true };
+  const crash = { process: 'm1', exit: 'exit code 2' };
   const crashing: Defect = (step, before) =>
     step.f === 'hashKv' ? (before.length > 0 ? 'after a step' : 'alone') : undefined;
   const search = new Search({
+    findingOf: findingOfDefect,
     ground: stubGround(crashing, { crash }),
     choose: () => ({
       plan: { cluster: { members: 1 }, steps: [{ f: 'status' }, { f: 'hashKv' }] },
@@ -109,10 +111,7 @@ it('a frequent defect is shrunk once, and hides no other', async () => {
   expect(search.totals.attempts).toBeLessThan(80);
 });
 
-it.each([
-  [0, [['kill', 'compact']]],
-  [300, [['kill', 'compact'], ['watch']]],
-])('a defect that looks like a known one, with time for %i cases, gives %j', async (cases, all) => {
+it('a defect that looks like one of the same run is found in spare time', async () => {
   let isFirstShrunk = false;
   const twins: Defect = (step, before, plan) => {
     const isFirst = after('kill', 'compact')(step, before, plan) !== undefined;
@@ -122,8 +121,11 @@ it.each([
     const isSecond = step.f === 'watch' && (isDisguised || plan.steps.length === 1);
     return isFirst || (isFirstShrunk && isSecond) ? 'same' : undefined;
   };
-  const { search } = await searchWith(twins, {}, undefined, cases);
-  expect(search.defects.map(({ plan }) => plan.steps.map(({ f }) => f))).toEqual(all);
+  const { search } = await searchWith(twins, {}, undefined, 300);
+  expect(search.defects.map(({ plan }) => plan.steps.map(({ f }) => f))).toEqual([
+    ['kill', 'compact'],
+    ['watch'],
+  ]);
 });
 
 it('a race is retried while it shrinks, and its finding says how often it recurred', async () => {
@@ -153,18 +155,6 @@ it.each([
     expect(results).toMatchObject([{ verdict, evidence: { counts: { cases: 60 } } }]);
   },
 );
-
-it.each([
-  ['a put under an alarm', op.put('a', '1'), true],
-  ['raising the alarm', { f: 'alarmRaise', value: { alarm: 'NOSPACE' } } as const, false],
-])('an unchecked permission for %s may explain those of other requests', (_, step, expected) => {
-  const used = new Set(['auth', 'alarms'] as const);
-  const unchecked = (one: Step) =>
-    ({ symptom: `rule:${one.f}`, step: one, ignored: 'permissions' }) as unknown as Failure;
-  expect(
-    explains({ failure: unchecked(step), used }, { failure: unchecked(op.delete('a')), used }),
-  ).toBe(expected);
-});
 
 it('attempts that start early change nothing in the shrunk plan', async () => {
   const attempt = (plan: Plan) => {
@@ -196,6 +186,7 @@ describe('a failure whose retries do not finish', () => {
       return Promise.reject(new Error('stopped'));
     };
     return new Search({
+      findingOf: findingOfDefect,
       ground: { run },
       choose: () => ({ plan }),
       sizes: [1],
@@ -211,10 +202,8 @@ describe('a failure whose retries do not finish', () => {
     const [result] = resultsOf(search, scope, 0);
     expect(result).toMatchObject({ verdict: 'unknown' });
     expect(result!.reason).toMatch(/^a failure could not be confirmed.*: x; expected: y/);
-    expect(readPlan(search.register.unconfirmed[0]!.planFile)).toEqual({
-      ...plan,
-      ...(end === 'stop' && { isUnfinished: true }),
-    });
+    const [, planFile] = result!.reason!.split('--plan ');
+    expect(readPlan(planFile!)).toEqual({ ...plan, isUnfinished: true });
     expect(search.doubts.map(({ reason }) => reason).join()).not.toContain('did not recur');
   });
 
@@ -226,7 +215,7 @@ describe('a failure whose retries do not finish', () => {
 
   it("is reported if it comes from the user's plan", async () => {
     const search = failingOnce(false, 'stop');
-    await expect(search.replay(plan, 'plan.json')).rejects.toThrow('stopped');
+    await search.replay(plan, 'plan.json');
     expect(resultsOf(search, scope, 1)).toMatchObject([{ verdict: 'fail' }]);
   });
 });
@@ -240,6 +229,7 @@ describe('a failure whose budget is spent', () => {
   const plan: Plan = { cluster: { members: 1 }, steps };
   const searchWithin = (budget: Partial<Budget>, onRun?: () => void) =>
     new Search({
+      findingOf: findingOfDefect,
       ground: stubGround(after('kill', 'compact'), {}, undefined, onRun),
       choose: () => ({ plan }),
       sizes: [1],
@@ -267,8 +257,8 @@ describe('a failure whose budget is spent', () => {
     const clock = jest.spyOn(performance, 'now').mockImplementation(() => nowMs);
     const search = searchWithin({ ms: 50_000 }, () => (nowMs += 20_000));
     await search.run().finally(() => clock.mockRestore());
-    // Three runs use up the time, and one replay decides that the failure counts.
-    expect(search.totals.attempts).toBe(4);
-    expect(search.defects).toMatchObject([{ replays: { runs: 1, failures: 1 } }]);
+    // One run confirms the failure. Three use up the time to shrink, and three that to replay.
+    expect(search.totals.attempts).toBeLessThanOrEqual(7);
+    expect(search.defects).toMatchObject([{ plan: { isUnfinished: true }, trigger: undefined }]);
   });
 });

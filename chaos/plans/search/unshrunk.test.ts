@@ -8,7 +8,7 @@ import { access } from '../draw/requests';
 import type { Symptom } from '../format/symptoms';
 import { featuresOfStep } from '../format/traits';
 import { failureOfCrash, type Failure } from '../run/failure';
-import type { Defect } from './defects';
+import type { Defect } from '../triage/defects';
 import { findingOfDefect } from './results';
 
 function issuesOf(version: string, steps: readonly Step[], failure: Failure): readonly string[] {

@@ -31,14 +31,14 @@ it('a loss of data shrinks to a put and a kill', async () => {
   expect((await shrunk(found, isLoss)).steps.map(({ f }) => f)).toEqual(['put', 'kill']);
 });
 
-it('no candidate is tried once the budget is spent', async () => {
-  let isOver = false;
-  const fails = (): boolean => !(isOver = true);
-  const found = [op.put('a', '1'), ...restart, op.put('b', '1'), compact];
-  expect(await shrunk(found, fails, { isOver: () => isOver })).toEqual({
-    steps: found,
-    attempts: 1,
-  });
+it("a fault that only leads to the runner's own request gives way to that request", async () => {
+  const isMade = (steps: Steps) => steps.some(({ f }) => f === 'tamper' || f === 'defragment');
+  const found = [op.put('a', '1'), { f: 'tamper' } as const];
+  const request = { f: 'defragment' } as const;
+  expect((await shrunk(found, isMade, { request })).steps).toEqual([request]);
+  // The request alone says nothing about a failure that needs the fault.
+  const needsFault = (steps: Steps) => steps.some(({ f }) => f === 'tamper');
+  expect((await shrunk(found, needsFault, { request })).steps).toEqual([{ f: 'tamper' }]);
 });
 
 it('the failing request is tried alone first', async () => {

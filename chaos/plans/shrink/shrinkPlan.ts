@@ -38,8 +38,8 @@ export interface ShrinkLimits extends Pick<StepLimits, 'keepsRequests'> {
 export interface ShrinkOptions extends ShrinkLimits {
   /** How many attempts may run beside the one whose result is needed next. Default none. */
   readonly lookaheadOf?: (plan: Plan) => number;
-  /** Whether the budget is spent, so that no further candidate is tried. Default: never. */
-  readonly isOver?: () => boolean;
+  /** The runner's own request that failed. It may need no step of the plan. */
+  readonly request?: Step | undefined;
   /** What was unsynced at the last power failure of a plan that has failed. */
   readonly unsyncedIn?: (plan: Plan) => Unsynced | undefined;
 }
@@ -64,13 +64,11 @@ export async function shrinkPlan(
   attempt: Attempt,
   options: ShrinkOptions,
 ): Promise<Plan> {
-  const { keepsRequests = false, lookaheadOf, unsyncedIn, isOver } = options;
+  const { keepsRequests = false, lookaheadOf, unsyncedIn, request } = options;
   // The size of its cluster is part of what a ledger's finding says.
   const sizes = failing.cluster.ledger === undefined ? options.sizes : [];
   await using once = memoized(attempt);
-  // Without a run between them, the candidates of a large plan would block the event loop.
-  const unlessOver: Attempt = (plan) => (isOver?.() ? Promise.resolve(undefined) : once(plan));
-  const shrinker = new Shrinker(failing, unlessOver, lookaheadOf);
+  const shrinker = new Shrinker(failing, once, lookaheadOf);
   await shrinker.tryEach([keeping((_, isLast) => isLast)]);
   await shrinker.tryAny((plan) => smallerClusters(plan, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
@@ -104,6 +102,9 @@ export async function shrinkPlan(
         return simpler.map((step) => ({ ...plan, steps: plan.steps.with(at, step) }));
       });
     }
+    // A fault must not be blamed if it only leads the runner to make the failing request.
+    if (request !== undefined && shrinker.best.steps.some(hasFault))
+      await shrinker.tryFirst([{ ...shrinker.best, steps: [request] }]);
   }
   await shrinker.tryAny((plan) => withoutOneOf(plan, ['ignores']));
   return shrinker.best;
@@ -150,16 +151,22 @@ function kindOf(step: Step): string {
   );
 }
 
-/** Returns the plan on fewer members, and on a cluster without any option. */
-function smallerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
+/** Returns the plan on each smaller cluster, without the steps that this cannot run. */
+export function onFewerMembers(plan: Plan, sizes: readonly number[]): readonly Plan[] {
   const { cluster, steps } = plan;
-  const smaller = sizes
+  return sizes
     .filter((members) => members < cluster.members)
     .map((members) => ({
       ...plan,
       cluster: { ...cluster, members },
       steps: steps.filter(({ f }) => members > 1 || !needsPeers.includes(f)),
     }));
+}
+
+/** Returns the plan on fewer members, and on a cluster without any option. */
+function smallerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
+  const { cluster } = plan;
+  const smaller = onFewerMembers(plan, sizes);
   const isPlain = Object.keys(cluster).length === 1 || cluster.ledger !== undefined;
   return [...smaller, ...(isPlain ? [] : [{ ...plan, cluster: { members: cluster.members } }])];
 }

@@ -10,12 +10,13 @@ import { callFaults, type CallFault } from '../../faults/fileCallTrap';
 import { activityNames } from '../../plans/format/ledgerSteps';
 import type { ClusterPlan } from '../../plans/format/plan';
 import { sweepChecks, sweepOptions } from '../../plans/ledger/sweeps';
-import type { Defect } from '../../plans/search/defects';
+import type { Defect } from '../../plans/triage/defects';
 import type { Choice } from '../../plans/search/search';
 import {
   noVerdict,
   pass,
   stopReasonOf,
+  unconfirmedVerdict,
   Unsupported,
   violation,
   type RunSettings,
@@ -250,7 +251,8 @@ export const crashes: Scenario = {
 export async function shrunkPowerFailures(context: TestContext): Promise<readonly CheckResult[]> {
   const stage = await context.startCluster('cluster-1', firstOptions(powerScope, context));
   const { search } = await sweep(stage, { ...context, seconds: 0 }, powerScope);
-  const { findings } = search;
+  const fresh = search.findings.filter(({ finding }) => finding.aliases === undefined);
+  const findings = fresh.length > 0 ? fresh : search.findings;
   const found = findings.find(({ finding }) => finding.category === 'data') ?? findings[0];
   return found ? search.results([found]) : [];
 }
@@ -267,9 +269,11 @@ export const shortCrashSweep: Situation = {
   tags: ['kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
     const { search, noPointReason } = await sweep(stage, context, shortScope);
-    const { faults, operations, errors, hasManyErrors, findings } = search;
+    const { faults, operations, errors, hasManyErrors, findings, doubt } = search;
     const expected = 'every acknowledged write, once, at every member';
-    if (findings[0]) return { ...violation(findings[0].finding.observed, expected), findings };
+    if (findings[0])
+      return { ...violation(findings[0].finding.observed, expected), findings, doubt };
+    if (search.pending !== undefined) return unconfirmedVerdict(search.pending);
     // A store whose data is in a companion, such as a database, has no points on any run.
     if (noPointReason && stage.cluster.companions) throw new Unsupported(noPointReason);
     if (noPointReason) return noVerdict(noPointReason);

@@ -5,21 +5,20 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+import type fc from 'fast-check';
 import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
 import type { Turn } from '../../schedule/job';
 import type { Stage, TestContext } from '../../stage';
-import { unlessAborted } from '../../wait';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { derivedPlans } from '../../plans/draw/derive';
 import { plans } from '../../plans/draw/drawPlan';
-import { fitted } from '../../plans/format/fit';
+import { fitted, fittedOrReason } from '../../plans/format/fit';
+import type { Plan } from '../../plans/format/plan';
 import { readPlan } from '../../plans/format/planFile';
 import { isAccepted } from '../../plans/search/controls';
-import type { Flaw } from '../../plans/search/defects';
-import { Memory } from '../../plans/search/memory';
 import {
   controlsOf,
   doubtsText,
@@ -31,8 +30,8 @@ import {
   workCheck,
   workResult,
 } from '../../plans/search/results';
-import { drawing, Search } from '../../plans/search/search';
-import { openGround } from '../../plans/search/openGround';
+import { drawing, Search, type SearchOptions } from '../../plans/search/search';
+import { earlierOn, openGround, type OpenedGround } from '../../plans/search/openGround';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
@@ -44,7 +43,7 @@ export interface ExploreWork {
   /** Whether there is time for more. Default: until the test's seconds are up. */
   readonly hasTime?: () => boolean;
   /** Requests that are known to get wrong responses, and would end many cases. Default none. */
-  readonly flaws?: () => readonly Flaw[];
+  readonly flaws?: () => readonly Plan[];
   /** Makes the search breadth first. Default: it is not. */
   readonly turn?: Turn | undefined;
 }
@@ -57,47 +56,46 @@ export function exploreTest(work: ExploreWork = {}): LongTest {
     clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
     seconds: 15,
     tags: ['timed', 'kubernetes', 'anySize', 'search'],
-    run: (stage, context) => explore(stage, context, work),
+    run: async (stage, context) => {
+      const endMs = performance.now() + context.seconds * 1_000;
+      const hasTime = (): boolean => performance.now() < endMs;
+      const opened = await openGround(stage, context, EXPLORE);
+      await using ground = opened.ground;
+      const cases = { drawn: plans(opened.scope), hasRoom: roomFor(work.turn) };
+      return await explore({ ...opened, ...cases, ground }, stage, context, { hasTime, ...work });
+    },
   };
 }
 
 /** It gets more of a run's time than all other timed scenarios together. */
 export const exploreScenario: Scenario = { ...scenarioOf(exploreTest()), weight: 12 };
 
-async function explore(
+/** Runs the search on any ground: real clusters, or a simulated store. */
+export async function explore(
+  opened: OpenedGround &
+    Pick<Required<SearchOptions>, 'hasRoom'> & { readonly drawn: fc.Arbitrary<Plan> },
   stage: Stage,
-  context: TestContext,
+  context: Pick<TestContext, 'isShort' | 'planFile' | 'earlier'>,
   work: ExploreWork,
 ): Promise<readonly CheckResult[]> {
-  const endMs = performance.now() + context.seconds * 1_000;
-  const {
-    cases = context.isShort ? SHORT_CASES : CASES_DEFAULT,
-    hasTime = () => performance.now() < endMs,
-  } = work;
-  const opened = await openGround(stage, context, EXPLORE);
-  const { scope, directory, signal } = opened;
-  await using ground = opened.ground;
+  const { cases = context.isShort ? SHORT_CASES : CASES_DEFAULT, hasTime } = work;
+  const { scope, ground, directory, signal } = opened;
   const { planFile } = context;
-  const { plans: stored = [], crashes = [], accepted, isBlind, onReplays } = context.earlier ?? {};
-  const { target } = stage.target.description;
-  const own = stored.filter((one) => (one.target ?? target) === target);
-  const memory = new Memory({ stored: own, crashes, ground, scope, directory, signal });
-  const derived = isBlind
-    ? undefined
-    : derivedPlans(
-        memory.entries.map(({ plan }) => plan),
-        scope,
-      );
+  const { accepted, isBlind, onReplays } = context.earlier ?? {};
+  const earlier = earlierOn(stage, context.earlier);
   const search: Search = new Search({
     ground,
-    memory,
-    choose: drawing(plans(scope), stage.random, work.flaws, derived),
+    earlier,
+    fit: (plan) => fittedOrReason(plan, scope),
+    replaysStored: true,
+    findingOf: findingOfDefect,
+    choose: (...given) => choose(...given),
     turn: work.turn,
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
     cases,
     hasTime,
-    ...(!scope.isLive && { hasRoom: roomFor(work.turn) }),
+    ...(!scope.isLive && { hasRoom: opened.hasRoom }),
     directory,
     signal,
     onProgress: () => stage.progress(describeProgress(search), search.totals.cases / cases),
@@ -113,12 +111,13 @@ async function explore(
       );
     },
   });
-  if (planFile !== undefined) {
-    const plan = fitted(readPlan(planFile), scope);
-    await unlessAborted(search.replay(plan, planFile), signal);
-  } else {
+  const stored = search.replayed.map(({ plan }) => plan);
+  const derived = isBlind ? undefined : derivedPlans(stored, scope);
+  const choose = drawing(opened.drawn, stage.random, work.flaws, derived);
+  if (planFile !== undefined) await search.replay(fitted(readPlan(planFile), scope), planFile);
+  else {
     await search.run();
-    onReplays?.(memory.replays);
+    onReplays?.(search.replayed.map(({ replay }) => replay));
     stage.notes.push(...notesOf(search, scope));
     await writeRecords(search, directory);
   }
@@ -147,7 +146,8 @@ function roomFor(turn: Turn | undefined): (runningCount: number) => boolean {
   return (count) => (count <= machine.cores || !turn?.isContested()) && admission.admitsCase(count);
 }
 
-function describeProgress({ totals, defects }: Search): string {
+function describeProgress({ totals, triage }: Search): string {
+  const { defects } = triage.register;
   const shrinking = totals.attempts === 0 ? '' : `, ${counted(totals.attempts, 'run')} to shrink`;
   return `${counted(totals.cases, 'case')}, ${counted(defects.length, 'defect')}${shrinking}`;
 }

@@ -12,12 +12,13 @@ import {
   type TestVerdict,
 } from '../../stage';
 import { checkOf, type Situation } from '../../runners/situation';
-import type { Plan } from '../../plans/format/plan';
+import { hasFault, type Plan } from '../../plans/format/plan';
 import { isAboutPermissions } from '../../plans/run/failure';
 import { Ground } from '../../plans/run/ground';
-import { describeUnconfirmed } from '../../plans/search/defects';
-import { detailsOf, findingOfDefect, storyOf, withPlan } from '../../plans/search/results';
+import { earlierOn } from '../../plans/search/openGround';
+import { detailsOf, findingOfDefect, reportedFinding, storyOf } from '../../plans/search/results';
 import { drawing, Search } from '../../plans/search/search';
+import type { Defect } from '../../plans/triage/defects';
 
 interface Focus {
   readonly plans: fc.Arbitrary<Plan>;
@@ -43,9 +44,9 @@ export function generated({
   return situation;
 }
 
-function verdictWithoutDefect({ doubts, totals, register }: Search, cases: number): TestVerdict {
-  const { unconfirmed } = register;
-  if (unconfirmed[0]) return unconfirmedVerdict(describeUnconfirmed(unconfirmed[0]));
+function verdictWithoutDefect({ doubts, totals, triage }: Search, cases: number): TestVerdict {
+  const [pending] = triage.register.pending;
+  if (pending !== undefined) return unconfirmedVerdict(pending);
   if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
   if (totals.compared < totals.answered / 2)
     return noVerdict('the store differs from the model in other ways, so few requests were judged');
@@ -71,8 +72,16 @@ async function searchOn(
     signal,
   });
   const { random, names } = stage;
+  // With several members, a plan depends on the situation's options and cannot be replayed alone.
+  const hasPlans = names.length === 1;
   const search = new Search({
     ground,
+    ...(hasPlans && { earlier: earlierOn(stage, context.earlier) }),
+    fit: (plan) =>
+      plan.cluster.members === 1 && !plan.cluster.flags && !plan.steps.some(hasFault)
+        ? plan
+        : 'it needs another cluster',
+    findingOf: (defect) => findingIn(situation, defect),
     choose: drawing(plans, random),
     sizes: [names.length],
     cases,
@@ -83,23 +92,24 @@ async function searchOn(
     ...(names.length > 1 && { budget: () => ({ members: SHRINK_MEMBERS_WITH_FAULTS }) }),
   });
   await search.run();
-  const [defect] = search.defects;
-  if (defect === undefined) return verdictWithoutDefect(search, cases);
-  const { kind, crash, actual, expected } = defect.failure;
-  // With several members, a plan depends on the situation's options and cannot be replayed alone.
-  const stored = (finding: Finding): Finding =>
-    names.length === 1 ? withPlan(finding, defect) : finding;
-  const failure = (finding: Finding): TestVerdict => ({
-    verdict: 'fail',
-    actual,
-    expected,
-    findings: [{ finding: stored(finding), lines: storyOf(defect), script: defect.script }],
+  const { defects, triage } = search;
+  if (defects[0] === undefined) return verdictWithoutDefect(search, cases);
+  const findings = defects.map((defect) => {
+    const own = findingIn(situation, defect);
+    const finding = hasPlans ? reportedFinding(own, defect, search) : own;
+    return { finding, lines: storyOf(defect), script: defect.script };
   });
+  const { actual, expected } = defects[0].failure;
+  return { verdict: 'fail', actual, expected, findings, doubt: triage.register.pending[0] };
+}
+
+function findingIn(situation: Situation, defect: Defect): Finding {
+  const { kind, crash } = defect.failure;
   const { name, trigger } = situation;
-  if (crash !== undefined) return failure(findingOfDefect(defect));
+  if (crash !== undefined) return findingOfDefect(defect);
   const details = detailsOf(defect);
   const isOwnKind = kind === kinds.unauthorized;
-  const finding = findingOf(isOwnKind ? checkOf(situation) : kind, {
+  return findingOf(isOwnKind ? checkOf(situation) : kind, {
     ...details,
     // Shrinking is the control: a plan that fails without a fault must not be blamed on one.
     ...(trigger === 'fault' && details.trigger !== 'fault' && { title: kind.failureTitle }),
@@ -108,5 +118,4 @@ async function searchOn(
     signature: isOwnKind ? name : `${name}:${kind.kind}`,
     trigger,
   });
-  return failure(finding);
 }

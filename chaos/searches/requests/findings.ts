@@ -1,7 +1,7 @@
 /**
  * Names a defect that `requests` has found. The finding's signature is the kind of defect plus the
- * request features that trigger it. If basic requests trigger it, the signature is only the kind,
- * so that it is merged with the same finding from a workload.
+ * request features that trigger it, and its symptom. If basic requests trigger it, the signature is
+ * only the kind, so that it is merged with the same finding from a workload.
  */
 import {
   findingKinds,
@@ -20,8 +20,8 @@ import { featuresOf } from '../../plans/format/requestFeatures';
 import { isUsual, traitsOf, type Traits } from '../../plans/format/requestTraits';
 import { phraseOf, selfExplaining, type Symptom } from '../../plans/format/symptoms';
 import { describePlanned } from '../../plans/format/traits';
-import type { Defect } from '../../plans/search/defects';
 import { triggerOf } from '../../plans/search/results';
+import type { Counterexample, Defect } from '../../plans/triage/defects';
 
 /** Reads that every plan makes to inspect the store, so they do not characterize a defect. */
 const inspections: ReadonlySet<string> = new Set(['leaseTimeToLive', 'range with revision']);
@@ -42,7 +42,7 @@ const responseKinds: readonly FindingKind[] = [
 ];
 
 /** Returns the steps up to the failing request, which may be one of the final reads. */
-function sentIn({ plan, failure: { step } }: Defect): Sequence {
+function sentIn({ plan, failure: { step } }: Counterexample): Sequence {
   const steps = plan.steps.filter(({ f }) => f !== 'recover');
   return step === undefined || plan.steps.includes(step) ? steps : [...steps, step];
 }
@@ -59,7 +59,7 @@ function rejectionOf(sent: Sequence): readonly string[] {
 }
 
 /** Whether the only unusual part of a failing plan is a final read with no upper bound. */
-export function isOpenRangeFailure(defect: Defect): boolean {
+export function isOpenRangeFailure(defect: Counterexample): boolean {
   const sent = sentIn(defect);
   const isOpen = traitsOf(sent).at(-1)?.has('range to the end') === true;
   return (
@@ -156,9 +156,15 @@ export function requestsFinding(defect: Defect, controls: Controls = {}): Findin
   const names = needs.map((feature) => feature.replaceAll(/\W+/g, '-'));
   // All API findings get the same prefix: one mishandled option can show as any kind of them.
   const prefix = kind.category === 'api' ? kinds.wrongResponse.kind : kind.kind;
+  const ofNeeds = needs.length === 0 ? kind.kind : `${prefix}:${names.join('+')}`;
+  const { symptom } = defect.failure;
+  const phrase = phraseOf(symptom);
+  // One option can be mishandled in several ways, which only the symptom tells apart.
+  const isNamed = needs.length === 0 || symptom in namesOfSymptoms || needs.includes(phrase);
   return findingOf(kind, {
     ...details,
-    signature: needs.length === 0 ? kind.kind : `${prefix}:${names.join('+')}`,
+    signature: isNamed ? ofNeeds : `${ofNeeds}:${phrase.replaceAll(/\W+/g, '-')}`,
+    ...(!isNamed && { formerSignature: ofNeeds }),
     title: needs.length === 0 ? kind.failureTitle : `${kind.failureTitle} (${needs.join(', ')})`,
     observed: `${details.step ? `${details.step.text}: ` : ''}${actual}; expected: ${expected}`,
   });

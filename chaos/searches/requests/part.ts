@@ -5,8 +5,9 @@ import { confineToOwnKeys, forLiveCluster, type Sequence } from '../../plans/dra
 import type { Plan } from '../../plans/format/plan';
 import type { CaseResult } from '../../plans/run/caseResult';
 import type { Failure } from '../../plans/run/failure';
-import { avoiding, type Defect } from '../../plans/search/defects';
+import { avoiding } from '../../plans/search/avoidance';
 import type { Choice } from '../../plans/search/search';
+import type { Result } from '../../plans/triage/investigation';
 import type { Random } from '../../random';
 import { isOpenRangeFailure } from './findings';
 import { planOf } from './plans';
@@ -100,7 +101,7 @@ export class Part {
     return this.options.skipReason !== undefined || isHopeless || (this.isComplete && !hasTime);
   }
 
-  choose(known: readonly Defect[]): Choice {
+  choose(known: readonly Result[]): Choice {
     const { drawn, random, members, seconds } = this.options;
     const leads = (this.options.leads?.() ?? []).filter((steps) => !this.leads.has(steps));
     for (const steps of leads) this.leads.add(steps);
@@ -119,7 +120,7 @@ export class Part {
     return { plan, onResult };
   }
 
-  private chooseFixed({ plan: whole, runs, lastRun }: Queued, known: readonly Defect[]): Choice {
+  private chooseFixed({ plan: whole, runs, lastRun }: Queued, known: readonly Result[]): Choice {
     let plan = this.adapted(whole, known);
     // If no known defect explains where the last run ended, that step is left out.
     if (lastRun?.length === plan.steps.length && lastRun.stepCount > 0)
@@ -139,7 +140,7 @@ export class Part {
     return { plan, onResult };
   }
 
-  private adapted(plan: Plan, known: readonly Defect[]): Plan {
+  private adapted(plan: Plan, known: readonly Result[]): Plan {
     // Most reads have no upper bound. If a store gets those wrong, they get one and stay.
     const needsBounds = known.some(isOpenRangeFailure);
     const steps = plan.steps.map((step) => {

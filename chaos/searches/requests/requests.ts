@@ -10,9 +10,10 @@ import { join } from 'node:path';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
 import type { Scope } from '../../plans/draw/drawPlan';
+import { fittedOrReason } from '../../plans/format/fit';
 import { kinds } from '../../plans/format/kinds';
 import type { Ground } from '../../plans/run/ground';
-import { openGround } from '../../plans/search/openGround';
+import { earlierOn, openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
 import { Random } from '../../random';
@@ -24,6 +25,7 @@ import type { Amount } from '../../verify/amounts';
 import { isAccepted } from '../../plans/search/controls';
 import { edgeCaseCalls } from './edgeCases';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
+import { requestsFinding } from './findings';
 import { Part } from './part';
 import { savedSequences } from './plans';
 import { anySequences, sequences, type Sequence } from '../../plans/draw/sequences';
@@ -31,7 +33,6 @@ import {
   hangsWithoutFaults,
   inconclusiveResults,
   reportedAs,
-  reportedDefects,
   requestsResults,
   type Found,
 } from './results';
@@ -202,6 +203,9 @@ async function searchRequests(
     sum(all.map(({ size, doneShare: share }) => size * share)) / sum(all.map(({ size }) => size));
   const search: Search = new Search({
     ground: runnerOf(ground, scope.isLive, options.patienceMs),
+    earlier: earlierOn(stage, options.earlier),
+    fit: (plan) => (plan.cluster.ledger ? 'it needs a ledger' : fittedOrReason(plan, scope)),
+    findingOf: requestsFinding,
     choose: (number, known) => {
       const part = free() ?? all.findLast(({ options: own }) => !own.skipReason)!;
       found.partOfCase.set(number, part);
@@ -210,9 +214,9 @@ async function searchRequests(
     cases: () =>
       current() !== undefined &&
       !hangsWithoutFaults(search) &&
-      search.unrepeatedCount < UNREPEATED_MAX &&
+      search.unrepeated.size < UNREPEATED_MAX &&
       // The differences that the table has found must not use up the list.
-      reportedDefects(search, found).length < findingsMax + (leads?.().length ?? 0),
+      search.triage.register.defects.length < findingsMax + (leads?.().length ?? 0),
     ...(turn && !scope.isLive && { hasRoom }),
     turn,
     sizes: [...scope.features.keys()],

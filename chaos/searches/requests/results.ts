@@ -12,16 +12,15 @@ import {
   type CheckResult,
   type Evidence,
 } from '../../../reports';
-import { groupBy, sum } from '../../../src/basics/lists';
+import { sum } from '../../../src/basics/lists';
 import { kinds } from '../../plans/format/kinds';
 import { hasFault, isFault, isRequest } from '../../plans/format/plan';
 import { isUsual } from '../../plans/format/requestTraits';
 import { traitsOfStep } from '../../plans/format/traits';
 import type { Failure } from '../../plans/run/failure';
-import { withControls } from '../../plans/search/controls';
-import { describeUnconfirmed, type Defect } from '../../plans/search/defects';
-import { numbered, storyOf, withPlan } from '../../plans/search/results';
+import { numbered, openWork, reportedFinding, storyOf } from '../../plans/search/results';
 import type { Search } from '../../plans/search/search';
+import type { Defect } from '../../plans/triage/defects';
 import { agreementCheck, durabilityCheck, noCrashCheck, responsesCheck } from './checks';
 import { requestsFinding } from './findings';
 import { RANDOM_SEQUENCES, type Part } from './part';
@@ -32,18 +31,10 @@ export interface Found {
   readonly isLive: boolean;
 }
 
-/** This defect explains every wrong response that follows a compaction. */
-const IGNORED = findingKinds.compactionIgnored.kind;
-
 interface Reported {
   readonly check: Check;
   readonly defect: Defect;
   readonly finding: Finding;
-}
-
-/** Whether a failure counts as a defect: any crash does, and anything else must recur. */
-function isProven({ replays, failure }: Defect): boolean {
-  return replays.failures > 0 || replays.runs === 0 || failure.crash !== undefined;
 }
 
 export function hangsWithoutFaults({ defects }: Search): boolean {
@@ -58,7 +49,7 @@ export function hangsWithoutFaults({ defects }: Search): boolean {
 
 /** Chooses the check to report a failure under, from the requests needed to reproduce it. */
 function checkFor({ failure, plan, caseNumber }: Defect, { partOfCase }: Found): Check {
-  const { check } = partOfCase.get(caseNumber)!.options;
+  const check = partOfCase.get(caseNumber)?.options.check ?? responsesCheck;
   if (failure.crash !== undefined) return noCrashCheck;
   if (check === agreementCheck) return failure.reply === undefined ? check : responsesCheck;
   const isLasting = plan.steps.some((step) => step.f === 'compact' || isFault(step));
@@ -66,30 +57,9 @@ function checkFor({ failure, plan, caseNumber }: Defect, { partOfCase }: Found):
 }
 
 export function reportedAs(defect: Defect, search: Search, found: Found): Reported {
-  const controls = search.controls.get(defect);
-  const finding = withControls(withPlan(requestsFinding(defect, controls), defect), controls);
+  const own = requestsFinding(defect, search.controls.get(defect.planFile));
+  const finding = reportedFinding(own, defect, search);
   return { check: checkFor(defect, found), defect, finding };
-}
-
-export function reportedDefects(search: Search, found: Found): readonly Reported[] {
-  const all = search.defects
-    .map((defect) => reportedAs(defect, search, found))
-    .sort((a, b) => Number(isProven(b.defect)) - Number(isProven(a.defect)));
-  const signatures = new Set(
-    all.filter(({ defect }) => isProven(defect)).map(({ finding }) => finding.signature),
-  );
-  // A defect found with basic requests recurs with request options; report only the basic case.
-  const isSpecialCase = ({ finding: { kind, signature, crash }, defect }: Reported): boolean =>
-    (signature !== kind && signatures.has(kind)) ||
-    (signatures.has(IGNORED) &&
-      kind !== IGNORED &&
-      !crash &&
-      defect.plan.steps.some(({ f }) => f === 'compact'));
-  const distinct = groupBy(
-    all.filter((one) => !isSpecialCase(one)),
-    ({ finding }) => finding.signature,
-  );
-  return [...distinct.values()].map(([first]) => first!);
 }
 
 /** `stopReason` says why the search was stopped, if it was. */
@@ -99,13 +69,16 @@ export function requestsResults(
   stopReason?: string,
 ): readonly CheckResult[] {
   const { parts, isLive } = found;
-  const reported = reportedDefects(search, found);
+  const reported = search.defects.map((defect) => reportedAs(defect, search, found));
   const failuresOf = (check: Check, evidence: Evidence): readonly CheckResult[] =>
     reported.filter((one) => one.check === check).map((one, i) => failureOf(one, i + 1, evidence));
-  const results = parts.flatMap((part) => {
+  const ofParts = parts.flatMap((part) => {
     const failures = failuresOf(part.options.check, evidenceOf(part));
     return failures.length > 0 ? failures : [summaryOf(part, search, reported, stopReason)];
   });
+  const isUnfinished = parts.some(({ isOver }) => !isOver);
+  const doubt = reported.length > 0 && isUnfinished ? stopReason : undefined;
+  const results = [...ofParts, ...openWork('requests-completed', search, doubt)];
   if (isLive) return results;
   const operations = sum(parts.map(({ answered }) => answered));
   const evidence = {
@@ -114,11 +87,10 @@ export function requestsResults(
   };
   const crashes = failuresOf(noCrashCheck, evidence);
   if (crashes.length > 0) return [...results, ...crashes];
-  const isUnfinished = parts.some(({ isOver }) => !isOver);
-  const doubt = operations === 0 ? 'no request got a response' : isUnfinished && stopReason;
+  const gap = operations === 0 ? 'no request got a response' : isUnfinished && stopReason;
   return [
     ...results,
-    doubt ? inconclusive(noCrashCheck, evidence, doubt) : passed(noCrashCheck, evidence),
+    gap ? inconclusive(noCrashCheck, evidence, gap) : passed(noCrashCheck, evidence),
   ];
 }
 
@@ -135,9 +107,7 @@ function failureOf(
     ...withSteps(storyOf(defect).slice(1)),
     script: defect.script,
   };
-  if (isProven(defect)) return failed(named, evidence, finding, counterexample);
-  const reason = `observed once, but not reproduced in an empty store: ${finding.observed}`;
-  return { ...inconclusive(named, evidence, reason), counterexample };
+  return failed(named, evidence, finding, counterexample);
 }
 
 function evidenceOf({ answered, counts: all, options: { check } }: Part): Evidence {
@@ -164,12 +134,10 @@ function summaryOf(
   if (skipReason !== undefined) return skipped(check, skipReason);
   if (part.counts.sequences === 0 && hangsWithoutFaults(search))
     return skipped(check, 'the store hangs even without a fault');
-  const [unconfirmed] = search.register.unconfirmed;
   const doubt =
     (!part.isOver && stopReason) ||
     silenceIn(part) ||
-    (unconfirmed && describeUnconfirmed(unconfirmed)) ||
-    (!part.isOver && search.unrepeatedCount > 0 && search.doubts.at(-1)!.reason);
+    (!part.isOver && search.unrepeated.size > 0 && search.doubts.at(-1)!.reason);
   if (doubt) return inconclusive(check, evidence, doubt);
   // Fixed sequences that were left out must prevent a pass, even if no random one is needed.
   const pass = passed(
@@ -181,9 +149,7 @@ function summaryOf(
   // Known defects end plans early, take steps from them, or end the whole search.
   const cause =
     reported.find(({ defect }) => defect.failure.symptom === part.lastFailure?.symptom) ??
-    reported.find(
-      ({ defect }) => isProven(defect) && (!part.isOver || defect.plan.steps.some(hasFault)),
-    );
+    reported.find(({ defect }) => !part.isOver || defect.plan.steps.some(hasFault));
   if (cause === undefined) {
     const { firstUnsupported } = part;
     return inconclusive(

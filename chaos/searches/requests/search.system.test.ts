@@ -28,7 +28,9 @@ const search = (faults: SoloDefects, options: Partial<RequestsOptions> = {}) =>
 const verdicts = (results: readonly CheckResult[]) =>
   results.map(({ id, verdict }) => `${id} ${verdict}`);
 const signatures = (results: readonly CheckResult[]) =>
-  results.flatMap(({ finding }) => finding?.signature ?? []).sort();
+  results
+    .flatMap(({ finding }) => (finding?.crash ? finding.formerSignature : finding?.signature) ?? [])
+    .sort();
 
 describe('the random request test', () => {
   it.concurrent('passes on a correct store, whose drawn sequences share one cluster', async () => {

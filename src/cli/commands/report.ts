@@ -91,6 +91,7 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
   const documents = writeNights(folder, {
     out: options.out ?? folder,
     mark: (run) => markKnown(run, known),
+    isOnlyNew: options.onlyNew,
   });
   if (documents === undefined) return false;
   print(documents.paths, options, () =>

@@ -70,7 +70,7 @@ describe('verify', () => {
   it.concurrent('reports a survived panic once, whichever parts meet it', async () => {
     const words = '--only api,requests --request-seconds 1 --seed 1 --out panics'.split(' ');
     const { causes, properties } = await crucible<Result>('verify', 'panics', words);
-    expect(causes).toMatchObject([{ signature: 'crash:store.rs:42' }]);
+    expect(causes).toMatchObject([{ finding: { formerSignature: 'crash:store.rs:42' } }]);
     expect(causes[0]!.places.toSorted()).toEqual(['api', 'requests']);
     expect(properties.find(({ id }) => id === 'requests-alive')!.verdict).toBe('fail');
   });

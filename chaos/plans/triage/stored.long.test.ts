@@ -5,17 +5,13 @@ import { join } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
 import { plansOfRun } from '../../../reports/storedPlans';
-import { op } from '../../../src/history';
 import { Random } from '../../random';
 import { plansOf, type Scope } from '../draw/drawPlan';
 import { offeredFlags } from '../format/flags';
 import type { Step } from '../format/plan';
-import { planText } from '../format/planFile';
-import type { Counterexample } from './defects';
-import { Memory } from './memory';
-import { resultsOf } from './results';
-import { drawing, Search } from './search';
-import { after, stubGround, type StubDefect } from './testing';
+import { findingOfDefect, resultsOf } from '../search/results';
+import { drawing, Search } from '../search/search';
+import { after, stubGround, type StubDefect } from '../search/testing';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-memory-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -40,10 +36,11 @@ async function night(
     stop.signal.throwIfAborted();
   });
   const stored = plansOfRun({ properties: earlier });
-  const memory = new Memory({ stored, crashes: [], ground, scope, directory, signal: stop.signal });
   const options = {
     ground,
-    memory,
+    earlier: { plans: stored },
+    replaysStored: true,
+    findingOf: findingOfDefect,
     choose: drawing(plansOf(scope), new Random(seed)),
     sizes: [1],
     cases: 150,
@@ -59,7 +56,7 @@ async function night(
     results,
     fresh,
     attempts: search.totals.attempts,
-    outcomes: memory.replays.map(({ outcome }) => outcome),
+    outcomes: search.replayed.map(({ replay }) => replay.outcome),
   };
 }
 
@@ -82,7 +79,10 @@ it.each(['2', '3', '4'])(
     const first = await night('1', compactAfterKill);
     expect(first.attempts).toBeGreaterThan(5);
     const second = await night(seed, compactAfterKill, first.results);
-    expect(second).toMatchObject({ fresh: [], attempts: 0, outcomes: ['present'] });
+    expect(second).toMatchObject({ fresh: [], outcomes: ['present'] });
+    // Each failure takes one run without the kill, one without the compaction, and one reordered.
+    const [{ count = 0 } = {}] = second.results[0]!.finding!.absorbed ?? [];
+    expect(second.attempts).toBeLessThanOrEqual(3 * count);
   },
 );
 
@@ -110,7 +110,7 @@ it('a stored defect does not cover another one with the same symptom and feature
   );
   expect([first.fresh, second.fresh]).toEqual([
     ['explore:rule-wrong:users'],
-    ['explore:rule-wrong:users:deleteRole'],
+    [expect.stringMatching(/^explore:rule-wrong:users:\w{8}$/)],
   ]);
 });
 
@@ -140,7 +140,7 @@ it('a stored defect does not cover the same failure after fewer steps of its kin
   const { results } = await night('1', afterKills(2));
   expect((await night('2', afterKills(2), results)).fresh).toEqual([]);
   expect((await night('2', afterKills(1), results)).fresh).toEqual([
-    'explore:rule-wrong:restart:other-1',
+    expect.stringMatching(/^explore:rule-wrong:restart:\w{8}$/),
   ]);
 });
 
@@ -155,7 +155,7 @@ it('a defect whose shrinking was cut short is shrunk by the next run, and is not
   });
   expect(await night('3', always, [...second.results, ...first.results])).toMatchObject({
     fresh: [],
-    attempts: 0,
+    results: [{ finding: { counts: { steps: 1 } } }],
   });
 });
 
@@ -168,36 +168,4 @@ it('a stored defect is not new when its operation is sent in a transaction', asy
   const { results } = await night('1', alone);
   expect((await night('2', either(alone, inside), results)).fresh).toEqual([]);
   expect((await night('2', inside, results)).fresh).toEqual(['explore:rule-wrong-txn']);
-});
-
-it.each([
-  [['kill', 'stop'], true],
-  [['stop', 'kill'], false],
-])('after the steps %j, a stored defect explains another symptom: %s', async (faults, expected) => {
-  const damage = after('kill', 'stop');
-  const plan = { cluster: { members: 1 }, steps: [{ f: 'kill' }, { f: 'stop' }] } as const;
-  const shows = {
-    signature: 'a',
-    title: '',
-    symptom: 'rule:stop after kill' as const,
-    runs: 3,
-    failures: 3,
-  };
-  const stored = [
-    { names: [], text: planText(plan, { ...shows, phase: 'checks', isMinimal: true }) },
-  ];
-  const { signal } = new AbortController();
-  const withStops = { ...scope, features: new Map([[1, ['kill', 'stop'] as const]]) };
-  const memory = new Memory({
-    stored,
-    crashes: [],
-    ground: stubGround(damage),
-    scope: withStops,
-    directory,
-    signal,
-  });
-  const steps = [...faults.map((f) => ({ f }) as Step), op.range('a')];
-  const failure = { symptom: 'rule:wrong read', step: steps.at(-1) };
-  const found = { plan: { ...plan, steps }, failure } as unknown as Counterexample;
-  expect(await memory.explains(found)).toBe(expected);
 });

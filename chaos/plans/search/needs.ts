@@ -1,0 +1,43 @@
+/** The features and options that name a defect of `explore`. Signatures hold them. */
+import type { FeatureName } from '../draw/features';
+import { requestOf } from '../format/plan';
+import { featuresOf } from '../format/requestFeatures';
+import { isEtcdRequest } from '../format/requestShapes';
+import { isSelfExplaining } from '../format/symptoms';
+import { traitsOfStep } from '../format/traits';
+import type { Failure } from '../run/failure';
+import type { Counterexample } from '../triage/defects';
+
+/** These features only change timing or appear in most plans, so they tell no defects apart. */
+const incidental: readonly FeatureName[] = [
+  'concurrency',
+  'contention',
+  'repetition',
+  'data',
+  'inspection',
+  'flags',
+  'load',
+  'transactions',
+];
+
+/** Returns the features that a defect needs. A stop and a kill are both a restart. */
+function ingredientsOf(used: ReadonlySet<FeatureName>): readonly string[] {
+  const needed = [...used].filter((name) => !incidental.includes(name));
+  const names = needed.map((name) => (name === 'kill' || name === 'stop' ? 'restart' : name));
+  const isImplied = (name: string): boolean =>
+    (name === 'users' && used.has('auth')) || (name === 'restart' && used.has('snapshot'));
+  return [...new Set(names)].filter((name) => !isImplied(name)).sort();
+}
+
+/** Returns the options of the failing request, if they tell its defect from others. */
+function optionsOf({ step, dependsOnRequest }: Failure): readonly string[] {
+  if (step === undefined || dependsOnRequest !== true) return [];
+  if (step.f === 'watch') return traitsOfStep(step).filter((trait) => trait.startsWith('watch '));
+  const isKeyRequest = isEtcdRequest(step) && ['range', 'put', 'delete', 'txn'].includes(step.f);
+  const options = isKeyRequest ? featuresOf([requestOf({ ...step, padding: 0 })])[0]! : [];
+  return options.filter((option) => option !== 'txn' && option !== 'nested txn');
+}
+
+export function needsOf({ failure, used }: Counterexample): readonly string[] {
+  return isSelfExplaining(failure.symptom) ? [] : [...ingredientsOf(used), ...optionsOf(failure)];
+}

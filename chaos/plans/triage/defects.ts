@@ -1,0 +1,74 @@
+/**
+ * The names of a failure on its way to the report. A run of a plan ends in a `Failure`. With that
+ * plan, it is a `Counterexample`. Once the triage has confirmed it, it is a `Defect`.
+ */
+import type { Finding } from '../../../models';
+import type { Tally } from '../../../reports/changes';
+import type { Script } from '../../../reports/runReport';
+import type { Unsynced } from '../../../src/disk/crashState';
+import { panicFields } from '../../checks/crash';
+import type { FeatureName } from '../draw/features';
+import type { Plan } from '../format/plan';
+import type { Shown } from '../format/planFile';
+import type { Phase } from '../run/caseResult';
+import type { Failure } from '../run/failure';
+
+export interface Counterexample {
+  /** The plan up to the failure. */
+  readonly plan: Plan;
+  readonly failure: Failure;
+  readonly used: ReadonlySet<FeatureName>;
+  readonly script?: Script;
+  readonly lines: readonly string[];
+  readonly phase: Phase;
+  readonly unsynced?: Unsynced | undefined;
+  /** Whether an earlier step had the same symptom, which a run of the plan would show first. */
+  readonly isShadowed?: boolean;
+}
+
+export interface Defect extends Counterexample {
+  /** How often the plan was run again, and how many of those runs failed in the same way. */
+  readonly replays: Tally;
+  /** The conditions without which the plan passes. Missing until they have been measured. */
+  readonly trigger?: readonly string[] | undefined;
+  /** Whether the plan always fails, and its shrinking came to an end. */
+  readonly isMinimal: boolean;
+  /** For an unfinished plan: hashes of the smaller ones that passed, which need no further run. */
+  readonly tried?: readonly string[] | undefined;
+  /** The number of the case that showed it first, from 1; 0 if a stored plan did. */
+  readonly caseNumber: number;
+  readonly seconds: number;
+  /** Where the plan is stored. */
+  readonly planFile: string;
+  /** What the triage has changed in the names of its finding. */
+  readonly names?: Partial<
+    Pick<Finding, 'signature' | 'formerSignature' | 'aliases' | 'differsFrom'>
+  >;
+  /** Set if the run knew the defect from the start, by a stored plan or only by its name. */
+  readonly knownBy?: 'plan' | 'name';
+  /** The file of its stored plan, unless this run has taken that further. */
+  readonly storedText?: string | undefined;
+}
+
+/** What a plan file says about its defect, apart from its name. */
+export type Signs = Omit<Shown, 'signature' | 'title'>;
+
+export function signsOf(defect: Omit<Defect, 'caseNumber' | 'seconds' | 'planFile'>): Signs {
+  const { failure, replays, phase, isMinimal, trigger, tried } = defect;
+  const { symptom, crash, kind } = failure;
+  return {
+    ...replays,
+    symptom,
+    category: kind.category,
+    phase,
+    isMinimal,
+    ...(crash && { crash: panicFields(crash) }),
+    ...(trigger && { trigger }),
+    ...(tried?.length && { tried }),
+  };
+}
+
+/** Returns a counterexample whose shrinking has not come to an end. */
+export function unfinished<Found extends Counterexample>(found: Found): Found {
+  return { ...found, plan: { ...found.plan, isUnfinished: true } };
+}

@@ -1,0 +1,225 @@
+/** The defects of one search, with the failures that each has absorbed, and their names. */
+import { crc32 } from 'node:zlib';
+
+import type { Finding } from '../../../models';
+import { crashFinding } from '../../checks/crash';
+import type { Plan } from '../format/plan';
+import { planText, writePlan } from '../format/planFile';
+import type { Failure } from '../run/failure';
+import { nameOfRequest } from '../run/responses';
+import { conditionsOf, meetsAll } from './conditions';
+import { signsOf, type Counterexample, type Defect } from './defects';
+import type { Result } from './investigation';
+import { noRuns } from './rates';
+import { isSought } from './replay';
+import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
+import type { StoredDefect } from './stored';
+
+export interface RegisterOptions {
+  /** Names a defect as its search does. */
+  readonly findingOf: (defect: Defect) => Finding;
+  readonly onDefect?: (defect: Defect) => void;
+}
+
+/** Where a failure comes from, and where its files go. */
+export interface Source {
+  readonly caseNumber: number;
+  /** The path of its plan and logs, without an extension. */
+  readonly place: string;
+  /** The plan that the user gave, and its file. It is shrunk only if it is unfinished. */
+  readonly given?: { readonly plan: Plan; readonly file: string } | undefined;
+}
+
+/** A plan this short says what its failure needs, although it has not been shrunk. */
+const SHORT_STEPS_MAX = 8;
+/** In spare time, a failure that looks like a defect of this run is shrunk at these sightings. */
+const recheckedSightings = [2, 6, 18, 54, 162];
+
+export class Register {
+  /** The defects that no stored plan shows. */
+  readonly defects: Defect[] = [];
+  /** Why each pending failure has no verdict. Any of them prevents a pass. */
+  readonly pending: string[] = [];
+  /** For each defect, the titles of the failures that it stands for, once for each failure. */
+  private readonly sightings = new Map<Defect | StoredDefect, readonly string[]>();
+  private readonly startMs = performance.now();
+
+  constructor(
+    private readonly stored: readonly StoredDefect[],
+    private readonly options: RegisterOptions,
+  ) {}
+
+  /** The new defects, and then the stored ones that this build has. */
+  get all(): readonly Defect[] {
+    const present = this.stored.filter(({ hasWorsened }) => !hasWorsened);
+    return [...this.defects, ...present.flatMap(({ defect }) => defect ?? [])];
+  }
+
+  sightingsOf(defect: Defect): readonly string[] {
+    return this.sightings.get(this.stored.find((one) => one.defect === defect) ?? defect) ?? [];
+  }
+
+  hasSymptomOf(failure: Failure): boolean {
+    return (
+      this.defects.some((one) => one.failure.symptom === failure.symptom) ||
+      this.stored.some((one) => one.hasSymptomOf(failure))
+    );
+  }
+
+  /** Counts a failure if it looks like a defect of this run, and returns whether it did. */
+  countsAgain(found: Counterexample, hasTime = false): boolean {
+    const defect = this.defects.find((one) => resembles(one, found));
+    if (defect === undefined) return false;
+    // One symptom may have a second cause, and a rare race may recur this time.
+    const isSettled =
+      isFinished(defect) && isIdentical(signsOf(defect), found.failure, defect.failure);
+    const isDue = recheckedSightings.includes(this.sightingsOf(defect).length);
+    if (hasTime && isDue && !isSettled && defect.knownBy === undefined) return false;
+    this.count(defect, [titleOf(found.failure)]);
+    return true;
+  }
+
+  /** Whether this run has the defect already, with a plan that is at least as good. */
+  has(result: Result): boolean {
+    return this.causeOf(result) !== undefined;
+  }
+
+  add(result: Result, source: Source): void {
+    const cause = this.causeOf(result);
+    if (cause !== undefined) return this.count(cause, [titleOf(result.failure)]);
+    const special = this.defects.filter((one) => explains(result, one));
+    for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
+    const unnamed = this.defectOf(result, source);
+    const defect = { ...unnamed, names: this.ownNamesOf(unnamed) };
+    this.defects.push(defect);
+    this.count(defect, [
+      titleOf(defect.failure),
+      ...special.flatMap((one) => this.sightingsOf(one)),
+    ]);
+    if (defect.knownBy === undefined) this.options.onDefect?.(defect);
+  }
+
+  /** Returns why the failure is pending. */
+  addPending(found: Counterexample, work: string, source: Source): string {
+    const { failure } = found;
+    const reason =
+      `a failure could not be ${work}, because its runs did not finish: ${failure.actual}; ` +
+      `expected: ${failure.expected}. Run it again with --plan ${savedPlan(found, source)}`;
+    this.pending.push(reason);
+    return reason;
+  }
+
+  /** Counts a failure that repeats a stored defect. It stands for that until its plan fails. */
+  absorb(stored: StoredDefect, found: Counterexample, source: Source): void {
+    this.count(stored, [titleOf(found.failure)]);
+    const result = { ...found, replays: noRuns, isMinimal: false };
+    const defect = stored.defect ?? this.asStored(stored, result, source);
+    stored.defect = { ...defect, caseNumber: defect.caseNumber || source.caseNumber };
+  }
+
+  /** Records the failure of a stored plan on this build. */
+  setFailure(stored: StoredDefect, found: Counterexample, source: Source): void {
+    const { runs, failures, isMinimal = false } = stored.shows;
+    const { plan, trigger } = stored;
+    const result = { ...found, plan, trigger, isMinimal, replays: { runs, failures } };
+    if (stored.defect?.plan !== plan) stored.defect = this.asStored(stored, result, source);
+  }
+
+  /** Replaces a stored plan with one whose shrinking or measuring has come further. */
+  update(stored: StoredDefect, result: Result, source: Source): void {
+    const defect = { ...this.asStored(stored, result, source), storedText: undefined };
+    const { signature, title, situation } = stored.shows;
+    stored.defect = defect;
+    stored.plan = defect.plan;
+    stored.shows = { signature, title, ...(situation && { situation }), ...signsOf(defect) };
+  }
+
+  findingOf(result: Result): Finding {
+    return this.options.findingOf({ ...result, caseNumber: 0, seconds: 0, planFile: '' });
+  }
+
+  private count(defect: Defect | StoredDefect, titles: readonly string[]): void {
+    this.sightings.set(defect, [...(this.sightings.get(defect) ?? []), ...titles]);
+  }
+
+  private causeOf(result: Result): Defect | undefined {
+    return this.defects.find(
+      (one) => explains(one, result) && (isFinished(one) || !isFinished(result)),
+    );
+  }
+
+  private defectOf(result: Result, source: Source): Defect {
+    const seconds = (performance.now() - this.startMs) / 1_000;
+    const planFile = savedPlan(result, source);
+    return { ...result, caseNumber: source.caseNumber, seconds, planFile };
+  }
+
+  private asStored(stored: StoredDefect, result: Result, source: Source): Defect {
+    const { names: aliases, shows, text } = stored;
+    const caseNumber = stored.defect?.caseNumber || source.caseNumber;
+    const defect = this.defectOf(result, { ...source, caseNumber });
+    // A panic gets its present signature, since an earlier release named it by its line.
+    const isPanic = result.failure.crash?.isPanic === true;
+    const names = { aliases, ...(!isPanic && { signature: shows.signature }) };
+    return { ...defect, names, knownBy: 'plan', storedText: text };
+  }
+
+  /** A new defect must not have another one's name, or known.yaml would accept it. */
+  private ownNamesOf(defect: Defect): NonNullable<Defect['names']> {
+    const { signature, formerSignature = '' } = this.options.findingOf(defect);
+    const storedNames = this.stored.flatMap(({ names }) => names);
+    const signatures = this.defects.map(
+      (one) => one.names?.signature ?? this.options.findingOf(one).signature,
+    );
+    const { failure, plan, trigger = conditionsOf(plan) } = defect;
+    const hash = crc32(failure.crash?.line ?? [failure.symptom, ...trigger.toSorted()].join());
+    let own = signature;
+    while (storedNames.includes(own) || signatures.includes(own))
+      own += `:${hash.toString(16).padStart(8, '0')}`;
+    // The upstream issue of a race that never recurred is all that can recognize it.
+    const rivals = this.stored.filter(
+      ({ shows }) => isSought(shows, failure) && (shows.failures > 0 || shows.runs === 0),
+    );
+    return {
+      signature: own,
+      ...(storedNames.includes(formerSignature) && { formerSignature: undefined }),
+      ...(rivals.length > 0 && { differsFrom: rivals.flatMap(({ names }) => names) }),
+    };
+  }
+}
+
+/** Returns the file of a plan, which it writes unless that is the user's own. */
+function savedPlan({ plan }: Counterexample, { given, place }: Source): string {
+  if (given !== undefined && planText(given.plan) === planText(plan)) return given.file;
+  writePlan(`${place}.json`, plan);
+  return `${place}.json`;
+}
+
+function titleOf({ crash, kind, sent }: Failure): string {
+  if (crash !== undefined) return crashFinding(crash, 'explore').title;
+  return sent === undefined ? kind.failureTitle : `${kind.failureTitle} (${nameOfRequest(sent)})`;
+}
+
+function isFinished({ plan, replays }: Result): boolean {
+  return !plan.isUnfinished && replays.failures > 0;
+}
+
+/** Whether a failure has the symptom of a defect, and all that the defect is known to need. */
+function resembles(defect: Result, found: Counterexample): boolean {
+  const signs = signsOf(defect);
+  if (isIdentical(signs, found.failure, defect.failure)) return true;
+  if (!isSought(signs, found.failure) || !mayBeFormOf(signs, found.failure)) return false;
+  const { plan, trigger, failure } = defect;
+  if (failure.crash?.line !== found.failure.crash?.line) return false;
+  const isTelling =
+    isFinished(defect) || (plan.isUnfinished && plan.steps.length <= SHORT_STEPS_MAX);
+  return meetsAll(found, trigger ?? (isTelling && !plan.cluster.ledger ? conditionsOf(plan) : []));
+}
+
+/** For another symptom, shrinking was the experiment. A crash is always a finding of its own. */
+function explains(defect: Result, other: Result): boolean {
+  const { trigger } = defect;
+  if (resembles(defect, other)) return true;
+  if (trigger === undefined || !isFinished(other) || other.failure.crash) return false;
+  return hasTriggerOf(signsOf(defect), trigger, other);
+}

@@ -1,0 +1,119 @@
+/**
+ * The runs that the triage asks for while it examines one failure.
+ *
+ * Invariant: every other failure in such a run is passed on, so that the triage sees it too.
+ */
+import { alone, beside } from '../../quiet';
+import type { Plan } from '../format/plan';
+import { without } from '../format/shapes';
+import { isSelfExplaining } from '../format/symptoms';
+import type { Failure } from '../run/failure';
+import { needsRepeat } from './confirmation';
+import type { Counterexample } from './defects';
+import {
+  observe,
+  replayOnce,
+  type Replayed,
+  type ReplayOptions,
+  type Runner,
+  type Sought,
+} from './replay';
+
+export interface RunsOptions {
+  readonly ground: Runner;
+  /** Whether plans share clusters where they can. Replays never do. Default false. */
+  readonly mayReuse?: boolean;
+  readonly signal: AbortSignal;
+  /** Whether the triage has met this failure's symptom, so that it need not end a run. */
+  readonly isFamiliar: (failure: Failure) => boolean;
+  readonly onOther: (found: Counterexample) => void;
+  readonly onRun: () => void;
+}
+
+/** While a plan is shrunk, a wait fails sooner. The result is replayed with the whole time. */
+const HASTY_PATIENCE_MS = 6_000;
+
+export class Runs {
+  readonly isFamiliar: RunsOptions['isFamiliar'];
+
+  constructor(private readonly options: RunsOptions) {
+    this.isFamiliar = options.isFamiliar;
+  }
+
+  /** Runs a stored plan, and goes past every other failure. */
+  stored(plan: Plan, sought: Sought, options: ReplayOptions): Promise<Replayed> {
+    const { ground, onOther } = this.options;
+    return beside(() => replayOnce(ground, plan, sought, { ...options, onOther }));
+  }
+
+  /** Looks for a failure in this plan, with all checks and the whole time limits. */
+  again(found: Counterexample, plan: Plan, options: ReplayOptions): Promise<Replayed> {
+    return beside(() => this.seek(found, plan, { lastPhase: 'probes', ...options }));
+  }
+
+  hastily(found: Counterexample, plan: Plan): Promise<Replayed> {
+    const { mayReuse = false, onOther } = this.options;
+    return this.again(found, plan, {
+      lastPhase: found.phase,
+      mayReuse,
+      patienceMs: HASTY_PATIENCE_MS,
+      // A short wait that fails is no timeout of the store.
+      onOther: (other) => needsRepeat(other.failure) || onOther(other),
+    });
+  }
+
+  /** The run counts only if an idle cluster of the same kind responds before and after it. */
+  alone(found: Counterexample, options: ReplayOptions): Promise<Replayed> {
+    const { ground, signal } = this.options;
+    const isIdleClusterSilent = async (): Promise<boolean> => {
+      if (found.plan.steps.length === 0) return false;
+      const goesPast = (failure: Failure): boolean => !needsRepeat(failure);
+      const idle = { ...found.plan, steps: [] };
+      const { failure, doubt } = await observe(ground, idle, { goesPast, lastPhase: 'steps' });
+      return doubt !== undefined || (failure !== undefined && needsRepeat(failure));
+    };
+    const busy = { doubt: 'an idle cluster did not respond either' };
+    return alone(async () => {
+      if (await isIdleClusterSilent()) return busy;
+      const result = await this.seek(found, found.plan, { lastPhase: 'probes', ...options });
+      return result.found !== undefined && (await isIdleClusterSilent()) ? busy : result;
+    }, signal);
+  }
+
+  async failuresOf(plan: Plan): Promise<readonly Counterexample[]> {
+    const { ground, onOther, onRun } = this.options;
+    const all: Counterexample[] = [];
+    onRun();
+    await beside(() => observe(ground, plan, { onOther: (found) => all.push(found) }));
+    all.forEach(onOther);
+    return all;
+  }
+
+  /** A run that another failure ends does not have this one, and the triage gets the other. */
+  private async seek(
+    { failure }: Counterexample,
+    plan: Plan,
+    options: ReplayOptions,
+  ): Promise<Replayed> {
+    const { ground, isFamiliar, onOther, onRun } = this.options;
+    const goesPast = (other: Failure): boolean =>
+      isSelfExplaining(other.symptom) || isFamiliar(other);
+    onRun();
+    const sought = { symptom: failure.symptom };
+    const { isBlocked, doubt, ...result } = await replayOnce(
+      ground,
+      without(plan, 'isUnfinished'),
+      sought,
+      {
+        goesPast,
+        onOther,
+        ...options,
+      },
+    );
+    // The same symptom at an earlier step may have another cause.
+    const { found } = result;
+    if (found && !found.failure.crash && found.plan.steps.length < plan.steps.length)
+      (options.onOther ?? onOther)(found);
+    return { ...result, ...(doubt !== undefined && !isBlocked && { doubt }) };
+  }
+}

@@ -1,0 +1,235 @@
+/** Tests each rule of the triage with a good and a bad case, on a stub of the store. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { findingKinds } from '../../../models';
+import { overallVerdict, withKnown, type CheckResult } from '../../../reports';
+import { changeSections } from '../../../reports/changeText';
+import { plansOfRun } from '../../../reports/storedPlans';
+import { op } from '../../../src/history';
+import { requestsFinding } from '../../searches/requests/findings';
+import type { Scope } from '../draw/drawPlan';
+import { kinds } from '../format/kinds';
+import { hasFault, restart, type Plan, type Step } from '../format/plan';
+import { parsePlan } from '../format/planFile';
+import { failureOfCrash, type Failure } from '../run/failure';
+import { findingOfDefect, resultsOf, workCheck, workResult } from '../search/results';
+import { Search, type SearchOptions } from '../search/search';
+import { stubGround } from '../search/testing';
+import type { Defect } from './defects';
+import type { Runner } from './replay';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-triage-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const scope = { features: new Map() } as unknown as Scope;
+const [put, read] = [op.put('a', '1'), op.range('a', { limit: 1 })];
+const compact: Step = { f: 'compact', value: { revision: -1 } };
+const lost = { kind: findingKinds.lost, symptom: 'missing-writes' } as const;
+const wrong = { kind: kinds.wrongResponse, symptom: 'wrong-count:range' } as const;
+
+type Planted = readonly [fires: (step: Step, before: readonly Step[]) => boolean, Partial<Failure>];
+
+const hasLimit = (step: Step) => JSON.stringify(step).includes('limit');
+const afterFault = (step: Step, before: readonly Step[]) => hasLimit(step) && before.some(hasFault);
+const afterCompaction = (step: Step, before: readonly Step[]) =>
+  hasLimit(step) && before.some(({ f }) => f === 'compact');
+
+/** The defect that fires first ends a run. */
+function storeWith(...defects: readonly Planted[]): Runner {
+  return {
+    run: async (plan, options) => {
+      const grounds = defects.map(([fires, failure]) =>
+        stubGround((step, before) => (fires(step, before) ? 'planted' : undefined), failure),
+      );
+      const all = await Promise.all(grounds.map((ground) => ground.run(plan, options)));
+      const failed = all.filter(({ failure }) => failure).sort((a, b) => a.stepCount - b.stepCount);
+      return failed[0] ?? stubGround(() => undefined).run(plan, options);
+    },
+  };
+}
+
+interface Setting extends Partial<SearchOptions> {
+  readonly accepted?: readonly CheckResult[];
+  /** The run is stopped after this many runs of plans. */
+  readonly runsMax?: number;
+  readonly isGiven?: boolean;
+}
+
+/** Runs one case, and accepts the findings of an earlier run as known.yaml would. */
+async function job(store: Runner, steps: readonly Step[], setting: Setting = {}) {
+  const { accepted = [], runsMax = Infinity, isGiven, ...options } = setting;
+  const stop = new AbortController();
+  const plans: Plan[] = [];
+  const run: Runner['run'] = async (plan, runOptions) => {
+    if (plans.push(plan) > runsMax) stop.abort();
+    stop.signal.throwIfAborted();
+    return store.run(plan, runOptions);
+  };
+  const plan = { cluster: { members: 1 }, steps };
+  const search = new Search({
+    findingOf: findingOfDefect,
+    ground: { run },
+    earlier: { plans: plansOfRun({ properties: accepted }) },
+    replaysStored: !isGiven,
+    choose: () => ({ plan }),
+    cases: 1,
+    sizes: [1],
+    directory,
+    signal: stop.signal,
+    ...options,
+  });
+  await (isGiven ? search.replay(plan, 'plan.json') : search.run());
+  const results = resultsOf(search, scope, 0);
+  const known = accepted.flatMap(({ finding }) =>
+    finding ? { finding: finding.signature, reason: 'accepted' } : [],
+  );
+  const target = { name: 'stub', how: '', memberCount: 1 };
+  const all = [...results, workResult(workCheck, search, scope, 0)];
+  const { properties } = withKnown({ properties: all, notes: [], target }, known, '2026-12-31');
+  const replays = search.replayed.map(({ replay }) => replay);
+  return { verdict: overallVerdict(properties), results, replays, plans };
+}
+
+const accept = async (store: Runner, steps: readonly Step[], setting?: Setting) =>
+  (await job(store, steps, setting)).results;
+
+describe('a failure after an accepted loss that needs a fault', () => {
+  const old: Planted = [afterFault, lost];
+  const acceptedLoss = () => accept(storeWith(old), [...restart, read]);
+
+  it.each<[string, readonly Step[]]>([
+    ['with the fault on a request', [{ ...put, fault: { f: 'kill' } }, read]],
+    ['with the read in a transaction', [...restart, op.txn({ success: [read] })]],
+    ['with a streamed read', [...restart, { ...read, f: 'rangeStream' }]],
+    ['among other steps', [put, compact, ...restart, put, read]],
+  ])('is that loss %s', async (_, steps) => {
+    const { verdict, results, replays } = await job(storeWith(old), steps, {
+      accepted: await acceptedLoss(),
+    });
+    expect(verdict).toBe('ok');
+    const [{ items }] = changeSections({ replays, properties: results }) as [never];
+    expect(items).toEqual([{ text: expect.stringContaining('absorbed 1 failure') as string }]);
+  });
+
+  it('is new if it remains without the fault, although its plan has one', async () => {
+    const both = storeWith(old, [afterCompaction, lost]);
+    const steps = [compact, ...restart, read];
+    expect((await job(both, steps, { accepted: await acceptedLoss() })).verdict).toBe('fail');
+  });
+
+  it.each([1, 2, 3, 5, 8, 13])('never passes if it is new, with time for %i runs', async (runs) => {
+    const both = storeWith(old, [afterCompaction, lost]);
+    const setting = { accepted: await acceptedLoss(), runsMax: runs, isGiven: true };
+    expect((await job(both, [compact, read], setting)).verdict).toBe('fail');
+    expect((await job(both, [compact, ...restart, read], setting)).verdict).not.toBe('ok');
+  });
+});
+
+it.each([
+  ['a milder', lost, wrong, 'ok'],
+  ['a worse', wrong, lost, 'fail'],
+])('%s symptom with the accepted trigger gives %#', async (_, first, second, verdict) => {
+  const old: Planted = [afterFault, first];
+  const withPut: Planted = [
+    (step, before) => afterFault(step, before) && before.includes(put),
+    second,
+  ];
+  const accepted = await accept(storeWith(old), [...restart, read]);
+  const run = await job(storeWith(withPut, old), [put, ...restart, read], { accepted });
+  expect(run.verdict).toBe(verdict);
+});
+
+it.each([
+  ['main.read', 'nil', 11, 'ok'],
+  ['main.apply', 'nil', 10, 'fail'],
+  ['main.read', 'no bucket', 10, 'fail'],
+])('after a nil in main.read, a panic in %s with %s at line %i gives %s', async (...given) => {
+  const panic = (name: string, message: string, line: number): Planted => {
+    const place = { function: name, line: `a.go:${line}`, reason: `panic: ${message}` };
+    return [afterFault, failureOfCrash({ process: 'm1', exit: '2', isPanic: true, ...place })];
+  };
+  const [name, message, line, verdict] = given;
+  const accepted = await accept(storeWith(panic('main.read', 'nil', 10)), [...restart, read]);
+  // The case itself is harmless, so only the stored plan can show the panic.
+  const run = await job(storeWith(panic(name, message, line)), [put], { accepted });
+  expect(run.verdict).toBe(verdict);
+});
+
+it('requests and explore both name two wrong fields of one response differently', () => {
+  const defectWith = (symptom: string) =>
+    ({
+      plan: { cluster: { members: 1 }, steps: [put, read] },
+      failure: { ...wrong, symptom, step: read, actual: '', expected: '' },
+      used: new Set(),
+      replays: { runs: 3, failures: 3 },
+    }) as unknown as Defect;
+  const [count, more] = [defectWith('wrong-count:range'), defectWith('wrong-more:range')];
+  for (const findingOf of [requestsFinding, findingOfDefect])
+    expect(findingOf(count).signature).not.toBe(findingOf(more).signature);
+  expect(requestsFinding(more).formerSignature).toBe('wrong-response:range-with-limit');
+});
+
+describe('an unfinished finding', () => {
+  const store = storeWith([afterFault, lost]);
+  const steps = [...Array.from({ length: 12 }, (_, i) => op.put(`k${i}`, '1')), ...restart, read];
+
+  it('excuses its own plan, but no other one with its symptom', async () => {
+    const setting = { accepted: await accept(store, steps, { runsMax: 1 }), isGiven: true };
+    expect((await job(store, steps, setting)).verdict).toBe('ok');
+    expect((await job(storeWith([hasLimit, lost]), [read], setting)).verdict).toBe('fail');
+  });
+
+  it('is shrunk to its end by runs that each have time for only two attempts', async () => {
+    let accepted = await accept(store, steps, { runsMax: 1 });
+    const planOf = () => parsePlan(accepted[0]!.finding!.plan!).plan;
+    for (let night = 0; night < 40 && planOf().isUnfinished; night++)
+      accepted = await accept(store, [], { accepted, runsMax: 4 });
+    expect(planOf()).toEqual({ cluster: { members: 1 }, steps: [{ f: 'kill' }, read] });
+  });
+});
+
+it.each([
+  [10, 'ok'],
+  [1, 'fail'],
+])('an accepted race that now fails in one run of %i gives %s', async (period, verdict) => {
+  const everyNth = (n: number): Runner => {
+    let count = 0;
+    return storeWith([(step) => hasLimit(step) && count++ % n === 0, lost]);
+  };
+  const [result] = await accept(storeWith([hasLimit, lost]), [read]);
+  const plan = result!.finding!.plan!.replace('"runs":3,"failures":3', '"runs":10,"failures":1');
+  const accepted = [{ ...result!, finding: { ...result!.finding!, plan } }];
+  expect((await job(everyNth(period), [put], { accepted })).verdict).toBe(verdict);
+});
+
+describe('a timeout', () => {
+  const timeout = { kind: findingKinds.hang, symptom: 'no-reads', isTimeout: true } as const;
+  const hanging = storeWith([hasLimit, timeout]);
+
+  it('is a finding if it recurs alone, and an idle cluster responds', async () => {
+    expect((await job(hanging, [read])).verdict).toBe('fail');
+  });
+
+  it('is none if it shows only beside our other cases', async () => {
+    let runningCount = 0;
+    const run: Runner['run'] = async (plan, options) => {
+      runningCount += 1;
+      for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+      const isBusy = runningCount-- > 1;
+      return (isBusy ? hanging : storeWith()).run(plan, options);
+    };
+    const setting = { cases: 30, hasRoom: (count: number) => count < 4 };
+    const { results, plans } = await job({ run }, [read], setting);
+    expect(plans.length).toBeGreaterThan(12);
+    expect(results.map(({ verdict }) => verdict)).not.toContain('fail');
+  });
+
+  it('is pending if an idle cluster does not respond either', async () => {
+    const silent = stubGround(() => undefined, {}, 'no start');
+    const run: Runner['run'] = (plan, options) =>
+      (plan.steps.length === 0 ? silent : hanging).run(plan, options);
+    expect((await job({ run }, [read])).verdict).toBe('unknown');
+  });
+});

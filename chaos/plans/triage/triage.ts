@@ -1,0 +1,361 @@
+/**
+ * Decides what becomes of each failure of a search. It is dismissed, repeats a defect, is a new
+ * one, or stays pending. The triage starts no process: it asks its `ground` to run plans.
+ *
+ * Invariant: a failure that it was given is dismissed or absorbed only on evidence. If the run is
+ * stopped first, the failure is new, or pending if a stored defect could explain it.
+ */
+import { join } from 'node:path';
+
+import { rankOf } from '../../../models/check';
+import type { EarlierDefects } from '../../stage/test';
+import { beside } from '../../quiet';
+import type { Plan } from '../format/plan';
+import type { CaseResult } from '../run/caseResult';
+import type { Failure } from '../run/failure';
+import type { ShrinkLimits } from '../shrink/shrinkPlan';
+import { compare, couldExplain, formIn, type Comparison } from './comparison';
+import { conditionsOfStep } from './conditions';
+import { unfinished, type Counterexample } from './defects';
+import { Investigation, type Budget, type Result } from './investigation';
+import { alwaysFails, noRuns } from './rates';
+import { Register, type RegisterOptions, type Source } from './register';
+import { isSought, observe } from './replay';
+import { Runs, type RunsOptions } from './runs';
+import { isAlike, mayBeFormOf, outlineOf } from './sameness';
+import { storedDefectsOf, type StoredDefect } from './stored';
+
+export interface TriageOptions
+  extends ShrinkLimits, RegisterOptions, Pick<RunsOptions, 'ground' | 'mayReuse' | 'signal'> {
+  /** The defects that the run knows from the start. Default none. */
+  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted'> | undefined;
+  /** Where the plans and logs of defects are kept. */
+  readonly directory: string;
+  /** Adapts a stored plan to the target, or says why it cannot run there. Default: as it is. */
+  readonly fit?: (plan: Plan) => Plan | string;
+  /** If set, all other failures are ignored. */
+  readonly isSought?: (failure: Failure) => boolean;
+  /** What the shrinking of one failure may cost. */
+  readonly budgetOf: (failure: Failure) => Budget;
+  /** Whether several runs for one failure may overlap. */
+  readonly isParallel: boolean;
+  /** Whether there is time beyond the search's fixed work. Default: there is none. */
+  readonly hasTime?: (() => boolean) | undefined;
+  readonly onRun: () => void;
+  /** A case whose failure did not recur, or is pending, has no verdict after all. */
+  readonly onDoubt: (reason: string, found: Counterexample, caseNumber: number) => void;
+}
+
+/** The case that a failure comes from. The plan of a situation is about only some failures. */
+type Origin = Omit<Source, 'place'> & { readonly isSituation?: boolean };
+
+export class Triage {
+  readonly stored: readonly StoredDefect[];
+  readonly register: Register;
+  private readonly queue: [Counterexample, Origin][] = [];
+  /** The symptoms of the failures that are being examined. */
+  private readonly examined: string[] = [];
+  /** The symptoms that each case has met on the side, while one of its failures was examined. */
+  private readonly asides = new Set<string>();
+  /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
+  private readonly repeats = new Map<string, StoredDefect>();
+  private placeCount = 0;
+
+  constructor(private readonly options: TriageOptions) {
+    const { earlier, fit = (plan) => plan } = options;
+    this.stored = storedDefectsOf(earlier?.plans ?? [], fit);
+    this.register = new Register(this.stored, options);
+  }
+
+  /** How many different symptoms wait to be examined. */
+  get waitingCount(): number {
+    return new Set(this.queue.map(([{ failure }]) => failure.symptom)).size;
+  }
+
+  /** Runs a case, which goes on after the failures that are no surprise. */
+  runCase(plan: Plan, onFailure: (found: Counterexample) => void): Promise<CaseResult> {
+    const { ground, mayReuse = false } = this.options;
+    return beside(() =>
+      observe(ground, plan, {
+        mayReuse,
+        goesPast: (failure) => this.isFamiliar(failure),
+        onOther: onFailure,
+      }),
+    );
+  }
+
+  add(found: Counterexample, { caseNumber, given }: Origin): void {
+    const origin = { caseNumber, given };
+    if (this.options.isSought?.(found.failure) === false || this.absorbsAtOnce(found, origin))
+      return;
+    const severityOf = ({ failure }: Counterexample): number => rankOf(failure.kind.category);
+    this.queue.push([given ? found : unfinished(found), origin]);
+    this.queue.sort(([a], [b]) => severityOf(a) - severityOf(b));
+  }
+
+  /** Examines the most severe failure, unless it must wait for another one with its symptom. */
+  examineNext(): Promise<void> | undefined {
+    const at = this.queue.findIndex(
+      ([found]) =>
+        !this.examined.includes(found.failure.symptom) ||
+        this.stored.some((stored) => formIn(stored, found)),
+    );
+    return at < 0 ? undefined : this.examine(...this.queue.splice(at, 1)[0]!);
+  }
+
+  /** Decides the waiting failures without any further run. */
+  settleAll(): void {
+    for (const [found, origin] of this.queue.splice(0)) {
+      if (this.absorbsAtOnce(found, origin)) continue;
+      const source = this.placed(origin);
+      this.settle(this.investigationOf(found, source), source);
+    }
+  }
+
+  /** Finds out whether this build has a stored defect, and goes on with its shrinking. */
+  async replay(stored: StoredDefect): Promise<void> {
+    if ((await this.isPresent(stored, false)) && stored.isUnfinished) await this.resume(stored);
+  }
+
+  private isFamiliar(failure: Failure): boolean {
+    return (
+      this.options.isSought?.(failure) === false ||
+      this.examined.includes(failure.symptom) ||
+      this.queue.some(([found]) => found.failure.symptom === failure.symptom) ||
+      this.register.hasSymptomOf(failure)
+    );
+  }
+
+  /** Absorbs a failure that needs no experiment. One in the run's own defects cannot hide. */
+  private absorbsAtOnce(found: Counterexample, origin: Origin): boolean {
+    const { failure } = found;
+    const key = keyOf(found);
+    const isOwnPlan = ({ shows, plan, trigger, hasWorsened }: StoredDefect): boolean =>
+      !hasWorsened &&
+      isSought(shows, failure) &&
+      !(trigger && alwaysFails(shows)) &&
+      outlineOf(plan) === outlineOf(found.plan);
+    const stored =
+      this.repeats.get(key) ??
+      this.stored.find(
+        (one) => isOwnPlan(one) || (one.isIdenticalTo(failure) && (one.defect || !failure.crash)),
+      );
+    if (stored !== undefined) this.absorb(stored, found, origin);
+    return stored !== undefined || this.register.countsAgain(found, this.options.hasTime?.());
+  }
+
+  private absorb(stored: StoredDefect, found: Counterexample, { caseNumber }: Origin): void {
+    this.register.absorb(stored, found, { ...this.sourceOf(stored), caseNumber });
+  }
+
+  private async examine(found: Counterexample, origin: Origin): Promise<void> {
+    if (this.absorbsAtOnce(found, origin)) return;
+    const source = this.placed(origin);
+    const work = this.investigationOf(found, source);
+    this.examined.push(found.failure.symptom);
+    try {
+      await this.decide(work, source, keyOf(found));
+    } catch (error) {
+      this.settle(work, source);
+      throw error;
+    } finally {
+      this.examined.splice(this.examined.indexOf(found.failure.symptom), 1);
+    }
+  }
+
+  private async decide(work: Investigation, source: Source, key: string): Promise<void> {
+    const { register } = this;
+    const { failure, plan } = work.found;
+    const repeat = (stored: StoredDefect): void => {
+      this.repeats.set(key, stored);
+      this.absorb(stored, work.found, source);
+    };
+    for (const stored of this.stored.filter((one) => one.isIdenticalTo(failure))) {
+      await this.isPresent(stored, false);
+      if (stored.isIdenticalTo(failure)) return repeat(stored);
+    }
+    for (const stored of this.unmeasuredFor(failure, source)) await this.resume(stored);
+    let comparison = await this.compare(work, source, false);
+    if (comparison.outcome === 'repeats') return repeat(comparison.stored);
+    if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
+      return register.add({ ...work.result, knownBy: 'name' }, source);
+    await work.confirm();
+    if (work.outcome !== 'confirmed') return this.settle(work, source);
+    const recurs = work.replays.failures > 0;
+    // Nothing but its symptom is known of a defect whose plan has never failed again.
+    const race = this.stored.find(({ shows }) => shows.failures === 0 && isSought(shows, failure));
+    if (!recurs && race !== undefined && race.shows.runs > 0) return repeat(race);
+    work.spend(this.options.budgetOf(failure));
+    const mayShrink = recurs && plan.isUnfinished === true;
+    if (mayShrink) await this.shrink(work);
+    const shrunk = work.found;
+    comparison = await this.compare(work, source, true);
+    if (mayShrink && work.found !== shrunk) await this.shrink(work);
+    if (comparison.outcome === 'open') return this.settle(work, source);
+    // Without a trigger, the finding would be of little use to later runs.
+    work.spend(this.options.budgetOf(failure));
+    if (recurs) await work.replay();
+    if (comparison.outcome !== 'new') {
+      comparison.stored.forms.push({ ...work.result, trigger: comparison.stored.trigger });
+      return repeat(comparison.stored);
+    }
+    if (!register.has(work.result)) await work.measure();
+    register.add(work.result, source);
+  }
+
+  /** A smaller plan must not gain the trigger of a stored defect, or it may show that instead. */
+  private shrink(work: Investigation): Promise<void> {
+    const others = this.stored.filter((stored) => !couldExplain(stored, work.found));
+    return work.shrink((smaller) => others.some((stored) => couldExplain(stored, smaller)));
+  }
+
+  /** Records a failure as far as it is known. */
+  private settle(work: Investigation, source: Source): void {
+    const { found, outcome } = work;
+    const { failure } = found;
+    const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
+    if (outcome === 'dismissed')
+      return doubt(`a failure did not recur: ${failure.actual}; expected: ${failure.expected}`);
+    const rivals = this.stored.filter(
+      (stored) => couldExplain(stored, found) && stored.replay.outcome !== 'fixed',
+    );
+    const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
+    if (cause !== undefined) return this.absorb(cause, found, source);
+    const unmeasured = this.unmeasuredFor(failure, source);
+    if (outcome === 'open') doubt(this.register.addPending(found, 'confirmed', source));
+    else if (rivals.length + unmeasured.length > 0)
+      doubt(this.register.addPending(found, 'compared with the known defects', source));
+    else {
+      // One run of a plan that is not shrunk says too little about what its failure needs.
+      const replays = found.plan.isUnfinished ? noRuns : work.replays;
+      this.register.add({ ...work.result, replays }, source);
+    }
+  }
+
+  private async compare(
+    work: Investigation,
+    source: Source,
+    isFinal: boolean,
+  ): Promise<Comparison> {
+    const comparison = await compare(work.found, {
+      ...this.options,
+      stored: this.stored,
+      runs: this.runsFor(source),
+      isPresent: (stored) => this.isPresent(stored, true),
+      isFinal,
+    });
+    if (comparison.outcome === 'new') work.adopt(comparison.found);
+    return comparison;
+  }
+
+  /** A crash that known.yaml accepts only by its name is not shrunk again. */
+  private isAcceptedCrash(result: Result): boolean {
+    if (!result.failure.crash?.isPanic) return false;
+    const { signature, formerSignature = signature } = this.register.findingOf(result);
+    const isAccepted = (name: string): boolean =>
+      this.options.earlier?.accepted?.includes(name) === true &&
+      !this.stored.some(({ names }) => names.includes(name));
+    return [signature, formerSignature].some(isAccepted);
+  }
+
+  /** Returns the stored defects that this failure could repeat, and whose trigger is not known. */
+  private unmeasuredFor(failure: Failure, { given }: Source): readonly StoredDefect[] {
+    // A run of one plan does no work on others, so an unfinished one excuses only itself.
+    if (given !== undefined) return [];
+    return this.stored.filter((stored) => {
+      const { shows, isUnfinished } = stored;
+      if (shows.trigger || shows.isMinimal || stored.isResumed || stored.unfitReason) return false;
+      return mayBeFormOf(shows, failure) && (isUnfinished || isAlike(shows, failure));
+    });
+  }
+
+  private async isPresent(stored: StoredDefect, isThorough: boolean): Promise<boolean | undefined> {
+    const source = this.sourceOf(stored);
+    const logDirectory = `${source.place}-logs`;
+    const run = () => this.runsFor(source).stored(stored.plan, stored.shows, { logDirectory });
+    const found = await stored.seek(run, isThorough);
+    if (found === undefined) return undefined;
+    if (found === 'gone') return false;
+    if (!stored.hasWorsened) this.register.setFailure(stored, found, source);
+    else this.add(found, source);
+    return !stored.hasWorsened;
+  }
+
+  /** Goes on with the shrinking of a stored plan where it stopped, and measures its trigger. */
+  private resume(stored: StoredDefect): Promise<void> {
+    const source = this.sourceOf(stored);
+    const resume = async (): Promise<void> => {
+      if (!(await this.isPresent(stored, true))) return;
+      const first = stored.defect!;
+      const work = this.investigationOf(first, source, stored.shows.tried);
+      try {
+        if (stored.isUnfinished) await this.compare(work, source, false);
+        await work.confirm();
+        work.spend(this.options.budgetOf(first.failure));
+        if (stored.isUnfinished) await this.shrink(work);
+        // The verdict on other failures depends on the trigger, so its runs have no budget.
+        work.spend({ members: Infinity, ms: Infinity });
+        await work.replay();
+        await work.measure();
+      } finally {
+        if (stored.isUnfinished || work.trigger) this.register.update(stored, work.result, source);
+      }
+      // The longer plan may have had a second defect, which was never accepted.
+      if (work.trigger && !source.isSituation && outlineOf(first.plan) !== outlineOf(stored.plan))
+        this.add(first, source);
+    };
+    stored.resumed ??= resume().then(() => {
+      stored.isResumed = true;
+    });
+    return stored.resumed;
+  }
+
+  private investigationOf(
+    found: Counterexample,
+    source: Source,
+    tried?: readonly string[],
+  ): Investigation {
+    const logDirectory = `${source.place}-logs`;
+    const options = { ...this.options, runs: this.runsFor(source), logDirectory };
+    return new Investigation(found, options, tried);
+  }
+
+  private placed(origin: Origin): Source {
+    return { ...origin, place: join(this.options.directory, `plan-${++this.placeCount}`) };
+  }
+
+  private sourceOf(stored: StoredDefect): Source & Origin {
+    const place = join(this.options.directory, `stored-${this.stored.indexOf(stored) + 1}`);
+    return { caseNumber: 0, place, isSituation: stored.shows.situation !== undefined };
+  }
+
+  private runsFor(source: Origin): Runs {
+    return new Runs({
+      ...this.options,
+      isFamiliar: (failure) => this.isFamiliar(failure),
+      onOther: (found) => this.addAside(found, source),
+    });
+  }
+
+  /** Queues a failure that showed in a run for another one. It may never show again. */
+  private addAside(found: Counterexample, { caseNumber, isSituation }: Origin): void {
+    const { failure } = found;
+    // Without a known defect, the run fails anyway. A situation ignores what it is not about.
+    const mayPass = this.stored.length > 0 || Boolean(this.options.earlier?.accepted?.length);
+    if (failure.crash === undefined && (!mayPass || isSituation)) return;
+    const name = [
+      caseNumber,
+      failure.symptom,
+      failure.step && conditionsOfStep(failure.step),
+    ].join();
+    const isExpected = (stored: StoredDefect): boolean =>
+      stored.defect !== undefined && couldExplain(stored, found);
+    if (this.asides.has(name) || this.stored.some(isExpected)) return;
+    this.asides.add(name);
+    this.add(found, { caseNumber });
+  }
+}
+
+function keyOf({ failure, plan }: Counterexample): string {
+  return `${failure.symptom} ${failure.kind.category} ${outlineOf(plan)}`;
+}
