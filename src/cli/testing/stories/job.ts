@@ -1,0 +1,124 @@
+/** A user's job on a fake store: the real search, triage, files and exit code, without clusters. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import fc from 'fast-check';
+import { plans } from '../../../../chaos/plans/draw/drawPlan';
+import { featureNames } from '../../../../chaos/plans/draw/features';
+import { offeredFlags } from '../../../../chaos/plans/format/flags';
+import type { Ground } from '../../../../chaos/plans/run/ground';
+import { Random } from '../../../../chaos/random';
+import { emptyReport } from '../../../../chaos/report';
+import { explore } from '../../../../chaos/searches/explore/explore';
+import type { Stage } from '../../../../chaos/stage';
+import type { Finding } from '../../../../models';
+import { overallVerdict, requireEvidence, type RunReport } from '../../../../reports';
+import type { Replay } from '../../../../reports/changes';
+import { nightlyFindings } from '../../../../reports/nights/findings';
+import { nightVerdict } from '../../../../reports/nights/headline';
+import { nightsOf } from '../../../../reports/nights/nights';
+import { storedRuns } from '../../../../reports/nights/storedRuns';
+import { writeJson } from '../../../../reports/writers/json';
+import { exitCodeOf } from '../../../runtime/command/exitCodes';
+import { markKnown, openKnownFile } from '../../knownOptions';
+import { earlierDefects } from '../../knownPlans';
+import type { FakeStore } from './fakeStore';
+
+/** Raw calls and the features without an event would only make the plans longer. */
+const UNUSED = /^(?:calls|contention|tls|data|quota|limits|gateway|manyLeases|slowWatches|flags)$/;
+const features = featureNames.filter((name) => !UNUSED.test(name));
+const OF_PEERS = /^(?:partition|messages|damage|tampering|snapshot|leadership|membership|unsafe)/;
+const scope = {
+  features: new Map([
+    [1, features.filter((name) => !OF_PEERS.test(name))],
+    [3, features],
+  ]),
+  flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }),
+  isKubernetes: false,
+  isLive: false,
+};
+/** To draw each case anew would take longer than all the rest of a story. */
+const pool = fc.sample(plans(scope, false), { seed: 1, numRuns: 500 });
+const drawn = fc.noBias(fc.constantFrom(...pool));
+const CASES = 16;
+const DAY_MS = 86_400_000;
+
+export interface JobRun {
+  readonly code: number;
+  readonly findings: readonly Finding[];
+  /** The findings that make the job fail. */
+  readonly alarms: readonly Finding[];
+  readonly doubts: readonly string[];
+}
+
+export class Job {
+  private count = 0;
+
+  /** A nightly job passes `--earlier`, and takes its exit code from `report --only-new`. */
+  constructor(
+    private readonly directory: string,
+    private readonly isNightly: boolean,
+  ) {}
+
+  async run(store: FakeStore, seed: string, accepts: boolean): Promise<JobRun> {
+    const { directory, isNightly } = this;
+    const [file, nights] = [join(directory, 'known.yaml'), join(directory, 'nights')];
+    const place = join(nights, String(++this.count));
+    const known = accepts || existsSync(file) ? openKnownFile(file, accepts) : undefined;
+    const sources = { ...(known && { known }), ...(isNightly && { earlier: nights }), blind: true };
+    const replays: Replay[] = [];
+    const earlier = earlierDefects(sources);
+    const results = await searchOn(store, seed, place, {
+      ...earlier,
+      onReplays: (all) => replays.push(...all),
+    });
+    const run: RunReport = {
+      ...emptyReport({ title: 'chaos explore', command: '' }, 'reference', ''),
+      startedAt: new Date(this.count * DAY_MS).toISOString(),
+      properties: requireEvidence(results),
+      replays,
+    };
+    const report = markKnown(run, known);
+    const { properties } = report;
+    const findings = properties.flatMap(({ finding }) => finding ?? []);
+    const doubts = properties.flatMap((one) => (one.verdict === 'unknown' ? one.reason! : []));
+    if (!isNightly) {
+      const alarms = properties.flatMap((one) => (one.known ? [] : (one.finding ?? [])));
+      return { code: exitCodeOf(overallVerdict(properties)), findings, alarms, doubts };
+    }
+    mkdirSync(place, { recursive: true });
+    writeFileSync(join(place, 'result.json'), writeJson(report));
+    const all = nightsOf(storedRuns(nights).runs);
+    const alarms = nightlyFindings(all, 'new').map(({ tracks }) => tracks[0]!.property.finding!);
+    return { code: exitCodeOf(nightVerdict(all, true)), findings, alarms, doubts };
+  }
+}
+
+function searchOn(
+  store: FakeStore,
+  seed: string,
+  directory: string,
+  earlier: ReturnType<typeof earlierDefects>,
+): ReturnType<typeof explore> {
+  const { signal } = store.stop;
+  const stopReason = (): string | undefined => (signal.reason as Error | undefined)?.message;
+  const nothing = (): void => undefined;
+  const stage = {
+    random: new Random(seed),
+    target: { description: { target: 'reference' } },
+    options: {},
+    notes: [],
+    progress: nothing,
+    faults: { countUnrecorded: nothing },
+  };
+
+  // With the usual admission of cases, a story would depend on the load of this machine.
+  const hasRoom = (count: number): boolean => count < 3;
+  const opened = { scope, ground: store as unknown as Ground, directory, signal, stopReason };
+  return explore(
+    { ...opened, drawn, hasRoom },
+    stage as unknown as Stage,
+    { isShort: false, earlier },
+    { cases: CASES },
+  );
+}
