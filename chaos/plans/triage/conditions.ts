@@ -56,6 +56,7 @@ const TWICE = ' twice';
 const BEFORE = ' before ';
 const KEY = 'key ';
 const AT = 'at ';
+const PAST_READ = 'range with revision';
 
 /** Lists a condition as often as the step meets it. The more specific ones come last. */
 export const conditionsOfStep = cached((step: Step): readonly string[] => {
@@ -115,6 +116,11 @@ export function placeConditionsOf({ failure: { step } }: Counterexample): readon
   return step && isTxnOperation(step) ? leavesOf(step).map(({ f }) => AT + f) : [];
 }
 
+/** The final checks read earlier revisions only after they have found the latest one correct. */
+export function pastConditionsOf({ failure: { step } }: Counterexample): readonly string[] {
+  return step && conditionsOfStep(step).includes(PAST_READ) ? [AT + PAST_READ] : [];
+}
+
 /** Whether nearly every plan meets a condition, so that needing it proves little. */
 export function isCommonplace(condition: string): boolean {
   return /^(?:at \w+|write(?: twice)?)$/.test(condition);
@@ -126,6 +132,7 @@ export function meetsAll(found: Counterexample, trigger: readonly string[]): boo
   const met = [
     ...conditionsOf(plan),
     ...placeConditionsOf(found),
+    ...pastConditionsOf(found),
     ...traitsOfCluster(plan.cluster),
   ];
   // With a short log, any member that was absent may need a snapshot.

@@ -42,6 +42,8 @@ export class Register {
   readonly pending: string[] = [];
   /** For each defect, the titles of the failures that it stands for, once for each failure. */
   private readonly sightings = new Map<Defect | StoredDefect, readonly string[]>();
+  /** The shrunk failures that one of `defects` explains, so that their like is not shrunk again. */
+  private readonly forms: Result[] = [];
   private readonly startMs = performance.now();
 
   constructor(
@@ -61,14 +63,16 @@ export class Register {
 
   hasSymptomOf(failure: Failure): boolean {
     return (
-      this.defects.some((one) => one.failure.symptom === failure.symptom) ||
+      [...this.defects, ...this.forms].some((one) => one.failure.symptom === failure.symptom) ||
       this.stored.some((one) => one.hasSymptomOf(failure))
     );
   }
 
   /** Counts a failure if it looks like a defect of this run, and returns whether it did. */
   countsAgain(found: Counterexample, hasTime = false): boolean {
-    const defect = this.defects.find((one) => resembles(one, found));
+    const form = this.forms.find((one) => resembles(one, found));
+    const defect =
+      this.defects.find((one) => resembles(one, found)) ?? (form && this.causeOf(form));
     if (defect === undefined) return false;
     // One symptom may have a second cause, and a rare race may recur this time.
     const isSettled =
@@ -86,8 +90,12 @@ export class Register {
 
   add(result: Result, source: Source): void {
     const cause = this.causeOf(result);
-    if (cause !== undefined) return this.count(cause, [titleOf(result.failure)]);
+    if (cause !== undefined) {
+      if (isFinished(result) && cause.knownBy === undefined) this.forms.push(result);
+      return this.count(cause, [titleOf(result.failure)]);
+    }
     const special = this.defects.filter((one) => explains(result, one));
+    this.forms.push(...special.filter(isFinished));
     for (const one of special) this.defects.splice(this.defects.indexOf(one), 1);
     const unnamed = this.defectOf(result, source);
     const defect = { ...unnamed, names: this.ownNamesOf(unnamed) };
@@ -100,11 +108,11 @@ export class Register {
   }
 
   /** Returns why the failure is pending. */
-  addPending(found: Counterexample, work: string, source: Source): string {
+  addPending(found: Counterexample, why: string, source: Source): string {
     const { failure } = found;
     const reason =
-      `a failure could not be ${work}, because its runs did not finish: ${failure.actual}; ` +
-      `expected: ${failure.expected}. Run it again with --plan ${savedPlan(found, source)}`;
+      `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
+      `Run it again with --plan ${savedPlan(found, source)}`;
     this.pending.push(reason);
     return reason;
   }

@@ -185,6 +185,7 @@ export class Triage {
     // Nothing but its symptom is known of a defect whose plan has never failed again.
     const race = this.stored.find(({ shows }) => shows.failures === 0 && isSought(shows, failure));
     if (!recurs && race !== undefined && race.shows.runs > 0) return repeat(race);
+    if (this.mayBeLeftover(work)) return this.settle(work, source);
     work.spend(this.options.budgetOf(failure));
     const mayShrink = recurs && plan.isUnfinished === true;
     if (mayShrink) await this.shrink(work);
@@ -201,6 +202,12 @@ export class Triage {
     }
     if (!register.has(work.result)) await work.measure();
     register.add(work.result, source);
+  }
+
+  /** On a shared cluster without a ledger, an earlier plan may have caused a wrong response. */
+  private mayBeLeftover({ found, replays }: Investigation): boolean {
+    const isShared = this.options.mayReuse === true && !found.plan.cluster.ledger;
+    return isShared && !found.failure.crash && replays.runs > 0 && replays.failures === 0;
   }
 
   /** A smaller plan must not gain the trigger of a stored defect, or it may show that instead. */
@@ -222,9 +229,12 @@ export class Triage {
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
     const unmeasured = this.unmeasuredFor(failure, source);
-    if (outcome === 'open') doubt(this.register.addPending(found, 'confirmed', source));
+    const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
+    const cutShort = 'because its runs did not finish';
+    if (outcome === 'open') pend(`could not be confirmed, ${cutShort}`);
+    else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
     else if (rivals.length + unmeasured.length > 0)
-      doubt(this.register.addPending(found, 'compared with the known defects', source));
+      pend(`could not be compared with the known defects, ${cutShort}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
       const replays = found.plan.isUnfinished ? noRuns : work.replays;

@@ -7,8 +7,10 @@ import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import {
   conditionsOf,
   conditionsOfStep,
+  isCommonplace,
   keyConditionsOf,
   orderConditionsOf,
+  pastConditionsOf,
   placeConditionsOf,
   requestForms,
   withoutCondition,
@@ -55,6 +57,8 @@ export async function measureTrigger(
   const plan = isObserved ? { ...found.plan, steps: found.plan.steps.slice(0, -1) } : found.plan;
   const needed = conditionsOf(plan).filter((condition) => isNeeded.get(condition));
   const trigger = [...needed, ...(isObserved ? [] : placeOf(found))];
+  // If any write will do, the defect is in the final read that showed it.
+  if (trigger.every(isCommonplace)) trigger.push(...pastConditionsOf(found));
   const keys = options.keepsRequests ? [] : keyConditionsOf(plan);
   if (keys.length > 0 && (await lacking(keys[0]!)) === undefined) trigger.push(...keys);
   for (const order of orderConditionsOf(plan, trigger))

@@ -159,8 +159,11 @@ export function requestsFinding(defect: Defect, controls: Controls = {}): Findin
   const ofNeeds = needs.length === 0 ? kind.kind : `${prefix}:${names.join('+')}`;
   const { symptom } = defect.failure;
   const phrase = phraseOf(symptom);
-  // One option can be mishandled in several ways, which only the symptom tells apart.
-  const isNamed = needs.length === 0 || symptom in namesOfSymptoms || needs.includes(phrase);
+  // One option can make several fields wrong, which only the symptom tells apart. That of a
+  // transaction depends on what its branches happen to hold, so it would change with the seed.
+  const isTelling =
+    kind === kinds.wrongResponse && needs.length > 0 && !sent.some(({ f }) => f === 'txn');
+  const isNamed = !isTelling || symptom in namesOfSymptoms || needs.includes(phrase);
   return findingOf(kind, {
     ...details,
     signature: isNamed ? ofNeeds : `${ofNeeds}:${phrase.replaceAll(/\W+/g, '-')}`,

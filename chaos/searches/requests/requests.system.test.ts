@@ -76,7 +76,7 @@ const faultyStores: readonly (readonly [string, string, StoreDefect])[] = [
   ],
   [
     'never sets `more` on a limited range',
-    'wrong-response:range-with-limit',
+    'wrong-response:range-with-limit:more-of-range',
     { range: async (request, next) => ({ ...(await next(request)), more: false }) },
   ],
   [

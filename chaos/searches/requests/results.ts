@@ -137,6 +137,7 @@ function summaryOf(
   const doubt =
     (!part.isOver && stopReason) ||
     silenceIn(part) ||
+    search.triage.register.pending[0] ||
     (!part.isOver && search.unrepeated.size > 0 && search.doubts.at(-1)!.reason);
   if (doubt) return inconclusive(check, evidence, doubt);
   // Fixed sequences that were left out must prevent a pass, even if no random one is needed.

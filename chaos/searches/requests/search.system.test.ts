@@ -78,6 +78,8 @@ describe('the random request test', () => {
     expect(signatures(results)).toEqual(
       expect.arrayContaining(['lost', 'wrong-response:range-with-revision']),
     );
+    // The final reads show the second defect in keys, values and revisions alike.
+    expect(signatures(results).filter((one) => one.includes('below-0'))).toHaveLength(1);
   });
 
   it.concurrent('reports all symptoms of an ignored compaction as one finding', async () => {
