@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
+
 import { readProgress } from '../../chaos/api/sweep/progressFile';
-import { readPlan } from '../../chaos/plans/format/planFile';
+import { parsePlan, readPlan } from '../../chaos/plans/format/planFile';
 import { storedBy } from './testing/versions';
 
 it('the saved situation of bbba896a opens as a plan, with its blocks expanded', () => {
@@ -7,6 +9,12 @@ it('the saved situation of bbba896a opens as a plan, with its blocks expanded', 
   expect(steps.filter(({ f }) => f === 'range')).toHaveLength(15);
   expect(steps).toContainEqual({ f: 'force', members: [2] });
   expect(steps.at(-1)).toEqual({ f: 'until', key: 'leased', isGone: true });
+});
+
+it('the accepted plan of 519b2a73 keeps its trigger and its harm', () => {
+  const { shows } = parsePlan(readFileSync(storedBy('519b2a73', 'accepted-plan.json'), 'utf8'));
+  expect(shows?.category).toBe('data');
+  expect(shows?.trigger).toContain('snapshot before power');
 });
 
 it('the progress of a crash sweep of b4f08cf8 opens', () => {
