@@ -174,23 +174,29 @@ export class Register {
 
   /** A new defect must not have another one's name, or known.yaml would accept it. */
   private ownNamesOf(defect: Defect): NonNullable<Defect['names']> {
-    const { signature, formerSignature = '' } = this.options.findingOf(defect);
+    const finding = this.options.findingOf(defect);
+    const { signature, formerSignature, crash } = finding;
     const storedNames = this.stored.flatMap(({ names }) => names);
     const signatures = this.defects.map(
       (one) => one.names?.signature ?? this.options.findingOf(one).signature,
     );
     const { failure, plan, trigger = conditionsOf(plan) } = defect;
     const hash = crc32(failure.crash?.line ?? [failure.symptom, ...trigger.toSorted()].join());
-    let own = signature;
-    while (storedNames.includes(own) || signatures.includes(own))
-      own += `:${hash.toString(16).padStart(8, '0')}`;
+    const suffix = `:${hash.toString(16).padStart(8, '0')}`;
+    // The plan of a possible vulnerability is not stored, and an exit without a panic has no place
+    // in the code. Only its trigger can then tell it from another one.
+    const isBareExit = crash !== undefined && !crash.isPanic && crash.line === undefined;
+    const needsTrigger = isBareExit && finding.trigger === 'client' && defect.trigger !== undefined;
+    const former = needsTrigger ? signature : formerSignature;
+    let own = needsTrigger ? signature + suffix : signature;
+    while (storedNames.includes(own) || signatures.includes(own)) own += suffix;
     // The upstream issue of a race that never recurred is all that can recognize it.
     const rivals = this.stored.filter(
       ({ shows }) => isSought(shows, failure) && (shows.failures > 0 || shows.runs === 0),
     );
     return {
       signature: own,
-      ...(storedNames.includes(formerSignature) && { formerSignature: undefined }),
+      ...(former && { formerSignature: storedNames.includes(former) ? undefined : former }),
       ...(rivals.length > 0 && { differsFrom: rivals.flatMap(({ names }) => names) }),
     };
   }

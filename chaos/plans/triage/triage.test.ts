@@ -171,6 +171,16 @@ it('requests and explore both name two wrong fields of one response differently'
   expect(requestsFinding(more).formerSignature).toBe('wrong-response:range-with-limit');
 });
 
+it('an exit that a request causes is named by its trigger, since its plan is not stored', async () => {
+  const exit = failureOfCrash({ process: 'm1', exit: 'exit code 2', isPanic: false });
+  const store = storeWith([({ f }) => f === 'compact', exit], [hasLimit, exit]);
+  const findingOf = async (...steps: Step[]) => (await accept(store, steps))[0]!.finding!;
+  const { signature, formerSignature } = await findingOf(read);
+  expect(formerSignature).toBe('crash:explore:exit-code-2');
+  expect((await findingOf(put, put, read)).signature).toBe(signature);
+  expect((await findingOf(put, compact)).signature).not.toBe(signature);
+});
+
 describe('an unfinished finding', () => {
   const store = storeWith([afterFault, lost]);
   const steps = [...Array.from({ length: 12 }, (_, i) => op.put(`k${i}`, '1')), ...restart, read];
