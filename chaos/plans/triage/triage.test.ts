@@ -171,7 +171,7 @@ it('requests and explore both name two wrong fields of one response differently'
   expect(requestsFinding(more).formerSignature).toBe('wrong-response:range-with-limit');
 });
 
-it('an exit that a request causes is named by its trigger, since its plan is not stored', async () => {
+it('a bare exit is named by its trigger, since its plan is not stored', async () => {
   const exit = failureOfCrash({ process: 'm1', exit: 'exit code 2', isPanic: false });
   const store = storeWith([({ f }) => f === 'compact', exit], [hasLimit, exit]);
   const findingOf = async (...steps: Step[]) => (await accept(store, steps))[0]!.finding!;
