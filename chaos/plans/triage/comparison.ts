@@ -87,7 +87,7 @@ async function compareWith(
     if (result.outcome === 'repeats') result = comparison;
   }
   if (remaining.length > 0 || doubt === undefined || doubt === 'no verdict') return result;
-  // Two races that share a trigger cannot be told apart, and their symptom is then the last hint.
+  // No experiment separates two races with the same trigger, so their symptom decides.
   const isAlike = doubt === 'rare' || isSought(stored.shows, found.failure);
   return isAlike && !alwaysFails(stored.shows) ? result : undefined;
 }

@@ -64,7 +64,7 @@ export function compareBuilds(
   return isAlike ? 'both' : undefined;
 }
 
-/** Returns after how many passes a plan with this record has hardly passed by luck. */
+/** Returns how many passes are unlikely to be chance, for a plan with this failure rate. */
 export function passesNeeded(record: Tally): number {
   if (alwaysFails(record)) return 2;
   // A few replays overstate how often a race shows, so two passes are added to them.

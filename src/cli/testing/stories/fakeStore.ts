@@ -147,7 +147,7 @@ export class FakeStore {
   readonly seen = new Map<PlantedDefect, Map<string, Failure>>();
   runCount = 0;
 
-  /** Of two defects that fire together, the earlier one in the list shows. */
+  /** If two defects fire together, the earlier one in the list shows. */
   constructor(
     private readonly defects: readonly PlantedDefect[],
     private readonly weather: Weather,

@@ -37,7 +37,7 @@ const scope = {
   isKubernetes: false,
   isLive: false,
 };
-/** To draw each case anew would take longer than all the rest of a story. */
+/** Stories share these cases, because drawing them takes longer than the rest of a story. */
 const pool = fc.sample(plans(scope, false), { seed: 1, numRuns: 500 });
 const drawn = fc.noBias(fc.constantFrom(...pool));
 const CASES = 16;
