@@ -35,6 +35,8 @@ const HASTY_PATIENCE_MS = 6_000;
 
 export class Runs {
   readonly isFamiliar: RunsOptions['isFamiliar'];
+  /** The symptoms of short waits that have been given the whole time once. */
+  private readonly waitedFor = new Set<string>();
 
   constructor(private readonly options: RunsOptions) {
     this.isFamiliar = options.isFamiliar;
@@ -51,15 +53,23 @@ export class Runs {
     return beside(() => this.seek(found, plan, { lastPhase: 'probes', ...options }));
   }
 
-  hastily(found: Counterexample, plan: Plan): Promise<Replayed> {
+  async hastily(found: Counterexample, plan: Plan): Promise<Replayed> {
     const { mayReuse = false, onOther } = this.options;
-    return this.again(found, plan, {
+    const slow: Counterexample[] = [];
+    const result = await this.again(found, plan, {
       lastPhase: found.phase,
       mayReuse,
       patienceMs: HASTY_PATIENCE_MS,
-      // A short wait that fails is no timeout of the store.
-      onOther: (other) => needsRepeat(other.failure) || onOther(other),
+      onOther: (other) => (needsRepeat(other.failure) ? slow.push(other) : onOther(other)),
     });
+    // A short wait that fails is no timeout of the store yet, so its plan gets the whole time.
+    for (const { failure, plan: slowPlan } of slow) {
+      if (failure.symptom === found.failure.symptom || this.waitedFor.has(failure.symptom))
+        continue;
+      this.waitedFor.add(failure.symptom);
+      await this.failuresOf(slowPlan);
+    }
+    return result;
   }
 
   /** The run counts only if an idle cluster of the same kind responds before and after it. */

@@ -236,6 +236,21 @@ describe('a timeout', () => {
     expect(results.map(({ verdict }) => verdict)).not.toContain('fail');
   });
 
+  it('does not hide a loss that shows in only one of its reruns', async () => {
+    const stores = [hanging, storeWith([hasLimit, lost])];
+    const run: Runner['run'] = (plan, options) =>
+      (stores.shift() ?? storeWith()).run(plan, options);
+    expect((await job({ run }, [read])).verdict).toBe('fail');
+  });
+
+  it('is a finding if only the experiment with an accepted defect meets it', async () => {
+    const old: Planted = [afterFault, lost];
+    const accepted = await accept(storeWith(old), [...restart, read]);
+    const hangs: Planted[0] = (...at) => afterCompaction(...at) && !afterFault(...at);
+    const both = storeWith(old, [hangs, timeout]);
+    expect((await job(both, [compact, ...restart, read], { accepted })).verdict).toBe('fail');
+  });
+
   it('is pending if an idle cluster does not respond either', async () => {
     const silent = stubGround(() => undefined, {}, 'no start');
     const run: Runner['run'] = (plan, options) =>

@@ -16,6 +16,7 @@ import type { Failure } from '../run/failure';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { compare, couldExplain, formIn, type Comparison } from './comparison';
 import { conditionsOfStep } from './conditions';
+import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
 import { alwaysFails, noRuns } from './rates';
@@ -46,8 +47,13 @@ export interface TriageOptions
   readonly onDoubt: (reason: string, found: Counterexample, caseNumber: number) => void;
 }
 
-/** The case that a failure comes from. The plan of a situation is about only some failures. */
-type Origin = Omit<Source, 'place'> & { readonly isSituation?: boolean };
+/** The case that a failure comes from. */
+interface Origin extends Omit<Source, 'place'> {
+  /** The plan of a situation is about only some failures. */
+  readonly isSituation?: boolean;
+  /** Whether the failure proves itself, so that no rerun can dismiss it. */
+  readonly isProven?: boolean;
+}
 
 export class Triage {
   readonly stored: readonly StoredDefect[];
@@ -85,7 +91,7 @@ export class Triage {
   }
 
   add(found: Counterexample, { caseNumber, given }: Origin): void {
-    const origin = { caseNumber, given };
+    const origin = { caseNumber, given, isProven: !needsRepeat(found.failure) };
     if (this.options.isSought?.(found.failure) === false || this.absorbsAtOnce(found, origin))
       return;
     const severityOf = ({ failure }: Counterexample): number => rankOf(failure.kind.category);
@@ -348,18 +354,22 @@ export class Triage {
   }
 
   /** Queues a failure that showed in a run for another one. It may never show again. */
-  private addAside(found: Counterexample, { caseNumber, isSituation }: Origin): void {
+  private addAside(found: Counterexample, { caseNumber, isSituation, isProven }: Origin): void {
     const { failure } = found;
-    // Without a known defect, the run fails anyway. A situation ignores what it is not about.
-    const mayPass = this.stored.length > 0 || Boolean(this.options.earlier?.accepted?.length);
-    if (failure.crash === undefined && (!mayPass || isSituation)) return;
+    const knowsDefects = this.stored.length > 0 || Boolean(this.options.earlier?.accepted?.length);
+    const failsAnyway = isProven === true && !knowsDefects;
+    if (failure.crash === undefined && (failsAnyway || isSituation)) return;
     const name = [
       caseNumber,
       failure.symptom,
       failure.step && conditionsOfStep(failure.step),
     ].join();
+    // A failure that a stored defect would have caused anyway says nothing about another one.
     const isExpected = (stored: StoredDefect): boolean =>
-      stored.defect !== undefined && couldExplain(stored, found);
+      stored.defect !== undefined &&
+      alwaysFails(stored.shows) &&
+      stored.hasSymptomOf(failure) &&
+      couldExplain(stored, found);
     if (this.asides.has(name) || this.stored.some(isExpected)) return;
     this.asides.add(name);
     this.add(found, { caseNumber });

@@ -41,9 +41,10 @@ export async function measureTrigger(
     if (again !== undefined || plan === undefined || !forms.includes(condition)) return again;
     // Another symptom takes the place of the first one only if the two never show together.
     const own = (await options.failuresOf(found.plan)).map(({ failure }) => failure.symptom);
-    return (await options.failuresOf(plan)).find(
-      ({ failure }) => !own.includes(failure.symptom) && !isDoubtful(failure),
+    const other = (await options.failuresOf(plan)).find(
+      ({ failure }) => !own.includes(failure.symptom) && !isSelfExplaining(failure.symptom),
     );
+    return other && needsRepeat(other.failure) ? options.recurrence(other, other.plan) : other;
   };
   const isNeeded = new Map<string, boolean>();
   // Without one condition, a plan may meet another: two writes in place of a write and a delete.
@@ -60,7 +61,9 @@ export async function measureTrigger(
   // If any write will do, the defect is in the final read that showed it.
   if (trigger.every(isCommonplace)) trigger.push(...pastConditionsOf(found));
   const keys = options.keepsRequests ? [] : keyConditionsOf(plan);
-  if (keys.length > 0 && (await lacking(keys[0]!)) === undefined) trigger.push(...keys);
+  // So few defects depend on their keys that the first passes are more likely to be chance.
+  const [key] = keys;
+  if (key !== undefined && !(await lacking(key)) && !(await lacking(key))) trigger.push(...keys);
   for (const order of orderConditionsOf(plan, trigger))
     if ((await lacking(order)) === undefined) trigger.push(order);
   return trigger;
