@@ -10,7 +10,7 @@ function sentTo({ operations }: History, member: string, time: number): readonly
 
 /**
  * Returns the request that is the most likely cause of what happened at `time`: the first one after
- * the member's last response, or else the last one that it was sent.
+ * the member's last response and its last fault, or else the last one that it was sent.
  */
 export function precedingRequest(
   history: History,
@@ -18,7 +18,12 @@ export function precedingRequest(
   time: number,
 ): Operation | undefined {
   const sent = sentTo(history, member, time);
-  return sent[sent.findLastIndex(hasResponse) + 1] ?? sent.at(-1);
+  const healing = history.faults.findLast(
+    (fault) => fault.phase === 'healed' && fault.targets.includes(member) && fault.time <= time,
+  );
+  const isExplained = (one: Operation): boolean =>
+    hasResponse(one) || (healing !== undefined && one.call < healing.time);
+  return sent[sent.findLastIndex(isExplained) + 1] ?? sent.at(-1);
 }
 
 /** Lists the requests up to that one, with their outcomes. */
