@@ -174,6 +174,12 @@ describe('a scripted test', () => {
     expect(result!.reason).toContain('disk');
   });
 
+  it('is inconclusive instead of skipped if the user has named it', async () => {
+    const script = () => Promise.resolve(pass({ things: 1 }));
+    const [result] = await runAll([situation(script, { needs: ['disk'] })], {}, { areNamed: true });
+    expect(result).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('disk') });
+  });
+
   it('is inconclusive when it throws, or when its members do not start', async () => {
     const [thrown] = await runAll([situation(() => Promise.reject(new Error('too slow')))]);
     expect(thrown).toMatchObject({ verdict: 'unknown', reason: 'too slow' });

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 
-import { inconclusive, skipped, type CheckResult } from '../../reports';
+import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../reports';
 import { groupBy } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
 import { beside } from '../quiet';
@@ -108,7 +108,7 @@ export class SituationJobs {
     const isRequired = (test: Situation): boolean =>
       options.areNamed === true || (hasTag(test, 'search') && !this.budget);
     const results = options.situations.flatMap((test) => {
-      if (history.has(test)) return situationResults(test, this.runsOf(test));
+      if (history.has(test)) return this.resultsOf(test);
       const notRun = [{ what: test.name, reason }];
       return isRequired(test) ? [{ ...inconclusive(checkOf(test), {}, reason), notRun }] : [];
     });
@@ -124,6 +124,15 @@ export class SituationJobs {
       results: [...results, leftOutResult(notRun, reasonOf, supported)],
       notes: isForTime ? leftOutNotes(supported) : [],
     };
+  }
+
+  /** A run must not pass without a test that the user has named. */
+  private resultsOf(test: Situation): readonly CheckResult[] {
+    return situationResults(test, this.runsOf(test)).map((result) =>
+      result.verdict === 'skipped' && this.options.areNamed === true
+        ? asInconclusive(result, result.reason!)
+        : result,
+    );
   }
 
   /** Returns the runs of a test. One whose timeout has not recurred is inconclusive. */
