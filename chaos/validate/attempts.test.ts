@@ -2,6 +2,7 @@
 import { stageAt } from '../stage/testing';
 import { VirtualMachine } from '../testing/virtualMachine';
 import { Attempts } from './attempts';
+import { RequestFailed } from './probeContext';
 import { Validation } from './validation';
 
 it.each([
@@ -18,6 +19,21 @@ it.each([
     return Promise.resolve(isFrozen || count === 1 ? 'the lease has expired' : undefined);
   };
   expect(await machine.run(new Attempts(stage, 'puts').run({ run }))).toMatchObject({ result });
+});
+
+it('a row that the machine was too busy for is tried again alone', async () => {
+  using machine = new VirtualMachine();
+  await using stage = await machine.run(stageAt(1, 'test'));
+  jest.spyOn(stage, 'running', 'get').mockReturnValue([]);
+  let count = 0;
+  const run = (): Promise<undefined> => {
+    if (++count > 3) return Promise.resolve(undefined);
+    machine.freeze(35_000);
+    return Promise.reject(new RequestFailed({ code: 'notFound', error: 'lease not found' }));
+  };
+  const validation = new Validation(stage, new Attempts(stage, 'puts'), {});
+  await machine.run(validation.run([{ run } as never]));
+  expect([...validation.outcomes.values()]).toEqual([{ result: 'works' }]);
 });
 
 it('a row that the machine is too busy for makes the table incomplete', async () => {

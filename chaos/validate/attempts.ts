@@ -44,7 +44,7 @@ export class Attempts {
     for (let tries = 0; tries < BUSY_TRIES_MAX; tries++) {
       using time = new ResponsiveTime();
       const attempt = await this.runOnce(probe);
-      const isDoubtful = time.wasBusy && ['wrong', 'noResponse'].includes(attempt.result);
+      const isDoubtful = time.wasBusy && !['works', 'notTested'].includes(attempt.result);
       if (!isDoubtful || this.stage.signal.aborted) return attempt;
     }
     return attemptOf(new MachineBusy());

@@ -69,6 +69,7 @@ async function tableOf(defect: StoreDefect): Promise<ReadonlyMap<string, string>
   }
 }
 
+// The stores run in this process, so several at once would starve each other on a slow machine.
 describe('API validation of a store with one defect', () => {
   let normalTable: ReturnType<typeof tableOf> | undefined;
 
@@ -81,7 +82,7 @@ describe('API validation of a store with one defect', () => {
       .map(([title]) => title);
   }
 
-  it.concurrent('fails exactly one probe if a future revision can be compacted', async () => {
+  it('fails exactly one probe if a future revision can be compacted', async () => {
     let isCompacted = false;
     const compacted = Object.assign(new Error(), {
       code: status.OUT_OF_RANGE,
@@ -102,7 +103,7 @@ describe('API validation of a store with one defect', () => {
     expect(changed).toEqual(['compact: a future revision is rejected']);
   });
 
-  it.concurrent.each<readonly [string, StoreDefect]>([
+  it.each<readonly [string, StoreDefect]>([
     ['rejects puts', { put: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) }],
     [
       'ignores puts that overwrite a value',

@@ -1,10 +1,10 @@
 /**
  * Decides the rows of a table on one cluster, under a supervisor.
  *
- * Rows overlap, so that a slow store gets its table in time. A row that got no response, or that
- * ran beside a hang or a panic, is tried again alone. Invariant: a hang or a panic is blamed on a
- * row only if the row causes it on a member that was just restarted, so it spoils no other row. A
- * timeout counts only if it recurs while its row runs alone.
+ * Rows overlap, so that a slow store gets its table in time. A row is tried again alone if it got
+ * no response, or ran beside a hang or a panic, or on a busy machine. Invariant: a hang or a panic
+ * is blamed on a row only if the row causes it on a member that was just restarted, so it spoils no
+ * other row. A timeout counts only if it recurs while its row runs alone.
  */
 import { MachineBusy } from '../clock';
 import { stopReasonOf, type Stage } from '../stage';
@@ -90,8 +90,9 @@ export class Validation {
     const recent = new Map<Row, Attempt & { readonly endMs: number }>();
     /** When the last row began that got all its responses. The store was alive until then. */
     let aliveMs = 0;
-    const isTroubled = (): boolean =>
-      supervisor.hasNewCrash || [...recent.values()].some(({ result }) => result === 'noResponse');
+    const hadSilence = (): boolean =>
+      [...recent.values()].some(({ result, isBusy }) => result === 'noResponse' || isBusy);
+    const isTroubled = (): boolean => supervisor.hasNewCrash || hadSilence();
     this.isFresh = false;
     attempts.unansweredCount = 0;
     while (!isTroubled() && queue.length + running.size > 0 && this.stopReason === undefined) {
@@ -120,9 +121,8 @@ export class Validation {
     const hasCrashed = (await this.inspect()).some(
       ({ finding, needsRestart }) => needsRestart && finding.crash,
     );
-    const hadSilence = [...recent.values()].some(({ result }) => result === 'noResponse');
     const isDoubtful = ({ result }: Attempt): boolean =>
-      hasCrashed || (result !== 'works' && (hadSilence || this.isFresh));
+      hasCrashed || (result !== 'works' && (hadSilence() || this.isFresh));
     for (const [row, attempt] of recent) if (!isDoubtful(attempt)) this.decide(row, attempt);
     const doubtful = [...recent].filter(([, attempt]) => isDoubtful(attempt));
     // Without a restart, nothing more can be learned about the request that was first left waiting.
@@ -188,7 +188,10 @@ export class Validation {
   private decide(row: Row, outcome: Outcome): void {
     // A request that the end of the run has cut off says nothing about the store.
     if (this.stage.signal.aborted && outcome.result !== 'works') return;
-    if (outcome.isBusy) return void (this.busyReason = outcome.how);
+    if (outcome.isBusy) {
+      this.busyReason = outcome.how;
+      return;
+    }
     this.outcomes.set(row, outcome);
     this.listener.onOutcome?.(row, outcome);
   }
