@@ -167,7 +167,7 @@ export class Sweep {
 
   /** Why a failure is pending, if one is. */
   get pending(): string | undefined {
-    return this.search.triage.register.pending[0];
+    return this.search.triage.register.pending[0]?.reason;
   }
 
   /** Why the sweep must not pass even if all its findings are accepted. */

@@ -33,7 +33,7 @@ import {
   traitsOfSteps,
 } from '../format/traits';
 import { nameOfRequest } from '../run/responses';
-import { signsOf, type Defect } from '../triage/defects';
+import { signsOf, type Counterexample, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';
 import { needsOf } from './needs';
 import type { Search } from './search';
@@ -66,13 +66,12 @@ export function triggerOf(steps: readonly Step[]): Trigger {
 
 /** Returns the lines of a counterexample. The failure depends on each, so none is left out. */
 export function storyOf(defect: Defect): readonly TraceLine[] {
-  const { lines, failure } = defect;
+  return [describeReplays(defect), ...unfinishedNote(defect), ...stepsOf(defect)];
+}
+
+function stepsOf({ lines, failure }: Counterexample): readonly TraceLine[] {
   const { proven, line = -1, actual, expected } = failure;
-  const trace = proven?.lines ?? [
-    ...offendingAt(lines, line),
-    ...comparisonLines(actual, expected),
-  ];
-  return [describeReplays(defect), ...unfinishedNote(defect), ...trace];
+  return proven?.lines ?? [...offendingAt(lines, line), ...comparisonLines(actual, expected)];
 }
 
 function unfinishedNote({ plan }: Defect): readonly string[] {
@@ -212,6 +211,19 @@ function evidenceOf(search: Search, scope: Scope): Evidence {
   return { operations: totals.answered, counts };
 }
 
+/** Shows the first pending failure. The steps of a crash stay out, as it may be a vulnerability. */
+export function pendingResult(
+  check: Check,
+  search: Search,
+  evidence: Evidence,
+): CheckResult | undefined {
+  const [pending] = search.triage.register.pending;
+  if (pending === undefined) return undefined;
+  const { reason, failure } = pending;
+  const counterexample = { title: failure.kind.failureTitle, ...withSteps(stepsOf(pending)) };
+  return { ...inconclusive(check, evidence, reason), ...(!failure.crash && { counterexample }) };
+}
+
 /** Passes if enough cases had a verdict, and no failure is pending. */
 export function workResult(
   check: Check,
@@ -222,8 +234,8 @@ export function workResult(
 ): CheckResult {
   const { totals, doubts } = search;
   const evidence = evidenceOf(search, scope);
-  const [pending] = search.triage.register.pending;
-  if (pending !== undefined) return inconclusive(check, evidence, pending);
+  const pending = pendingResult(check, search, evidence);
+  if (pending !== undefined) return pending;
   if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
   const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
   const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
@@ -232,8 +244,10 @@ export function workResult(
 
 /** Returns a result if a search must not pass even when all its findings are accepted. */
 export function openWork(id: string, search: Search, doubt?: string): readonly CheckResult[] {
-  const reason = search.triage.register.pending[0] ?? doubt;
-  return reason === undefined ? [] : [inconclusive({ ...workCheck, id }, {}, reason)];
+  const check = { ...workCheck, id };
+  const pending = pendingResult(check, search, {});
+  if (pending !== undefined) return [pending];
+  return doubt === undefined ? [] : [inconclusive(check, {}, doubt)];
 }
 
 /** Returns one result for each defect or, without any, the verdict on the whole search. */

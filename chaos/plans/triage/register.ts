@@ -38,8 +38,8 @@ const recheckedSightings = [2, 6, 18, 54, 162];
 export class Register {
   /** The defects that no stored plan shows. */
   readonly defects: Defect[] = [];
-  /** Why each pending failure has no verdict. Any of them prevents a pass. */
-  readonly pending: string[] = [];
+  /** The pending failures, with the reason that each has no verdict. Any prevents a pass. */
+  readonly pending: (Counterexample & { readonly reason: string })[] = [];
   /** For each defect, the titles of the failures that it stands for, once for each failure. */
   private readonly sightings = new Map<Defect | StoredDefect, readonly string[]>();
   /** The shrunk failures that one of `defects` explains, so that their like is not shrunk again. */
@@ -113,7 +113,7 @@ export class Register {
     const reason =
       `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
       `Run it again with --plan ${savedPlan(found, source)}`;
-    this.pending.push(reason);
+    this.pending.push({ ...found, reason });
     return reason;
   }
 

@@ -45,7 +45,7 @@ export function generated({
 }
 
 function verdictWithoutDefect({ doubts, totals, triage }: Search, cases: number): TestVerdict {
-  const [pending] = triage.register.pending;
+  const pending = triage.register.pending[0]?.reason;
   if (pending !== undefined) return unconfirmedVerdict(pending);
   if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
   if (totals.compared < totals.answered / 2)
@@ -100,7 +100,7 @@ async function searchOn(
     return { finding, lines: storyOf(defect), script: defect.script };
   });
   const { actual, expected } = defects[0].failure;
-  return { verdict: 'fail', actual, expected, findings, doubt: triage.register.pending[0] };
+  return { verdict: 'fail', actual, expected, findings, doubt: triage.register.pending[0]?.reason };
 }
 
 function findingIn(situation: Situation, defect: Defect): Finding {

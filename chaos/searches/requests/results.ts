@@ -18,7 +18,13 @@ import { hasFault, isFault, isRequest } from '../../plans/format/plan';
 import { isUsual } from '../../plans/format/requestTraits';
 import { traitsOfStep } from '../../plans/format/traits';
 import type { Failure } from '../../plans/run/failure';
-import { numbered, openWork, reportedFinding, storyOf } from '../../plans/search/results';
+import {
+  numbered,
+  openWork,
+  pendingResult,
+  reportedFinding,
+  storyOf,
+} from '../../plans/search/results';
 import type { Search } from '../../plans/search/search';
 import type { Defect } from '../../plans/triage/defects';
 import { agreementCheck, durabilityCheck, noCrashCheck, responsesCheck } from './checks';
@@ -134,10 +140,11 @@ function summaryOf(
   if (skipReason !== undefined) return skipped(check, skipReason);
   if (part.counts.sequences === 0 && hangsWithoutFaults(search))
     return skipped(check, 'the store hangs even without a fault');
+  const pending = pendingResult(check, search, evidence);
+  if (pending !== undefined) return pending;
   const doubt =
     (!part.isOver && stopReason) ||
     silenceIn(part) ||
-    search.triage.register.pending[0] ||
     (!part.isOver && search.unrepeated.size > 0 && search.doubts.at(-1)!.reason);
   if (doubt) return inconclusive(check, evidence, doubt);
   // Fixed sequences that were left out must prevent a pass, even if no random one is needed.
