@@ -152,8 +152,9 @@ describe('a sweep with an undo log', () => {
     expect(points.filter((point) => point.includes('side'))).toEqual([]);
   });
 
+  // Two failures of one bug may shrink to the same fault, and are then reported once.
   it('goes on after a failure', () =>
-    expect(sweep('zeros', { ...power, failuresMax: 2 })).rejects.toThrow('Failure 2 of 2'));
+    expect(sweep('twoReasons', { ...power, failuresMax: 2 })).rejects.toThrow('Failure 2 of 2'));
 
   it('stops at its budget, and resumes where it stopped', async () => {
     const resume = join(out, 'progress', 'sweep.json');
