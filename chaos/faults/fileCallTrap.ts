@@ -87,7 +87,10 @@ export async function crashMember(
   if (membersInState(cluster, [name], 'down').length === 0) await cluster.kill(name);
   if (loss === undefined) return undefined;
   const log = cluster.gateOf?.(name)?.log;
-  if (log === undefined) return void (await cluster.disk(name).cutPower());
+  if (log === undefined) {
+    await cluster.disk(name).cutPower();
+    return undefined;
+  }
   cluster.transcript?.endAt('a power failure');
   const { model, losses } = loss;
   return log.build({
@@ -120,7 +123,10 @@ export class FileCallTrap {
         // An error is thrown by `remove`.
         this.effect.catch(() => undefined);
       }
-      if (this.holds(call)) return void (this.held ??= call);
+      if (this.holds(call)) {
+        this.held ??= call;
+        return;
+      }
       if (this.hit !== undefined) this.callsSinceHit += 1;
       call.proceed();
     });

@@ -399,7 +399,10 @@ class PlanRun<Store> {
     const isDone = (): boolean => served === operations.length || loop.eventCount === eventsMax;
     await loop.until(isDone, startMs + longestMs + progress.limitMs);
     if (served === operations.length || this.isOver) return;
-    if (outage === undefined && progress.check === 'none') return void (world.isAbandoned = true);
+    if (outage === undefined && progress.check === 'none') {
+      world.isAbandoned = true;
+      return;
+    }
     const waitedMs = loop.eventCount === eventsMax ? world.time.now - startMs : progress.limitMs;
     const { f } = operations[served]!;
     const during = { outage: outage?.text, hasFaults: !isCalm(this.plan) };

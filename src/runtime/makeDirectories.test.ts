@@ -21,8 +21,8 @@ describe('makeDirectories', () => {
     expect(() => makeDirectories(join(root, 'file', 'below'))).toThrow('ENOTDIR');
   });
 
+  if (!existsSync('/proc/self')) return void it.todo('skipped: needs Linux');
   it('throws ENOENT under /proc, where nothing can be created', () => {
-    if (!existsSync('/proc/self')) return;
     expect(() => makeDirectories('/proc/no-such-thing/below')).toThrow('ENOENT');
   });
 });

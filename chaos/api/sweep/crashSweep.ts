@@ -131,7 +131,11 @@ export class CrashSweep {
     // The last fault may have left damage that only another start reveals.
     if (goesOn && visitor.strikes.some(({ visit }) => visit.fault !== 'hold'))
       await this.attempt(() => visitor.make(plainRestart));
-    if (failures.all.length > 0) return void (failed.add(last!), save());
+    if (failures.all.length > 0) {
+      failed.add(last!);
+      save();
+      return;
+    }
     if (!agenda.isDone) return;
     writeProgress(options.resume);
     // The earlier runs have made every visit, so this one begins again.

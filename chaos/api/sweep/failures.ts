@@ -78,7 +78,8 @@ export class Failures {
   async attempt(part: () => Promise<unknown>): Promise<Failure | undefined> {
     const startMs = performance.now();
     try {
-      return void (await part());
+      await part();
+      return undefined;
     } catch (error) {
       if (!(error instanceof Defect)) throw error;
       if (this.visitor.strikes.length === 0) throw this.asError(error);

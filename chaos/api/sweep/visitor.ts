@@ -45,7 +45,8 @@ export interface VisitorOptions extends Omit<AmbushOptions, 'choose' | 'random'>
 /** Returns the error of the work, if it has one. */
 async function errorOf(work: () => unknown): Promise<Error | undefined> {
   try {
-    return void (await work());
+    await work();
+    return undefined;
   } catch (error) {
     return asError(error);
   }

@@ -72,7 +72,10 @@ async function underWrites(
   });
   // The signature of a crash already names its place.
   if (name !== 'first-start' || defect?.finding.crash) return defect;
-  if (defect === undefined) return void (await testbed.fill());
+  if (defect === undefined) {
+    await testbed.fill();
+    return undefined;
+  }
   // A defect of the first start must not hide one of a cluster that has data.
   const { finding } = defect;
   return { ...defect, finding: { ...finding, signature: `${finding.signature}:${name}` } };

@@ -280,7 +280,10 @@ export class Testbed {
     const probe = async (_: number, timeoutMs: number): Promise<NoService | undefined> => {
       const connection = this.reconnects[endpoint] ?? 0;
       const outcome = await send(timeoutMs);
-      if (outcome.type === 'ok') return void (response = outcome);
+      if (outcome.type === 'ok') {
+        response = outcome;
+        return undefined;
+      }
       // The exit that has caused the failure is noticed a little later.
       await stage.sleep(POLL_MS);
       const problem = new NoService(stage.names[endpoint]!, outcome);

@@ -103,7 +103,10 @@ export class ContentsReader {
     const sinceMs = performance.now();
     const after = await this.read(member);
     const part = after && lastingParts.find((one) => differingParts(before, after).includes(one));
-    if (part === undefined) return void (this.keptKeyCount = after?.unleased?.length ?? 0);
+    if (part === undefined) {
+      this.keptKeyCount = after?.unleased?.length ?? 0;
+      return;
+    }
     const failure = {
       kind: await this.kindOfChange(before, after!, member, all),
       symptom: `changed:${part}`,

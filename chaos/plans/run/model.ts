@@ -121,7 +121,10 @@ export class Model {
     for (let depth = 0; depth < answered.length; depth++) {
       const next = this.advanced(orders, answered);
       const soundCount = next.filter(isSound).length;
-      if (soundCount > CANDIDATES_MAX) return void (this.isOn = false);
+      if (soundCount > CANDIDATES_MAX) {
+        this.isOn = false;
+        return;
+      }
       if (soundCount === 0) mismatch ??= this.mismatchIn(orders[0]!);
       orders = next.slice(0, soundCount + SUSPECTS_MAX);
     }

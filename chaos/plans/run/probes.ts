@@ -220,7 +220,10 @@ export class Probes {
       this.lines.add(
         `${scene.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
       );
-      if (reply.type === 'served') return void (output = reply.value as OutputOf<F>);
+      if (reply.type === 'served') {
+        output = reply.value as OutputOf<F>;
+        return undefined;
+      }
       if (reply.type === 'full' && this.limits.hasSmallQuota) throw new StillFull();
       if ('isUnsupported' in reply || mayFail?.test(reply.error)) return undefined;
       return `${scene.names[member]}: ${describePlanned(request)} fails (${reply.error})`;

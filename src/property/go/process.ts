@@ -194,8 +194,14 @@ export class GoProcess implements System {
   }
 
   write(fd: number, text: string): void {
-    if (this.traceback !== undefined) return void (this.traceback += text);
-    if (fd === 1) return void (this.output += text);
+    if (this.traceback !== undefined) {
+      this.traceback += text;
+      return;
+    }
+    if (fd === 1) {
+      this.output += text;
+      return;
+    }
     const lines = (this.log.pop()! + text)
       .split('\n')
       .map((line) => line.slice(0, LOG_LINE_LENGTH_MAX));
