@@ -31,6 +31,7 @@ import type { Ground } from '../run/ground';
 import { runCase, type CaseOptions } from '../run/runCase';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/reply';
+import type { Counterexample } from '../triage/defects';
 import { replayOnce, type Replayed } from '../triage/replay';
 import { observeOutage } from './outage';
 
@@ -38,6 +39,8 @@ export interface ControlOptions {
   readonly ground: Ground;
   readonly scope: Scope;
   readonly signal: AbortSignal;
+  /** Gets every other failure of these runs. */
+  readonly onOther?: (found: Counterexample) => void;
 }
 
 /** A plan that has failed, and how. */
@@ -126,10 +129,11 @@ class ControlRuns {
   }
 
   private async replay(plan: Plan, runner = runToRest): Promise<Replayed | undefined> {
-    const { ground, scope, signal } = this.options;
+    const { ground, scope, signal, onOther } = this.options;
     const fitted = fittedOrReason(plan, scope);
     if (typeof fitted === 'string' || signal.aborted) return undefined;
-    const run = (): Promise<Replayed> => replayOnce(ground, fitted, this.shows, { runner });
+    const run = (): Promise<Replayed> =>
+      replayOnce(ground, fitted, this.shows, { runner, ...(onOther && { onOther }) });
     return unlessAborted(beside(run), signal);
   }
 

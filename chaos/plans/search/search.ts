@@ -46,7 +46,10 @@ export interface SearchOptions extends Omit<TriageOptions, OwnOptions> {
   readonly replaysStored?: boolean;
   readonly onProgress?: () => void;
   /** Makes the control runs of a defect, once it is recorded. Default: there are none. */
-  readonly measure?: (defect: Defect) => Promise<Controls>;
+  readonly measure?: (
+    defect: Defect,
+    onOther: (found: Counterexample) => void,
+  ) => Promise<Controls>;
 }
 
 const usualBudget: Budget = { members: 300, ms: 240_000 };
@@ -162,21 +165,23 @@ export class Search {
     let measuring: Promise<unknown> = Promise.resolve();
     const errors: Error[] = [];
     const keepError = (error: Error): unknown => errors.push(error);
+    const isWaiting = (): boolean =>
+      this.triage.waitingCount > 0 && errors.length === 0 && !signal.aborted;
     for (;;) {
       const mayStart = errors.length === 0 && (running.size === 0 || hasRoom?.(running.size));
       const work = mayStart ? nextWork(running.size) : undefined;
-      const isWaiting = this.triage.waitingCount > 0 && errors.length === 0 && !signal.aborted;
       if (work !== undefined) {
         const ended = work.catch(keepError).then(() => {
           running.delete(ended);
           measuring = measuring.then(() => this.measureNew()).catch(keepError);
         });
         running.add(ended);
-      } else if (running.size === 0 && !isWaiting) break;
-      else await Promise.race([...running, ...(hasRoom || isWaiting ? [pause(SAMPLE_MS)] : [])]);
+      } else if (running.size > 0 || isWaiting())
+        await Promise.race([...running, ...(hasRoom || isWaiting() ? [pause(SAMPLE_MS)] : [])]);
+      // The last control runs may still meet another failure.
+      else if (!(await measuring.then(isWaiting))) break;
     }
     this.triage.settleAll();
-    await measuring;
     if (errors[0] !== undefined && !signal.aborted) throw errors[0];
   }
 
@@ -205,10 +210,12 @@ export class Search {
   /** Control runs only add detail to a finding, so a breadth-first search needs spare time. */
   private async measureNew(): Promise<void> {
     const { measure, turn } = this.options;
+    const onOther = (found: Counterexample): void =>
+      this.triage.addAside(found, { caseNumber: 0, isProven: true });
     for (const defect of this.defects) {
       if (measure === undefined || this.controls.has(defect.planFile)) continue;
       if (turn === undefined || (this.triage.waitingCount === 0 && turn.shrinkMsLeft() > 0))
-        this.controls.set(defect.planFile, await measure(defect));
+        this.controls.set(defect.planFile, await measure(defect, onOther));
     }
   }
 

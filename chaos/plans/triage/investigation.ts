@@ -159,7 +159,8 @@ export class Investigation {
       if (run.found !== undefined) this.found = { ...run.found, plan };
     }
     // Shrinking waits for a shorter time, so its plan may only be slow. The first one is proven.
-    if (this.replays.failures > 0 || !needsRepeat(failure) || this.confirmed === undefined) return;
+    const byChance = this.replays.runs > replayCounts.race ? 1 : 0;
+    if (this.replays.failures > byChance || !needsRepeat(failure) || !this.confirmed) return;
     ({ found: this.found, replays: this.replays } = this.confirmed);
     this.isShrunk = false;
   }

@@ -180,13 +180,14 @@ export class Register {
     const signatures = this.defects.map(
       (one) => one.names?.signature ?? this.options.findingOf(one).signature,
     );
-    const { failure, plan, trigger = conditionsOf(plan) } = defect;
-    const hash = crc32(failure.crash?.line ?? [failure.symptom, ...trigger.toSorted()].join());
+    const { failure, plan, replays, trigger = conditionsOf(plan) } = defect;
+    const causes = replays.runs > 0 && replays.failures === 0 ? [] : trigger.toSorted();
+    const hash = crc32(failure.crash?.line ?? [failure.symptom, ...causes].join());
     const suffix = `:${hash.toString(16).padStart(8, '0')}`;
     // The plan of a possible vulnerability is not stored, and an exit without a panic has no place
     // in the code. Only its trigger can then tell it from another one.
     const isBareExit = crash !== undefined && !crash.isPanic && crash.line === undefined;
-    const needsTrigger = isBareExit && finding.trigger === 'client' && defect.trigger !== undefined;
+    const needsTrigger = isBareExit && (finding.trigger === 'client' || replays.failures === 0);
     const former = needsTrigger ? signature : formerSignature;
     let own = needsTrigger ? signature + suffix : signature;
     while (storedNames.includes(own) || signatures.includes(own)) own += suffix;

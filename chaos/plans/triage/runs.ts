@@ -27,6 +27,8 @@ export interface RunsOptions {
   /** Whether the triage has met this failure's symptom, so that it need not end a run. */
   readonly isFamiliar: (failure: Failure) => boolean;
   readonly onOther: (found: Counterexample) => void;
+  /** Returns the same text for other failures that are alike, and none if `onOther` ignores one. */
+  readonly kindOfOther: (found: Counterexample) => string | undefined;
   readonly onRun: () => void;
 }
 
@@ -35,7 +37,7 @@ const HASTY_PATIENCE_MS = 6_000;
 
 export class Runs {
   readonly isFamiliar: RunsOptions['isFamiliar'];
-  /** The symptoms of short waits that have been given the whole time once. */
+  /** The kinds of short waits that have been given the whole time once. */
   private readonly waitedFor = new Set<string>();
 
   constructor(private readonly options: RunsOptions) {
@@ -54,7 +56,7 @@ export class Runs {
   }
 
   async hastily(found: Counterexample, plan: Plan): Promise<Replayed> {
-    const { mayReuse = false, onOther } = this.options;
+    const { mayReuse = false, onOther, kindOfOther } = this.options;
     const slow: Counterexample[] = [];
     const result = await this.again(found, plan, {
       lastPhase: found.phase,
@@ -63,11 +65,11 @@ export class Runs {
       onOther: (other) => (needsRepeat(other.failure) ? slow.push(other) : onOther(other)),
     });
     // A short wait that fails is no timeout of the store yet, so its plan gets the whole time.
-    for (const { failure, plan: slowPlan } of slow) {
-      if (failure.symptom === found.failure.symptom || this.waitedFor.has(failure.symptom))
-        continue;
-      this.waitedFor.add(failure.symptom);
-      await this.failuresOf(slowPlan);
+    for (const other of slow.filter(({ failure }) => failure.symptom !== found.failure.symptom)) {
+      const kind = kindOfOther(other);
+      if (kind === undefined || this.waitedFor.has(kind)) continue;
+      this.waitedFor.add(kind);
+      await this.failuresOf(other.plan);
     }
     return result;
   }

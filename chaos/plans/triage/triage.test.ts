@@ -13,12 +13,13 @@ import type { Scope } from '../draw/drawPlan';
 import { kinds } from '../format/kinds';
 import { hasFault, restart, type Plan, type Step } from '../format/plan';
 import { parsePlan } from '../format/planFile';
+import { without } from '../format/shapes';
 import { failureOfCrash, type Failure } from '../run/failure';
 import { findingOfDefect, resultsOf, workCheck, workResult } from '../search/results';
 import { Search, type SearchOptions } from '../search/search';
 import { stubGround } from '../search/testing';
 import type { Defect } from './defects';
-import type { Runner } from './replay';
+import { observe, type Runner } from './replay';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-triage-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -179,6 +180,27 @@ it('a bare exit is named by its trigger, since its plan is not stored', async ()
   expect(formerSignature).toBe('crash:explore:exit-code-2');
   expect((await findingOf(put, put, read)).signature).toBe(signature);
   expect((await findingOf(put, compact)).signature).not.toBe(signature);
+});
+
+it('an accepted bare exit that never recurred does not excuse one that does', async () => {
+  const exit = failureOfCrash({ process: 'm1', exit: '11', reason: 'SIGSEGV', isPanic: false });
+  let count = 0;
+  const [once] = await accept(storeWith([() => count++ === 0, exit]), [
+    { f: 'defragment' } as Step,
+  ]);
+  const accepted = [{ ...once!, finding: without(once!.finding!, 'plan') }];
+  expect((await job(storeWith([hasLimit, exit]), [read], { accepted })).verdict).toBe('fail');
+});
+
+it('a failure that only a control run of a known defect shows is examined', async () => {
+  const old: Planted = [afterFault, lost];
+  const store = storeWith(old, [afterCompaction, wrong]);
+  const plan = { cluster: { members: 1 }, steps: [compact, read] };
+  const { verdict } = await job(store, [put], {
+    accepted: await accept(storeWith(old), [...restart, read]),
+    measure: (_, onOther) => observe(store, plan, { onOther }).then(() => ({})),
+  });
+  expect(verdict).toBe('fail');
 });
 
 describe('an unfinished finding', () => {

@@ -61,7 +61,7 @@ export class Triage {
   private readonly queue: [Counterexample, Origin][] = [];
   /** The symptoms of the failures that are being examined. */
   private readonly examined: string[] = [];
-  /** The symptoms that each case has met on the side, while one of its failures was examined. */
+  /** The kinds of failure that each case has met on the side, while another one was examined. */
   private readonly asides = new Set<string>();
   /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
   private readonly repeats = new Map<string, StoredDefect>();
@@ -97,6 +97,14 @@ export class Triage {
     const severityOf = ({ failure }: Counterexample): number => rankOf(failure.kind.category);
     this.queue.push([given ? found : unfinished(found), origin]);
     this.queue.sort(([a], [b]) => severityOf(a) - severityOf(b));
+  }
+
+  /** Queues a failure that showed in a run for another one. It may never show again. */
+  addAside(found: Counterexample, origin: Origin): void {
+    const kind = this.kindOfAside(found, origin);
+    if (kind === undefined) return;
+    this.asides.add(kind);
+    this.add(found, { caseNumber: origin.caseNumber });
   }
 
   /** Examines the most severe failure, unless it must wait for another one with its symptom. */
@@ -349,30 +357,28 @@ export class Triage {
     return new Runs({
       ...this.options,
       isFamiliar: (failure) => this.isFamiliar(failure),
+      kindOfOther: (found) => this.kindOfAside(found, source),
       onOther: (found) => this.addAside(found, source),
     });
   }
 
-  /** Queues a failure that showed in a run for another one. It may never show again. */
-  private addAside(found: Counterexample, { caseNumber, isSituation, isProven }: Origin): void {
+  /**
+   * Says which failures from the runs for another one are alike, so that only the first of them is
+   * examined. Returns undefined for one that needs no examination.
+   */
+  private kindOfAside(found: Counterexample, origin: Origin): string | undefined {
+    const { caseNumber, isSituation, isProven } = origin;
     const { failure } = found;
     const knowsDefects = this.stored.length > 0 || Boolean(this.options.earlier?.accepted?.length);
     const failsAnyway = isProven === true && !knowsDefects;
-    if (failure.crash === undefined && (failsAnyway || isSituation)) return;
-    const name = [
-      caseNumber,
-      failure.symptom,
-      failure.step && conditionsOfStep(failure.step),
-    ].join();
+    if (failure.crash === undefined && (failsAnyway || isSituation)) return undefined;
+    const rivals = this.stored.filter((one) => one.defect && couldExplain(one, found));
     // A failure that a stored defect would have caused anyway says nothing about another one.
-    const isExpected = (stored: StoredDefect): boolean =>
-      stored.defect !== undefined &&
-      alwaysFails(stored.shows) &&
-      stored.hasSymptomOf(failure) &&
-      couldExplain(stored, found);
-    if (this.asides.has(name) || this.stored.some(isExpected)) return;
-    this.asides.add(name);
-    this.add(found, { caseNumber });
+    if (rivals.some((one) => alwaysFails(one.shows) && one.hasSymptomOf(failure))) return undefined;
+    const conditions = failure.step && conditionsOfStep(failure.step);
+    const names = rivals.map(({ shows }) => shows.signature);
+    const kind = [caseNumber, failure.symptom, conditions, names].join();
+    return this.asides.has(kind) ? undefined : kind;
   }
 }
 

@@ -99,10 +99,10 @@ export async function explore(
     directory,
     signal,
     onProgress: () => stage.progress(describeProgress(search), search.totals.cases / cases),
-    measure: (defect) => {
+    measure: (defect, onOther) => {
       const finding = withPlan(findingOfDefect(defect), defect);
       if (isAccepted(finding, casesCheck.id, accepted)) return Promise.resolve({});
-      return controlsOf(defect, finding, { ground, scope, signal });
+      return controlsOf(defect, finding, { ground, scope, signal, onOther });
     },
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');

@@ -226,12 +226,12 @@ async function searchRequests(
     signal,
     onProgress: () => progress.update(describe(), doneShare()),
     onDefect: () => onResults?.(requestsResults(search, found)),
-    measure: (defect) => {
+    measure: (defect, onOther) => {
       const { check, finding } = reportedAs(defect, search, found);
       const accepted = isAccepted(finding, check.id, options.earlier?.accepted);
       return accepted
         ? Promise.resolve({})
-        : controlsOf(defect, finding, { ground, scope, signal });
+        : controlsOf(defect, finding, { ground, scope, signal, onOther });
     },
   });
   await search.run();
