@@ -1,6 +1,9 @@
+import fc from 'fast-check';
 import { op } from '../../../src/history';
-import { fitted } from './fit';
-import type { Scope } from '../draw/drawPlan';
+import { plans, suits, type Scope } from '../draw/drawPlan';
+import { featureNames, features } from '../draw/features';
+import { fitted, fittedOrReason } from './fit';
+import { offeredFlags } from './flags';
 import type { Step } from './plan';
 
 const live = { features: new Map([[3, ['leases', 'watches']]]), isLive: true } as unknown as Scope;
@@ -20,4 +23,26 @@ it.each([
 
 it("a live cluster gets a put with one of the run's own leases", () => {
   expect(fit(op.put('a', '1', { lease: '1' })).steps).toHaveLength(1);
+});
+
+describe.each([
+  { isKubernetes: false, isLive: false },
+  { isKubernetes: true, isLive: false },
+  { isKubernetes: false, isLive: true },
+  { isKubernetes: true, isLive: true },
+])('a target with %j', (kind) => {
+  const setting = { ...kind, flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }) };
+  const all = featureNames.filter((name) => suits(name, setting));
+  const alone = all.filter((name) => features[name].cost !== 'peers');
+  const scope = { ...setting, features: new Map([[1, alone] as const, [3, all] as const]) };
+
+  it('can run every plan that is drawn for it', () => {
+    const fits = fc.property(plans(scope), (plan) => void fitted(plan, scope));
+    fc.assert(fits, { numRuns: 150, endOnFailure: true });
+  });
+
+  it('runs a transaction without a guard unless it has the Kubernetes profile', () => {
+    const plan = { cluster: { members: 1 }, steps: [op.txn({ success: [op.put('a', '1')] })] };
+    expect(typeof fittedOrReason(plan, scope) === 'string').toBe(kind.isKubernetes);
+  });
 });

@@ -2,6 +2,7 @@
 import { counted } from '../../../src/basics/words';
 import { Unsupported } from '../../stage';
 import { harmless, type Scope } from '../draw/drawPlan';
+import type { FeatureName } from '../draw/features';
 import { respelled } from './flags';
 import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan';
 import { featuresOfCluster, featuresOfStep, leasesIn } from './traits';
@@ -13,8 +14,16 @@ function mayAffectOthers(step: Step): boolean {
   return isOpaque(step) || leases.some((id) => !implicitLeases.includes(id));
 }
 
+/** Kubernetes makes every write in such a transaction, so its profile needs no feature for it. */
+function isGuardedWrite(step: Step): boolean {
+  if (step.f !== 'txn') return false;
+  const { compare, success } = step.value;
+  return compare.length === 1 && compare[0]!.target === 'mod' && success.length === 1;
+}
+
 /** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */
-export function fitted(plan: Plan, { features, isLive, flags: offered }: Scope): Plan {
+export function fitted(plan: Plan, scope: Scope): Plan {
+  const { features, isLive, isKubernetes, flags: offered } = scope;
   const { cluster, steps } = plan;
   const sizes = [...features.keys()];
   if (sizes.length === 1 && !features.has(cluster.members))
@@ -22,7 +31,11 @@ export function fitted(plan: Plan, { features, isLive, flags: offered }: Scope):
       `the plan needs ${counted(cluster.members, 'member')}, and the target has ${sizes[0]}`,
     );
   const possible = features.get(cluster.members) ?? features.get(3)!;
-  const needed = [...featuresOfCluster(cluster), ...steps.flatMap(featuresOfStep)];
+  const needsOf = (step: Step): readonly FeatureName[] =>
+    featuresOfStep(step).filter(
+      (name) => !(name === 'transactions' && isKubernetes && isGuardedWrite(step)),
+    );
+  const needed = [...featuresOfCluster(cluster), ...steps.flatMap(needsOf)];
   const missing = needed.find((name) => !possible.includes(name));
   const reason = isLive ? 'is not safe on a live cluster' : 'this target or profile lacks';
   if (missing !== undefined) throw new Unsupported(`the plan uses ${missing}, which ${reason}`);
