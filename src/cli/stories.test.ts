@@ -2,21 +2,31 @@
 import { addTo } from '../basics/lists';
 import { tellStory, type Outcome } from './testing/stories/story';
 
-const SEEDS = 25;
+jest.setTimeout(600_000);
 
-it(`the exit codes agree with the truth in the stories with the seeds 1 to ${SEEDS}`, async () => {
+async function runsIn(seeds: readonly number[]) {
   const warnings = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   const runs = new Map<Outcome, string[]>();
   try {
-    for (let seed = 1; seed <= SEEDS; seed++)
-      await tellStory(seed, (outcome, run) => addTo(runs, outcome, run));
+    for (const seed of seeds) await tellStory(seed, (outcome, run) => addTo(runs, outcome, run));
   } finally {
     warnings.mockRestore();
   }
+  return runs;
+}
+
+it('the exit codes agree with the truth in the stories with the seeds 1 to 25', async () => {
+  const runs = await runsIn(Array.from({ length: 25 }, (_, i) => i + 1));
   const wrong = ['false pass', 'false alarm', 'alarm for a stall'] as const;
   expect(
     wrong.flatMap((outcome) => (runs.get(outcome) ?? []).map((run) => `${run}: ${outcome}`)),
   ).toEqual([]);
   expect(runs.get('saw a new defect')!.length).toBeGreaterThan(10);
   expect(runs.get('unchanged')!.length).toBeGreaterThan(10);
-}, 600_000);
+});
+
+it('the stories that once had a false pass have none', async () => {
+  const runs = await runsIn([11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383]);
+  expect(runs.get('false pass')).toBeUndefined();
+  expect(runs.get('saw a new defect')!.length).toBeGreaterThan(7);
+});

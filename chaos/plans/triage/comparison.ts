@@ -12,7 +12,7 @@ import type { StoredDefect } from './stored';
 export type Comparison =
   /** The failure, perhaps in a smaller plan, lacks a part of every stored trigger. */
   | { readonly outcome: 'new'; readonly found: Counterexample }
-  /** `resembles` rests on single runs, which are too few unless the stored plan is in this one. */
+  /** `resembles` rests on a few runs, which are too few unless the stored plan is in this one. */
   | { readonly outcome: 'repeats' | 'resembles'; readonly stored: StoredDefect }
   | { readonly outcome: 'open' };
 
@@ -26,8 +26,13 @@ export interface ComparisonOptions extends ShrinkLimits {
   readonly isFinal: boolean;
 }
 
-/** A plan that fails earlier anyway is no control, so even a race gets enough runs to show. */
-const PASSES_WITHOUT_CONTROL = 20;
+/** The passes of an experiment that has no control. A second race needs several runs to show. */
+const passCounts = {
+  /** The stored defect is a race, so another one may have caused this failure. */
+  race: 10,
+  /** The plan fails earlier anyway. */
+  shadowed: 20,
+};
 
 export function couldExplain(stored: StoredDefect, found: Counterexample): boolean {
   const { shows, trigger, defect, hasWorsened } = stored;
@@ -72,9 +77,10 @@ async function compareWith(
   const form = formIn(stored, found);
   const isHint = form === undefined && !options.isFinal && !found.isShadowed;
   const isCertain = form !== undefined && alwaysFails(form);
+  const fewPasses = isCertain || alwaysFails(stored.shows) ? 1 : passCounts.race;
   const { remaining, doubt } = await runWithout(stored.trigger!, found, {
     ...options,
-    passCount: isHint || isCertain ? 1 : found.isShadowed ? PASSES_WITHOUT_CONTROL : undefined,
+    passCount: isHint || isCertain ? fewPasses : found.isShadowed ? passCounts.shadowed : undefined,
     run: (plan) => options.runs.hastily(found, plan),
   });
   const outcome = isHint ? 'resembles' : 'repeats';

@@ -51,6 +51,8 @@ const meansOf: Readonly<Record<string, RegExp>> = { snapshot: /^--snapshot-/, NO
 /** A symptom often names the form of a request, although its defect does not depend on that. */
 export const requestForms = ['txn', 'rangeStream'];
 
+/** Only the last steps of a long plan are tried as the one that keeps a repeated condition. */
+const PLACES_MAX = 4;
 const NEGATIVE = / below 0$/;
 const TWICE = ' twice';
 const BEFORE = ' before ';
@@ -160,13 +162,17 @@ export function withoutCondition(
     return onFewerMembers(plan, limits.sizes).find(({ cluster }) => cluster.members === 1);
   const name = condition.replace(TWICE, '');
   const byStep = conditionsByStep(plan);
-  // A step with a fault is the best to lose the condition, since its fault remains.
-  const places = [...byStep.keys()].filter((i) => name !== condition && byStep[i]!.includes(name));
-  const kept = places.findLast((i) => !('fault' in plan.steps[i]!)) ?? places.at(-1);
-  const steps = plan.steps.flatMap((step, i) =>
-    byStep[i]!.includes(name) ? limited(step, name, Number(i === kept), limits) : step,
-  );
-  return { ...plan, cluster: clusterWithout(plan.cluster, condition), steps };
+  const keeping = (kept: number | undefined): Plan => {
+    const steps = plan.steps.flatMap((step, i) =>
+      byStep[i]!.includes(name) ? limited(step, name, Number(i === kept), limits) : step,
+    );
+    return { ...plan, cluster: clusterWithout(plan.cluster, condition), steps };
+  };
+  if (name === condition) return keeping(undefined);
+  // One step keeps a repeated condition: the one that leaves the plan most of its others.
+  const places = [...byStep.keys()].filter((i) => byStep[i]!.includes(name)).reverse();
+  const plans = places.slice(0, PLACES_MAX).map(keeping);
+  return plans.sort((a, b) => conditionsOf(b).length - conditionsOf(a).length)[0] ?? plan;
 }
 
 function clusterWithout(cluster: ClusterPlan, condition: string): ClusterPlan {

@@ -31,6 +31,8 @@ export interface InvestigationOptions extends ShrinkLimits {
 
 /** A shrunk plan is replayed this often, and more often if it does not always fail. */
 export const replayCounts = { usual: 3, race: 10, rare: 30, expensive: 2 };
+/** Before its trigger is measured, a plan that seems to fail always gets this many quick runs. */
+const STEADY_RUNS = 4;
 /** Fewer failures say too little about a race to measure its trigger. */
 const RACE_FAILURES_MIN = 3;
 /** Attempts that wait for elections or timeouts overlap, or one failure would take many minutes. */
@@ -166,8 +168,9 @@ export class Investigation {
   }
 
   async measure(): Promise<void> {
+    if (this.replays.failures === 0) return;
+    await this.checkSteadiness();
     const { found, replays, options } = this;
-    if (replays.failures === 0) return;
     const plan = without(found.plan, 'isUnfinished');
     this.trigger = await unlessSpent(
       measureTrigger(
@@ -180,6 +183,17 @@ export class Investigation {
         },
       ),
     );
+  }
+
+  /** A race can fail a few replays in a row, and its passes would then look like conditions. */
+  private async checkSteadiness(): Promise<void> {
+    const { found, options } = this;
+    for (let count = 0; count < STEADY_RUNS && alwaysFails(this.replays); count++) {
+      if (this.isSpent || hasFailed(await options.runs.hastily(found, found.plan)) !== false)
+        continue;
+      this.replays = withRun(this.replays, false);
+      await this.replay();
+    }
   }
 
   private get isSpent(): boolean {

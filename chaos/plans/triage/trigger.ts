@@ -37,22 +37,16 @@ export async function measureTrigger(
   let found = given;
   const lacking = async (condition: string): Promise<Counterexample | undefined> => {
     const plan = withoutCondition(found.plan, condition, options);
-    const again = plan && (await options.recurrence(found, plan));
-    if (again !== undefined || plan === undefined || !forms.includes(condition)) return again;
-    // Another symptom takes the place of the first one only if the two never show together.
-    const own = (await options.failuresOf(found.plan)).map(({ failure }) => failure.symptom);
-    const other = (await options.failuresOf(plan)).find(
-      ({ failure }) => !own.includes(failure.symptom) && !isSelfExplaining(failure.symptom),
-    );
-    return other && needsRepeat(other.failure) ? options.recurrence(other, other.plan) : other;
+    return plan && options.recurrence(found, plan);
   };
   const isNeeded = new Map<string, boolean>();
   // Without one condition, a plan may meet another: two writes in place of a write and a delete.
   for (let left = conditionsOf(found.plan); left.length > 0;) {
-    const again = await lacking(left[0]!);
-    isNeeded.set(left[0]!, again === undefined);
+    const condition = left[0]!;
+    const again = await lacking(condition);
+    isNeeded.set(condition, !again && !(await hasOtherForm(found, condition, options)));
     found = again ?? found;
-    left = conditionsOf(found.plan).filter((condition) => !isNeeded.has(condition));
+    left = conditionsOf(found.plan).filter((one) => !isNeeded.has(one));
   }
   const isObserved = await showsElsewhere(found, options);
   const plan = isObserved ? { ...found.plan, steps: found.plan.steps.slice(0, -1) } : found.plan;
@@ -67,6 +61,23 @@ export async function measureTrigger(
   for (const order of orderConditionsOf(plan, trigger))
     if ((await lacking(order)) === undefined) trigger.push(order);
   return trigger;
+}
+
+/** The other symptom may be a second defect, so the remaining conditions are not measured on it. */
+async function hasOtherForm(
+  found: Counterexample,
+  condition: string,
+  options: TriggerOptions,
+): Promise<boolean> {
+  const plan = forms.includes(condition) && withoutCondition(found.plan, condition, options);
+  if (!plan) return false;
+  // Another symptom takes the place of the first one only if the two never show together.
+  const own = (await options.failuresOf(found.plan)).map(({ failure }) => failure.symptom);
+  const other = (await options.failuresOf(plan)).find(
+    ({ failure }) => !own.includes(failure.symptom) && !isSelfExplaining(failure.symptom),
+  );
+  if (other === undefined) return false;
+  return !needsRepeat(other.failure) || (await options.recurrence(other, other.plan)) !== undefined;
 }
 
 /** A plain read or write has no condition of its own, so its place stands for it. */
