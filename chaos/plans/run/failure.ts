@@ -42,6 +42,8 @@ export interface Failure {
   readonly reply?: Reply;
   /** The finding of a ledger, which needs no further wording, and the check that it fails. */
   readonly proven?: ProvenFinding & { readonly check: Check };
+  /** The wrong response that led to this failure, if the case would have gone on after that. */
+  readonly explains?: Failure;
   /** The index of that step among the lines of the case. */
   readonly line?: number;
 }
@@ -82,13 +84,12 @@ export function failureInLog(process: string, logFile: string, exit: string): Fa
 
 /** Ends a case with a failure. */
 export class CaseFailure extends Error {
-  readonly untilMs = performance.now();
-
   /** `sinceMs` is the time just before the requests whose responses show the failure. */
   constructor(
     readonly failure: Failure,
     readonly sinceMs?: number,
     readonly correct?: Correct,
+    readonly untilMs = performance.now(),
   ) {
     super(failure.actual);
   }

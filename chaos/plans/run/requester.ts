@@ -48,6 +48,13 @@ const DOUBTFUL_REQUESTS_MAX = 2;
 const FILL_PUTS_MAX = 80;
 const TTL_SECONDS_MAX = 9e9;
 
+export interface KnownFailures {
+  /** Whether a failure is a known defect, which should not end the case. */
+  readonly isKnown: (failure: Failure) => boolean;
+  /** Ends the case if a known wrong response comes from lost writes or diverged replicas. */
+  readonly assertNoWorseCause: (known: CaseFailure) => Promise<void>;
+}
+
 export class Requester {
   /** The requests that got a response, and those of them that were denied. */
   readonly counts = { answered: 0, denied: 0 };
@@ -67,14 +74,13 @@ export class Requester {
   private doubtfulCount = 0;
   private hasUnsettledWrite = true;
 
-  /** `isKnown` says whether a failure is a known defect, which should not end the case. */
   constructor(
     private readonly scene: Scene,
     private readonly members: Members,
     private readonly model: Model,
     private readonly watches: Watches,
     private readonly allKeys: Request,
-    private readonly isKnown: (failure: Failure) => boolean,
+    private readonly known: KnownFailures,
   ) {
     this.contention = new Contention(scene, model);
   }
@@ -154,7 +160,7 @@ export class Requester {
       actual: `${scene.names[member]}: ${describeReply(here)}; ${scene.names[other]}: served`,
       needsRepeat: true,
     } as const;
-    if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
+    if (!this.known.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
   }
 
   /** Sends a request, and repeats it if a healthy member gives no response. */
@@ -239,7 +245,7 @@ export class Requester {
       needsRepeat: true,
       isTimeout: true,
     };
-    if (!this.isKnown({ ...failure, ...cause }))
+    if (!this.known.isKnown({ ...failure, ...cause }))
       throw new CaseFailure({ ...failure, ...cause }, startMs, { type: 'served' });
   }
 
@@ -397,7 +403,11 @@ export class Requester {
     // The lack of a response is no evidence that a script could compare.
     const sinceMs = blamed.reply.type === 'lost' ? undefined : startMs;
     const correct = correctOf(mismatch, model, this.scene.sender.namespace);
-    if (!this.isKnown(failure)) throw new CaseFailure(failure, sinceMs, correct);
+    const ending = new CaseFailure(failure, sinceMs, correct);
+    if (!this.known.isKnown(failure)) throw ending;
+    const isUndisturbed = all.length === 1 && !('fault' in step);
+    if (isUndisturbed && !isSelfExplaining(failure.symptom))
+      await this.known.assertNoWorseCause(ending);
     // After a wrong response to a read, the state is still known.
     const isOfRequest = failure.dependsOnRequest === true || isSelfExplaining(failure.symptom);
     if (all.length > 1 || mayWrite(request) || !isOfRequest) model.isOn = false;

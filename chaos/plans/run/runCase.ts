@@ -124,7 +124,7 @@ class Case {
     );
     this.membership = new Membership(scene, this.members);
     const { members, model, allKeys, isKnown } = this;
-    this.requester = new Requester(scene, members, model, watches, allKeys, isKnown);
+    this.requester = new Requester(scene, members, model, watches, allKeys, this);
     this.contents = new ContentsReader(scene, this.allKeys, isKubernetes);
     this.background = new Background(scene);
     this.inspection = new Inspection(scene, members, model, isKnown);
@@ -172,7 +172,7 @@ class Case {
     return { ...ending, ...progress, lines, used, counts, unsupported, shortfall };
   }
 
-  private readonly isKnown = (failure: Failure): boolean =>
+  readonly isKnown = (failure: Failure): boolean =>
     (isSelfExplaining(failure.symptom) && this.plan.ignores?.includes(failure.symptom) === true) ||
     this.options.isKnown(failure, this.scene.used);
 
@@ -365,32 +365,46 @@ class Case {
       await this.scene.sendPlanned(0, { f: 'leaseRevoke', value: { lease } });
   }
 
-  /** Looks for the cause of an error: a crash explains any other, and a divergence most. */
   private async endingOf(error: Error): Promise<Ending> {
-    const { scene, members } = this;
     if (isInternalError(error)) throw error;
     if (error instanceof Declined) return {};
-    const first = error instanceof CaseFailure ? error.failure : undefined;
-    // Members that judge permissions differently also diverge, but that is the effect.
-    const isFromModel = first?.step !== undefined && !isAboutPermissions(first);
+    const own = error instanceof CaseFailure ? error : undefined;
+    const ending = (await this.causeOf(own, own?.failure.crash ? 0 : EXIT_DELAY_MS)) ?? own;
+    return ending === undefined ? { doubt: error.message } : this.failedBy(ending);
+  }
+
+  /** A failure must get the same name whether or not the case would go on after it. */
+  readonly assertNoWorseCause = async (known: CaseFailure): Promise<void> => {
+    const cause = await this.causeOf(known, 0);
+    if (cause === undefined) return;
+    const failure = { ...cause.failure, explains: known.failure };
+    throw new CaseFailure(failure, cause.sinceMs, cause.correct, cause.untilMs);
+  };
+
+  /** Looks for the cause of a failure: a crash explains any other, and a divergence most. */
+  private async causeOf(
+    error: CaseFailure | undefined,
+    delayMs: number,
+  ): Promise<CaseFailure | undefined> {
+    const { scene, members, model } = this;
     try {
-      if (first?.crash === undefined) await scene.sleep(EXIT_DELAY_MS);
-      if (isFromModel && !this.options.isLive && this.model.isOn) {
+      if (delayMs > 0) await scene.sleep(delayMs);
+      // Members that judge permissions differently also diverge, but that is the effect.
+      if (!error?.failure.step || isAboutPermissions(error.failure) || !model.isOn)
+        return undefined;
+      if (!this.options.isLive) {
         await this.contents.assertAgreement(members.serving);
-        await assertNoWriteMissing(scene, members, this.model, this.allKeys);
+        await assertNoWriteMissing(scene, members, model, this.allKeys);
       }
-      if (isFromModel && this.model.isOn && error instanceof CaseFailure) {
-        const kind = await kindOfMissedWrites(scene, this.model, error.failure);
-        if (kind) return this.failedBy({ ...error, failure: { ...error.failure, kind } });
-      }
+      const { failure, sinceMs, correct, untilMs } = error;
+      const kind = await kindOfMissedWrites(scene, model, failure);
+      return kind && new CaseFailure({ ...failure, kind }, sinceMs, correct, untilMs);
     } catch (cause) {
-      if (cause instanceof CaseFailure) {
-        // A shorter plan may show this cause only in the checks.
-        if (this.phase === 'steps' && cause.failure.crash === undefined) this.phase = 'checks';
-        return this.failedBy(cause);
-      }
+      if (!(cause instanceof CaseFailure)) return undefined;
+      // A shorter plan may show this cause only in the checks.
+      if (this.phase === 'steps' && cause.failure.crash === undefined) this.phase = 'checks';
+      return cause;
     }
-    return error instanceof CaseFailure ? this.failedBy(error) : { doubt: error.message };
   }
 
   private failedBy({ failure, sinceMs, untilMs, correct }: Omit<CaseFailure, keyof Error>): Ending {

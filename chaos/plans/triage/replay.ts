@@ -69,7 +69,7 @@ export async function observe(
       const end = ran.steps.findIndex(({ afterMs }, i) => i > at && afterMs === undefined);
       const steps = at < 0 || end < 0 ? ran.steps : ran.steps.slice(0, end);
       const part = { plan: { ...ran, steps }, phase: at < 0 ? phase : 'steps' } as const;
-      if (failure !== last)
+      if (failure !== last && failure !== last?.explains)
         onOther?.({ ...part, failure, used, lines, isShadowed: isShadowed(failure) });
     }
     if (result && last)

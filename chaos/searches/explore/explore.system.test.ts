@@ -366,6 +366,16 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
   expect(failure?.symptom ?? doubt).toMatch(symptom);
 });
 
+it('a loss is reported as one, even if the wrong response that shows it is known', async () => {
+  const forgetful = "if (given[0].key === 'a') given[0] = { ...given[0], key: 'z' };";
+  const ground = groundOf(plantedWith({ ...applying(forgetful), method: 'startRange' }));
+  const plan: Plan = { cluster: { members: 1 }, steps: [put, op.range('a')] };
+  for (const isKnown of [false, true]) {
+    const { failure } = await ground.run(plan, { isKnown: () => isKnown, lastPhase: 'checks' });
+    expect(failure?.kind.category).toBe('data');
+  }
+});
+
 it('control runs show what a crash does to three members, and who can cause it', async () => {
   const crashing =
     "if (given[0].key === 'fatal') { console.error('panic: fatal key'); process.exit(2); }";
