@@ -155,7 +155,8 @@ function outcomesOf(run: JobRun, store: FakeStore, truth: Truth): ReadonlySet<Ou
 
 /** Says why a run could pass although it saw this defect, which nobody has accepted. */
 function whyPassed(defect: PlantedDefect, store: FakeStore, { present, accepted }: Truth): Outcome {
-  const excuses = [...store.seen.get(defect)!.values()].map((failure): Outcome => {
+  const failures = [...store.seen.get(defect)!.values()];
+  const excuses = failures.map((failure): Outcome => {
     if (failure.isTimeout && defect.rate < 1)
       return 'passed with a timeout that does not always recur';
     const rank = rankOf(failure.kind.category);
@@ -164,7 +165,8 @@ function whyPassed(defect: PlantedDefect, store: FakeStore, { present, accepted 
       return 'passed with a defect that needs an accepted trigger';
     const isInPlan = noWorse.some(({ finding }) => {
       const { plan, shows } = finding.plan === undefined ? {} : parsePlan(finding.plan);
-      return shows?.symptom === failure.symptom && firingsIn(plan!, defect).length > 0;
+      const hasSymptom = failures.some(({ symptom }) => symptom === shows?.symptom);
+      return hasSymptom && firingsIn(plan!, defect).length > 0;
     });
     return isInPlan ? 'passed with a defect that fails an accepted plan' : 'false pass';
   });
