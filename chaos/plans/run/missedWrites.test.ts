@@ -13,3 +13,10 @@ it.each([
   const kvs = values.map((value) => ({ key: 'a', value, mod: 2 }));
   expect(outdatedKeys(model, op.range('a'), kvs)).toEqual(expected);
 });
+
+it('a read that shows a key outside its range has no outdated keys', () => {
+  const model = new NaiveModel();
+  model.apply(op.put('b', '1'));
+  const kvs = [{ key: 'b', value: '1', mod: 2 }];
+  expect(outdatedKeys(model, op.range('b', { end: 'b' }), kvs)).toEqual([]);
+});

@@ -89,7 +89,10 @@ export function outdatedKeys(
   request: RequestOf<'range'>,
   read: readonly EtcdKeyValue[],
 ): readonly string[] {
-  const expected = model.current.filter(({ key }) => covers(keySpanOf(request), key));
+  const isAskedFor = ({ key }: EtcdKeyValue): boolean => covers(keySpanOf(request), key);
+  // A key outside the range was never a right answer, however old the state of the member is.
+  if (!read.every(isAskedFor)) return [];
+  const expected = model.current.filter(isAskedFor);
   const differing = [...new Set([...expected, ...read].map(({ key }) => key))].filter(
     (key) => valueIn(read, key) !== valueIn(expected, key),
   );
