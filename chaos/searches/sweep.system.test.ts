@@ -22,7 +22,8 @@ import { clusterWithDefect, type PlantedDefect } from '../suite/testing/plants';
 /** A search for a planted defect ends at its first finding, so only a failure takes so long. */
 const SEARCH_SECONDS = 150;
 const SEED = 'search';
-jest.setTimeout(240_000);
+// One test may use up the time for shrinking twice, so only a hang reaches this limit.
+jest.setTimeout(1_200_000);
 
 let directory: string;
 beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'crucible-search-'))));

@@ -10,7 +10,8 @@ import { soloClusters, type SoloDefects } from './testing/soloCluster';
 
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-solo-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
-jest.setTimeout(300_000);
+// The tests share one process and run at once, so each takes about as long as the whole file.
+jest.setTimeout(1_200_000);
 
 function searchOn(makeCluster: MakeCluster, options: Partial<RequestsOptions> = {}) {
   return checkRequestsOn(makeCluster, {

@@ -12,6 +12,9 @@ import { ProgressLine } from '../../runtime/command/progress';
 import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
 import { scrambled } from '../../../chaos/testing/faultyStores/scrambledStore';
 
+// Every corrupted response is replayed several times, which takes minutes on a slow machine.
+jest.setTimeout(1_200_000);
+
 type Trial = (urls: readonly string[], seed: string, directory: string) => Promise<void>;
 
 /** Runs `trial` on stores with random responses. Runs do not repeat exactly, so none is shrunk. */
