@@ -26,7 +26,7 @@ it('the exit codes agree with the truth in the stories with the seeds 1 to 25', 
 });
 
 it('the stories that once had a false pass have none', async () => {
-  const runs = await runsIn([11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383]);
+  const runs = await runsIn([11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383, 51_186]);
   expect(runs.get('false pass')).toBeUndefined();
   expect(runs.get('saw a new defect')!.length).toBeGreaterThan(7);
 });

@@ -122,9 +122,9 @@ export class Runs {
         ...options,
       },
     );
-    // The same symptom at an earlier step may have another cause.
+    // The same symptom at an earlier step may have another cause, unless a panic names its place.
     const { found } = result;
-    if (found && !found.failure.crash && found.plan.steps.length < plan.steps.length)
+    if (found && !found.failure.crash?.isPanic && found.plan.steps.length < plan.steps.length)
       (options.onOther ?? onOther)(found);
     return { ...result, ...(doubt !== undefined && !isBlocked && { doubt }) };
   }

@@ -206,10 +206,13 @@ export class Triage {
     const shrunk = work.found;
     comparison = await this.compare(work, source, true);
     if (mayShrink && work.found !== shrunk) await this.shrink(work);
-    if (comparison.outcome === 'open') return this.settle(work, source);
     // Without a trigger, the finding would be of little use to later runs.
     work.spend(this.options.budgetOf(failure));
-    if (recurs) await work.replay();
+    if (recurs && comparison.outcome !== 'open') await work.replay();
+    // The timeout that remained in an experiment may have been a stall, and not have recurred.
+    if (comparison.outcome === 'new' && needsRepeat(failure))
+      comparison = await this.compare(work, source, true);
+    if (comparison.outcome === 'open') return this.settle(work, source);
     if (comparison.outcome !== 'new') {
       comparison.stored.forms.push({ ...work.result, trigger: comparison.stored.trigger });
       return repeat(comparison.stored);
