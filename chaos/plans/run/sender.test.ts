@@ -1,6 +1,7 @@
 /** The sender reports two deviations of etcd, but not the correct responses that resemble them. */
 import { AlarmRequest_AlarmAction, AlarmType, type AlarmRequest } from '../../../src/api';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/client';
+import { op } from '../../../src/history';
 import { Sender } from './sender';
 
 const ok = <T>(value: T): RequestOutcome<T> =>
@@ -36,6 +37,14 @@ describe('an alarm that is still there after all were disarmed', () => {
   ] as const)('is none if %s and %s overlap', async (...requests) => {
     const sender = senderOf(Promise.resolve(ok({})));
     await Promise.all(requests.map((f) => send(sender, f)));
+    expect(symptomsOf(sender)).toEqual([]);
+  });
+
+  it('is none if a write overlaps, which raises it again at a full quota', async () => {
+    const sender = senderOf(Promise.resolve(ok({})));
+    sender.client.send = () => Promise.resolve({ type: 'fail', reason: 'noSpace' } as never);
+    const put = { request: op.put('a', '1'), user: '' };
+    await Promise.all([send(sender, 'alarmDisarm'), sender.send(put, 0, 1_000)]);
     expect(symptomsOf(sender)).toEqual([]);
   });
 

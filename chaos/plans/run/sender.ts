@@ -66,6 +66,8 @@ export class Sender {
   readonly deviations: Deviation[] = [];
   /** How many requests to raise an alarm were sent, and how many of them have a known outcome. */
   private readonly raises = { sent: 0, settled: 0 };
+  /** The same for the requests that need space, and so raise an alarm at a full quota. */
+  private readonly writes = { sent: 0, settled: 0 };
   /** Old tokens are kept on purpose: they must not outlive the rights of their users. */
   private readonly tokens = new Map<string, string>();
 
@@ -108,10 +110,14 @@ export class Sender {
     this.revisionOffset = revision - 1;
   }
 
-  send({ request, user, via }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
+  async send({ request, user, via }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
     const send: Send<object> = (options) =>
       this.dispatch(request, { ...options, ...(via && deliveries[via]) });
-    return this.sendAs(request.f === 'login' ? '' : user, send, endpoint, timeoutMs);
+    const count = Number(['put', 'txn', 'leaseGrant'].includes(request.f));
+    this.writes.sent += count;
+    const reply = await this.sendAs(request.f === 'login' ? '' : user, send, endpoint, timeoutMs);
+    this.writes.settled += count;
+    return reply;
   }
 
   async sendAs<T>(
@@ -258,8 +264,8 @@ export class Sender {
     if (status !== undefined && status.type !== 'ok') return status;
     const memberID = status?.memberId ?? BigInt(value.memberId ?? 0);
     const call = callerOf(this.client, options, this.namespace);
-    const { raises } = this;
-    const { settled } = raises;
+    const { raises, writes } = this;
+    const [raisesBefore, writesBefore] = [raises.settled, writes.settled];
     if (f === 'alarmRaise') raises.sent += 1;
     const outcome = await call(MaintenanceService.alarm, { action, memberID, alarm });
     if (f === 'alarmRaise' && outcome.type !== 'info') raises.settled += 1;
@@ -268,7 +274,7 @@ export class Sender {
     const left = await disarm(this.client, options, alarm);
     if (left.type !== 'ok') return hasResponse(left) ? outcome : { ...left, type: 'info' };
     // A concurrent request may have raised the alarm again.
-    const isAlone = raises.sent === settled;
+    const isAlone = raises.sent === raisesBefore && writes.sent === writesBefore;
     if (isAlone && memberID === 0n && left.value.alarms.some((one) => one.alarm === alarm))
       this.deviations.push(keptAlarms);
     return outcome;
