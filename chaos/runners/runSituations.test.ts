@@ -177,7 +177,8 @@ describe('a scripted test', () => {
   it('is inconclusive instead of skipped if the user has named it', async () => {
     const script = () => Promise.resolve(pass({ things: 1 }));
     const [result] = await runAll([situation(script, { needs: ['disk'] })], {}, { areNamed: true });
-    expect(result).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('disk') });
+    expect(result).toMatchObject({ verdict: 'unknown' });
+    expect(result!.reason).toContain('disk');
   });
 
   it('is inconclusive when it throws, or when its members do not start', async () => {

@@ -130,7 +130,7 @@ export class SituationJobs {
   private resultsOf(test: Situation): readonly CheckResult[] {
     return situationResults(test, this.runsOf(test)).map((result) =>
       result.verdict === 'skipped' && this.options.areNamed === true
-        ? asInconclusive(result, result.reason!)
+        ? asInconclusive(result, result.reason)
         : result,
     );
   }

@@ -94,3 +94,10 @@ export class CaseFailure extends Error {
     super(failure.actual);
   }
 }
+
+export interface KnownFailures {
+  /** Whether a failure is a known defect, which should not end the case. */
+  readonly isKnown: (failure: Failure) => boolean;
+  /** Ends the case if a known wrong response comes from lost writes or diverged replicas. */
+  readonly assertNoWorseCause: (known: CaseFailure) => Promise<void>;
+}

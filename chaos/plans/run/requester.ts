@@ -20,7 +20,7 @@ import { isSelfExplaining } from '../format/symptoms';
 import { describePlanned } from '../format/traits';
 import { Contention } from './contention';
 import { inspectionsOf, isAnsweredLocally, mayWrite } from './expected';
-import { CaseFailure, type Failure } from './failure';
+import { CaseFailure, type KnownFailures } from './failure';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
 import {
@@ -47,13 +47,6 @@ const DOUBTFUL_MS = 300;
 const DOUBTFUL_REQUESTS_MAX = 2;
 const FILL_PUTS_MAX = 80;
 const TTL_SECONDS_MAX = 9e9;
-
-export interface KnownFailures {
-  /** Whether a failure is a known defect, which should not end the case. */
-  readonly isKnown: (failure: Failure) => boolean;
-  /** Ends the case if a known wrong response comes from lost writes or diverged replicas. */
-  readonly assertNoWorseCause: (known: CaseFailure) => Promise<void>;
-}
 
 export class Requester {
   /** The requests that got a response, and those of them that were denied. */

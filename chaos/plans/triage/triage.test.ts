@@ -185,9 +185,7 @@ it('a bare exit is named by its trigger, since its plan is not stored', async ()
 it('an accepted bare exit that never recurred does not excuse one that does', async () => {
   const exit = failureOfCrash({ process: 'm1', exit: '11', reason: 'SIGSEGV', isPanic: false });
   let count = 0;
-  const [once] = await accept(storeWith([() => count++ === 0, exit]), [
-    { f: 'defragment' } as Step,
-  ]);
+  const [once] = await accept(storeWith([() => count++ === 0, exit]), [{ f: 'defragment' }]);
   const accepted = [{ ...once!, finding: without(once!.finding!, 'plan') }];
   expect((await job(storeWith([hasLimit, exit]), [read], { accepted })).verdict).toBe('fail');
 });

@@ -38,7 +38,7 @@ import {
 } from './results';
 
 export interface RequestsOptions {
-  /** The search stops after this many findings. Default 12, since nobody reads a longer list. */
+  /** The search stops after this many findings. Default 16, since nobody reads a longer list. */
   readonly findingsMax?: number;
   /** How many random sequences are compared with the model, or the time for all searches. */
   readonly amount: Amount;
@@ -66,7 +66,7 @@ export interface RequestsOptions {
   readonly onResults?: (results: readonly CheckResult[]) => void;
 }
 
-const FINDINGS_MAX = 12;
+const FINDINGS_MAX = 16;
 /** Even a run whose time the user chose compares this many sequences with the model. */
 const TIMED_SEQUENCES = 10;
 const SHRINK_MS = 60_000;
