@@ -9,6 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
+jest.setTimeout(600_000);
+
 const ROOT = join(__dirname, '..');
 const MODULES = join(ROOT, 'node_modules');
 

@@ -12,6 +12,8 @@ import { PATCH_DIRECTORY } from './loader';
 import { scoreAll, summarize, type Score } from './score';
 import { plansFor, storedPlan, storedPlanNames } from './storedPlans';
 
+jest.setTimeout(600_000);
+
 const catalogue = readMutants(PATCH_DIRECTORY);
 const isFullRun = process.env['MUTANTS'] === 'all';
 

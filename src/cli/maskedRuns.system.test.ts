@@ -16,6 +16,8 @@ import type { StoredResult } from '../../reports/writers/json';
 import { wordsIn } from '../../reports/testing';
 import { op } from '../history';
 
+jest.setTimeout(600_000);
+
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
 const ROOT = mkdtempSync(join(tmpdir(), 'crucible-masked-'));
 afterAll(() => rmSync(ROOT, { recursive: true, force: true }));

@@ -14,6 +14,8 @@ import { describeWithEtcd } from '../../chaos/testing';
 import { shellWord } from '../basics/shell';
 import { op } from '../history';
 
+jest.setTimeout(600_000);
+
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-secrets-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));

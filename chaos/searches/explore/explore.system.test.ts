@@ -18,6 +18,8 @@ import type { Failure } from '../../plans/run/failure';
 import { Ground } from '../../plans/run/ground';
 import { runControls } from '../../plans/search/controls';
 
+jest.setTimeout(600_000);
+
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-explore-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 

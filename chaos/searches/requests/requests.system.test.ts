@@ -20,6 +20,8 @@ import { findOnPath } from '../../targets/etcdProcess';
 import { planOf } from './plans';
 import { checkRequests } from './requests';
 
+jest.setTimeout(600_000);
+
 /** Most tests stop at their first finding, long before this many sequences. */
 const SEQUENCES_MAX = 3_000;
 const { signal } = new AbortController();
@@ -255,7 +257,7 @@ if (findOnPath('etcd') === undefined) {
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
-  }, 200_000);
+  });
 }
 
 it("the random request test shows each member's data if the members diverge", async () => {

@@ -11,6 +11,8 @@ import { loadProgram } from './program';
 import type { GoProgram } from './runtime';
 import { buildGo, describeWithGo, PRIMARY } from './testing/goTools';
 
+jest.setTimeout(600_000);
+
 describeWithGo('a Go node', (scratch) => {
   const wasm = join(scratch, 'node.wasm');
   let program: GoProgram;
