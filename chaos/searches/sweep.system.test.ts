@@ -104,9 +104,21 @@ describe('the crash sweep', () => {
     expect(parsePlan(found[0]!.finding!.plan!).shows).toMatchObject({
       signature: found[0]!.finding!.signature,
     });
-    // The finding is a plan too, which `explore` replays on this build and on a correct one.
-    const { planFile, signature } = found[0]!.finding!;
-    const replayed = await results(exploreScenario, { makeCluster: planted(neverSyncs), planFile });
+  });
+
+  it('gives a plan that `explore` replays on this build and on a correct one', async () => {
+    // What a missing sync loses depends on timing, but this member loses all at every restart.
+    const makeCluster = planted({
+      ...writesLate,
+      method: 'createDirectory',
+      first: `if (!globalThis.isWiped)
+          require('node:fs').rmSync(given[0], { recursive: true, force: true });
+        globalThis.isWiped = true;`,
+    });
+    const [found] = await results(crashes, { makeCluster, memberCount: 1, point: 'writes:kill' });
+    const { planFile, signature } = found!.finding!;
+    expect(signature).toBe('crashes:lost:newest');
+    const replayed = await results(exploreScenario, { makeCluster, planFile });
     expect(replayed[0]!.finding?.signature ?? replayed[0]!.reason).toBe(signature);
     expect(replayed[0]!.id).toBe('crash-points');
     const [onReference] = await results(exploreScenario, { makeCluster: reference, planFile });
