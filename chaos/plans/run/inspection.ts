@@ -49,12 +49,14 @@ export class Inspection {
     await this.members.settle();
     await scene.problemAfterWait(async () => {
       this.refusals = [];
-      const all = [...(await this.ofServing()), ...(await this.ofCutOff()), ...this.refusals];
+      const found = [...(await this.ofServing()), ...(await this.ofCutOff()), ...this.refusals];
+      // The triage gets the known ones too, although they are not given the time to pass.
+      const all = found.map((one) => ({ ...one, needsRepeat: true }));
       for (const one of all) if (!seen.has(one.symptom)) seen.set(one.symptom, this.isKnown(one));
       failure = all.find(({ symptom }) => !seen.get(symptom));
       return failure?.actual;
     }, scene.patienceMs / 5);
-    if (failure !== undefined) throw new CaseFailure({ ...failure, needsRepeat: true });
+    if (failure !== undefined) throw new CaseFailure(failure);
   }
 
   private async ofServing(): Promise<readonly Failure[]> {

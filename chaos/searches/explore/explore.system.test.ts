@@ -378,6 +378,14 @@ it('a loss is reported as one, even if the wrong response that shows it is known
   }
 });
 
+it('a wrong health report must recur, even if its case goes on after it', async () => {
+  const ground = groundOf(plantedWith(ofHealth("return { health: 'false' };")));
+  const known: Failure[] = [];
+  const isKnown = (failure: Failure) => known.push(failure) > 0;
+  await ground.run({ cluster: { members: 1 }, steps: [inspect] }, { isKnown, lastPhase: 'steps' });
+  expect(known[0]).toMatchObject({ symptom: 'safeguard:noisy /health', needsRepeat: true });
+});
+
 it('control runs show what a crash does to three members, and who can cause it', async () => {
   const crashing =
     "if (given[0].key === 'fatal') { console.error('panic: fatal key'); process.exit(2); }";
