@@ -1,4 +1,5 @@
 /** Adapts a stored plan to a target, or says why that target cannot run it. */
+import { isSentByKubernetes } from '../../../models';
 import { counted } from '../../../src/basics/words';
 import { Unsupported } from '../../stage';
 import { harmless, type Scope } from '../draw/drawPlan';
@@ -16,9 +17,7 @@ function mayAffectOthers(step: Step): boolean {
 
 /** Kubernetes makes every write in such a transaction, so its profile needs no feature for it. */
 function isGuardedWrite(step: Step): boolean {
-  if (step.f !== 'txn') return false;
-  const { compare, success } = step.value;
-  return compare.length === 1 && compare[0]!.target === 'mod' && success.length === 1;
+  return step.f === 'txn' && isSentByKubernetes(step.f, step.value);
 }
 
 /** Spells a plan's flags as this store does. @throws Unsupported if the target cannot run it. */

@@ -18,7 +18,7 @@ describe('an alarm that is still there after all were disarmed', () => {
 
   /** The store responds to every call with a raised alarm. `raising` delays that to a raise. */
   function senderOf(raising: Promise<RequestOutcome<unknown>>): Sender {
-    const alarms = [{ memberID: 1n, alarm: AlarmType.NOSPACE }];
+    const alarms = [AlarmType.NOSPACE, AlarmType.CORRUPT].map((alarm) => ({ memberID: 1n, alarm }));
     const call = (_: unknown, { action }: AlarmRequest): Promise<RequestOutcome<unknown>> =>
       action === AlarmRequest_AlarmAction.ACTIVATE ? raising : Promise.resolve(ok({ alarms }));
     return new Sender({ call } as unknown as EtcdClient, '', 0n);
@@ -40,12 +40,16 @@ describe('an alarm that is still there after all were disarmed', () => {
     expect(symptomsOf(sender)).toEqual([]);
   });
 
-  it('is none if a write overlaps, which raises it again at a full quota', async () => {
+  it.each([
+    ['NOSPACE', []],
+    ['CORRUPT', ['kept-alarms']],
+  ] as const)('is none only if an overlapping write can raise it: %s', async (alarm, symptoms) => {
     const sender = senderOf(Promise.resolve(ok({})));
     sender.client.send = () => Promise.resolve({ type: 'fail', reason: 'noSpace' } as never);
     const put = { request: op.put('a', '1'), user: '' };
-    await Promise.all([send(sender, 'alarmDisarm'), sender.send(put, 0, 1_000)]);
-    expect(symptomsOf(sender)).toEqual([]);
+    const disarm = { request: { f: 'alarmDisarm', value: { alarm } }, user: '' } as const;
+    await Promise.all([disarm, put].map((call) => sender.send(call, 0, 1_000)));
+    expect(symptomsOf(sender)).toEqual(symptoms);
   });
 
   it('is none if an earlier request to raise it may take effect late', async () => {

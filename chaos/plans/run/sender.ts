@@ -64,10 +64,8 @@ export class Sender {
   term = 0;
   /** What the store got wrong on the way to a reply, and the case has yet to report. */
   readonly deviations: Deviation[] = [];
-  /** How many requests to raise an alarm were sent, and how many of them have a known outcome. */
-  private readonly raises = { sent: 0, settled: 0 };
-  /** The same for the requests that need space, and so raise an alarm at a full quota. */
-  private readonly writes = { sent: 0, settled: 0 };
+  /** How many requests that can raise each alarm were sent, and how many have a known outcome. */
+  private readonly raises = { NOSPACE: { sent: 0, settled: 0 }, CORRUPT: { sent: 0, settled: 0 } };
   /** Old tokens are kept on purpose: they must not outlive the rights of their users. */
   private readonly tokens = new Map<string, string>();
 
@@ -113,10 +111,10 @@ export class Sender {
   async send({ request, user, via }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
     const send: Send<object> = (options) =>
       this.dispatch(request, { ...options, ...(via && deliveries[via]) });
-    const count = Number(['put', 'txn', 'leaseGrant'].includes(request.f));
-    this.writes.sent += count;
+    const alarm = alarmRaisedBy(request);
+    if (alarm) this.raises[alarm].sent += 1;
     const reply = await this.sendAs(request.f === 'login' ? '' : user, send, endpoint, timeoutMs);
-    this.writes.settled += count;
+    if (alarm && reply.type !== 'lost') this.raises[alarm].settled += 1;
     return reply;
   }
 
@@ -264,17 +262,15 @@ export class Sender {
     if (status !== undefined && status.type !== 'ok') return status;
     const memberID = status?.memberId ?? BigInt(value.memberId ?? 0);
     const call = callerOf(this.client, options, this.namespace);
-    const { raises, writes } = this;
-    const [raisesBefore, writesBefore] = [raises.settled, writes.settled];
-    if (f === 'alarmRaise') raises.sent += 1;
+    const raises = this.raises[value.alarm];
+    const { settled } = raises;
     const outcome = await call(MaintenanceService.alarm, { action, memberID, alarm });
-    if (f === 'alarmRaise' && outcome.type !== 'info') raises.settled += 1;
     if (f === 'alarmRaise' || outcome.type !== 'ok') return outcome;
     // The model has one alarm of each type, so those of all members are disarmed.
     const left = await disarm(this.client, options, alarm);
     if (left.type !== 'ok') return hasResponse(left) ? outcome : { ...left, type: 'info' };
     // A concurrent request may have raised the alarm again.
-    const isAlone = raises.sent === raisesBefore && writes.sent === writesBefore;
+    const isAlone = raises.sent === settled;
     if (isAlone && memberID === 0n && left.value.alarms.some((one) => one.alarm === alarm))
       this.deviations.push(keptAlarms);
     return outcome;
@@ -364,6 +360,13 @@ const keptAlarms: Deviation = {
   expected: 'no such alarm, since that id covers all members',
   needsRepeat: true,
 };
+
+/** A request that needs space raises an alarm if the quota is full. */
+function alarmRaisedBy(request: Call['request']): 'NOSPACE' | 'CORRUPT' | undefined {
+  if (request.f === 'alarmRaise') return request.value.alarm;
+  const needsSpace = ['put', 'txn', 'leaseGrant'].includes(request.f);
+  return needsSpace ? 'NOSPACE' : undefined;
+}
 
 /** A get of Kubernetes has a limit, and it does not wait for a compaction. */
 function asKubernetesSends(request: EtcdRequest): EtcdRequest {
