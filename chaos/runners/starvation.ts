@@ -5,6 +5,7 @@
 import { groupDigits } from '../../reports';
 import { RESPONSE_SHARE_MIN } from '../../reports/evidence';
 import { ResponsiveTime } from '../clock';
+import { isHeldBack } from '../quiet';
 
 export interface RequestCounts {
   readonly answered: number;
@@ -20,7 +21,9 @@ export function areFewAnswered({ answered, unanswered }: RequestCounts): boolean
 
 export class Starvation implements Disposable {
   isFaultActive = false;
-  private readonly time = new ResponsiveTime({ isStopped: () => this.isFaultActive });
+  private readonly time = new ResponsiveTime({
+    isStopped: () => this.isFaultActive || isHeldBack(),
+  });
   /** The requests since the store last served a fair share of them. */
   private recent: RequestCounts = { answered: 0, unanswered: 0 };
   private total = this.recent;

@@ -205,7 +205,7 @@ async function injectFaults(
   };
   const progress = setInterval(() => {
     checkTime();
-    if (quota.isUsedUp) liveness.onIdle();
+    if (quota.isIdle) liveness.onIdle();
     supervision.inspectIfSuspicious(quota);
     if (tooLong.signal.aborted) quota[Symbol.dispose]();
     report(signal.aborted && faults.length > 0 ? 'healing' : 'working', fault);

@@ -1,6 +1,7 @@
 /** Tests on virtual time that a quota gives fast and slow stores the same work. */
 import fc from 'fast-check';
 
+import { alone } from '../../quiet';
 import { pause } from '../../wait';
 import { Quota } from './quota';
 
@@ -58,3 +59,16 @@ it('a quota ends with exactly its operations, and keeps clients busy through eac
     ),
     { numRuns: 20 },
   ));
+
+it('a quota holds its clients back while a timeout is being confirmed', async () => {
+  using quota = new Quota();
+  quota.allow(Infinity);
+  const send = jest.fn();
+  await alone(async () => {
+    void quota.take().then(send);
+    await jest.advanceTimersByTimeAsync(1_000);
+    expect([send.mock.calls.length, quota.isIdle]).toEqual([0, true]);
+  });
+  await jest.advanceTimersByTimeAsync(1_000);
+  expect([send.mock.calls.length, quota.isIdle]).toEqual([1, false]);
+});

@@ -5,6 +5,7 @@
  * fault hits clients at full speed. The rest is spread over the time of the fault and the recovery.
  * A request without a response is not counted, because it shows nothing about the store.
  */
+import { isHeldBack } from '../../quiet';
 
 /** The part of a share that is released just before the fault, which comes halfway through it. */
 const BURST_SHARE = 0.3;
@@ -35,7 +36,7 @@ export class Quota implements Disposable {
   /** Resolves when a client may send a request. The client must then call `settle`. */
   take(): Promise<void> {
     return this.until(() => {
-      const isFree = this.answered + this.inFlight < this.limit;
+      const isFree = this.answered + this.inFlight < this.limit && !isHeldBack();
       if (isFree) this.inFlight += 1;
       return isFree;
     });
@@ -60,9 +61,9 @@ export class Quota implements Disposable {
     await this.until(() => this.answered >= start + burst / 2);
   }
 
-  /** Whether the clients are idle, because all operations released so far are answered. */
-  get isUsedUp(): boolean {
-    return this.answered >= this.limit;
+  /** Whether the clients are idle, because they are held back or have used up the quota. */
+  get isIdle(): boolean {
+    return this.answered >= this.limit || (this.inFlight === 0 && isHeldBack());
   }
 
   /** Whether the store has responded since the first part of the current share. */
