@@ -41,7 +41,7 @@ import { Scene } from '../plans/run/scene';
 import { Sender } from '../plans/run/sender';
 import { withControls } from '../plans/search/controls';
 import { observeOutage } from '../plans/search/outage';
-import { confirm, needsRepeat, type Confirmation } from '../plans/triage/confirmation';
+import { confirm, needsRepeat, proofFor, type Confirmation } from '../plans/triage/confirmation';
 import { signsOf } from '../plans/triage/defects';
 import type { Result } from '../plans/triage/investigation';
 import { withAftermathChecks } from '../suite/resources/aftermath';
@@ -192,7 +192,7 @@ async function confirmIn(
     const result = await run();
     return result && !result.doubt ? result.failure?.symptom === failure.symptom : undefined;
   };
-  return confirm(failure, { again, alone: again });
+  return confirm(proofFor(failure), again);
 }
 
 /** Lets a baseline try the finding by its plan, and a search recognize its other forms. */

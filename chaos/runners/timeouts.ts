@@ -1,14 +1,12 @@
 /**
- * A timeout of a situation is a finding only if it recurs while no other job runs. The searches and
- * the saved plans confirm their own failures.
+ * Presents the timeouts of situations to the triage. The searches and the saved plans do that
+ * themselves.
  */
 import { findingKinds } from '../../models';
+import { proofs, standingOf, type Standing } from '../plans/triage/confirmation';
 import { hasTag, noVerdict } from '../stage';
 import type { Situation } from './situation';
 import type { SituationFailure, SituationRun } from './situationRun';
-
-/** A timeout that depends on a race gets this many runs alone to recur. */
-const CONFIRMATIONS_MAX = 2;
 
 function isTimeout({ finding, lacksResponse = false }: SituationFailure): boolean {
   return (
@@ -22,25 +20,19 @@ export class Timeouts {
 
   /** Takes note of the last of these runs, which ran alone if `needsRun` asked for it. */
   add(test: Situation, runs: readonly SituationRun[]): void {
-    const earlier = runs.slice(0, -1);
-    if (!this.needsRun(test, earlier)) return;
-    const signatures = earlier
-      .flatMap((run) => run.failures)
-      .map(({ finding }) => finding.signature);
-    for (const { finding } of runs.at(-1)!.failures)
-      if (signatures.includes(finding.signature)) this.confirmed.add(finding.signature);
+    for (const failure of this.doubtfulIn(test, runs))
+      if (standingIn(runs, failure) === 'confirmed') this.confirmed.add(failure.finding.signature);
   }
 
   /** Whether the test must run again, alone. */
   needsRun(test: Situation, runs: readonly SituationRun[]): boolean {
-    const first = runs.findIndex((run) => this.doubtfulIn(test, run).length > 0);
-    return first >= 0 && runs.length - first <= CONFIRMATIONS_MAX;
+    return this.doubtfulIn(test, runs).some((failure) => standingIn(runs, failure) === 'alone');
   }
 
   /** Returns the runs without the timeouts that have not recurred. */
   confirmedIn(test: Situation, runs: readonly SituationRun[]): readonly SituationRun[] {
     return runs.map((run) => {
-      const doubtful = this.doubtfulIn(test, run);
+      const doubtful = this.doubtfulIn(test, [run]);
       if (doubtful[0] === undefined) return run;
       const failures = run.failures.filter((failure) => !doubtful.includes(failure));
       const reason = `${doubtful[0].finding.observed}; but this timeout was not confirmed`;
@@ -48,11 +40,21 @@ export class Timeouts {
     });
   }
 
-  private doubtfulIn(test: Situation, run: SituationRun): readonly SituationFailure[] {
+  private doubtfulIn(test: Situation, runs: readonly SituationRun[]): readonly SituationFailure[] {
+    if (hasTag(test, 'search') || test.replaysFailures) return [];
     // A crash explains a timeout better than a busy machine does.
-    if (hasTag(test, 'search') || test.replaysFailures || run.crashes.length > 0) return [];
-    return run.failures.filter(
-      (one) => isTimeout(one) && !this.confirmed.has(one.finding.signature),
-    );
+    return runs
+      .flatMap(({ crashes, failures }) => (crashes.length > 0 ? [] : failures))
+      .filter((one) => isTimeout(one) && !this.confirmed.has(one.finding.signature));
   }
+}
+
+function standingIn(
+  runs: readonly SituationRun[],
+  { finding: { signature } }: SituationFailure,
+): Standing {
+  const hasIt = runs.map(({ failures }) =>
+    failures.some(({ finding }) => finding.signature === signature),
+  );
+  return standingOf(proofs.timeoutOfSituation, hasIt.slice(hasIt.indexOf(true) + 1));
 }

@@ -17,6 +17,7 @@ import {
   findingOfDefect,
   numbered,
   openWork,
+  pendingResult,
   reportedFinding,
   storyOf,
   workCheck,
@@ -184,8 +185,9 @@ export class Sweep {
     const unchecked = errors.length > 0 && { 'inconclusive attempts': errors.length };
     const evidence = { operations, faults, counts: { ...this.counts, ...unchecked } };
     if (findings.length === 0) {
-      const reason = this.pending ?? (this.hasManyErrors && errors[0]);
-      if (reason) return [inconclusive(check, evidence, reason)];
+      const pending = pendingResult(check, this.search, evidence);
+      if (pending !== undefined) return [pending];
+      if (this.hasManyErrors) return [inconclusive(check, evidence, errors[0]!)];
       return [passed(needing(check, { faults: this.options.faultCount }), evidence)];
     }
     const failures = findings.map(({ finding, lines, script, count }, i) => {

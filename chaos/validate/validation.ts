@@ -7,6 +7,7 @@
  * other row. A timeout counts only if it recurs while its row runs alone.
  */
 import { MachineBusy } from '../clock';
+import { proofs, standingOf, type Recurrence } from '../plans/triage/confirmation';
 import { stopReasonOf, type Stage } from '../stage';
 import { Supervisor, type Incident } from '../stage/supervisor';
 import { SETTLE_MS } from '../targets/survivedPanics';
@@ -45,8 +46,8 @@ export class Validation {
   busyReason: string | undefined;
   /** The first occurrence of each hang or crash, by its signature. */
   private readonly incidents = new Map<string, Incident>();
-  /** The rows that have got no response at least once. */
-  private readonly timedOut = new Set<Row>();
+  /** For each row that has got no response, whether that recurred in each of its runs alone. */
+  private readonly timeouts = new Map<Row, Recurrence[]>();
   private readonly supervisor: Supervisor;
   /** Whether the store has had no probe since its last restart. */
   private isFresh = false;
@@ -109,7 +110,7 @@ export class Validation {
         row &&
         attempts.run(row).then((attempt) => {
           running.delete(ended!);
-          if (attempt.result === 'noResponse') this.timedOut.add(row);
+          if (attempt.result === 'noResponse') this.timeouts.set(row, []);
           if (['works', 'unsupported'].includes(attempt.result))
             aliveMs = Math.max(aliveMs, startMs);
           recent.set(row, { ...attempt, endMs: performance.now() });
@@ -141,10 +142,8 @@ export class Validation {
       const tookMs = performance.now() - startMs;
       // The race detector reports each race once, at whichever request happens to meet it.
       const incident = (await this.inspect()).find(({ needsRestart }) => needsRestart);
-      // The members have responded to the supervisor, so a timeout counts once it has recurred.
-      const isFirstTimeout = attempt.result === 'noResponse' && !this.timedOut.has(row);
-      if (isFirstTimeout) this.timedOut.add(row);
-      if (incident === undefined && isFirstTimeout) continue;
+      // The members have responded to the supervisor, which is the control.
+      if (this.needsRerun(row, attempt) && incident === undefined) continue;
       if (incident === undefined) return this.decide(row, attempt);
       if (!wasFresh && this.givenUpReason === undefined) continue;
       const { crash, observed } = incident.finding;
@@ -154,6 +153,13 @@ export class Validation {
       const result = crash ? 'wrong' : 'noResponse';
       return this.decide(row, { result, how: observed, incident });
     }
+  }
+
+  private needsRerun(row: Row, { result }: Attempt): boolean {
+    if (result !== 'noResponse') return false;
+    const recurrences = this.timeouts.get(row)?.concat(true) ?? [];
+    this.timeouts.set(row, recurrences);
+    return standingOf(proofs.timeoutOfRow, recurrences) === 'alone';
   }
 
   /** Whether the store also fails if it only gets the supervisor's requests for this long. */

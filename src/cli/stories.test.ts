@@ -26,7 +26,14 @@ it('the exit codes agree with the truth in the stories with the seeds 1 to 25', 
 });
 
 it('the stories that once had a false pass have none', async () => {
-  const runs = await runsIn([11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383, 51_186]);
+  const runs = await runsIn([
+    11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383, 51_186, 60_632, 68_734,
+  ]);
   expect(runs.get('false pass')).toBeUndefined();
   expect(runs.get('saw a new defect')!.length).toBeGreaterThan(7);
+});
+
+it('a stall during an experiment is no finding, even if a deadline follows', async () => {
+  const runs = await runsIn([68_130]);
+  expect([runs.get('runs')!.length, runs.get('alarm for a stall')]).toEqual([2, undefined]);
 });

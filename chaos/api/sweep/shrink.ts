@@ -1,11 +1,10 @@
 /** Repeats the faults of a failure on a store without data, and looks for fewer and milder ones. */
 import { smallerStates } from '../../../src/disk/crashState';
+import { confirm, proofs, type Proof } from '../../plans/triage/confirmation';
 import type { Strike } from './ambush';
 import type { Failure } from './report';
 import { nameOfVisit, plainRestart, type Visit } from './visit';
 
-/** Data and timing differ between runs, so a fault may fail only some of the time. */
-const TRIES = 3;
 const TRIALS_MAX = 40;
 
 export interface Trials {
@@ -40,24 +39,21 @@ export async function shrink(failure: Failure, trials: Trials): Promise<Failure>
   let trialCount = 0;
   let isCutShort = false;
   let hasDoubt = false;
-  const recurrence = async (visits: readonly Visit[]): Promise<Failure | undefined> => {
-    for (let i = 0; i < TRIES; i += 1) {
+  const recurrence = async (visits: readonly Visit[], proof: Proof) => {
+    let latest: Failure | undefined;
+    const { outcome } = await confirm(proof, async () => {
       if ((isCutShort ||= trialCount++ >= TRIALS_MAX || !trials.canGoOn())) return undefined;
       const next = await trials.run(visits);
-      if (next?.kind === failure.kind) return next;
-    }
-    return undefined;
+      if (next?.kind === failure.kind) latest = next;
+      return next?.kind === failure.kind;
+    });
+    hasDoubt ||= outcome !== 'confirmed' && latest !== undefined;
+    return outcome === 'confirmed' ? latest : undefined;
   };
-  const confirmedRecurrence = async (visits: readonly Visit[]): Promise<Failure | undefined> => {
-    if ((await recurrence(visits)) === undefined) return undefined;
-    const again = await recurrence(visits);
-    hasDoubt ||= again === undefined;
-    return again;
-  };
-  const firstFailing = async (candidates: readonly (readonly Visit[])[], run = recurrence) => {
+  const firstFailing = async (candidates: readonly (readonly Visit[])[], proof: Proof) => {
     for (const visits of candidates) {
       const name = visits.map(nameOfVisit).join();
-      const next = tried.has(name) ? undefined : await run(visits);
+      const next = tried.has(name) ? undefined : await recurrence(visits, proof);
       tried.add(name);
       if (next !== undefined) return next;
     }
@@ -66,14 +62,14 @@ export async function shrink(failure: Failure, trials: Trials): Promise<Failure>
   const [last, previous] = failure.strikes.map(exactVisit).toReversed() as [Visit, Visit?];
   // A fault can leave damage that only the next start reveals.
   const pairs = previous ? [plainRestart, last].map((second) => [previous, second]) : [];
-  let best = await firstFailing([[last], ...pairs]);
+  let best = await firstFailing([[last], ...pairs], proofs.faultOfSweep);
   if (best === undefined) return { ...failure, shrinking: isCutShort ? 'stopped' : 'unrepeated' };
   for (;;) {
     const { strikes }: Failure = best;
     const visits = strikes.map(exactVisit);
     const next = await firstFailing(
       strikes.flatMap((strike, i) => milderVisits(strike).map((one) => visits.with(i, one))),
-      confirmedRecurrence,
+      proofs.milderFaultOfSweep,
     );
     if (next === undefined)
       return { ...best, shrinking: isCutShort || hasDoubt ? 'partial' : 'complete' };

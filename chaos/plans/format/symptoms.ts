@@ -125,7 +125,7 @@ export type Symptom =
   | `${(typeof openFamilies)[number]}:${string}`;
 
 /** Whether a whole service lacks its headers or its status codes. */
-export function isOfEnvelope(symptom: Symptom): boolean {
+export function isOfEnvelope(symptom: string): boolean {
   return /^field:\w+\.(?:header|code)$/.test(symptom);
 }
 

@@ -100,7 +100,7 @@ export class Search {
   constructor(private readonly options: SearchOptions) {
     this.triage = new Triage({
       ...options,
-      budgetOf: (failure) => this.budgetOf(failure),
+      budgetOf: (...given) => this.budgetOf(...given),
       isParallel: options.hasRoom !== undefined,
       onRun: () => {
         this.totals.attempts += 1;
@@ -200,9 +200,10 @@ export class Search {
   }
 
   /** In a breadth-first search, the failures share the time that is left. */
-  private budgetOf(failure: Failure): Budget {
+  private budgetOf(failure: Failure, isDecisive = false): Budget {
     const { budget, turn } = this.options;
     const usual = { ...usualBudget, ...budget?.(failure) };
+    if (isDecisive) return usual;
     const shareMs = (turn?.shrinkMsLeft() ?? Infinity) / (this.triage.waitingCount + 1);
     return { ...usual, ms: Math.min(usual.ms, Math.max(SHRINK_MS_MIN, shareMs)) };
   }

@@ -6,7 +6,8 @@
  * Stored plans hold their triggers, so a condition must never be renamed.
  */
 import { cached } from '../../../src/basics/cached';
-import { leavesOf, mapFields } from '../../../src/history';
+import { leavesOf, mapFields, op } from '../../../src/history';
+import { create } from '../../../src/kubernetes/requests';
 import { nameOfFlag } from '../format/flags';
 import {
   deliveryFields,
@@ -32,6 +33,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   power: ['restart', 'power'],
   'with kill': ['restart'],
   'with power': ['restart', 'power'],
+  'under load': ['write', 'under load'],
   'by snapshot': ['snapshot'],
   fill: ['alarm', 'NOSPACE'],
   alarmRaise: ['alarm'],
@@ -196,6 +198,11 @@ function limited(
   if (condition === 'txn' && step.f === 'txn' && !limits.keepsRequests) {
     const delivery = Object.entries(step).filter(([name]) => deliveryFields.includes(name));
     return leavesOf(step).map((leaf) => ({ ...leaf, ...Object.fromEntries(delivery) }));
+  }
+  // The load may be needed only for one of its writes.
+  if (condition === 'under load') {
+    const write = limits.keepsRequests ? create('objects/z', '1') : op.put('z', '1');
+    return [write, without(step, 'isUnderLoad')];
   }
   const varietyOf = (one: Step): number => new Set([condition, ...conditionsOfStep(one)]).size;
   const [simpler] = [...simplerSteps(step, limits), ...otherFormsOf(step)]

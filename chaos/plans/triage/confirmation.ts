@@ -1,17 +1,13 @@
 /**
- * Decides whether a failure is real. A wrong response proves itself. One that a busy machine can
- * cause must recur twice, and an outage once more while our other work is held back.
+ * Decides whether a failure is real, for every kind of test. A wrong response proves itself. One
+ * that a busy machine can cause must recur, and a timeout while our other work is held back.
  */
 import type { Tally } from '../../../reports/changes';
 import type { Failure } from '../run/failure';
 import { noRuns, withRun } from './rates';
 
-/** Each function says whether the failure recurred; undefined if its run had no verdict. */
-export interface Rerun {
-  readonly again: () => Promise<boolean | undefined>;
-  /** Runs the plan while nothing else runs. A failure counts only if a control responds then. */
-  readonly alone: () => Promise<boolean | undefined>;
-}
+/** `again` runs beside our other work, and `alone` while that is held back. */
+export type Rerun = 'again' | 'alone';
 
 export interface Confirmation {
   /** `dismissed` needs reruns that passed. Without them, the failure is still `open`. */
@@ -19,26 +15,63 @@ export interface Confirmation {
   readonly replays: Tally;
 }
 
-/** A failure is given up as a rare race if it does not recur in this many runs. */
-const TRIES_MAX = 5;
+/** What the reruns of a failure have shown, or which one is needed next. */
+export type Standing = Confirmation['outcome'] | Rerun;
+
+/** Whether a rerun had the failure; undefined if it had no verdict. */
+export type Recurrence = boolean | undefined;
+
+export interface Proof {
+  /** The failure must recur in each of these ways, in this order. */
+  readonly reruns: readonly Rerun[];
+  /** How many runs it gets for each, since it may be a race. */
+  readonly triesMax: number;
+}
+
+export const proofs = {
+  once: { reruns: ['again'], triesMax: 5 },
+  twice: { reruns: ['again', 'again'], triesMax: 5 },
+  /** A search meets many timeouts, so only those that recur may hold back all other work. */
+  outageOfPlan: { reruns: ['again', 'alone'], triesMax: 5 },
+  timeoutOfSituation: { reruns: ['alone'], triesMax: 2 },
+  /** A row has no fault and no concurrency, so its first response decides it. */
+  timeoutOfRow: { reruns: ['alone'], triesMax: 1 },
+  /** The trials of a user's sweep share the time limit of its test. */
+  faultOfSweep: { reruns: ['again'], triesMax: 3 },
+  milderFaultOfSweep: { reruns: ['again', 'again'], triesMax: 3 },
+} as const satisfies Record<string, Proof>;
 
 export function needsRepeat({ needsRepeat: isDoubtful, isTimeout }: Failure): boolean {
   return isDoubtful === true || isTimeout === true;
 }
 
-export async function confirm(failure: Failure, rerun: Rerun): Promise<Confirmation> {
+export function proofFor(failure: Failure): Proof {
+  if (!needsRepeat(failure)) return proofs.once;
   const isOutage = failure.isTimeout === true || failure.kind.category === 'outage';
-  const stages = needsRepeat(failure)
-    ? [rerun.again, isOutage ? rerun.alone : rerun.again]
-    : [rerun.again];
-  let replays = noRuns;
-  for (const [count, run] of stages.entries()) {
-    const passesBefore = replays.runs - replays.failures;
-    for (let tries = 0; tries < TRIES_MAX && replays.failures === count; tries++)
-      replays = withRun(replays, await run());
-    if (replays.failures > count || !needsRepeat(failure)) continue;
-    const hasPassed = replays.runs - replays.failures > passesBefore;
-    return { outcome: hasPassed ? 'dismissed' : 'open', replays };
+  return isOutage ? proofs.outageOfPlan : proofs.twice;
+}
+
+export function standingOf(proof: Proof, recurrences: readonly Recurrence[]): Standing {
+  let start = 0;
+  for (const rerun of proof.reruns) {
+    const tries = recurrences.slice(start, start + proof.triesMax);
+    if (tries.includes(true)) start += tries.indexOf(true) + 1;
+    else if (tries.length < proof.triesMax) return rerun;
+    else return tries.includes(false) ? 'dismissed' : 'open';
   }
-  return { outcome: 'confirmed', replays };
+  return 'confirmed';
+}
+
+/** Makes the reruns of a proof. A caller that cannot wait for them asks `standingOf` instead. */
+export async function confirm(
+  proof: Proof,
+  run: (rerun: Rerun) => Promise<Recurrence>,
+): Promise<Confirmation> {
+  const recurrences: Recurrence[] = [];
+  for (;;) {
+    const standing = standingOf(proof, recurrences);
+    if (standing !== 'again' && standing !== 'alone')
+      return { outcome: standing, replays: recurrences.reduce(withRun, noRuns) };
+    recurrences.push(await run(standing));
+  }
 }

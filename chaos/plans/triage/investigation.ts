@@ -7,10 +7,10 @@ import type { Plan } from '../format/plan';
 import { encode, without } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
 import { shrinkPlan, type ShrinkLimits } from '../shrink/shrinkPlan';
-import { confirm, needsRepeat, type Confirmation } from './confirmation';
+import { confirm, needsRepeat, proofFor, type Confirmation } from './confirmation';
 import { unfinished, type Counterexample, type Defect } from './defects';
 import { alwaysFails, noRuns, passesNeeded, withRun } from './rates';
-import { hasFailed, type Replayed } from './replay';
+import { hasFailed } from './replay';
 import type { Runs } from './runs';
 import { measureTrigger } from './trigger';
 
@@ -60,7 +60,8 @@ export class Investigation {
   /** The runs of that counterexample's plan. */
   replays = noRuns;
   trigger: readonly string[] | undefined;
-  private confirmed: Pick<Investigation, 'found' | 'replays'> | undefined;
+  /** The counterexample as it was when its reruns ended. */
+  confirmed: Pick<Investigation, 'found' | 'replays'> | undefined;
   private isShrunk = false;
   /** The plans that have passed since the last one failed. */
   private passed: Plan[] = [];
@@ -94,14 +95,15 @@ export class Investigation {
   async confirm(): Promise<void> {
     const { found, options } = this;
     const { runs, logDirectory } = options;
-    const keep = (run: Replayed): boolean | undefined => {
+    const { outcome, replays } = await confirm(proofFor(found.failure), async (rerun) => {
+      const run = await (rerun === 'alone'
+        ? runs.alone(found, { logDirectory })
+        : runs.again(found, found.plan, { logDirectory }));
       if (run.found !== undefined) this.found = { ...run.found, plan: found.plan };
       return hasFailed(run);
-    };
-    ({ outcome: this.outcome, replays: this.replays } = await confirm(found.failure, {
-      again: () => runs.again(found, found.plan, { logDirectory }).then(keep),
-      alone: () => runs.alone(found, { logDirectory }).then(keep),
-    }));
+    });
+    this.replays = replays;
+    if (needsRepeat(found.failure)) this.outcome = outcome;
     // There is nothing to shrink in a plan that no longer fails.
     if (this.replays.runs > 0 && this.replays.failures === 0)
       this.found = { ...found, plan: without(found.plan, 'isUnfinished') };
@@ -160,10 +162,15 @@ export class Investigation {
       this.replays = withRun(this.replays, hasFailed(run));
       if (run.found !== undefined) this.found = { ...run.found, plan };
     }
-    // Shrinking waits for a shorter time, so its plan may only be slow. The first one is proven.
-    const byChance = this.replays.runs > replayCounts.race ? 1 : 0;
-    if (this.replays.failures > byChance || !needsRepeat(failure) || !this.confirmed) return;
-    ({ found: this.found, replays: this.replays } = this.confirmed);
+    this.keepWhatIsProven();
+  }
+
+  /** Shrinking waits for a shorter time, so its plan may only be slow. The first one is proven. */
+  keepWhatIsProven(): void {
+    const { replays, found, confirmed } = this;
+    const byChance = replays.runs > replayCounts.race ? 1 : 0;
+    if (replays.failures > byChance || !needsRepeat(found.failure) || !confirmed) return;
+    ({ found: this.found, replays: this.replays } = confirmed);
     this.isShrunk = false;
   }
 

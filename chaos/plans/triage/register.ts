@@ -34,6 +34,8 @@ export interface Source {
 const SHORT_STEPS_MAX = 8;
 /** In spare time, a failure that looks like a defect of this run is shrunk at these sightings. */
 const recheckedSightings = [2, 6, 18, 54, 162];
+/** Later runs need a plan that fails again, so this many are tried even without spare time. */
+const UNREPEATED_PLANS_MAX = 4;
 
 export class Register {
   /** The defects that no stored plan shows. */
@@ -74,11 +76,7 @@ export class Register {
     const defect =
       this.defects.find((one) => resembles(one, found)) ?? (form && this.causeOf(form));
     if (defect === undefined) return false;
-    // One symptom may have a second cause, and a rare race may recur this time.
-    const isSettled =
-      isFinished(defect) && isIdentical(signsOf(defect), found.failure, defect.failure);
-    const isDue = recheckedSightings.includes(this.sightingsOf(defect).length);
-    if (hasTime && isDue && !isSettled && defect.knownBy === undefined) return false;
+    if (defect.knownBy === undefined && this.isWorthExamining(defect, found, hasTime)) return false;
     this.count(defect, [titleOf(found.failure)]);
     return true;
   }
@@ -146,14 +144,24 @@ export class Register {
     return this.options.findingOf({ ...result, caseNumber: 0, seconds: 0, planFile: '' });
   }
 
+  /** One symptom may have a second cause, and a later plan may recur where the first did not. */
+  private isWorthExamining(defect: Defect, found: Counterexample, hasTime: boolean): boolean {
+    const { length } = this.sightingsOf(defect);
+    const { runs, failures } = defect.replays;
+    if (runs > 0 && failures === 0 && length < UNREPEATED_PLANS_MAX) return true;
+    const isSettled =
+      isFinished(defect) && isIdentical(signsOf(defect), found.failure, defect.failure);
+    return hasTime && recheckedSightings.includes(length) && !isSettled;
+  }
+
   private count(defect: Defect | StoredDefect, titles: readonly string[]): void {
     this.sightings.set(defect, [...(this.sightings.get(defect) ?? []), ...titles]);
   }
 
   private causeOf(result: Result): Defect | undefined {
-    return this.defects.find(
-      (one) => explains(one, result) && (isFinished(one) || !isFinished(result)),
-    );
+    const qualityOf = (one: Result): number =>
+      Number(one.replays.failures > 0) + Number(isFinished(one));
+    return this.defects.find((one) => explains(one, result) && qualityOf(one) >= qualityOf(result));
   }
 
   private defectOf(result: Result, source: Source): Defect {

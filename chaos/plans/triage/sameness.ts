@@ -8,7 +8,7 @@ import { isSameSite } from '../../checks/crash';
 import { settleAll } from '../../wait';
 import type { Plan } from '../format/plan';
 import { encode } from '../format/shapes';
-import { isSelfExplaining } from '../format/symptoms';
+import { isOfEnvelope, isSelfExplaining } from '../format/symptoms';
 import { traitsOfCluster } from '../format/traits';
 import type { Failure } from '../run/failure';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
@@ -48,7 +48,8 @@ export function isAlike(known: Signs, failure: Failure): boolean {
 export function mayBeFormOf(known: Signs, failure: Failure): boolean {
   const { crash, symptom, kind } = failure;
   const isWorse = known.category !== undefined && rankOf(kind.category) < rankOf(known.category);
-  if (isWorse || isSelfExplaining(symptom)) return false;
+  // A missing header or status code changes nothing else, so it explains nothing else.
+  if (isWorse || isSelfExplaining(symptom) || isOfEnvelope(known.symptom ?? '')) return false;
   // One defect may reach its panic through another caller, but another panic is another defect.
   return !crash?.isPanic || known.crash === undefined || isSameSite(known.crash, crash);
 }
@@ -109,7 +110,7 @@ export async function runWithout(
       const result = await run(arm.plan);
       arm.tally = withRun(arm.tally, hasFailed(result));
       arm.doubts = result.doubt === undefined ? 0 : arm.doubts + 1;
-      if (result.found && arm !== control) remaining.push(result.found);
+      if (result.found && arm !== control) remaining.push(withAllSteps(result.found, arm.plan));
     };
     // Until the failure has recurred, a pass without a condition would prove nothing.
     const arms = passCount ? open : [...(control.tally.failures > 0 ? open : []), control];
@@ -125,4 +126,9 @@ export async function runWithout(
   return open.length === 0
     ? { remaining }
     : { remaining, doubt: control.tally.failures > 1 ? 'rare' : 'unrepeated' };
+}
+
+/** A run that failed early says nothing about the later steps, so the next experiment has them. */
+function withAllSteps(found: Counterexample, plan: Plan): Counterexample {
+  return found.plan.steps.length < plan.steps.length ? { ...found, plan } : found;
 }

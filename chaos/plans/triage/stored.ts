@@ -7,12 +7,19 @@ import { groupBy } from '../../../src/basics/lists';
 import type { Plan } from '../format/plan';
 import { parsePlan, planText, type Shown } from '../format/planFile';
 import type { Failure } from '../run/failure';
-import { conditionsOf, requestForms } from './conditions';
+import { conditionsOf, isCommonplace, meetsAll, requestForms } from './conditions';
 import type { Counterexample, Defect } from './defects';
 import type { Result } from './investigation';
-import { chanceLimits, failsFarMoreOften, mayFailFarMoreOften, noRuns, withRun } from './rates';
+import {
+  alwaysFails,
+  chanceLimits,
+  failsFarMoreOften,
+  mayFailFarMoreOften,
+  noRuns,
+  withRun,
+} from './rates';
 import { hasFailed, isSought, type Replayed } from './replay';
-import { isIdentical } from './sameness';
+import { isAlike, isIdentical, mayBeFormOf } from './sameness';
 
 /**
  * How often a plan runs at most: at the start of a search, if even that could not show that it is
@@ -26,10 +33,10 @@ export class StoredDefect {
   defect: Defect | undefined;
   /** The shrunk plans of the failures that have repeated it in another form. */
   readonly forms: Result[] = [];
-  /** Whether it fails so much more often than it did that it is a new defect. */
+  /** Whether it fails so much more easily than it did that it is a new defect. */
   hasWorsened = false;
   /** The work of this run to shrink or measure it further, and whether that has come to an end. */
-  resumed: Promise<void> | undefined;
+  resumed: Promise<void> = Promise.resolve();
   isResumed = false;
   private tally = noRuns;
   /** The runs that another failure ended. They show that the defect is gone, but no fix. */
@@ -63,7 +70,9 @@ export class StoredDefect {
     const { names, shows, tally } = this;
     const replay = { names, signature: shows.signature, title: shows.title, tally };
     if (this.hasWorsened) {
-      const reason = `it failed in only ${shows.failures} of ${shows.runs} when it was stored`;
+      const reason = alwaysFails(shows)
+        ? 'it needs less than when it was stored'
+        : `it failed in only ${shows.failures} of ${shows.runs} when it was stored`;
       return { ...replay, outcome: 'present', reason };
     }
     if (this.defect !== undefined) return { ...replay, outcome: 'present' };
@@ -76,6 +85,22 @@ export class StoredDefect {
 
   isIdenticalTo(failure: Failure): boolean {
     return !this.hasWorsened && isIdentical(this.shows, failure, this.defect?.failure);
+  }
+
+  /** Whether its trigger is not known yet, and could explain this failure. */
+  needsTriggerFor(found: Counterexample): boolean {
+    const { shows, plan } = this;
+    if (shows.trigger || this.isResumed || this.unfitReason) return false;
+    if (shows.isMinimal || !mayBeFormOf(shows, found.failure)) return false;
+    const isShared = (one: string): boolean => !isCommonplace(one) && meetsAll(found, [one]);
+    return isAlike(shows, found.failure) || (!shows.situation && conditionsOf(plan).some(isShared));
+  }
+
+  /** Whether its plan has shrunk to another defect: one that needs less, or that is no race. */
+  isExceededBy(shrunk: Result): boolean {
+    const { runs, failures, trigger = [] } = this.shows;
+    const isSteady = shrunk.trigger !== undefined && alwaysFails(shrunk.replays);
+    return isSteady && (!meetsAll(shrunk, trigger) || (runs > 0 && failures === 0));
   }
 
   hasSymptomOf(failure: Failure): boolean {

@@ -8,6 +8,7 @@ import { overallVerdict, withKnown, type CheckResult } from '../../../reports';
 import { changeSections } from '../../../reports/changeText';
 import { plansOfRun } from '../../../reports/storedPlans';
 import { op } from '../../../src/history';
+import { create } from '../../../src/kubernetes/requests';
 import { requestsFinding } from '../../searches/requests/findings';
 import type { Scope } from '../draw/drawPlan';
 import { kinds } from '../format/kinds';
@@ -128,6 +129,44 @@ describe('a failure after an accepted loss that needs a fault', () => {
   });
 });
 
+describe.each([
+  ['a put', put, false],
+  ['a write of Kubernetes', create('a', '1'), true],
+])('a loss of %s, and one of the writes of other clients,', (_, write, keepsRequests) => {
+  const isWrite = (step: Step) => step.f === 'put' || step.f === 'txn';
+  const ofWrite: Planted = [
+    (step, before) => step.f === 'kill' && before.some(isWrite),
+    { ...lost, step: undefined },
+  ];
+  const ofLoad: Planted = [(step) => 'isUnderLoad' in step, { ...lost, step: undefined }];
+  const written: readonly Step[] = [write, { f: 'kill' }];
+  const loaded: readonly Step[] = [{ f: 'kill', isUnderLoad: true }];
+  const both = storeWith(ofWrite, ofLoad);
+  const verdictOf = async (old: Runner, first: readonly Step[], second: readonly Step[]) => {
+    const accepted = await accept(old, first, { keepsRequests });
+    return (await job(both, second, { accepted, keepsRequests })).verdict;
+  };
+
+  it('are one defect, whichever was accepted', async () => {
+    expect(await verdictOf(both, written, loaded)).toBe('ok');
+    expect(await verdictOf(both, loaded, written)).toBe('ok');
+  });
+
+  it('are two if the accepted one needed the load', async () => {
+    expect(await verdictOf(storeWith(ofLoad), loaded, written)).toBe('fail');
+  });
+});
+
+it('a later plan that fails again is reported, although an earlier one never did', async () => {
+  let count = 0;
+  const store = storeWith([() => count++ === 0, lost], [hasLimit, lost]);
+  const choose = (number: number) => ({
+    plan: { cluster: { members: 1 }, steps: [number === 1 ? put : read] },
+  });
+  const { results } = await job(store, [], { choose, cases: 2 });
+  expect(results.at(-1)!.finding!.counts).toMatchObject({ reproduced: 3 });
+});
+
 it.each([
   ['a milder', lost, wrong, 'ok'],
   ['a worse', wrong, lost, 'fail'],
@@ -209,6 +248,17 @@ describe('an unfinished finding', () => {
     const setting = { accepted: await accept(store, steps, { runsMax: 1 }), isGiven: true };
     expect((await job(store, steps, setting)).verdict).toBe('ok');
     expect((await job(storeWith([hasLimit, lost]), [read], setting)).verdict).toBe('fail');
+  });
+
+  it('is not measured beyond its budget while no failure could be a form of it', async () => {
+    const accepted = await accept(store, steps, { runsMax: 1 });
+    const both = storeWith([afterFault, lost], [({ f }) => f === 'compact', wrong]);
+    const { verdict, plans } = await job(both, [compact], {
+      accepted,
+      budget: () => ({ members: 0 }),
+    });
+    expect(verdict).toBe('fail');
+    expect(plans.filter((plan) => plan.steps.length > 1)).toHaveLength(2);
   });
 
   it('is shrunk to its end by runs that each have time for only two attempts', async () => {

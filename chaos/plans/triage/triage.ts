@@ -23,7 +23,7 @@ import { alwaysFails, noRuns } from './rates';
 import { Register, type RegisterOptions, type Source } from './register';
 import { isSought, observe } from './replay';
 import { Runs, type RunsOptions } from './runs';
-import { isAlike, mayBeFormOf, outlineOf } from './sameness';
+import { isAlike, outlineOf } from './sameness';
 import { storedDefectsOf, type StoredDefect } from './stored';
 
 export interface TriageOptions
@@ -36,8 +36,8 @@ export interface TriageOptions
   readonly fit?: (plan: Plan) => Plan | string;
   /** If set, all other failures are ignored. */
   readonly isSought?: (failure: Failure) => boolean;
-  /** What the shrinking of one failure may cost. */
-  readonly budgetOf: (failure: Failure) => Budget;
+  /** What the shrinking of one failure may cost. It `isDecisive` if a verdict waits for it. */
+  readonly budgetOf: (failure: Failure, isDecisive?: boolean) => Budget;
   /** Whether several runs for one failure may overlap. */
   readonly isParallel: boolean;
   /** Whether there is time beyond the search's fixed work. Default: there is none. */
@@ -128,7 +128,8 @@ export class Triage {
 
   /** Finds out whether this build has a stored defect, and goes on with its shrinking. */
   async replay(stored: StoredDefect): Promise<void> {
-    if ((await this.isPresent(stored, false)) && stored.isUnfinished) await this.resume(stored);
+    if ((await this.isPresent(stored, false)) && stored.isUnfinished)
+      await this.resume(stored, false);
   }
 
   private isFamiliar(failure: Failure): boolean {
@@ -188,8 +189,7 @@ export class Triage {
       await this.isPresent(stored, false);
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
-    for (const stored of this.unmeasuredFor(failure, source)) await this.resume(stored);
-    let comparison = await this.compare(work, source, false);
+    let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
     if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
       return register.add({ ...work.result, knownBy: 'name' }, source);
@@ -204,7 +204,7 @@ export class Triage {
     const mayShrink = recurs && plan.isUnfinished === true;
     if (mayShrink) await this.shrink(work);
     const shrunk = work.found;
-    comparison = await this.compare(work, source, true);
+    comparison = await this.compareWithAll(work, source, true);
     if (mayShrink && work.found !== shrunk) await this.shrink(work);
     // Without a trigger, the finding would be of little use to later runs.
     work.spend(this.options.budgetOf(failure));
@@ -235,27 +235,46 @@ export class Triage {
 
   /** Records a failure as far as it is known. */
   private settle(work: Investigation, source: Source): void {
+    // A stall during an experiment must not make a stored defect look like a new one.
+    if (work.replays.runs > 0 || (work.confirmed && this.rivalsOf(work.confirmed.found).length > 0))
+      work.keepWhatIsProven();
     const { found, outcome } = work;
     const { failure } = found;
     const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
     if (outcome === 'dismissed')
       return doubt(`a failure did not recur: ${failure.actual}; expected: ${failure.expected}`);
-    const rivals = this.stored.filter(
-      (stored) => couldExplain(stored, found) && stored.replay.outcome !== 'fixed',
-    );
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
-    const unmeasured = this.unmeasuredFor(failure, source);
+    const unmeasured = this.unmeasuredFor(found, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
     const cutShort = 'because its runs did not finish';
     if (outcome === 'open') pend(`could not be confirmed, ${cutShort}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
-    else if (rivals.length + unmeasured.length > 0)
+    else if (this.rivalsOf(found).length + unmeasured.length > 0)
       pend(`could not be compared with the known defects, ${cutShort}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
       const replays = found.plan.isUnfinished ? noRuns : work.replays;
       this.register.add({ ...work.result, replays }, source);
+    }
+  }
+
+  private rivalsOf(found: Counterexample): readonly StoredDefect[] {
+    return this.stored.filter((one) => couldExplain(one, found) && one.replay.outcome !== 'fixed');
+  }
+
+  /** Measuring a trigger takes many runs, so it is done only while the failure still looks new. */
+  private async compareWithAll(
+    work: Investigation,
+    source: Source,
+    isFinal: boolean,
+  ): Promise<Comparison> {
+    for (;;) {
+      // Another examination may measure it meanwhile, too late for this comparison.
+      const [unmeasured] = this.unmeasuredFor(work.found, source);
+      const comparison = await this.compare(work, source, isFinal);
+      if (comparison.outcome !== 'new' || unmeasured === undefined) return comparison;
+      await this.resume(unmeasured, true);
     }
   }
 
@@ -285,15 +304,14 @@ export class Triage {
     return [signature, formerSignature].some(isAccepted);
   }
 
-  /** Returns the stored defects that this failure could repeat, and whose trigger is not known. */
-  private unmeasuredFor(failure: Failure, { given }: Source): readonly StoredDefect[] {
+  /** Returns the stored defects that need a trigger for this failure, the likeliest first. */
+  private unmeasuredFor(found: Counterexample, { given }: Source): readonly StoredDefect[] {
     // A run of one plan does no work on others, so an unfinished one excuses only itself.
     if (given !== undefined) return [];
-    return this.stored.filter((stored) => {
-      const { shows, isUnfinished } = stored;
-      if (shows.trigger || shows.isMinimal || stored.isResumed || stored.unfitReason) return false;
-      return mayBeFormOf(shows, failure) && (isUnfinished || isAlike(shows, failure));
-    });
+    const likenessOf = ({ shows }: StoredDefect): number => Number(isAlike(shows, found.failure));
+    return this.stored
+      .filter((stored) => stored.needsTriggerFor(found))
+      .sort((a, b) => likenessOf(b) - likenessOf(a));
   }
 
   private async isPresent(stored: StoredDefect, isThorough: boolean): Promise<boolean | undefined> {
@@ -309,30 +327,35 @@ export class Triage {
   }
 
   /** Goes on with the shrinking of a stored plan where it stopped, and measures its trigger. */
-  private resume(stored: StoredDefect): Promise<void> {
+  private resume(stored: StoredDefect, isDecisive: boolean): Promise<void> {
     const source = this.sourceOf(stored);
     const resume = async (): Promise<void> => {
-      if (!(await this.isPresent(stored, true))) return;
+      const isDone = stored.isResumed || (isDecisive && stored.shows.trigger !== undefined);
+      if (isDone || !(await this.isPresent(stored, true))) return;
       const first = stored.defect!;
       const work = this.investigationOf(first, source, stored.shows.tried);
       try {
         if (stored.isUnfinished) await this.compare(work, source, false);
         await work.confirm();
-        work.spend(this.options.budgetOf(first.failure));
+        const budget = this.options.budgetOf(first.failure, isDecisive);
+        work.spend(budget);
         if (stored.isUnfinished) await this.shrink(work);
-        // The verdict on other failures depends on the trigger, so its runs have no budget.
-        work.spend({ members: Infinity, ms: Infinity });
+        // A verdict cannot do without the trigger, so its runs then have no budget.
+        work.spend(isDecisive ? { members: Infinity, ms: Infinity } : budget);
         await work.replay();
         await work.measure();
       } finally {
-        if (stored.isUnfinished || work.trigger) this.register.update(stored, work.result, source);
+        stored.hasWorsened ||= stored.isUnfinished && stored.isExceededBy(work.result);
+        if (stored.hasWorsened) this.register.add(work.result, source);
+        else if (stored.isUnfinished || work.trigger)
+          this.register.update(stored, work.result, source);
       }
       // The longer plan may have had a second defect, which was never accepted.
       if (work.trigger && !source.isSituation && outlineOf(first.plan) !== outlineOf(stored.plan))
         this.add(first, source);
     };
-    stored.resumed ??= resume().then(() => {
-      stored.isResumed = true;
+    stored.resumed = stored.resumed.then(resume).then(() => {
+      stored.isResumed ||= isDecisive || stored.hasWorsened;
     });
     return stored.resumed;
   }

@@ -29,6 +29,8 @@ export interface TriggerOptions extends ShrinkLimits {
 
 /** Without one of these, a defect may show by another symptom. */
 const forms = [...requestForms, 'several members'];
+/** Kubernetes has no other form of a write, so no run can show that a defect needs this one. */
+const OF_GUARD = /^(?:txn|compare mod)(?: twice)?$/;
 
 export async function measureTrigger(
   given: Counterexample,
@@ -50,7 +52,10 @@ export async function measureTrigger(
   }
   const isObserved = await showsElsewhere(found, options);
   const plan = isObserved ? { ...found.plan, steps: found.plan.steps.slice(0, -1) } : found.plan;
-  const needed = conditionsOf(plan).filter((condition) => isNeeded.get(condition));
+  const ignoresGuards = options.keepsRequests && found.failure.step?.f !== 'txn';
+  const needed = conditionsOf(plan).filter(
+    (condition) => isNeeded.get(condition) && !(ignoresGuards && OF_GUARD.test(condition)),
+  );
   const trigger = [...needed, ...(isObserved ? [] : placeOf(found))];
   // If any write will do, the defect is in the final read that showed it.
   if (trigger.every(isCommonplace)) trigger.push(...pastConditionsOf(found));

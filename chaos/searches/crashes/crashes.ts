@@ -253,7 +253,9 @@ export async function shrunkPowerFailures(context: TestContext): Promise<readonl
   const { search } = await sweep(stage, { ...context, seconds: 0 }, powerScope);
   const fresh = search.findings.filter(({ finding }) => finding.aliases === undefined);
   const findings = fresh.length > 0 ? fresh : search.findings;
-  const found = findings.find(({ finding }) => finding.category === 'data') ?? findings[0];
+  const losses = findings.filter(({ finding }) => finding.category === 'data');
+  const found =
+    losses.find(({ finding }) => finding.counts?.['reproduced']) ?? losses[0] ?? findings[0];
   return found ? search.results([found]) : [];
 }
 
