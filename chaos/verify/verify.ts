@@ -6,6 +6,7 @@ import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:f
 import { join } from 'node:path';
 
 import {
+  inconclusive,
   requireEvidence,
   skipped,
   type CheckResult,
@@ -20,7 +21,7 @@ import { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
 import { SituationJobs } from '../runners/runSituations';
-import type { Situation } from '../runners/situation';
+import { checkOf, type Situation } from '../runners/situation';
 import { SituationWorkers } from '../runners/situationWorkers';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import { EXPLORE } from '../searches/explore/explore';
@@ -80,6 +81,7 @@ async function fullReport(
     ...requests.results,
     ...cases.results,
     ...early.attach(scripts.results),
+    ...excludedSituations(options),
   ]);
   const { results, firstError } = workloads;
   const hasVerdicts = others.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
@@ -159,6 +161,23 @@ function selectSituations(options: VerifyOptions): readonly Situation[] {
   const isChosen = (test: Situation): boolean =>
     names?.includes(test.name) ?? (!hasAuth || hasTag(test, 'permissions'));
   return situations.filter((test) => isInProfile(test, profile) && isChosen(test));
+}
+
+/** A run must not pass without a situation that the user has named. */
+function excludedSituations(options: VerifyOptions): readonly CheckResult[] {
+  const { target, amounts, profile = 'etcd', situations: names = [] } = options;
+  if (isNothing(amounts.situations)) return [];
+  const selected = selectSituations(options);
+  const reason =
+    target.kind === 'endpoints'
+      ? 'a situation must start its own cluster'
+      : `it is not in the profile ${profile}`;
+  return situations
+    .filter((test) => names.includes(test.name) && !selected.includes(test))
+    .map((test) => ({
+      ...inconclusive(checkOf(test), {}, reason),
+      notRun: [{ what: test.name, reason }],
+    }));
 }
 
 /** Moves the checks about rejected requests to the front, so that reports show them first. */

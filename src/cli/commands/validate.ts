@@ -6,7 +6,7 @@ import { apiMarkdown, apiPage, apiText, type ApiTable, type ApiTableRow } from '
 import { maskedResult } from '../../../reports/maskedResult';
 import { writeAtomically } from '../../../reports/writeAtomically';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodeOf, exitCodes } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
 import { orUsageError } from '../../runtime/command/usageError';
 import { checkBinaries } from '../verify/binaryCheck';
@@ -43,7 +43,8 @@ const helpSections = [
   ),
   paragraph(
     'Exit codes: 0 every row works or is unsupported; 1 a row is wrong or gets no response, a ' +
-      'member hangs or crashes, or Kubernetes needs a row that is unsupported; 64 bad usage. ' +
+      'member hangs or crashes, or Kubernetes needs a row that is unsupported; 2 the machine ' +
+      'was too busy for some rows; 64 bad usage. ' +
       'With --baseline: 0 no regression, 1 a regression, 2 not all was compared.',
   ),
 ];
@@ -87,9 +88,9 @@ async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> 
   if (options.html !== undefined) writeAtomically(options.html, apiPage(api));
   // An interrupted run must not replace a published table with a partial one.
   if (options.markdown !== undefined && !signal.aborted) publish(options.markdown, api);
-  if (signal.aborted) process.exitCode = exitCodes.interrupted;
-  else if (hasFailed(table, baseline?.failsOnChange)) process.exitCode = exitCodes.violated;
-  else if (api.doubt !== undefined) process.exitCode = exitCodes.undecided;
+  const hasGaps = (table.doubt ?? table.stopReason) !== undefined;
+  const verdict = hasFailed(table, baseline?.failsOnChange) ? 'fail' : hasGaps ? 'unknown' : 'ok';
+  process.exitCode = signal.aborted ? exitCodes.interrupted : exitCodeOf(verdict);
 }
 
 function publish(file: string, api: ApiTable): void {

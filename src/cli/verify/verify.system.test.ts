@@ -92,3 +92,23 @@ describe('--target', () => {
     (text) => expect(() => parseTarget(text)).toThrow('expected reference, etcd,'),
   );
 });
+
+it('a named situation that the profile leaves out makes the run inconclusive', async () => {
+  const { report } = await runVerify({
+    target: parseTarget('reference'),
+    amounts: { ...defaultAmounts, simulation: nothing, requests: nothing, cases: 0 },
+    hasTable: false,
+    profile: 'kubernetes',
+    situations: ['stored-leases'],
+    workloads: [],
+    clients: 4,
+    seed: 'named',
+    runsDirectory,
+    invocation: { name: 'verify', operands: [], options: [] },
+    progress: new ProgressLine({ isTTY: true, columns: 200, write: () => undefined }),
+    signal: new AbortController().signal,
+  });
+  expect(report.properties.filter(({ verdict }) => verdict !== 'skipped')).toMatchObject([
+    { verdict: 'unknown', reason: 'it is not in the profile kubernetes' },
+  ]);
+});
