@@ -33,6 +33,10 @@ it('the stories that once had a false pass have none', async () => {
   expect(runs.get('saw a new defect')!.length).toBeGreaterThan(7);
 });
 
+it('the triage comes to an end with three accepted forms of one race', async () => {
+  expect((await runsIn([73_284])).get('runs')!.length).toBeGreaterThan(1);
+});
+
 it('a stall during an experiment is no finding, even if a deadline follows', async () => {
   const runs = await runsIn([68_130]);
   expect([runs.get('runs')!.length, runs.get('alarm for a stall')]).toEqual([2, undefined]);

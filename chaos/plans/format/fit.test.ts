@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { op } from '../../../src/history';
 import { plans, suits, type Scope } from '../draw/drawPlan';
 import { featureNames, features } from '../draw/features';
+import { onFewerMembers } from '../shrink/shrinkPlan';
 import { fitted, fittedOrReason } from './fit';
 import { offeredFlags } from './flags';
 import type { Step } from './plan';
@@ -36,8 +37,10 @@ describe.each([
   const alone = all.filter((name) => features[name].cost !== 'peers');
   const scope = { ...setting, features: new Map([[1, alone] as const, [3, all] as const]) };
 
-  it('can run every plan that is drawn for it', () => {
-    const fits = fc.property(plans(scope), (plan) => void fitted(plan, scope));
+  it('can run every plan that is drawn for it, also on fewer members', () => {
+    const fits = fc.property(plans(scope), (plan) => {
+      for (const one of [plan, ...onFewerMembers(plan, [1, 3])]) fitted(one, scope);
+    });
     fc.assert(fits, { numRuns: 150, endOnFailure: true });
   });
 

@@ -81,6 +81,7 @@ function stepOf(rpc: RpcName, request: object): Step | undefined {
   const inspection = inspections.find((name) => name === rpc);
   if (inspection !== undefined) return { f: inspection };
   if (rpc === 'moveLeader') return { f: 'lead', member: 1 };
+  if (rpc === 'leaseGrant') return { f: rpc, value: { lease: '1', ttlSeconds: 600 } };
   return rpcs[rpc]?.blank === undefined ? undefined : { f: 'call', rpc, request };
 }
 

@@ -57,6 +57,12 @@ it('a transaction shrinks to the one option that causes the failure', async () =
   expect(steps).toEqual([op.range('a', { limit: 2 })]);
 });
 
+it('a streamed read loses the options that its failure does not need', async () => {
+  const found = { ...op.range('a', { limit: 2, keysOnly: true }), f: 'rangeStream' } as const;
+  const { steps } = await shrunk([found], (some) => JSON.stringify(some).includes('limit'));
+  expect(steps).toEqual([{ ...found, value: { limit: 2 } }]);
+});
+
 it.each([0, 137, 299])(
   'a transaction of 300 operations shrinks in halves to number %i',
   async (at) => {

@@ -4,31 +4,17 @@
  * same lengths in up to three times as many attempts.
  */
 import type { Unsynced } from '../../../src/disk/crashState';
+import { features } from '../draw/features';
 import { featuresOf } from '../format/requestFeatures';
 import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from './plainerSteps';
 import { Shrinker, type Edit } from './shrinker';
 import { encode, without } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
-import {
-  hasFault,
-  isFault,
-  isRequest,
-  membershipChanges,
-  type Plan,
-  type Step,
-} from '../format/plan';
+import { hasFault, isFault, isRequest, type Plan, type Step } from '../format/plan';
 import { simplerSteps, withoutOneOf, type StepLimits } from './simplerSteps';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
-
-const needsPeers: readonly Step['f'][] = [
-  'partition',
-  'lead',
-  'damage',
-  'tamper',
-  ...membershipChanges,
-];
 
 export interface ShrinkLimits extends Pick<StepLimits, 'keepsRequests'> {
   /** The numbers of members that the target allows. */
@@ -69,6 +55,9 @@ export async function shrinkPlan(
   const sizes = failing.cluster.ledger === undefined ? options.sizes : [];
   await using once = memoized(attempt);
   const shrinker = new Shrinker(failing, once, lookaheadOf);
+  // A raw call says less than most steps do, so it replaces only a fault.
+  if (request !== undefined && request.f !== 'call')
+    await shrinker.tryFirst([{ ...failing, steps: [request] }]);
   await shrinker.tryEach([keeping((_, isLast) => isLast)]);
   await shrinker.tryAny((plan) => smallerClusters(plan, sizes));
   // Most failures need only their last step, and the steps that put the cluster into some state.
@@ -159,8 +148,14 @@ export function onFewerMembers(plan: Plan, sizes: readonly number[]): readonly P
     .map((members) => ({
       ...plan,
       cluster: { ...cluster, members },
-      steps: steps.filter(({ f }) => members > 1 || !needsPeers.includes(f)),
+      steps: members > 1 ? steps : steps.flatMap(onOneMember),
     }));
+}
+
+function onOneMember(step: Step): Step | [] {
+  const needsNoPeers = (one: Step): boolean =>
+    featuresOfStep(one).every((name) => features[name].cost !== 'peers');
+  return [step, without(step, 'fault')].find(needsNoPeers) ?? [];
 }
 
 /** Returns the plan on fewer members, and on a cluster without any option. */

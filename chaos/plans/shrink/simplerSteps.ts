@@ -58,7 +58,11 @@ export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits
   const delivery = Object.fromEntries(
     Object.entries(step).filter(([name]) => optionalFields.includes(name)),
   );
-  return [...plainer, ...simplerRequests(step).map((request) => ({ ...request, ...delivery }))];
+  const requests =
+    step.f === 'rangeStream'
+      ? simplerRequests({ ...step, f: 'range' }).map((one) => ({ ...one, f: step.f }) as Step)
+      : simplerRequests(step);
+  return [...plainer, ...requests.map((request) => ({ ...request, ...delivery }))];
 }
 
 export function withoutOneOf<T extends object>(object: T, fields: readonly string[]): readonly T[] {

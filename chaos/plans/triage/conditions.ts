@@ -131,10 +131,11 @@ export function isCommonplace(condition: string): boolean {
 }
 
 export function meetsAll(found: Counterexample, trigger: readonly string[]): boolean {
-  const { plan, used } = found;
+  const { plan, used, failure } = found;
   const byStep = conditionsByStep(plan);
   const met = [
     ...conditionsOf(plan),
+    ...(failure.request ? conditionsOfStep(failure.request) : []),
     ...placeConditionsOf(found),
     ...pastConditionsOf(found),
     ...traitsOfCluster(plan.cluster),

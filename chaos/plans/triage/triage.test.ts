@@ -157,6 +157,16 @@ describe.each([
   });
 });
 
+it("a failure in the runner's own request is one defect, whichever step led to it", async () => {
+  const request = { f: 'leaseGrant', value: { lease: '1', ttlSeconds: 600 } } as const;
+  const namesLease = (step: Step) => JSON.stringify(step).includes('"lease"');
+  const store = storeWith([namesLease, { ...wrong, step: undefined, request }]);
+  const accepted = await accept(store, [put, op.put('a', '1', { lease: '1' })]);
+  expect(parsePlan(accepted[0]!.finding!.plan!).plan.steps).toEqual([request]);
+  const renewal = { f: 'leaseKeepAlive', value: { lease: '1' } } as const;
+  expect((await job(store, [renewal], { accepted })).verdict).toBe('ok');
+});
+
 it('a later plan that fails again is reported, although an earlier one never did', async () => {
   let count = 0;
   const store = storeWith([() => count++ === 0, lost], [hasLimit, lost]);

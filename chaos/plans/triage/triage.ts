@@ -401,9 +401,11 @@ export class Triage {
     const rivals = this.stored.filter((one) => one.defect && couldExplain(one, found));
     // A failure that a stored defect would have caused anyway says nothing about another one.
     if (rivals.some((one) => alwaysFails(one.shows) && one.hasSymptomOf(failure))) return undefined;
-    const conditions = failure.step && conditionsOfStep(failure.step);
+    // Shrinking makes countless forms of a transaction, so its position stands for it.
+    const { step } = failure;
+    const place = step?.f === 'txn' ? found.plan.steps.length : step && conditionsOfStep(step);
     const names = rivals.map(({ shows }) => shows.signature);
-    const kind = [caseNumber, failure.symptom, conditions, names].join();
+    const kind = [caseNumber, failure.symptom, place, names].join();
     return this.asides.has(kind) ? undefined : kind;
   }
 }
