@@ -62,7 +62,11 @@ const config: Config = {
   ],
   globalSetup: '<rootDir>/properties/setup/precompile.mjs',
   testSequencer: '<rootDir>/properties/setup/longestTiersFirst.mjs',
-  reporters: ['default', '<rootDir>/properties/setup/notTested.mjs', '<rootDir>/properties/setup/failedTests.mjs'],
+  reporters: [
+    'default',
+    '<rootDir>/properties/setup/notTested.mjs',
+    '<rootDir>/properties/setup/failedTests.mjs',
+  ],
   // Far longer than the slowest test needs, even on a busy machine, so only a hang reaches it.
   testTimeout: 180_000,
   // Jest's default leaves one core idle, which is half of a small machine.

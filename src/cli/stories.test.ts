@@ -27,7 +27,7 @@ it('the exit codes agree with the truth in the stories with the seeds 1 to 25', 
 
 it('the stories that once had a false pass have none', async () => {
   const runs = await runsIn([
-    11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383, 51_186, 60_632, 68_734,
+    11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383, 51_186, 60_632, 68_734, 106_791,
   ]);
   expect(runs.get('false pass')).toBeUndefined();
   expect(runs.get('saw a new defect')!.length).toBeGreaterThan(7);
@@ -37,7 +37,8 @@ it('the triage comes to an end with three accepted forms of one race', async () 
   expect((await runsIn([73_284])).get('runs')!.length).toBeGreaterThan(1);
 });
 
-it('a stall during an experiment is no finding, even if a deadline follows', async () => {
-  const runs = await runsIn([68_130]);
-  expect([runs.get('runs')!.length, runs.get('alarm for a stall')]).toEqual([2, undefined]);
+it('a stall while a timeout is examined is no finding, even if a deadline follows', async () => {
+  const runs = await runsIn([68_130, 102_263]);
+  expect(runs.get('alarm for a stall')).toBeUndefined();
+  expect(runs.get('runs')!.length).toBeGreaterThan(2);
 });

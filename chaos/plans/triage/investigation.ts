@@ -60,8 +60,7 @@ export class Investigation {
   /** The runs of that counterexample's plan. */
   replays = noRuns;
   trigger: readonly string[] | undefined;
-  /** The counterexample as it was when its reruns ended. */
-  confirmed: Pick<Investigation, 'found' | 'replays'> | undefined;
+  private confirmed: Pick<Investigation, 'found' | 'replays'> | undefined;
   private isShrunk = false;
   /** The plans that have passed since the last one failed. */
   private passed: Plan[] = [];
@@ -92,7 +91,7 @@ export class Investigation {
     [this.replays, this.isShrunk, this.passed, this.tried] = [noRuns, false, [], []];
   }
 
-  async confirm(): Promise<void> {
+  async confirm(): Promise<Confirmation['outcome']> {
     const { found, options } = this;
     const { runs, logDirectory } = options;
     const { outcome, replays } = await confirm(proofFor(found.failure), async (rerun) => {
@@ -108,6 +107,7 @@ export class Investigation {
     if (this.replays.runs > 0 && this.replays.failures === 0)
       this.found = { ...found, plan: without(found.plan, 'isUnfinished') };
     this.confirmed = { found: this.found, replays: this.replays };
+    return this.outcome;
   }
 
   /** Limits the runs that shrinking and measuring may make from now on. */
@@ -171,7 +171,7 @@ export class Investigation {
     const byChance = replays.runs > replayCounts.race ? 1 : 0;
     if (replays.failures > byChance || !needsRepeat(found.failure) || !confirmed) return;
     ({ found: this.found, replays: this.replays } = confirmed);
-    this.isShrunk = false;
+    [this.isShrunk, this.passed] = [false, []];
   }
 
   async measure(): Promise<void> {

@@ -8,6 +8,7 @@ import type { Plan } from '../format/plan';
 import { parsePlan, planText, type Shown } from '../format/planFile';
 import type { Failure } from '../run/failure';
 import { conditionsOf, isCommonplace, meetsAll, requestForms } from './conditions';
+import { needsRepeat, type Confirmation } from './confirmation';
 import type { Counterexample, Defect } from './defects';
 import type { Result } from './investigation';
 import {
@@ -28,6 +29,11 @@ import { isAlike, isIdentical, mayBeFormOf } from './sameness';
 const runsMax = { usual: 12, few: 3, thorough: 60 };
 const DOUBTS_MAX = 3;
 
+interface StoredRuns {
+  readonly run: () => Promise<Replayed>;
+  readonly confirm: (found: Counterexample) => Promise<Confirmation['outcome']>;
+}
+
 export class StoredDefect {
   /** The failure of its plan on this build or, if that has not failed, one that repeats it. */
   defect: Defect | undefined;
@@ -43,6 +49,7 @@ export class StoredDefect {
   private blockedCount = 0;
   private doubt: string | undefined;
   private found: Counterexample | undefined;
+  private isConfirmed = false;
   private queue: Promise<unknown> = Promise.resolve();
 
   /** `unfitReason` says why the target cannot run the plan. */
@@ -113,14 +120,16 @@ export class StoredDefect {
    * undefined if its runs have no verdict. Calls wait for each other, and share their runs.
    */
   seek(
-    run: () => Promise<Replayed>,
+    { run, confirm }: StoredRuns,
     isThorough: boolean,
   ): Promise<Counterexample | 'gone' | undefined> {
     const chanceMax = isThorough ? chanceLimits.sameness : chanceLimits.fixed;
     const countMax = runsMax[isThorough ? 'thorough' : this.canBeFixed ? 'usual' : 'few'];
     const seeking = this.queue.then(async () => {
       if (this.unfitReason !== undefined) return 'gone';
-      for (let doubts = 0; this.found === undefined;) {
+      for (let doubts = 0; ;) {
+        if (isThorough && !(await this.checkFailure(confirm))) return undefined;
+        if (this.found !== undefined) break;
         const count = this.tally.runs + this.blockedCount;
         if (count >= countMax || this.isRefutedBy(count, chanceMax)) return 'gone';
         if (!(await this.runOnce(run)) && ++doubts === DOUBTS_MAX) return undefined;
@@ -131,6 +140,22 @@ export class StoredDefect {
     });
     this.queue = seeking.catch(() => undefined);
     return seeking;
+  }
+
+  /**
+   * Takes back a failure that may have been a stall, before it excuses others. Returns whether its
+   * reruns had a verdict.
+   */
+  private async checkFailure(confirm: StoredRuns['confirm']): Promise<boolean> {
+    const { found, tally } = this;
+    if (found === undefined || this.isConfirmed || !needsRepeat(found.failure)) return true;
+    const outcome = await confirm(found);
+    this.isConfirmed = outcome === 'confirmed';
+    if (outcome === 'dismissed') {
+      this.tally = { ...tally, failures: tally.failures - 1 };
+      [this.found, this.defect] = [undefined, undefined];
+    }
+    return outcome !== 'open';
   }
 
   /** Returns whether the run had a verdict. */

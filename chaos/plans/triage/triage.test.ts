@@ -331,6 +331,14 @@ describe('a timeout', () => {
     expect((await job(both, [compact, ...restart, read], { accepted })).verdict).toBe('fail');
   });
 
+  it('does not bring back a fixed defect, which would excuse a new one', async () => {
+    const accepted = await accept(hanging, [read]);
+    const stores = [hanging];
+    const run: Runner['run'] = (plan, options) =>
+      (stores.shift() ?? storeWith([afterCompaction, wrong])).run(plan, options);
+    expect((await job({ run }, [compact, read], { accepted })).verdict).toBe('fail');
+  });
+
   it('is pending if an idle cluster does not respond either', async () => {
     const silent = stubGround(() => undefined, {}, 'no start');
     const run: Runner['run'] = (plan, options) =>

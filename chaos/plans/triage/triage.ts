@@ -235,14 +235,15 @@ export class Triage {
 
   /** Records a failure as far as it is known. */
   private settle(work: Investigation, source: Source): void {
-    // A stall during an experiment must not make a stored defect look like a new one.
-    if (work.replays.runs > 0 || (work.confirmed && this.rivalsOf(work.confirmed.found).length > 0))
-      work.keepWhatIsProven();
+    work.keepWhatIsProven();
     const { found, outcome } = work;
     const { failure } = found;
     const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
     if (outcome === 'dismissed')
       return doubt(`a failure did not recur: ${failure.actual}; expected: ${failure.expected}`);
+    const rivals = this.stored.filter(
+      (stored) => couldExplain(stored, found) && stored.replay.outcome !== 'fixed',
+    );
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
     const unmeasured = this.unmeasuredFor(found, source);
@@ -250,17 +251,13 @@ export class Triage {
     const cutShort = 'because its runs did not finish';
     if (outcome === 'open') pend(`could not be confirmed, ${cutShort}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
-    else if (this.rivalsOf(found).length + unmeasured.length > 0)
+    else if (rivals.length + unmeasured.length > 0)
       pend(`could not be compared with the known defects, ${cutShort}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
       const replays = found.plan.isUnfinished ? noRuns : work.replays;
       this.register.add({ ...work.result, replays }, source);
     }
-  }
-
-  private rivalsOf(found: Counterexample): readonly StoredDefect[] {
-    return this.stored.filter((one) => couldExplain(one, found) && one.replay.outcome !== 'fixed');
   }
 
   /** Measuring a trigger takes many runs, so it is done only while the failure still looks new. */
@@ -318,7 +315,8 @@ export class Triage {
     const source = this.sourceOf(stored);
     const logDirectory = `${source.place}-logs`;
     const run = () => this.runsFor(source).stored(stored.plan, stored.shows, { logDirectory });
-    const found = await stored.seek(run, isThorough);
+    const confirm = (one: Counterexample) => this.investigationOf(one, source).confirm();
+    const found = await stored.seek({ run, confirm }, isThorough);
     if (found === undefined) return undefined;
     if (found === 'gone') return false;
     if (!stored.hasWorsened) this.register.setFailure(stored, found, source);
