@@ -4,11 +4,12 @@ import { tellStory, type Outcome } from './testing/stories/story';
 
 jest.setTimeout(600_000);
 
-async function runsIn(seeds: readonly number[]) {
+async function runsIn(seeds: readonly number[], hasShortBudgets = false) {
   const warnings = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   const runs = new Map<Outcome, string[]>();
   try {
-    for (const seed of seeds) await tellStory(seed, (outcome, run) => addTo(runs, outcome, run));
+    for (const seed of seeds)
+      await tellStory(seed, (outcome, run) => addTo(runs, outcome, run), { hasShortBudgets });
   } finally {
     warnings.mockRestore();
   }
@@ -16,7 +17,10 @@ async function runsIn(seeds: readonly number[]) {
 }
 
 it('the exit codes agree with the truth in the stories with the seeds 1 to 25', async () => {
-  const runs = await runsIn(Array.from({ length: 25 }, (_, i) => i + 1));
+  const runs = await runsIn(
+    Array.from({ length: 25 }, (_, i) => i + 1),
+    true,
+  );
   const wrong = ['false pass', 'false alarm', 'alarm for a stall'] as const;
   expect(
     wrong.flatMap((outcome) => (runs.get(outcome) ?? []).map((run) => `${run}: ${outcome}`)),

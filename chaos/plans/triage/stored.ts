@@ -103,11 +103,10 @@ export class StoredDefect {
     return isAlike(shows, found.failure) || (!shows.situation && conditionsOf(plan).some(isShared));
   }
 
-  /** Whether its plan has shrunk to another defect: one that needs less, or that is no race. */
-  isExceededBy(shrunk: Result): boolean {
+  /** Whether its plan may have shrunk to another defect: one that needs less, or is no race. */
+  mayBeExceededBy(shrunk: Counterexample): boolean {
     const { runs, failures, trigger = [] } = this.shows;
-    const isSteady = shrunk.trigger !== undefined && alwaysFails(shrunk.replays);
-    return isSteady && (!meetsAll(shrunk, trigger) || (runs > 0 && failures === 0));
+    return this.isUnfinished && (!meetsAll(shrunk, trigger) || (runs > 0 && failures === 0));
   }
 
   hasSymptomOf(failure: Failure): boolean {

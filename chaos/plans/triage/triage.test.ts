@@ -260,6 +260,21 @@ describe('an unfinished finding', () => {
     expect((await job(storeWith([hasLimit, lost]), [read], setting)).verdict).toBe('fail');
   });
 
+  it.each([0, 1, 2, 300])('keeps its trigger, with a budget of %i runs', async (members) => {
+    const [result] = await accept(store, [...restart, read]);
+    const plan = JSON.stringify({ ...JSON.parse(result!.finding!.plan!), isUnfinished: true });
+    const accepted = [{ ...result!, finding: { ...result!.finding!, plan } }];
+    const setting = { accepted, budget: () => ({ members }) };
+    const worse = storeWith([hasLimit, lost]);
+    expect((await job(store, [...restart, read], setting)).verdict).toBe('ok');
+    expect((await job(worse, [read], setting)).verdict).toBe('fail');
+    for (let runsMax = 1; runsMax < 12; runsMax++) {
+      const { verdict, plans } = await job(worse, [read], { ...setting, runsMax });
+      const isNew = ({ steps: ran }: Plan) => ran.some(hasLimit) && !ran.some(hasFault);
+      expect(verdict === 'ok' && plans.slice(0, runsMax).some(isNew)).toBe(false);
+    }
+  });
+
   it('is not measured beyond its budget while no failure could be a form of it', async () => {
     const accepted = await accept(store, steps, { runsMax: 1 });
     const both = storeWith([afterFault, lost], [({ f }) => f === 'compact', wrong]);

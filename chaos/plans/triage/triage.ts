@@ -55,6 +55,8 @@ interface Origin extends Omit<Source, 'place'> {
   readonly isProven?: boolean;
 }
 
+const CUT_SHORT = 'because its runs did not finish';
+
 export class Triage {
   readonly stored: readonly StoredDefect[];
   readonly register: Register;
@@ -248,11 +250,10 @@ export class Triage {
     if (cause !== undefined) return this.absorb(cause, found, source);
     const unmeasured = this.unmeasuredFor(found, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
-    const cutShort = 'because its runs did not finish';
-    if (outcome === 'open') pend(`could not be confirmed, ${cutShort}`);
+    if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
     else if (rivals.length + unmeasured.length > 0)
-      pend(`could not be compared with the known defects, ${cutShort}`);
+      pend(`could not be compared with the known defects, ${CUT_SHORT}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
       const replays = found.plan.isUnfinished ? noRuns : work.replays;
@@ -333,20 +334,18 @@ export class Triage {
       const first = stored.defect!;
       const work = this.investigationOf(first, source, stored.shows.tried);
       try {
-        if (stored.isUnfinished) await this.compare(work, source, false);
+        if (stored.isUnfinished && !stored.trigger) await this.compare(work, source, false);
         await work.confirm();
         const budget = this.options.budgetOf(first.failure, isDecisive);
         work.spend(budget);
         if (stored.isUnfinished) await this.shrink(work);
         // A verdict cannot do without the trigger, so its runs then have no budget.
-        work.spend(isDecisive ? { members: Infinity, ms: Infinity } : budget);
+        const isNeeded = isDecisive || stored.mayBeExceededBy(work.found);
+        work.spend(isNeeded ? { members: Infinity, ms: Infinity } : budget);
         await work.replay();
         await work.measure();
       } finally {
-        stored.hasWorsened ||= stored.isUnfinished && stored.isExceededBy(work.result);
-        if (stored.hasWorsened) this.register.add(work.result, source);
-        else if (stored.isUnfinished || work.trigger)
-          this.register.update(stored, work.result, source);
+        this.recordProgress(stored, work.result);
       }
       // The longer plan may have had a second defect, which was never accepted.
       if (work.trigger && !source.isSituation && outlineOf(first.plan) !== outlineOf(stored.plan))
@@ -356,6 +355,24 @@ export class Triage {
       stored.isResumed ||= isDecisive || stored.hasWorsened;
     });
     return stored.resumed;
+  }
+
+  /** What the user has accepted is replaced only by a result that cannot be another defect. */
+  private recordProgress(stored: StoredDefect, result: Result): void {
+    const { register } = this;
+    const source = this.sourceOf(stored);
+    const { replays, trigger } = result;
+    const isInDoubt = stored.mayBeExceededBy(result);
+    stored.hasWorsened ||= isInDoubt && trigger !== undefined && alwaysFails(replays);
+    if (stored.hasWorsened) register.add(result, source);
+    else if (trigger !== undefined || (stored.isUnfinished && !isInDoubt))
+      register.update(stored, { ...result, trigger: trigger ?? stored.shows.trigger }, source);
+    else if (isInDoubt && this.options.signal.aborted)
+      register.addPending(
+        result,
+        `could not be compared with the known defects, ${CUT_SHORT}`,
+        source,
+      );
   }
 
   private investigationOf(

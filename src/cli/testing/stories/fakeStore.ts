@@ -136,6 +136,8 @@ export function includesTrigger(one: PlantedDefect, other: PlantedDefect): boole
 /** What happens to the machine during a run of the tool, counted in runs of plans. */
 export interface Weather {
   readonly deadline: number | undefined;
+  /** If set, the search is breadth first, as with `--quick`, and shrinking should end by then. */
+  readonly endOfShrinking?: number | undefined;
   readonly stall: { readonly from: number; readonly length: number } | undefined;
 }
 
@@ -150,7 +152,7 @@ export class FakeStore {
   /** If two defects fire together, the earlier one in the list shows. */
   constructor(
     private readonly defects: readonly PlantedDefect[],
-    private readonly weather: Weather,
+    readonly weather: Weather,
     private readonly random: Random,
   ) {}
 

@@ -41,6 +41,8 @@ const scope = {
 const pool = fc.sample(plans(scope, false), { seed: 1, numRuns: 500 });
 const drawn = fc.noBias(fc.constantFrom(...pool));
 const CASES = 16;
+/** Budgets are times, so each run of a plan advances the clock of a breadth-first search. */
+const RUN_MS = 500;
 const DAY_MS = 86_400_000;
 
 export interface JobRun {
@@ -94,7 +96,7 @@ export class Job {
   }
 }
 
-function searchOn(
+async function searchOn(
   store: FakeStore,
   seed: string,
   directory: string,
@@ -115,10 +117,21 @@ function searchOn(
   // With the usual admission of cases, a story would depend on the load of this machine.
   const hasRoom = (count: number): boolean => count < 3;
   const opened = { scope, ground: store as unknown as Ground, directory, signal, stopReason };
-  return explore(
-    { ...opened, drawn, hasRoom },
-    stage as unknown as Stage,
-    { isShort: false, earlier },
-    { cases: CASES },
-  );
+  const { endOfShrinking } = store.weather;
+  const turn = endOfShrinking && {
+    mayShrink: (hasDoneSlice: boolean) => hasDoneSlice,
+    shrinkMsLeft: () => Math.max(0, endOfShrinking - store.runCount) * RUN_MS,
+    isContested: () => false,
+  };
+  performance.now = () => (turn ? store.runCount * RUN_MS : 0);
+  try {
+    return await explore(
+      { ...opened, drawn, hasRoom },
+      stage as unknown as Stage,
+      { isShort: false, earlier },
+      { cases: CASES, ...(turn && { turn }) },
+    );
+  } finally {
+    Reflect.deleteProperty(performance, 'now');
+  }
 }

@@ -33,7 +33,7 @@ async function main(count = 10_000, firstSeed = 1): Promise<void> {
     if (count === 1) printRun(name, run);
   };
   for (let seed = firstSeed; seed < firstSeed + count; seed++)
-    await tellStory(seed, (outcome, run) => addTo(runs, outcome, run), onRun);
+    await tellStory(seed, (outcome, run) => addTo(runs, outcome, run), { onRun });
   console.log(`plans that were run: ${planCount}`);
   for (const outcome of outcomes) {
     const all = runs.get(outcome) ?? [];

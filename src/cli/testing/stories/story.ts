@@ -32,6 +32,9 @@ const weathers: fc.Arbitrary<Weather> = fc.record({
   stall: sometimes(5, fc.record({ from: moments, length: fc.integer({ min: 1, max: 4 }) })),
 });
 
+/** These are drawn apart from the story, so that the seeds of regression tests keep their meaning. */
+const endsOfShrinking = fc.noBias(sometimes(4, moments));
+
 const laterRuns = fc.record({
   change: fc.constantFrom('none', 'none', 'none', 'new defect', 'new defect', 'fix'),
   added: plantedDefects,
@@ -75,13 +78,19 @@ export interface ToldRun extends JobRun {
   readonly runCount: number;
 }
 
+interface Telling {
+  readonly onRun?: (name: string, run: ToldRun) => void;
+  readonly hasShortBudgets?: boolean;
+}
+
 /** Tells the story with this seed, and calls `onOutcome` for all that is true of each run. */
 export async function tellStory(
   seed: number,
   onOutcome: (outcome: Outcome, run: string) => void,
-  onRun?: (name: string, run: ToldRun) => void,
+  { onRun, hasShortBudgets = true }: Telling = {},
 ): Promise<void> {
   const story = fc.sample(stories, { seed, numRuns: 1 })[0]!;
+  const ends = hasShortBudgets ? fc.sample(endsOfShrinking, { seed: -seed, numRuns: 5 }) : [];
   const directory = mkdtempSync(join(tmpdir(), 'crucible-story-'));
   const job = new Job(directory, story.isNightly);
   const all: PlantedDefect[] = story.defects.map((defect, id) => ({ ...defect, id }));
@@ -98,9 +107,10 @@ export async function tellStory(
         Number(accepted.some(({ defect }) => defect === one));
       // If an accepted defect fires at the same moment, the tool cannot have seen the new one.
       const defects = present.toSorted((a, b) => isAccepted(b) - isAccepted(a));
-      const store = new FakeStore(defects, next.weather, new Random(name));
+      const weather = { ...next.weather, endOfShrinking: ends[i] };
+      const store = new FakeStore(defects, weather, new Random(name));
       const run = await job.run(store, name, next.accepts);
-      onRun?.(name, { ...next, ...run, present, runCount: store.runCount });
+      onRun?.(name, { ...next, ...run, weather, present, runCount: store.runCount });
       const truth = { all, present, accepted, isUnchanged: next.change === 'none' };
       if (!next.accepts)
         for (const outcome of outcomesOf(run, store, truth)) onOutcome(outcome, name);
