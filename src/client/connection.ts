@@ -129,6 +129,7 @@ export class Connection {
       new Metadata(),
       tracker.options(settings.timeoutMs),
     );
+    cancelWithoutHalfClose(stream);
     const tapped = this.tap(method.path, settings);
     if (tapped !== undefined) tapStream(stream, tapped, tracker.sent);
     return { stream, sent: tracker.sent };
@@ -201,6 +202,23 @@ export class Connection {
   private assertOpen(): void {
     if (this.isClosed) throw new Error(`the client of ${this.endpoint} is closed`);
   }
+}
+
+/** The way from a stream of grpc-js, whose version is pinned, to that of HTTP/2. */
+const HTTP2_STREAM_PATH = 'call.call.child.underlyingCalls.0.call.child.http2Stream';
+
+/**
+ * etcd's Go client cancels a stream with a reset alone. Older releases of Node end the request
+ * first, and a store may mishandle that end, which no real client shows it.
+ */
+function cancelWithoutHalfClose(stream: { cancel(): void }): void {
+  const cancel = stream.cancel.bind(stream);
+  const fieldOf = (owner: unknown, name: string): unknown => owner && Reflect.get(owner, name);
+  stream.cancel = () => {
+    const http2Stream = HTTP2_STREAM_PATH.split('.').reduce(fieldOf, stream);
+    if (http2Stream) Object.assign(http2Stream, { end: () => http2Stream });
+    cancel();
+  };
 }
 
 /** grpc-js records the caller's stack for every call, which is slow and never shown. */

@@ -81,6 +81,12 @@ function isRejectedByServer(code: Status, error: string): boolean {
   }
 }
 
+/** A store may word its errors in its own way, but these codes have only one meaning. */
+const reasonsOfCodes: Partial<Record<Status, Pick<Failure, 'reason'>>> = {
+  [Status.PERMISSION_DENIED]: { reason: 'denied' },
+  [Status.UNAUTHENTICATED]: { reason: 'staleToken' },
+};
+
 /** Classifies a failed request. `sent` is false only if the request provably was never sent. */
 export function failure(code: Status, error: string, sent: boolean): Failure {
   const etcdError = etcdErrors.get(error);
@@ -90,6 +96,7 @@ export function failure(code: Status, error: string, sent: boolean): Failure {
     type: !sent || isRejection ? 'fail' : 'info',
     code: lacksCode ? etcdError.code : failureCode(code),
     error,
+    ...(isRejection && reasonsOfCodes[code]),
     ...reasonIn(error),
     ...(lacksCode && error.startsWith('etcdserver:') && { lacksCode }),
   };
