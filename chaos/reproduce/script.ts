@@ -30,7 +30,7 @@ import {
   type StreamWrite,
 } from './steps';
 import type { Message, Program, Transcript } from './transcript';
-import { identifier, scriptInputs, Variables } from './variables';
+import { identifier, namesMembers, scriptInputs, Variables } from './variables';
 import { comment, expectationOf, verdictLines } from './verdict';
 
 const STEPS_MAX = 200;
@@ -172,7 +172,11 @@ class Writer {
     const { calls, members } = this.transcript;
     const firstMs = this.steps.slice(members.length).find(({ type }) => type !== 'ready')?.atMs;
     const sent = JSON.stringify(
-      gatewayValue(this.steps.flatMap((step) => ('requests' in step ? step.requests : []))),
+      gatewayValue(
+        this.steps.flatMap((step) =>
+          'requests' in step && namesMembers(step.rpc) ? step.requests : [],
+        ),
+      ),
     );
     let leader: string | undefined;
     for (const { rpc, member, responses, endMs } of calls) {
@@ -180,7 +184,7 @@ class Writer {
       if (rpc !== 'Status' || status === undefined || endMs > firstMs!) continue;
       const id = String(status.header?.memberId);
       if (id === String(status.leader)) leader = member;
-      if (sent.includes(id) && this.variables.define(id, `$${member}_id`))
+      if (sent.includes(`"${id}"`) && this.variables.defineMember(id, `$${member}_id`))
         this.lines.push(`identify ${member}`);
     }
     const others = [...this.awake].filter((name) => name !== leader);
@@ -235,7 +239,7 @@ class Writer {
       previous.stream === stream &&
       atMs - previous.atMs < PAUSE_MS_MIN;
     const start = isAdjacent ? lines.pop() : `write ${number}`;
-    const json = this.variables.word(JSON.stringify(gatewayValue(request)), 'request');
+    const json = this.variables.word(JSON.stringify(gatewayValue(request)), stream.rpc);
     lines.push(comment(stream.rpc, [request]), `${start} ${json}`);
   }
 
@@ -257,10 +261,7 @@ class Writer {
       token !== undefined && `token=${this.variables.word(token)}`,
       hasGivenUp && `seconds=${Math.max(0.001, (endMs - atMs) / 1_000).toFixed(3)}`,
       compared ? `compare '${compared.join(' ')}'` : `${verb} ${member}`,
-      ...this.variables.words(
-        this.wordsOf(rpc, requests).slice(0, isOpened ? 1 : Infinity),
-        'request',
-      ),
+      ...this.variables.words(this.wordsOf(rpc, requests).slice(0, isOpened ? 1 : Infinity), rpc),
     ];
     if (!isBackground) this.noteOverlap(step);
     if (!isOpened) this.lines.push(comment(rpc, requests));
@@ -324,7 +325,8 @@ class Writer {
     const { token, member } = (responses[0] ?? {}) as Partial<MemberAddResponse & { token: '' }>;
     const [field, value] = token === undefined ? ['ID', member?.ID] : ['token', token];
     const name = `${field}${this.steps.indexOf(step)}`;
-    if (value !== undefined && variables.define(String(value), `$${name}`))
+    const define = token === undefined ? 'defineMember' : 'define';
+    if (value !== undefined && variables[define](String(value), `$${name}`))
       lines.push(`${name}=$(field ${field})`);
     if (hasGateway || rpc !== 'LeaseGrant' || !isServed(step)) return;
     // etcdctl lets the store choose the id of a lease, and takes ids in hexadecimal.

@@ -22,6 +22,11 @@ export function isReserved(name: string): boolean {
   return OWN_NAME.test(name) || UNSAFE_NAME.test(name);
 }
 
+/** Whether the ids in the messages of a call are those of members, and not of leases. */
+export function namesMembers(rpc = ''): boolean {
+  return /^(?:Member|MoveLeader|Alarm|Status)/.test(rpc);
+}
+
 export function identifier(name: string): string {
   return name.replaceAll(/\W/g, '_');
 }
@@ -30,6 +35,7 @@ export class Variables {
   /** What the script reads from its environment. */
   readonly inputs = new Map<string, string>();
   private readonly texts = new Map<string, string>();
+  private readonly members = new Map<string, string>();
   private readonly ports = new Map<string, string>();
 
   /** Writes `text` as this shell expression from now on. Returns false if it already has one. */
@@ -37,6 +43,11 @@ export class Variables {
     if (text === '' || this.texts.has(text)) return false;
     this.texts.set(text, expression);
     return true;
+  }
+
+  /** An id may be as short as `1`, so it is replaced only in the fields that name a member. */
+  defineMember(id: string, expression: string): boolean {
+    return !this.members.has(id) && Boolean(this.members.set(id, expression));
   }
 
   definePort(port: number, expression: string): void {
@@ -52,17 +63,19 @@ export class Variables {
     return `$${name}`;
   }
 
-  /** Returns one shell word. In a request, a number is a port only if it follows a host. */
-  word(text: string, place?: 'request'): string {
-    return this.words([text], place)[0]!;
+  /** Returns one shell word. In the messages of a call, a number is a port only after a host. */
+  word(text: string, rpc?: string): string {
+    return this.words([text], rpc)[0]!;
   }
 
   /** Takes a whole command, because a short password is recognized only by the word before it. */
-  words(texts: readonly string[], place?: 'request'): readonly string[] {
-    const before = place === 'request' ? String.raw`(?<=\w:)` : String.raw`(?<!\d)`;
+  words(texts: readonly string[], rpc?: string): readonly string[] {
+    const before = rpc !== undefined ? String.raw`(?<=\w:)` : String.raw`(?<!\d)`;
+    const members = namesMembers(rpc) ? this.members : new Map<string, string>();
     const patterns = [
       ...[...this.texts.keys()].map((one) => one.replaceAll(/\W/g, '\\$&')),
       ...[...this.ports.keys()].map((port) => `${before}${port}(?!\\d)`),
+      ...[...members.keys()].map((id) => `(?<=(?:ID|leader)":")${id}(?=")`),
       FILLER,
     ];
     const marked = texts
@@ -70,7 +83,9 @@ export class Variables {
       .replaceAll(new RegExp(patterns.join('|'), 'g'), (found, group: string) => {
         const repetition = `$(repeat ${group} ${found.length / 4})`;
         return (
-          EXPRESSION + (this.texts.get(found) ?? this.ports.get(found) ?? repetition) + EXPRESSION
+          EXPRESSION +
+          (this.texts.get(found) ?? members.get(found) ?? this.ports.get(found) ?? repetition) +
+          EXPRESSION
         );
       });
     const inputOf = (spelling: string, { name }: Secret): string => {

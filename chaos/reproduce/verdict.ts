@@ -42,7 +42,7 @@ export function expectationOf(
   const isAbandoned = error !== undefined && isUnanswered(step) && endMs - atMs < PATIENCE_MS_MIN;
   if (error?.code === 'unavailable' || isUnanswered(step))
     return `expect ${mayHaveCrashed && !isAbandoned ? 'is_answer' : 'is_understood'}`;
-  return `expect has_error ${variables.word(error!.error, 'request')}`;
+  return `expect has_error ${variables.word(error!.error, step.rpc)}`;
 }
 
 /** Returns the lines that compare a response with the defect, and with the correct behaviour. */
@@ -50,10 +50,10 @@ export function verdictLines(step: Exchange, options: VerdictOptions): readonly 
   const { correct } = step;
   const { pick, responses, error } = evidenceIn(step, options.hasGateway);
   const json = (message: Message): string =>
-    options.variables.word(responseJson(options.hasRevision, message), 'request');
+    options.variables.word(responseJson(options.hasRevision, message), step.rpc);
   const lines = pick === undefined ? [] : [pick];
   if (error !== undefined)
-    lines.push(`defect_if has_error ${options.variables.word(error, 'request')}`);
+    lines.push(`defect_if has_error ${options.variables.word(error, step.rpc)}`);
   else if (correct?.type === 'rejection') lines.push('defect_if is_served');
   else {
     const texts = responses.map(json).join(' ');
