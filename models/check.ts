@@ -144,6 +144,12 @@ export interface FindingDetails {
   readonly formerSignature?: string | undefined;
   /** The names of stored defects with the same symptom, from which the triage has told it apart. */
   readonly differsFrom?: readonly string[];
+  /** For the failure of a plan: its symptom, its own kind, and the options of the wrong request. */
+  readonly marks?: readonly string[];
+  /** The title of the row of the conformance table that it reports. */
+  readonly row?: string;
+  /** The signature of the finding that probably explains it, such as that of a wrong row. */
+  readonly explainedBy?: string;
   /** The failures that the triage has counted as this defect. */
   readonly absorbed?: readonly { readonly title: string; readonly count: number }[];
   /** True if the counterexample has only requests that Kubernetes sends. Otherwise unknown. */

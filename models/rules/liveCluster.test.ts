@@ -124,10 +124,11 @@ describe('a missing header revision (0)', () => {
   it("in a live cluster's lease response is inconclusive, not a failure", () => {
     const grant = operation('leaseGrant', [0, 1], { output: { lease: '7', ttlSeconds: 2 } });
     const release = operation('release', [4, 5], { key: 'l', input: { by: 'revoke' }, output: {} });
-    expect(checkHeaders([write, grant]).verdict).toBe('fail');
+    expect(checkHeaders([write, grant]).verdict).toBe('ok');
+    expect(checkHeaders([write, release]).verdict).toBe('fail');
     expect(checkHeaders([write, grant, release], { isInUse: true })).toMatchObject({
       verdict: 'unknown',
-      reason: expect.stringContaining('the leaseGrant by process 0') as string,
+      reason: expect.stringContaining('the release of l by process 0') as string,
     });
     const noHeader = operation('get', [2, 3], { key: 'a' });
     expect(checkHeaders([write, grant, noHeader], { isInUse: true }).verdict).toBe('fail');

@@ -91,13 +91,16 @@ const headerRule = defineRule({
   isSameInAllRuns: true,
 });
 
+/** The API leaves the revision unset for a call that does not touch the keys. */
+const WITHOUT_KEYS = /^lease(?!Revoke)/;
+
 /** Checks that responses have a revision. Only for runs that record every header. */
 export function checkHeaders(
   operations: readonly Operation[],
   { isInUse = false } = {},
 ): RuleResult {
   const succeeded = operations.filter(({ outcome }) => outcome === 'ok');
-  const headerless = succeeded.filter(({ rev }) => rev === undefined);
+  const headerless = succeeded.filter(({ f, rev }) => rev === undefined && !WITHOUT_KEYS.test(f));
   const first = headerless.find((op) => !isLeaseRequest(op)) ?? headerless[0];
   const violation =
     first && blame(`the response to ${opName(first)} has no header, or revision 0 in it`, first);

@@ -31,7 +31,8 @@ export function checkSerializable(
   replay: Replay | undefined,
 ): RuleResult {
   if (replay === undefined) return ruleResult(rule, 0, undefined, 'no watch saw the full history');
-  if (replay.problem !== undefined) return ruleResult(rule, 0, undefined, replay.problem);
+  if (replay.problem !== undefined)
+    return { ...ruleResult(rule, 0, undefined, replay.problem), follows: 'full-history' };
   const reads = operations
     .map((operation) => ({ operation, revision: revisionRead(operation) }))
     .filter(({ revision }) => revision !== 0);

@@ -7,16 +7,14 @@
 
 import type { TxnOutput } from '../../../src/history';
 import { blame, checkEach, defineRule, opName, type RuleResult, type Violation } from '../rule';
+import { checkSingleKeys, wrongGuard } from '../singleKeys';
 import { contradicts, describeLedgerChange, type ObjectLedger } from './ledger';
 import type { ObjectWrite } from './requests';
 
 const rule = defineRule({
   id: 'kubernetes-guards',
   title: 'A conditional write succeeds only if its object has the expected revision',
-  kind: 'guards',
-  category: 'data',
-  failureTitle: 'A write that was guarded by a revision had the wrong outcome',
-  effect: 'Kubernetes relies on these guards to detect conflicts and missing objects.',
+  ...wrongGuard,
 });
 
 export function checkGuards(ledger: ObjectLedger): RuleResult {
@@ -24,9 +22,14 @@ export function checkGuards(ledger: ObjectLedger): RuleResult {
     return guard !== undefined && outcome !== 'unknown';
   });
   const winners = new Map<string, ObjectWrite>();
-  return checkEach(rule, guarded, 'no guarded write got a response', (write) =>
+  const result = checkEach(rule, guarded, 'no guarded write got a response', (write) =>
     write.outcome === 'refused' ? checkFailure(write) : checkSuccess(write, ledger, winners),
   );
+  // The ledger explains a violation better, but only a search finds them all.
+  const { violation } = result.violation
+    ? result
+    : checkSingleKeys(ledger.writes.map(({ operation }) => operation));
+  return violation ? { ...result, verdict: 'fail', violation } : result;
 }
 
 function describe({ operation, key, guard, value }: ObjectWrite): string {

@@ -36,12 +36,14 @@ const progressRule = defineRule({
   id: 'kubernetes-progress',
   title: 'A watch delivers no older event after a progress notification',
   ...findingKinds.progress,
+  needsLuck: true,
   needs: 'watches',
 });
 const progressOrderRule = defineRule({
   id: 'kubernetes-progress-order',
   title: 'A progress notification is never older than an event that the watch delivered',
   ...findingKinds.regress,
+  needsLuck: true,
   needs: 'watches',
 });
 const eventsRule = defineRule({

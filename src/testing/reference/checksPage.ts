@@ -21,6 +21,7 @@ import {
   type FieldCheck,
 } from '../../../chaos/plans/run/responseFields';
 import { catalogue } from '../../../models/rules/catalogue';
+import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
 import { groupBy, sum } from '../../basics/lists';
@@ -75,7 +76,10 @@ function historyChecks(): readonly TitledCheck[] {
   // A rule returns the same list of results for every history, so an empty one names them all.
   const empty = ruleInputOf({ meta: {}, operations: [], faults: [] });
   const rules = Object.values(catalogue).flatMap((entry) => entry.check(empty));
-  return [...checksDeclaredIn('models/judge/modelChecks.ts'), ...rules.map(({ check }) => check)];
+  return [
+    ...checksDeclaredIn('models/judge/modelChecks.ts'),
+    ...[...rules, checkSingleKeys([])].map(({ check }) => check),
+  ];
 }
 
 function memberChecks(): readonly TitledCheck[] {
