@@ -97,3 +97,8 @@ it.each([
 ])('a fatal log line identifies a crash without its time: %s', (text, line) => {
   expect(panicOf(`started\n${text}\n`)).toEqual({ reason: 'disk is gone', line });
 });
+
+it('the reason of an exit is the error, and not the help that follows it', () => {
+  const help = 'Usage:\n  store run [flags]\n\nFlags:\n      --listen string\n\n';
+  expect(lastLine(`starting\nError: short header\n${help}`)).toBe('Error: short header');
+});

@@ -93,10 +93,14 @@ export function exitReason(log: string): string | undefined {
 
 /** The lines that Node prints after the message of an uncaught or fatal error. */
 const TRACE_LINE = /^(?:\s|$|Node\.js v|at |\d+: 0x|#$|#FailureMessage |-+ Native stack trace)/;
+/** A Go program that uses cobra prints its help after any error. */
+const HELP_HEADING = /^(?:Usage|Aliases|Examples|(?:Global )?Flags):$/;
 
 /** Returns the last log line that is not part of a stack trace; empty if there is none. */
 export function lastLine(log: string): string {
-  const message = log.split('\n').findLast((line) => !TRACE_LINE.test(line));
+  const message = log
+    .split('\n')
+    .findLast((line) => !TRACE_LINE.test(line) && !HELP_HEADING.test(line));
   return shortened(message ?? '', CHARACTERS_MAX);
 }
 
