@@ -7,10 +7,21 @@ const { name, host, listen, greet, keepAlive } = JSON.parse(readFileSync(process
 const state = { heard: {}, isLeader: false };
 const agent = new http.Agent({ keepAlive });
 
-function send({ host, port }) {
+// Without a limit, a slow machine gets new connections faster than the proxies can identify them.
+const waiting = new Set();
+const WAIT_MS = 2_000;
+
+function send(peer) {
+  if (waiting.has(peer)) return;
+  waiting.add(peer);
+  const timer = setTimeout(() => waiting.delete(peer), WAIT_MS);
   http
-    .get({ host, port, agent, path: `/?from=${name}` }, (res) => res.resume())
-    .on('error', () => {});
+    .get({ host: peer.host, port: peer.port, agent, path: `/?from=${name}` }, (res) => res.resume())
+    .on('error', () => {})
+    .on('close', () => {
+      clearTimeout(timer);
+      waiting.delete(peer);
+    });
 }
 
 for (const [label, port] of Object.entries(listen)) {
