@@ -1,11 +1,18 @@
 /** The data of a conformance table: how a store meets each documented behaviour of the etcd API. */
 
-/** `unsupported`: the store rejects the request. `wrong` includes a crash. */
-export type ApiResult = 'works' | 'unsupported' | 'wrong' | 'noResponse' | 'notTested';
+/**
+ * `differs`: it is not as in etcd, but violates no document. `unsupported`: the store rejects the
+ * request. `wrong` includes a crash.
+ */
+export type ApiResult = 'works' | 'differs' | 'unsupported' | 'wrong' | 'noResponse' | 'notTested';
+
+/** A program that relies on more of etcd's behaviour than is documented. */
+export type Dependent = "etcd's client" | 'Kubernetes';
 
 /** The field `answer` for each result. Programs read it, and it is older than `result`. */
 export const answers = {
   works: 'etcd',
+  differs: 'other',
   unsupported: 'refused',
   wrong: 'other',
   noResponse: 'other',
@@ -26,6 +33,10 @@ export interface ApiTableRow {
   readonly answer: (typeof answers)[ApiResult];
   /** How the response differs, or why the request was rejected or not sent. */
   readonly how?: string;
+  /** For a row that differs: the programs that are known to depend on etcd's behaviour. */
+  readonly dependents?: readonly Dependent[];
+  /** If known.yaml accepts the row's failure: the reason and the expiry date. */
+  readonly known?: string;
   /** Where the behaviour is documented. */
   readonly source: ApiSource;
   /** Set if Kubernetes works without this behaviour. */
@@ -40,6 +51,8 @@ export interface ApiIncident {
   readonly observed: string;
   /** The requests before it, and the log of a crash. */
   readonly lines: readonly string[];
+  /** Set as for a row. */
+  readonly known?: string;
 }
 
 export interface ApiRows {
@@ -51,4 +64,13 @@ export interface ApiRows {
   readonly incidents: readonly ApiIncident[];
   /** Why rows were left untested that the target would have allowed. */
   readonly stopReason?: string;
+}
+
+/** Whether a row fails the run. An unsupported one does only if Kubernetes needs it. */
+export function isFailedRow(
+  { result, isOptional }: Pick<ApiTableRow, 'result' | 'isOptional'>,
+  profile: ApiRows['profile'],
+): boolean {
+  const isNeeded = profile === 'kubernetes' && !isOptional;
+  return result === 'wrong' || result === 'noResponse' || (result === 'unsupported' && isNeeded);
 }

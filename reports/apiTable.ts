@@ -1,9 +1,9 @@
 /** The conformance table of a store, for a terminal, a README and a page. */
 import { escapeMarkdown } from '../src/basics/escapes';
 import { groupBy } from '../src/basics/lists';
-import { capitalized, counted, listed } from '../src/basics/words';
+import { capitalized, counted, listed, plural } from '../src/basics/words';
 import { COLUMNS_DEFAULT, fitLines, hanging, wrap } from '../src/basics/wrap';
-import type { ApiResult, ApiRows, ApiTableRow } from './apiRows';
+import { isFailedRow, type ApiResult, type ApiRows, type ApiTableRow } from './apiRows';
 import { baselineHeadline, changeSections } from './changeText';
 import { plainPage } from './page/assets';
 import type { BaselineComparison } from './runReport';
@@ -20,6 +20,7 @@ export interface ApiTable extends ApiRows {
 /** The label of each result, its CSS class, which reuses the verdict colours, and its mark. */
 const looks: Readonly<Record<ApiResult, { label: string; look: string; mark: string }>> = {
   works: { label: 'works', look: 'ok', mark: '✅' },
+  differs: { label: 'differs from etcd', look: 'unknown', mark: '🔸' },
   unsupported: { label: 'unsupported', look: 'unknown', mark: '➖' },
   wrong: { label: 'wrong', look: 'fail', mark: '❌' },
   noResponse: { label: 'no response', look: 'fail', mark: '❌' },
@@ -33,7 +34,9 @@ const NAMED_MAX = 5;
 function tally(results: readonly ApiResult[]): string {
   const count = (wanted: string): number => results.filter((one) => one === wanted).length;
   const others = Object.entries(looks).flatMap(([result, { label }]) =>
-    result === 'works' || count(result) === 0 ? [] : `${count(result)} ${label}`,
+    result === 'works' || count(result) === 0
+      ? []
+      : `${count(result)} ${result === 'differs' ? 'different from etcd' : label}`,
   );
   return [`${count('works')} of ${counted(results.length, 'behaviour')} work`, ...others].join(
     ', ',
@@ -51,10 +54,15 @@ function titleOf(api: ApiTable): string {
 /** Returns the counts, those of the baseline, and the failures that belong to no row. */
 function summaryOf(api: ApiTable): readonly string[] {
   const { findings, incidents, stopReason } = api;
+  const knownCount = findings.filter(({ known }) => known !== undefined).length;
   const before = findings.flatMap((row) => row.before ?? []);
   return [
-    ...incidents.map(({ observed }) => `No single row causes this: ${observed}`),
+    ...incidents.map(
+      ({ observed, known }) =>
+        `No single row causes this: ${observed}${known ? `; known: ${known}` : ''}`,
+    ),
     stopReason && `Not all rows were tested: ${stopReason}`,
+    knownCount > 0 && `Accepted as known: ${counted(knownCount, 'failed row')}`,
     before.length > 0 && `The baseline: ${tally(before)}`,
     `${storeOf(api)}: ${tally(findings.map(({ result }) => result))}`,
     capitalized(baselineHeadline(api) ?? ''),
@@ -63,6 +71,15 @@ function summaryOf(api: ApiTable): readonly string[] {
 
 function labelOf({ result, before = result }: ApiTableRow): string {
   return looks[result].label + (before === result ? '' : ` (was: ${looks[before].label})`);
+}
+
+function noteOf({ how, dependents, known }: ApiTableRow): string {
+  const reliance =
+    dependents &&
+    (dependents.length === 0
+      ? "neither etcd's client nor Kubernetes is known to depend on this"
+      : `${listed(dependents)} ${plural(dependents.length, 'depends', 'depend')} on this`);
+  return [how, reliance, known && `known: ${known}`].filter(Boolean).join('; ');
 }
 
 function areasOf({ findings }: ApiTable): readonly (readonly [string, readonly ApiTableRow[]])[] {
@@ -86,16 +103,29 @@ export function apiOverview(api: ApiTable): readonly string[] {
   return [`In ${apiNames[api.profile]}, ${counts} (${areas.join('; ')}).`, ...failures];
 }
 
-/** Renders the table for a terminal or a text file, with the summary last. */
+/** Renders the table for a terminal or a text file, with the failed rows and the summary last. */
 export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
-  const width = Math.max(...Object.values(looks).map(({ label }) => label.length));
-  const rowLines = ({ title, result, how, source }: ApiTableRow): readonly string[] => [
-    ...hanging(`  ${looks[result].label.padEnd(width)}  `, title, columns),
-    ...(how === undefined
+  const width = Math.max(...api.findings.map(({ result }) => looks[result].label.length));
+  const titleLines = ({ result }: ApiTableRow, title: string): readonly string[] =>
+    hanging(`  ${looks[result].label.padEnd(width)}  `, title, columns);
+  const noteLines = (row: ApiTableRow): readonly string[] =>
+    row.how === undefined
       ? []
-      : hanging(' '.repeat(width + 6), `${printable(how)} [${source.name}]`, columns)),
-  ];
-  const lines = areasOf(api).flatMap(([area, rows]) => [area, ...rows.flatMap(rowLines), '']);
+      : hanging(' '.repeat(width + 6), `${printable(noteOf(row))} [${row.source.name}]`, columns);
+  const failed = api.findings.filter((row) => isFailedRow(row, api.profile) && !row.known);
+  const lines = areasOf(api).flatMap(([area, rows]) => [
+    area,
+    ...rows.flatMap((row) => [
+      ...titleLines(row, row.title),
+      ...(failed.includes(row) ? [] : noteLines(row)),
+    ]),
+    '',
+  ]);
+  const failures = failed.flatMap((row) => [
+    ...titleLines(row, `${row.area}: ${row.title}`),
+    ...noteLines(row),
+  ]);
+  if (failed.length > 0) lines.push(`${counted(failed.length, 'row')} failed`, ...failures, '');
   const changes = changeSections(api).flatMap((list) => [...changeLines(list, columns, true), '']);
   const traces = api.incidents.flatMap((incident) => [
     ...incident.lines.map((line) => fitLines(printable(line), columns)),
@@ -110,8 +140,8 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
 /** Renders the table for a README. It has no date, so it changes only when the store does. */
 export function apiMarkdown(api: ApiTable): string {
   const rowOf = (row: ApiTableRow): string => {
-    const { title, result, how = '', source } = row;
-    const cells = [title, `${looks[result].mark} ${labelOf(row)}`, how].map(escapeMarkdown);
+    const { title, result, source } = row;
+    const cells = [title, `${looks[result].mark} ${labelOf(row)}`, noteOf(row)].map(escapeMarkdown);
     return `| ${cells.join(' | ')} | [${escapeMarkdown(source.name)}](${source.url}) |`;
   };
   const head = ['| Behaviour | Result | Note | Source |', '| --- | --- | --- | --- |'];
@@ -133,11 +163,11 @@ export function apiMarkdown(api: ApiTable): string {
 function tableOf(rows: readonly ApiTableRow[]): Markup {
   const columns = ['behaviour', 'result', { title: 'note', look: 'muted' }, 'source'];
   const cellsOf = (row: ApiTableRow) => {
-    const { title, result, how, source } = row;
+    const { title, result, source } = row;
     return [
       title,
       pill(looks[result].look, labelOf(row)),
-      how,
+      noteOf(row),
       tag('a', source.name, { href: source.url }),
     ];
   };

@@ -17,7 +17,7 @@ const ownInResults = pathsTo(
   // These describe checks and findings.
   'id promise verdict symptomOf shows evidence kind signature aliases names category traits effect',
   'trigger scenario point place plan outcome role member process exit function line afterRestart',
-  'reasonPatterns level formerSignature differsFrom caller formerPlace',
+  'reasonPatterns level formerSignature differsFrom caller formerPlace marks explainedBy',
   // The titles of counterexamples and of changed responses are missing, as they quote the store.
   '^title plainTitle (?:properties|findings?|trial|replays|series).title',
   // These identify the run and its target, by which known.yaml and the nightly report match.
@@ -25,7 +25,7 @@ const ownInResults = pathsTo(
   // These are for files and charts.
   'file page planFile history label unit colour variables',
   // These are for the conformance table.
-  'profile area what result answer before source.url',
+  'profile area what result answer before dependents source.url',
 );
 
 /** Keys stay as they are, because a masked key could leave the ranges that were read. */

@@ -6,6 +6,7 @@ import type { Trial } from '../../reports/changes';
 import type { BaselineComparison } from '../../reports/runReport';
 import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
 import type { ProfileName } from '../profile';
+import { rowsOf } from '../validate/rows';
 import { validate } from '../validate/validate';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { openBaseline } from './baseline';
@@ -32,12 +33,18 @@ export interface ComparedTable extends ApiTable {
 }
 
 /** The outcomes of a row, from the best to the worst. */
-const ranks: readonly ApiTableRow['answer'][] = ['etcd', 'refused', 'other'];
+const ranks = {
+  works: 0,
+  differs: 1,
+  unsupported: 2,
+  wrong: 3,
+  noResponse: 3,
+  notTested: undefined,
+};
 const RUNS_MAX = 12;
 
 function rankIn({ findings }: ApiTable, what: string): number | undefined {
-  const rank = ranks.indexOf(findings.find((row) => row.what === what)?.answer ?? 'notAsked');
-  return rank < 0 ? undefined : rank;
+  return ranks[findings.find((row) => row.what === what)?.result ?? 'notTested'];
 }
 
 export async function validateWithBaseline(options: ValidationOptions): Promise<ComparedTable> {
@@ -64,7 +71,11 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
       outcome === 'untried' ? signature : [],
     );
     if (open.length === 0) break;
-    for (const side of ['baseline', 'target'] as const) runs[side].push(await tableOf(side, open));
+    const needsAll = rowsOf(profile).some(
+      ({ what, isSummary }) => isSummary && open.includes(what),
+    );
+    for (const side of ['baseline', 'target'] as const)
+      runs[side].push(await tableOf(side, needsAll ? undefined : open));
   }
   const plans = sequentialPlans(builds, 'validate', options.planCount ?? planCounts.usual);
   const compared = await compareResponses({ builds, plans, signal, onProgress });
@@ -94,7 +105,7 @@ function doubtAbout({ target, baseline }: Pair<ApiTable>): string | undefined {
 function trialOf({ what, title }: ApiTableRow, runs: Pair<readonly ApiTable[]>): Trial | undefined {
   const now = rankIn(runs.target[0]!, what);
   const old = rankIn(runs.baseline[0]!, what);
-  if (now === undefined || ((old ?? now) === now && ranks[now] !== 'other')) return undefined;
+  if (now === undefined || ((old ?? now) === now && now !== ranks.wrong)) return undefined;
   const worst = Math.max(now, old ?? 0);
   const tallyOf = (side: Side) =>
     runs[side]

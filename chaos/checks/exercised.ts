@@ -2,6 +2,7 @@
  * Checks that the run tested something: every operation type succeeded, and operations raced with
  * faults. Otherwise the result is inconclusive, not failed, as the store did nothing wrong.
  */
+import { reasonIn } from '../../src/client/failureReason';
 import type { Operation } from '../../src/history';
 import {
   hasResponse,
@@ -60,8 +61,9 @@ export function unimplementedError(
 ): string | undefined {
   const attempts = operations.filter((op) => op.f === f);
   if (attempts.some(({ outcome }) => outcome === 'ok')) return undefined;
-  // Only `unimplemented` proves a missing feature; other errors can be caused by faults.
+  // Only the store's own word proves a missing feature; other errors can be caused by faults.
   return attempts.find(({ outcome, error = '' }) => {
-    return outcome === 'fail' && error.startsWith('unimplemented');
+    const isLacking = error.startsWith('unimplemented') || reasonIn(error).reason === 'unsupported';
+    return outcome === 'fail' && isLacking;
   })?.error;
 }

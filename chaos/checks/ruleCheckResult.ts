@@ -35,7 +35,10 @@ export function ruleCheckResult(result: RuleResult, context: CheckContext): Chec
   const { rule: id, promise: title, violation, reason = '', follows, isSameInAllRuns } = result;
   const { name, history, evidence } = context;
   const check = { ...result.check, id, title };
-  const sharedFields = isSameInAllRuns && { promise: id };
+  const sharedFields = {
+    ...(isSameInAllRuns && { promise: id }),
+    ...(follows !== undefined && { symptomOf: follows }),
+  };
   if (violation === undefined) {
     const isOk = result.verdict === 'ok';
     return {
@@ -45,7 +48,7 @@ export function ruleCheckResult(result: RuleResult, context: CheckContext): Chec
   }
   const finding = findingForViolation(history, check, violation);
   const failure = failed(check, evidence, finding, counterexampleOf(violation, name));
-  return { ...failure, ...sharedFields, ...(follows !== undefined && { symptomOf: follows }) };
+  return { ...failure, ...sharedFields };
 }
 
 export function counterexampleOf(violation: Violation, history: string): Counterexample {

@@ -42,6 +42,7 @@ import { Sender } from '../plans/run/sender';
 import { withControls } from '../plans/search/controls';
 import { observeOutage } from '../plans/search/outage';
 import { confirm, needsRepeat, proofFor, type Confirmation } from '../plans/triage/confirmation';
+import { marksOf } from '../plans/triage/conditions';
 import { signsOf } from '../plans/triage/defects';
 import type { Result } from '../plans/triage/investigation';
 import { withAftermathChecks } from '../suite/resources/aftermath';
@@ -235,6 +236,9 @@ async function runOn(
     isKnown: (failure) => isForOtherTests(saved, failure) && Boolean((ignored = failure)),
     ...(saved.symptoms && { lastPhase: 'checks', ignores: ['wrong-versions'] }),
   });
+  const takesFlags = target.flagChoices?.().helpTexts.length !== 0;
+  if (result.shortfall && !result.failure && limits.hasSmallQuota && !takesFlags)
+    throw new Unsupported(`a test cannot set the quota of this store, and ${result.shortfall}`);
   const outage =
     result.failure?.crash && (await unlessAborted(observeOutage(scene, signal), signal));
   return { ...(result.shortfall && ignored && { failure: ignored }), ...result, outage };
@@ -256,8 +260,8 @@ function verdictWithoutFinding(saved: Saved, result: CaseResult): TestVerdict | 
   const { failure, unsupported, shortfall, doubt = shortfall, counts } = result;
   if (failure?.crash !== undefined) return undefined;
   if (unsupported !== undefined) throw new Unsupported(unsupported);
-  if (failure !== undefined && isForOtherTests(saved, failure))
-    return noVerdict(`the store differs from etcd in another way: ${observedIn(failure)}`);
+  // Such a difference has ended the test. As a finding it joins its cause, and can be accepted.
+  if (failure !== undefined && isForOtherTests(saved, failure)) return undefined;
   if (doubt !== undefined) return noVerdict(doubt);
   if (failure !== undefined) return undefined;
   const evidence = (saved.evidence ?? []).map((name) => [name, counts[name] ?? 0] as const);
@@ -293,7 +297,7 @@ function findingOfFailure(
     ...step,
   };
   if (crash !== undefined) return crashFinding(crash, name, context);
-  const details = { ...context, observed: observedIn(failure) };
+  const details = { ...context, observed: observedIn(failure), marks: marksOf(failure) };
   const label = labelOf(saved, failure);
   if (label === undefined) {
     const { kind, traits = [] } = failure;

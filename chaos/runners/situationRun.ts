@@ -2,7 +2,10 @@
 import { join } from 'node:path';
 
 import { findingKinds, findingOf } from '../../models';
+import { rankOf } from '../../models/check';
+import { checkSingleKeys } from '../../models/rules/singleKeys';
 import { comparisonLines } from '../../reports';
+import type { Operation } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
 import { Random } from '../random';
 import { denial } from '../reproduce/correct';
@@ -124,6 +127,8 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
       if (isFromPlan && stage.options.signal?.aborted) return judgement;
       // An abort ends waits early, so a verdict that comes after it proves nothing.
       stage.options.signal?.throwIfAborted();
+      const worse = isFromPlan ? undefined : worseInHistory(situation, stage, judgement);
+      if (worse !== undefined) return worse;
       if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;
       if (judgement.verdict !== 'fail') return judgement;
       await pause(EXIT_NOTICE_MS, stage.signal);
@@ -142,6 +147,21 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
     }
   };
   return { ...situation, run };
+}
+
+/** A situation looks for one thing, and may see only a mild effect of what its requests show. */
+function worseInHistory(
+  situation: Situation,
+  stage: Stage,
+  own: TestVerdict,
+): FailVerdict | undefined {
+  const { check, violation: found } = checkSingleKeys(stage.recorder.history().operations);
+  if (found === undefined) return undefined;
+  const { message, kind = check, culprit } = found;
+  if (own.verdict === 'fail' && rankOf((own.kind ?? situation).category) <= rankOf(kind.category))
+    return undefined;
+  const step = ({ id }: Operation): boolean => id === (culprit as Operation).id;
+  return violation(message, 'a linearizable history', { kind, step, isShared: true });
 }
 
 /** Returns a crashed member's log, preferring the tail at its exit: later panics may follow. */

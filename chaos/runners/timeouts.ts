@@ -9,9 +9,9 @@ import type { Situation } from './situation';
 import type { SituationFailure, SituationRun } from './situationRun';
 
 function isTimeout({ finding, lacksResponse = false }: SituationFailure): boolean {
-  return (
-    lacksResponse || finding.category === 'outage' || finding.kind === findingKinds.stalled.kind
-  );
+  // A saved plan knows whether its watch has timed out, or was canceled.
+  const isSilent = finding.kind === findingKinds.stalled.kind && finding.marks === undefined;
+  return lacksResponse || finding.category === 'outage' || isSilent;
 }
 
 export class Timeouts {

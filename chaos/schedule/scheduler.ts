@@ -158,8 +158,11 @@ export class Scheduler {
     const isInSlice = ([{ isFirstSlice }, state]: [Job, RunningJob]): boolean =>
       isFirstSlice === true && !state.hasDoneSlice && elapsedSecondsOf(state) < SLICE_SECONDS;
     const isWaiting = !this.options.isSerial && this.queue.some(({ isFirstSlice }) => isFirstSlice);
-    const isEarly = performance.now() < (this.startMs + this.endMs) / 2;
-    return isEarly && (isWaiting || [...this.running].some(isInSlice));
+    return this.isEarly && (isWaiting || [...this.running].some(isInSlice));
+  }
+
+  private get isEarly(): boolean {
+    return performance.now() < (this.startMs + this.endMs) / 2;
   }
 
   private turnOf(state: RunningJob): Turn {
@@ -183,7 +186,9 @@ export class Scheduler {
   }
 
   private isAlone(job: Job): boolean {
-    return job.isAlone === true || this.options.isSerial === true;
+    // A first slice must not use up the time that the other parts need for theirs.
+    const mayBeAlone = !job.isFirstSlice || this.isEarly;
+    return (job.isAlone === true && mayBeAlone) || this.options.isSerial === true;
   }
 
   private get runningCounts(): RunningCounts {

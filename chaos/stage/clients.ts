@@ -237,9 +237,11 @@ export class Clients {
   private async findScope(): Promise<StoreScope> {
     const { session, name, options } = this;
     const keyPrefix = session.storeKey(options.isAlone ? '' : `${name}/`);
-    if (keyPrefix === '') return wholeStoreScope;
-    const client = clientOf(session.cluster);
-    return createScope(client, keyPrefix, name, SCOPE_LIMIT_MS).finally(() => client.close());
+    if (keyPrefix === '' && this.workload.watch !== undefined) return wholeStoreScope;
+    using client = clientOf(session.cluster);
+    const scope = await createScope(client, keyPrefix || 'test/', name, SCOPE_LIMIT_MS);
+    // A history begins at revision 1, so a store that starts later is treated like a used one.
+    return keyPrefix === '' && scope.revisionOffset === 0 ? wholeStoreScope : scope;
   }
 
   /** Starts recording the store's changes, if the workload compacts or others may write too. */

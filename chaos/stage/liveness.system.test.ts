@@ -76,13 +76,14 @@ describe('a store that serves hardly any client', () => {
     jest
       .spyOn(Supervisor.prototype, 'inspect')
       .mockImplementation(() => (probeMs > 0 ? pause(probeMs) : Promise.resolve()).then(() => []));
+    // The first request finds the revision at which the history starts, and gets a response.
     let count = 0;
     let isWorking = true;
     const rarely = <Request, Response>(
       request: Request,
       next: (request: Request) => Promise<Response>,
     ): Promise<Response> =>
-      !isWorking || ++count % 25 === 0 ? next(request) : new Promise(() => {});
+      !isWorking || count++ % 25 === 0 ? next(request) : new Promise(() => {});
     const store = await FaultyStore.start({ put: rarely, range: rarely, txn: rarely });
     const deadline = new AbortController();
     using time = new ResponsiveTime();

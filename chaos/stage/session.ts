@@ -57,6 +57,10 @@ export function hasResponse(outcome: RequestOutcome<unknown>): boolean {
   return outcome.type === 'ok' || !noResponseCodes.has(outcome.code);
 }
 
+function lacksFeature({ code, reason }: Failure): boolean {
+  return code === 'unimplemented' || reason === 'unsupported';
+}
+
 export class Session {
   /** The running cluster. Actions on it are recorded in the trace. */
   readonly cluster: RunningCluster;
@@ -170,7 +174,7 @@ export class Session {
     let outcome!: RequestOutcome<T>;
     const isFinal = async (): Promise<boolean> => {
       outcome = await send(attempt++);
-      if (outcome.type === 'ok' || outcome.code === 'unimplemented') return true;
+      if (outcome.type === 'ok' || lacksFeature(outcome)) return true;
       return disablingCrash(this.cluster) !== undefined;
     };
     await pollUntil(isFinal, { limitMs, intervalMs: RETRY_MS, signal });
@@ -352,6 +356,6 @@ export class Session {
     this.assertNotDisabled();
     const { code, error } = failure;
     const message = [this.requests.describe(failure), code, error].filter(Boolean).join(': ');
-    throw code === 'unimplemented' ? new Unsupported(message) : new Undecided(message);
+    throw lacksFeature(failure) ? new Unsupported(message) : new Undecided(message);
   }
 }

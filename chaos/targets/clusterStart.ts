@@ -20,6 +20,7 @@ import { WaitTimeout } from '../wait';
 import type { Abilities } from './abilities';
 import type { StartedClusterOptions } from './clusterOptions';
 import type { HelperOptions } from './customStore';
+import { leaveRevisionZero } from './firstRevision';
 import { measureLatency } from './memberProbe';
 import {
   buildMemberCommand,
@@ -152,7 +153,7 @@ export async function untilReady(
   { limitMs, signal }: StartWait,
   leaderHint?: string,
 ): Promise<void> {
-  const { memberCount, target } = running.description;
+  const { memberCount, target, hasOwnApi } = running.description;
   signal?.throwIfAborted();
   // The members are probed together, since they are ready only if they know a leader at one time.
   const probe = async (
@@ -184,6 +185,8 @@ export async function untilReady(
         return 'no member reports that it is the leader';
       const { latency } = running.access;
       if (latency) latency.ms = await measureLatency(() => running.status(names[0]!, timeoutMs));
+      const isAtZero = statuses.every((one) => typeof one !== 'string' && one.revision === 0n);
+      if (isAtZero && !hasOwnApi) await leaveRevisionZero(running);
       return undefined;
     } catch (error) {
       if (isTargetError(error)) throw error;

@@ -2,7 +2,7 @@
 import { stageAt } from '../stage/testing';
 import { VirtualMachine } from '../testing/virtualMachine';
 import { Attempts } from './attempts';
-import { RequestFailed } from './probeContext';
+import { RequestFailed } from './assertions';
 import { Validation } from './validation';
 
 it.each([
@@ -13,12 +13,14 @@ it.each([
   using machine = new VirtualMachine();
   await using stage = await machine.run(stageAt(1, 'test'));
   let count = 0;
-  const run = (): Promise<string | undefined> => {
+  const run = (): Promise<void> => {
     const isFrozen = ++count <= freezes;
     if (isFrozen) machine.freeze(35_000);
-    return Promise.resolve(isFrozen || count === 1 ? 'the lease has expired' : undefined);
+    return isFrozen || count === 1 ? Promise.reject(new Error('expired')) : Promise.resolve();
   };
-  expect(await machine.run(new Attempts(stage, 'puts').run({ run }))).toMatchObject({ result });
+  expect(await machine.run(new Attempts(stage, 'puts').run({ run, source: '' }))).toMatchObject({
+    result,
+  });
 });
 
 it('a row that the machine was too busy for is tried again alone', async () => {
@@ -31,7 +33,7 @@ it('a row that the machine was too busy for is tried again alone', async () => {
     machine.freeze(35_000);
     return Promise.reject(new RequestFailed({ code: 'notFound', error: 'lease not found' }));
   };
-  const validation = new Validation(stage, new Attempts(stage, 'puts'), {});
+  const validation = new Validation(stage, new Attempts(stage, 'puts'));
   await machine.run(validation.run([{ run } as never]));
   expect([...validation.outcomes.values()]).toEqual([{ result: 'works' }]);
 });
@@ -40,11 +42,11 @@ it('a row that the machine is too busy for makes the table incomplete', async ()
   using machine = new VirtualMachine();
   await using stage = await machine.run(stageAt(1, 'test'));
   jest.spyOn(stage, 'running', 'get').mockReturnValue([]);
-  const run = (): Promise<string> => {
+  const run = (): Promise<void> => {
     machine.freeze(35_000);
-    return Promise.resolve('the lease has expired');
+    return Promise.reject(new Error('expired'));
   };
-  const validation = new Validation(stage, new Attempts(stage, 'puts'), {});
+  const validation = new Validation(stage, new Attempts(stage, 'puts'));
   await machine.run(validation.run([{ run } as never]));
   expect(validation.outcomes.size).toBe(0);
   expect(validation.busyReason).toContain('too busy');

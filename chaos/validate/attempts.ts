@@ -6,21 +6,18 @@ import { hasResponse, type Stage } from '../stage';
 import { RequestLog } from '../stage/requestLog';
 import { traceOf } from '../stage/trace';
 import { unsupportedReason } from '../target';
-import {
-  ProbeContext,
-  RequestFailed,
-  type Probe,
-  type ProbePlan,
-  type WriteMode,
-} from './probeContext';
+import { RequestFailed, Untestable } from './assertions';
+import type { Probe } from './probe';
+import { ProbeContext, type Deviation, type WriteMode } from './probeContext';
 
 export interface Attempt {
   readonly result: ApiResult;
   /** How the response differs, or why the request was rejected or not sent. */
   readonly how?: string;
+  readonly dependents?: Deviation['dependents'];
   /** Set if the machine was too busy for a result. */
   readonly isBusy?: true;
-  readonly plan?: ProbePlan | undefined;
+  readonly plan?: ProbeContext['plan'];
   /** The requests and their responses, if the row did not work. */
   readonly lines?: readonly string[];
 }
@@ -32,6 +29,8 @@ const LEASE_ROOT_DEFAULT = 1_000n;
 export class Attempts {
   /** How many attempts have begun since the store last responded to any request. */
   unansweredCount = 0;
+  /** The calls whose header has lacked an id or the term. */
+  readonly headerless = new Set<string>();
   private count = 0;
 
   constructor(
@@ -40,17 +39,18 @@ export class Attempts {
   ) {}
 
   /** Runs a probe. A freeze can expire its leases or its requests, so it is then run again. */
-  async run(probe: Pick<Probe, 'run' | 'needs'>): Promise<Attempt> {
+  async run(probe: Probe): Promise<Attempt> {
     for (let tries = 0; tries < BUSY_TRIES_MAX; tries++) {
       using time = new ResponsiveTime();
       const attempt = await this.runOnce(probe);
-      const isDoubtful = time.wasBusy && !['works', 'notTested'].includes(attempt.result);
+      const isDoubtful =
+        time.wasBusy && !['works', 'differs', 'notTested'].includes(attempt.result);
       if (!isDoubtful || this.stage.signal.aborted) return attempt;
     }
     return attemptOf(new MachineBusy());
   }
 
-  private async runOnce({ run, needs }: Pick<Probe, 'run' | 'needs'>): Promise<Attempt> {
+  private async runOnce({ run, needs, source }: Probe): Promise<Attempt> {
     const { stage, writeMode } = this;
     const { part, access } = stage.cluster;
     const how = needs && unsupportedReason([needs], stage.target);
@@ -64,19 +64,27 @@ export class Attempts {
     this.unansweredCount += 1;
     const recorder = new HistoryRecorder({ clock: stage.recordings.clock });
     new RequestLog().observe(client, recorder, stage.names);
-    client.observe(() => (_, outcome) => {
+    client.observe(({ f }) => (_, outcome) => {
+      if (outcome.type === 'ok' && !(outcome.clusterId && outcome.memberId && outcome.raftTerm))
+        this.headerless.add(f);
       if (hasResponse(outcome)) this.unansweredCount = 0;
     });
     const evidence = (): Pick<Attempt, 'plan' | 'lines'> => {
       const trace = traceOf(recorder.history(), [], { from: 0, namesMembers: false });
       return { plan: ctx.plan, lines: withSteps(trace).lines };
     };
-    const settings = { writeMode, latencyMs: access.latency?.ms ?? 0, isLive: part !== undefined };
+    const settings = {
+      source,
+      writeMode,
+      latencyMs: access.latency?.ms ?? 0,
+      isLive: part !== undefined,
+      hasLogin: access.login !== undefined,
+      headerless: this.headerless,
+    };
     const ctx = new ProbeContext(client, stage.storeKey(key), leaseId, settings);
     try {
-      const difference = await run(ctx);
-      if (difference === undefined) return { result: 'works' };
-      return { result: 'wrong', how: difference, ...evidence() };
+      await run(ctx);
+      return ctx.deviation ? { result: 'differs', ...ctx.deviation } : { result: 'works' };
     } catch (error) {
       return { ...attemptOf(error as Error), ...evidence() };
     } finally {
@@ -88,6 +96,7 @@ export class Attempts {
 function attemptOf(error: Error): Attempt {
   if (error instanceof MachineBusy)
     return { result: 'notTested', how: error.message, isBusy: true };
+  if (error instanceof Untestable) return { result: 'notTested', how: error.message };
   if (!(error instanceof RequestFailed)) return { result: 'wrong', how: error.message };
   // Our own client blocked this request to protect a live cluster; the store never saw it.
   if (error.reason === 'blocked') return { result: 'notTested', how: WITHHELD_REASON };

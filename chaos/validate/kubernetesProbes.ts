@@ -3,38 +3,24 @@
  * requests. The keys of a probe are the objects of one namespace of a resource of its own.
  */
 import { toBuffer } from '../../src/client';
-import { kvsOf, op, type RangeInput, type RequestOf } from '../../src/history';
+import { kvsOf, op, type RequestOf } from '../../src/history';
 import { COMPACTION_KEY, trustsProgress } from '../../src/kubernetes';
 import { compactionClaim } from '../../src/kubernetes/compactor';
 import { create, get, remove, update } from '../../src/kubernetes/requests';
-import { expiresInTime, LONG_SECONDS } from './leaseProbes';
+import { COMPACTED } from '../plans/run/expectedErrors';
+import { assertEqual, assertThat, ifSupported, RequestFailed } from './assertions';
+import { expiresInTime, leaseWithKey } from './leaseProbes';
 import { FAR_AHEAD, modelProbe, readAll } from './modelProbe';
-import {
-  differs,
-  RequestFailed,
-  unless,
-  type Probe,
-  type ProbeContext,
-  type ProbeResult,
-  type Probes,
-} from './probeContext';
+import { compacting, type Probe, type Probes } from './probe';
+import { FUTURE_ERROR, type ProbeContext } from './probeContext';
 
-const FUTURE_ERROR = 'etcdserver: mvcc: required revision is a future revision';
-const COMPACTED_ERROR = 'etcdserver: mvcc: required revision has been compacted';
-
-/** Kubernetes lets the store choose the id. A live cluster accepts only those of the run. */
-export async function leaseOf(ctx: ProbeContext, ttlSeconds: number): Promise<string> {
-  const id = ctx.isLive && { lease: String(BigInt(ctx.leaseId) + BigInt(ttlSeconds) * 1_000n) };
-  return (await ctx.send({ f: 'leaseGrant', value: { ttlSeconds, ...id } })).lease;
-}
+export const EXPIRY = 'create: an object with a TTL expires';
 
 /** Writes the objects in `setup` without a lease, and then the object `a` with a short one. */
 function expiring(setup: string): Probe['run'] {
   return async (ctx) => {
     if (setup !== '') await ctx.write(setup);
-    const startMs = performance.now();
-    await ctx.write('a=2', { lease: await leaseOf(ctx, ctx.shortSeconds) });
-    return expiresInTime(ctx, `${ctx.key}a`, startMs);
+    await expiresInTime(ctx, 'a', await leaseWithKey(ctx, ctx.shortSeconds));
   };
 }
 
@@ -42,27 +28,25 @@ function expiring(setup: string): Probe['run'] {
 function afterDeletion(write: (key: string, mod: number) => RequestOf<'txn'>): Probe['run'] {
   return async (ctx) => {
     const [key, mod] = [`${ctx.key}a`, await ctx.write('a=1')];
-    if (!(await ctx.send(remove(key, mod))).succeeded) return 'the first deletion fails';
+    assertThat((await ctx.send(remove(key, mod))).succeeded, 'the first deletion fails');
     const { succeeded, results } = await ctx.send(write(key, mod));
-    return differs(
-      { succeeded, objects: kvsOf(results[0]).length },
-      { succeeded: false, objects: 0 },
-    );
+    assertEqual({ succeeded, objects: kvsOf(results[0]).length }, { succeeded: false, objects: 0 });
+    assertEqual(await ctx.contentsOf('a'), '', 'the objects afterwards');
   };
 }
 
 export const objectProbes: Probes = {
-  'create, then get': { source: 'RunTestCreate', run: modelProbe('', create('a', '1'), get('a')) },
+  'create, then get': { source: 'RunTestCreate', run: modelProbe('', create('a', '1')) },
   'create: an object that exists is kept': {
     source: 'RunTestCreateWithKeyExist',
     category: 'data',
-    run: modelProbe('a=1', create('a', '2'), get('a')),
+    run: modelProbe('a=1', create('a', '2')),
   },
   'create: the response has the revision of the object': {
     source: 'RunTestCreate',
     run: async (ctx) => {
       const revision = await ctx.write('a=1');
-      return differs((await ctx.send(get(`${ctx.key}a`))).kvs[0]?.mod, revision);
+      assertThat((await ctx.get('a'))?.mod === revision, 'a get returns another mod revision');
     },
   },
   'create: a binary object of 1 MiB': {
@@ -72,12 +56,13 @@ export const objectProbes: Probes = {
       const [key, value] = [`${ctx.key}a`, 'k8s\0\udcff\udc80'.padEnd(1_048_576, 'x')];
       await ctx.send(create(key, value));
       const [kv] = (await ctx.send(get(key))).kvs;
-      return unless(toBuffer(kv?.value).equals(toBuffer(value)), 'a get returns other bytes');
+      assertThat(toBuffer(kv?.value).equals(toBuffer(value)), 'a get returns other bytes');
     },
   },
-  'create: an object with a TTL expires': {
+  [EXPIRY]: {
     source: 'RunTestCreateWithTTL',
     category: 'locks',
+    isSlow: true,
     run: expiring(''),
   },
   'get: a missing object has the current revision': {
@@ -88,7 +73,7 @@ export const objectProbes: Probes = {
       const written = await ctx.write('a=1');
       const { revision } = await read();
       const isCurrent = revision > before && revision >= written;
-      return unless(isCurrent, 'the revision is older than an acknowledged write');
+      assertThat(isCurrent, 'the revision is older than an acknowledged write');
     },
   },
   'get: a past revision': {
@@ -97,52 +82,56 @@ export const objectProbes: Probes = {
   },
   update: {
     source: 'RunTestGuaranteedUpdate',
-    run: modelProbe('a=1', update('a', 2, '2'), get('a')),
+    run: modelProbe('a=1', update('a', 2, '2')),
   },
   'update: revision 0 creates a missing object': {
     source: 'RunTestGuaranteedUpdate',
-    run: modelProbe('', update('a', 0, '1'), update('a', 0, '2'), get('a')),
+    run: modelProbe('', update('a', 0, '1'), update('a', 0, '2')),
   },
   'update: a conflict returns the current object': {
     source: 'RunTestGuaranteedUpdateWithConflict',
     category: 'data',
-    run: modelProbe('a=1 a=2', update('a', 2, '3'), get('a')),
+    run: modelProbe('a=1 a=2', update('a', 2, '3')),
   },
   'update: a deleted object is not found': {
     source: 'RunTestGuaranteedUpdateWithSuggestionAndConflict',
+    basis: 'update: a conflict returns the current object',
     run: afterDeletion((key, mod) => update(key, mod, '2')),
   },
   'update: a TTL makes the object expire': {
     source: 'RunTestGuaranteedUpdateWithTTL',
+    basis: EXPIRY,
     category: 'locks',
-    run: expiring('a=1'),
+    isSlow: true,
+    run: expiring('a=0'),
   },
   'update: a new lease replaces the old one': {
     source: 'apiserver: etcd3/lease_manager.go',
+    basis: EXPIRY,
     category: 'locks',
+    isSlow: true,
     run: async (ctx) => {
-      const startMs = performance.now();
-      const newLease = await leaseOf(ctx, LONG_SECONDS);
-      const lease = await leaseOf(ctx, 2 * ctx.shortSeconds);
-      await ctx.write('a=1', { lease });
-      await ctx.write('a=3', { lease: newLease });
+      const { lease } = await ctx.grant();
+      const old = await leaseWithKey(ctx, 2 * ctx.shortSeconds);
+      await ctx.write('a=3', { lease });
       // The object `b` was written last, so its expiry shows that the old lease is over.
-      await ctx.write('b=1', { lease });
-      const problem = await expiresInTime(ctx, `${ctx.key}b`, startMs);
-      return problem ?? differs(ctx.formatKvs(await ctx.read(ctx.all)), 'a=3');
+      await ctx.write('b=1', { lease: old.lease });
+      await expiresInTime(ctx, 'b', old);
+      assertEqual(await ctx.contentsOf('a'), 'a=3');
     },
   },
   delete: {
     source: 'RunTestUnconditionalDelete',
-    run: modelProbe('a=1 b=1', remove('a', 2), readAll(), create('a', '2'), get('a')),
+    run: modelProbe('a=1 b=1', remove('a', 2), get('a'), create('a', '2')),
   },
   'delete: a conflict returns the current object': {
     source: 'RunTestDeleteWithSuggestionAndConflict',
     category: 'data',
-    run: modelProbe('a=1 a=2', remove('a', 2), get('a')),
+    run: modelProbe('a=1 a=2', remove('a', 2)),
   },
   'delete: a deleted object is not found': {
     source: 'RunTestDeleteWithSuggestionOfDeletedObject',
+    basis: 'delete: a conflict returns the current object',
     run: afterDeletion(remove),
   },
 };
@@ -162,13 +151,14 @@ export const listProbes: Probes = {
   },
   'the next page is read at the revision of the first': {
     source: 'RunTestListContinuation',
+    basis: 'a page has the count of all objects',
     run: async (ctx) => {
       const revision = await ctx.write('a=1 b=1 c=1 d=1');
       await ctx.write('b=2 bb=2');
       await ctx.remove('c');
       const page = op.range(`${ctx.key}a\0`, { end: ctx.all.end, limit: 2, revision });
       const { kvs, more, count } = await ctx.send(page);
-      return differs(
+      assertEqual(
         { page: ctx.formatKvs(kvs), more, count },
         { page: 'b=1 c=1', more: true, count: 3 },
       );
@@ -176,10 +166,12 @@ export const listProbes: Probes = {
   },
   'a past revision': {
     source: 'RunTestListResourceVersionMatch',
+    basis: 'get: a past revision',
     run: modelProbe('a=1 b=2 a=9 c=3', readAll({ revision: 3 })),
   },
   'a future revision is rejected': {
     source: 'RunTestList',
+    basis: 'a past revision',
     run: async (ctx) => {
       const revision = (await ctx.write('a=1')) + FAR_AHEAD;
       return ctx.rejects(FUTURE_ERROR, ctx.client.range({ ...ctx.all, revision }, ctx.options));
@@ -189,7 +181,7 @@ export const listProbes: Probes = {
     source: 'RunTestStats',
     run: async (ctx) => {
       await ctx.write('a=1 b=2 a=3');
-      return differs(
+      assertEqual(
         (await ctx.send(op.range(ctx.key, { end: ctx.all.end, countOnly: true }))).count,
         2,
       );
@@ -201,7 +193,7 @@ export const listProbes: Probes = {
       await ctx.write('a=1 b=2');
       // Kubernetes ignores the values, so a store may send them.
       const kvs = await ctx.read({ ...ctx.all, keysOnly: true });
-      return differs(
+      assertEqual(
         kvs.map(({ key }) => key.slice(ctx.key.length)),
         ['a', 'b'],
       );
@@ -214,26 +206,16 @@ export const listProbes: Probes = {
       await ctx.write('a=1 b=2 c=3');
       const pending = ctx.client.rangeStream({ ...ctx.all, limit: 2 }, ctx.options);
       const { kvs, count } = (await ctx.served(pending)).value;
-      return differs(`${ctx.formatKvs(kvs)}, count ${count}`, 'a=1 b=2, count 3');
+      assertEqual(`${ctx.formatKvs(kvs)}, count ${count}`, 'a=1 b=2, count 3');
     },
   },
 };
 
-/** Reads at a compacted revision. A store that still has it may return the right objects. */
-async function compactedOr(
-  ctx: ProbeContext,
-  list: RangeInput,
-  expected: string,
-): Promise<ProbeResult> {
-  try {
-    return differs(ctx.formatKvs(await ctx.read({ ...ctx.all, ...list })), expected);
-  } catch (error) {
-    if (!(error instanceof RequestFailed) || !error.isRejection) throw error;
-    return unless(
-      error.message.endsWith(COMPACTED_ERROR),
-      `rejected with "${error.message}"; etcd returns "${COMPACTED_ERROR}"`,
-    );
-  }
+/** Compacts the first versions of two objects, and lists those. */
+async function compactedList(ctx: ProbeContext): ReturnType<ProbeContext['client']['range']> {
+  const revision = await ctx.write('a=1 b=1');
+  await ctx.send({ f: 'compact', value: { revision: await ctx.write('a=2 a=3') } });
+  return ctx.client.range({ ...ctx.all, revision }, ctx.options);
 }
 
 export const compactionProbes: Probes = {
@@ -252,18 +234,29 @@ export const compactionProbes: Probes = {
         loser: succeeded,
         version: kvsOf(results[0])[0]?.version,
       };
-      return differs(seen, { winner: true, loser: false, version: version + 1 });
+      assertEqual(seen, { winner: true, loser: false, version: version + 1 });
     },
   },
   'a compacted list is rejected or still right, and current objects stay': {
+    ...compacting,
     source: 'RunTestListInconsistentContinuation',
-    needs: 'compaction',
-    mayDestroy: 'recent revisions',
+    basis: 'a past revision',
     run: async (ctx) => {
-      const revision = await ctx.write('a=1 b=1');
-      await ctx.send({ f: 'compact', value: { revision: await ctx.write('a=2 a=3') } });
-      const problem = await compactedOr(ctx, { revision }, 'a=1 b=1');
-      return problem ?? differs(ctx.formatKvs(await ctx.read(ctx.all)), 'a=3 b=1');
+      const outcome = await compactedList(ctx);
+      if (outcome.type === 'ok') assertEqual(ctx.formatKvs(outcome.value.kvs), 'a=1 b=1');
+      else await ctx.rejects(COMPACTED, Promise.resolve(outcome));
+      assertEqual(await ctx.contentsOf('a', 'b'), 'a=3 b=1');
+    },
+  },
+  'a compaction removes the old revisions (optional)': {
+    ...compacting,
+    source: 'RunTestListInconsistentContinuation',
+    isOptional: true,
+    run: async (ctx) => {
+      const outcome = await compactedList(ctx);
+      const error = 'the request has no effect, so the store grows unless it compacts by itself';
+      if (outcome.type === 'ok') throw new RequestFailed({ code: 'unimplemented', error });
+      await ifSupported(ctx.served(Promise.resolve(outcome)));
     },
   },
   'the status has a version whose watch progress Kubernetes trusts': {
@@ -271,7 +264,7 @@ export const compactionProbes: Probes = {
     isOptional: true,
     run: async (ctx) => {
       const { version } = (await ctx.served(ctx.client.status(ctx.options))).value;
-      if (/^\d+\.\d+\.\d+/.test(version) && trustsProgress(version)) return undefined;
+      if (/^\d+\.\d+\.\d+/.test(version) && trustsProgress(version)) return;
       const error = `with version "${version}", consistent lists bypass the watch cache`;
       throw new RequestFailed({ code: 'unimplemented', error });
     },

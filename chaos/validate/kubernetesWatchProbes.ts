@@ -1,19 +1,16 @@
 /** Probes of the watches of a Kubernetes API server: each has a start revision and `prev_kv`. */
-import { fromWire, type WatchInit } from '../../src/client';
-import { leaseOf } from './kubernetesProbes';
+import type { WatchInit } from '../../src/client';
+import { assertEqual, assertThat } from './assertions';
+import { replaying } from './eventProbes';
+import { EXPIRY } from './kubernetesProbes';
 import { expiresInTime } from './leaseProbes';
-import {
-  differs,
-  type Probe,
-  type ProbeContext,
-  type ProbeResult,
-  type Probes,
-} from './probeContext';
+import { compacting, type Probe, type Probes } from './probe';
+import type { ProbeContext } from './probeContext';
 import { watching, type Watcher } from './watcher';
 
 /** Writes the object `a`, and watches from the next revision, as an informer does after a list. */
 function informing(
-  run: (ctx: ProbeContext, watcher: Watcher) => Promise<ProbeResult>,
+  run: (ctx: ProbeContext, watcher: Watcher) => Promise<void>,
   initOf: (ctx: ProbeContext) => Partial<WatchInit> = () => ({}),
 ): Probe['run'] {
   return watching(async (ctx, watcher) => {
@@ -23,24 +20,32 @@ function informing(
 }
 
 function previousValues(ctx: ProbeContext, { events }: Watcher): string {
-  return ctx.formatKvs(events.flatMap(({ prevKv }) => (prevKv ? fromWire.kv(prevKv) : [])));
+  return ctx.formatKvs(events.flatMap(({ prevKv }) => prevKv ?? []));
 }
 
 export const informerProbes: Probes = {
   'an update has the previous object': {
     source: 'RunTestWatch',
     run: informing(async (ctx, watcher) => {
-      await ctx.write('a=2');
-      return (await watcher.expect('put a=2')) ?? differs(previousValues(ctx, watcher), 'a=1');
+      const revision = await ctx.write('a=2');
+      await watcher.expect('put a=2');
+      assertEqual(previousValues(ctx, watcher), 'a=1', 'the previous object');
+      assertThat(
+        watcher.events[0]!.kv.mod === revision,
+        'the event lacks the revision of the update',
+      );
     }),
   },
   'a deletion has the previous object, and its own revision': {
     source: 'RunTestWatchDeleteEventObjectHaveLatestRV',
     run: informing(async (ctx, watcher) => {
       const revision = await ctx.remove('a');
-      const problem = await watcher.expect('delete a');
-      const seen = [previousValues(ctx, watcher), watcher.events[0]?.kv?.modRevision];
-      return problem ?? differs(seen, ['a=1', revision]);
+      await watcher.expect('delete a');
+      assertEqual(previousValues(ctx, watcher), 'a=1', 'the previous object');
+      assertThat(
+        watcher.events[0]!.kv.mod === revision,
+        'the event lacks the revision of the deletion',
+      );
     }),
   },
   'only a new object has equal create and mod revisions': {
@@ -49,11 +54,9 @@ export const informerProbes: Probes = {
       await ctx.write('a=2');
       await ctx.remove('a');
       await ctx.write('a=3');
-      const problem = await watcher.expect('put a=2', 'delete a', 'put a=3');
-      const [update, , creation] = watcher.events.map(
-        ({ kv }) => kv?.createRevision === kv?.modRevision,
-      );
-      return problem ?? differs({ update, creation }, { update: false, creation: true });
+      await watcher.expect('put a=2', 'delete a', 'put a=3');
+      const [update, , creation] = watcher.events.map(({ kv }) => kv.create === kv.mod);
+      assertEqual({ update, creation }, { update: false, creation: true });
     }),
   },
   'from a past revision': {
@@ -63,15 +66,20 @@ export const informerProbes: Probes = {
       await ctx.remove('a');
       await watcher.create({ revision, prevKv: true });
       await ctx.write('b=1');
-      return watcher.expect('put a=2', 'delete a', 'put b=1');
+      await watcher.expect('put a=2', 'delete a', 'put b=1');
     }),
+  },
+  'replayed events are the same as live ones': {
+    source: 'RunTestWatchFromNonZero',
+    basis: 'from a past revision',
+    run: replaying(() => ({ prevKv: true })),
   },
   'one object': {
     source: 'RunWatchListMatchSingle',
     run: informing(
       async (ctx, watcher) => {
         await ctx.write('ab=1 a=2');
-        return watcher.expect('put a=2');
+        await watcher.expect('put a=2');
       },
       ({ key }) => ({ key: `${key}a` }),
     ),
@@ -81,31 +89,33 @@ export const informerProbes: Probes = {
     run: informing(
       async (ctx, watcher) => {
         await ctx.write('b-c/x=1 bc/x=2 b/x=3');
-        return watcher.expect('put b/x=3');
+        await watcher.expect('put b/x=3');
       },
       ({ key }) => ({ key: `${key}b/`, end: `${key}b0` }),
     ),
   },
   'an expiry is a deletion': {
     source: 'RunTestCreateWithTTL',
+    basis: EXPIRY,
+    isSlow: true,
     run: informing(async (ctx, watcher) => {
-      const startMs = performance.now();
-      await ctx.write('b=1', { lease: await leaseOf(ctx, ctx.shortSeconds) });
-      const problem = await expiresInTime(ctx, `${ctx.key}b`, startMs);
-      return problem ?? watcher.expect('put b=1', 'delete b');
+      const grant = await ctx.grant(ctx.shortSeconds);
+      await ctx.write('b=1', { lease: grant.lease });
+      await expiresInTime(ctx, 'b', grant);
+      await watcher.expect('put b=1', 'delete b');
     }),
   },
   'progress on request': {
     source: 'RunTestConsistentList',
     run: informing(
-      async (ctx, watcher) => watcher.expectProgress(await ctx.write('a=2')),
-      () => ({ progressNotify: true }),
+      (_, watcher) => watcher.expectProgress(),
+      ({ key }) => ({ key: `${key}watched/`, end: `${key}watched0`, progressNotify: true }),
     ),
   },
   'from a compacted revision: canceled as compacted, or complete': {
     source: 'RunTestWatchFromZero',
-    needs: 'compaction',
-    mayDestroy: 'recent revisions',
+    ...compacting,
+    basis: 'from a past revision',
     run: watching(async (ctx, watcher) => {
       const revision = await ctx.write('a=1');
       await ctx.send({ f: 'compact', value: { revision: await ctx.write('a=2 a=3') } });
@@ -113,7 +123,7 @@ export const informerProbes: Probes = {
       const isCompacted = (): boolean =>
         watcher.cancellations.some((one) => one.compactRevision > 0n);
       await watcher.reaches('the events', () => isCompacted() || watcher.events.length >= 3);
-      return isCompacted() ? undefined : watcher.expect('put a=1', 'put a=2', 'put a=3');
+      if (!isCompacted()) await watcher.expect('put a=1', 'put a=2', 'put a=3');
     }),
   },
 };

@@ -1,181 +1,284 @@
 /** Probes of the lease API: ids, TTLs, renewals, and the attached keys. */
-import { op } from '../../src/history';
-import { waitFor, WaitTimeout } from '../wait';
-import { differs, unless, type ProbeContext, type ProbeResult, type Probes } from './probeContext';
+import { LeaseService } from '../../src/api';
+import { op, type OutputOf } from '../../src/history';
+import { MachineBusy } from '../clock';
+import { pause, pollUntil } from '../wait';
+import { assertEqual, assertThat, ifSupported, Untestable } from './assertions';
+import { allWith, type Probes } from './probe';
+import { LONG_SECONDS, type Grant, type ProbeContext } from './probeContext';
 
-export const LONG_SECONDS = 300;
-const EXPIRY_LIMIT_MS = 15_000;
+/** How long a key may outlast its TTL. */
+const GRACE_SECONDS = 13;
+/** A store may grant a longer TTL than a row has asked for, but the table must come to an end. */
+const WAIT_SECONDS_MAX = 40;
+/** A store may count in whole seconds, so a TTL has visibly changed only after this time. */
+const AGE_MS = 2_100;
+const NOT_FOUND = 'requested lease not found';
 
-async function newLease(ctx: ProbeContext, ttlSeconds = LONG_SECONDS): Promise<string> {
-  const grant = ctx.client.leaseGrant({ ttlSeconds, lease: ctx.leaseId }, ctx.options);
-  return (await ctx.served(grant)).value.lease;
+/** Grants a lease, and attaches the key `a` to it. */
+export async function leaseWithKey(ctx: ProbeContext, ttlSeconds?: number): Promise<Grant> {
+  const grant = await ctx.grant(ttlSeconds);
+  await ctx.write('a=1', { lease: grant.lease });
+  return grant;
 }
 
-/** Grants a lease, and attaches the probe's key to it. */
-async function leaseWithKey(ctx: ProbeContext, ttlSeconds?: number, name = ''): Promise<string> {
-  const lease = await newLease(ctx, ttlSeconds);
-  await ctx.write(`${name}=1`, { lease });
-  return lease;
+const revoke = (ctx: ProbeContext, lease: string) =>
+  ctx.send({ f: 'leaseRevoke', value: { lease } });
+const renew = (ctx: ProbeContext, lease: string) =>
+  ctx.send({ f: 'leaseKeepAlive', value: { lease } });
+
+function timeToLive(ctx: ProbeContext, lease: string): Promise<OutputOf<'leaseTimeToLive'>> {
+  return ctx.send({ f: 'leaseTimeToLive', value: { lease, keys: true } });
 }
 
-/** Leases the key `a`, writes a pair without a lease, and expects only that after a revocation. */
-async function outlivesLease(ctx: ProbeContext, pair: string): Promise<string | undefined> {
-  const lease = await leaseWithKey(ctx, LONG_SECONDS, 'a');
-  await ctx.write(pair);
-  await ctx.send({ f: 'leaseRevoke', value: { lease } });
-  return differs(ctx.formatKvs(await ctx.read(ctx.all)), pair);
-}
-
-/** Waits for a key with a short lease to disappear. The lease was granted after `startMs`. */
+/** Waits for a key to disappear at the end of the TTL that the store has granted. */
 export async function expiresInTime(
   ctx: ProbeContext,
-  key: string,
-  startMs: number,
-): Promise<ProbeResult> {
-  const isGone = async (): Promise<true | undefined> =>
-    (await ctx.read({ key, limit: 1 })).length === 0 ? true : undefined;
-  try {
-    await waitFor(isGone, {
-      what: 'the expiry',
-      limitMs: EXPIRY_LIMIT_MS,
-      intervalMs: 100,
-      isFinal: () => true,
-    });
-  } catch (error) {
-    if (!(error instanceof WaitTimeout)) throw error;
-    return (
-      `the key still exists after ${EXPIRY_LIMIT_MS / 1_000} s; ` +
-      `its TTL was ${ctx.shortSeconds} s`
+  name: string,
+  { ttlSeconds, sentMs }: Grant,
+): Promise<void> {
+  if (ttlSeconds > Math.max(WAIT_SECONDS_MAX, 2 * ctx.shortSeconds))
+    throw new Untestable(
+      `the store grants a TTL of ${ttlSeconds} s, which is too long to wait for`,
     );
-  }
-  const seconds = (performance.now() - startMs) / 1_000;
-  // Allow for a store that counts in coarser steps than this clock.
-  if (seconds >= ctx.shortSeconds - 0.5) return undefined;
-  return `the key was gone after ${seconds.toFixed(1)} s; its TTL was ${ctx.shortSeconds} s`;
+  const isGone = async (): Promise<boolean> => (await ctx.get(name)) === undefined;
+  await pollUntil(isGone, { limitMs: (ttlSeconds + GRACE_SECONDS) * 1_000, intervalMs: 100 });
+  // A store may count in coarser steps than this clock.
+  const hasLasted = performance.now() - sentMs >= ttlSeconds * 1_000 - 500;
+  assertThat(
+    await isGone(),
+    `the key still exists ${GRACE_SECONDS} s after its TTL of ${ttlSeconds} s`,
+  );
+  assertThat(hasLasted, `the key was gone before its TTL of ${ttlSeconds} s had elapsed`);
 }
 
-export const leaseProbes: Probes = {
-  'grant with a client-chosen id': {
+const CHOSEN_ID = 'grant with a client-chosen id';
+const SHOWN = 'a key shows its lease';
+const REVOKED = 'the keys of a revoked lease are gone';
+const EXPIRES = 'an unrenewed lease expires and deletes its keys';
+const TIME_TO_LIVE = 'time to live, with the keys';
+
+const grantProbes: Probes = {
+  [CHOSEN_ID]: {
     source: 'LeaseGrantRequest.ID',
-    run: async (ctx) => differs(await newLease(ctx), ctx.leaseId),
+    run: async (ctx) => {
+      assertThat((await ctx.grant()).lease === ctx.leaseId, 'the lease gets another id');
+      const written = await ifSupported(ctx.write('a=1', { lease: ctx.leaseId }));
+      assertThat(written !== undefined, 'a write with the new lease is rejected');
+    },
   },
   'grant with an id that the store chooses': {
-    source: 'LeaseGrantRequest.ID',
+    source: 'LeaseGrantResponse.ID',
+    basis: CHOSEN_ID,
     needs: 'ownStore',
     run: async (ctx) => {
       const grant = { f: 'leaseGrant', value: { ttlSeconds: LONG_SECONDS } } as const;
       const ids = [(await ctx.send(grant)).lease, (await ctx.send(grant)).lease];
-      return unless(
-        new Set([...ids, '0']).size === 3,
-        `two grants got the ids ${ids.join(' and ')}`,
-      );
+      assertThat(new Set([...ids, '0']).size === 3, `two grants got the ids ${ids.join(' and ')}`);
+      for (const lease of ids) await ctx.write('a=1', { lease });
     },
   },
-  'revoking an unknown lease is rejected': {
-    source: 'ErrLeaseNotFound',
-    run: (ctx) =>
-      ctx.rejects(
-        'requested lease not found',
-        ctx.client.send({ f: 'leaseRevoke', value: { lease: ctx.leaseId } }, ctx.options),
-      ),
+  'a grant has at least the requested TTL': {
+    source: 'LeaseGrantResponse.TTL',
+    run: async (ctx) => {
+      for (const asked of [LONG_SECONDS / 2, LONG_SECONDS]) {
+        const { ttlSeconds } = await ctx.grant(asked);
+        const how = `grants ${ttlSeconds} s instead of ${asked} s`;
+        assertThat(ttlSeconds > 0, how);
+        if (ttlSeconds < asked) ctx.differs(how, 'Kubernetes');
+      }
+    },
   },
   'a duplicate id is rejected': {
     source: 'ErrLeaseExist',
+    basis: CHOSEN_ID,
     run: async (ctx) => {
-      await newLease(ctx);
+      await ctx.grant();
       const grant = { ttlSeconds: LONG_SECONDS, lease: ctx.leaseId };
-      return ctx.rejects('lease already exists', ctx.client.leaseGrant(grant, ctx.options));
+      await ctx.rejects('lease already exists', ctx.client.leaseGrant(grant, ctx.options));
     },
   },
-  'a key shows its lease': {
-    source: 'KeyValue.lease',
+  'lease list': {
+    source: 'Lease.LeaseLeases',
+    basis: REVOKED,
+    needs: 'ownStore',
     run: async (ctx) => {
-      const lease = await leaseWithKey(ctx);
-      return differs((await ctx.get())?.lease, lease);
+      const ids = [(await ctx.grant()).lease, (await ctx.grant()).lease];
+      const counts = async (): Promise<readonly number[]> => {
+        const { leases } = await ctx.send({ f: 'leaseLeases', value: {} });
+        return ids.map((id) => leases.filter((one) => one === id).length);
+      };
+      assertEqual(await counts(), [1, 1], 'the entries for two new leases');
+      await revoke(ctx, ids[0]!);
+      assertEqual(await counts(), [0, 1], 'the entries after the first is revoked');
     },
   },
-  'a keys-only read shows the lease': {
-    source: 'RangeRequest.keys_only',
-    run: async (ctx) => {
-      const lease = await leaseWithKey(ctx);
-      ctx.plan = { steps: [op.put('a', '1', { lease: '1' }), op.range('a', { keysOnly: true })] };
-      const [kv] = await ctx.read({ key: ctx.key, keysOnly: true });
-      const difference =
-        'omits the lease, as etcd 3.7 does (etcd-io/etcd#22209); etcd 3.6 returns it';
-      return kv !== undefined && kv.lease === undefined ? difference : differs(kv?.lease, lease);
+};
+
+const keyProbes = allWith(
+  { basis: SHOWN },
+  {
+    'a keys-only read shows the lease': {
+      source: 'KeyValue.lease',
+      run: async (ctx) => {
+        const { lease } = await leaseWithKey(ctx);
+        ctx.plan = [op.put('a', '1', { lease: '1' }), op.range('a', { keysOnly: true })];
+        const [kv] = await ctx.read({ key: `${ctx.key}a`, keysOnly: true });
+        assertThat(
+          kv?.lease === lease,
+          'omits the lease, as etcd 3.7 does (etcd-io/etcd#22209); etcd 3.6 returns it',
+        );
+      },
+    },
+    'a put with an unknown lease is rejected': {
+      source: 'ErrLeaseNotFound',
+      run: async (ctx) => {
+        const put = op.put(ctx.key, '1', { lease: ctx.leaseId });
+        await ctx.rejects(NOT_FOUND, ctx.client.send(put, ctx.options));
+        assertThat(!(await ctx.get()), 'the rejected put takes effect');
+      },
+    },
+    [REVOKED]: {
+      source: 'Lease.LeaseRevoke',
+      run: async (ctx) => {
+        await leaseWithKey(ctx, LONG_SECONDS / 2);
+        const { lease } = await ctx.grant();
+        await ctx.write('b=1 c=1', { lease });
+        await revoke(ctx, lease);
+        assertEqual(await ctx.contentsOf('a', 'b', 'c'), 'a=1');
+      },
+    },
+    'revoking an unknown lease is rejected': {
+      source: 'ErrLeaseNotFound',
+      basis: REVOKED,
+      run: async (ctx) => {
+        const { lease } = await ctx.grant();
+        await revoke(ctx, lease);
+        await ctx.rejects(NOT_FOUND, ctx.client.leaseRevoke(lease, ctx.options));
+      },
+    },
+    'a put without a lease detaches the key': {
+      source: 'PutRequest.lease',
+      run: async (ctx) => {
+        const { lease } = await leaseWithKey(ctx);
+        await ctx.write('a=2');
+        assertThat(!(await ctx.get('a'))?.lease, 'the key still shows the lease');
+        await revoke(ctx, lease);
+        assertEqual(await ctx.contentsOf('a'), 'a=2');
+      },
+    },
+    'put: ignore_lease keeps the lease': {
+      source: 'PutRequest.ignore_lease',
+      run: async (ctx) => {
+        const { lease } = await leaseWithKey(ctx);
+        await ctx.send(op.put(`${ctx.key}a`, '2', { ignoreLease: true }));
+        assertThat((await ctx.get('a'))?.lease === lease, 'the key loses its lease');
+        assertEqual(await ctx.contentsOf('a'), 'a=2');
+      },
     },
   },
-  'a put with an unknown lease is rejected': {
-    source: 'ErrLeaseNotFound',
-    run: (ctx) =>
-      ctx.rejects(
-        'requested lease not found',
-        ctx.client.put({ key: ctx.key, value: '1', lease: ctx.leaseId }, ctx.options),
-      ),
-  },
-  'time to live, with the keys': {
+);
+
+const timeProbes: Probes = {
+  [TIME_TO_LIVE]: {
     source: 'Lease.LeaseTimeToLive',
+    basis: SHOWN,
     run: async (ctx) => {
-      const id = await leaseWithKey(ctx);
-      const pending = ctx.client.leaseTimeToLive({ lease: id, keys: true }, ctx.options);
-      const { ttlSeconds, grantedTtlSeconds, keys } = (await ctx.served(pending)).value;
-      const isPlausible = ttlSeconds > 0 && ttlSeconds <= LONG_SECONDS;
-      return differs(
-        { isPlausible, grantedTtlSeconds, keys: keys?.length },
-        { isPlausible: true, grantedTtlSeconds: LONG_SECONDS, keys: 1 },
-      );
+      for (const name of ['a', 'b']) {
+        const { lease, ttlSeconds } = await ctx.grant();
+        await ctx.write(`${name}=1 c=1 d=1`, { lease });
+        await ctx.remove('d');
+        const { ID, grantedTTL, keys } = await ctx.call(LeaseService.leaseTimeToLive, {
+          ID: BigInt(lease),
+          keys: true,
+        });
+        assertThat(String(ID) === lease, 'the response has another id');
+        assertEqual(grantedTTL, ttlSeconds, 'the granted TTL');
+        assertEqual(keys.map((key) => String(key).slice(ctx.key.length)).sort(), [name, 'c']);
+      }
     },
+  },
+  'time to live: the remaining time falls, and is -1 after a revocation': {
+    source: 'LeaseTimeToLiveResponse.TTL',
+    basis: TIME_TO_LIVE,
+    isSlow: true,
+    run: async (ctx) => {
+      const { lease, ttlSeconds: granted, sentMs } = await ctx.grant(LONG_SECONDS / 2);
+      const first = await timeToLive(ctx, lease);
+      const falls = async () => (await timeToLive(ctx, lease)).ttlSeconds < first.ttlSeconds;
+      // An election renews all leases, so a single comparison would not do.
+      assertThat(
+        await pollUntil(falls, { limitMs: 3 * AGE_MS, intervalMs: 500 }),
+        'the remaining time does not fall',
+      );
+      const isPlausible =
+        Math.abs(granted - first.ttlSeconds) * 1_000 <= performance.now() - sentMs + AGE_MS;
+      assertThat(isPlausible, `a new lease of ${granted} s has ${first.ttlSeconds} s left`);
+      assertEqual(first.grantedTtlSeconds, granted, 'the granted TTL');
+      await revoke(ctx, lease);
+      assertEqual((await timeToLive(ctx, lease)).ttlSeconds, -1, 'the TTL of a revoked lease');
+    },
+  },
+  [EXPIRES]: {
+    source: 'Lease.LeaseGrant',
+    basis: SHOWN,
+    isSlow: true,
+    run: async (ctx) => expiresInTime(ctx, 'a', await leaseWithKey(ctx, ctx.shortSeconds)),
   },
   'a renewal restores the full TTL': {
     source: 'Lease.LeaseKeepAlive',
+    basis: EXPIRES,
+    isSlow: true,
     run: async (ctx) => {
-      const { value } = await ctx.served(
-        ctx.client.leaseKeepAlive(await newLease(ctx), ctx.options),
+      const grant = await leaseWithKey(ctx, 2 * ctx.shortSeconds);
+      await renew(ctx, grant.lease);
+      await pause(Math.min(AGE_MS, grant.ttlSeconds * 500));
+      const sentMs = performance.now();
+      const { ttlSeconds } = await renew(ctx, grant.lease);
+      if (ttlSeconds <= 0 && performance.now() - grant.sentMs > grant.ttlSeconds * 1_000)
+        throw new MachineBusy();
+      assertEqual(ttlSeconds, grant.ttlSeconds, 'the new TTL');
+      await expiresInTime(ctx, 'a', { ...grant, sentMs });
+    },
+  },
+  'one stream renews several leases': {
+    source: 'LeaseKeepAliveResponse.ID',
+    run: async (ctx) => {
+      const ids = [(await ctx.grant()).lease, (await ctx.grant(LONG_SECONDS / 2)).lease];
+      await renew(ctx, ids[0]!);
+      const renewed: string[] = [];
+      const onResponse = (lease: string): unknown => renewed.push(lease);
+      const stream = ctx.client.keepAliveStream({ onResponse, onEnd: () => undefined });
+      for (const id of ids) stream.renew(id);
+      await pollUntil(() => renewed.length >= ids.length, { limitMs: ctx.options.timeoutMs! });
+      stream.close();
+      assertThat(
+        ids.every((id) => renewed.includes(id)),
+        'a renewal gets no response with its id',
       );
-      return differs(value.ttlSeconds, LONG_SECONDS);
     },
   },
   'renewing an unknown lease returns TTL 0': {
     source: 'LeaseKeepAliveResponse.TTL',
     run: async (ctx) => {
-      const { value } = await ctx.served(ctx.client.leaseKeepAlive(ctx.leaseId, ctx.options));
-      return differs(value.ttlSeconds, 0);
+      const { ttlSeconds } = await renew(ctx, ctx.leaseId);
+      assertThat(ttlSeconds <= 0, `returns a TTL of ${ttlSeconds} s`);
+      if (ttlSeconds < 0) ctx.differs(`returns the TTL ${ttlSeconds}`);
     },
   },
-  'the keys of a revoked lease are gone': {
-    source: 'Lease.LeaseRevoke',
-    run: (ctx) => outlivesLease(ctx, 'b=1'),
-  },
-  'a put without a lease detaches the key': {
-    source: 'PutRequest.lease',
-    run: (ctx) => outlivesLease(ctx, 'a=2'),
-  },
-  'put: ignore_lease keeps the lease': {
-    source: 'PutRequest.ignore_lease',
+};
+
+export const leaseProbes: Probes = {
+  ...grantProbes,
+  [SHOWN]: {
+    source: 'KeyValue.lease',
     run: async (ctx) => {
-      const lease = await leaseWithKey(ctx);
-      const put = ctx.client.put({ key: ctx.key, value: '2', ignoreLease: true }, ctx.options);
-      await ctx.served(put);
-      return differs((await ctx.get())?.lease, lease);
+      for (const ttlSeconds of [LONG_SECONDS, LONG_SECONDS / 2]) {
+        const { lease } = await leaseWithKey(ctx, ttlSeconds);
+        assertThat((await ctx.get('a'))?.lease === lease, 'it lacks the lease of its last write');
+      }
     },
   },
-  'an unrenewed lease expires and deletes its keys': {
-    source: 'Lease.LeaseGrant',
-    run: async (ctx) => {
-      // The TTL starts after this moment, however long the grant takes.
-      const startMs = performance.now();
-      await leaseWithKey(ctx, ctx.shortSeconds);
-      return expiresInTime(ctx, ctx.key, startMs);
-    },
-  },
-  'lease list': {
-    source: 'Lease.LeaseLeases',
-    needs: 'ownStore',
-    run: async (ctx) => {
-      const lease = await newLease(ctx);
-      const { leases } = (await ctx.served(ctx.client.leaseLeases(ctx.options))).value;
-      const { length } = leases.filter((id) => id === lease);
-      return unless(length === 1, `lists the new lease ${length} times`);
-    },
-  },
+  ...keyProbes,
+  ...timeProbes,
 };

@@ -10,7 +10,9 @@ import {
   type RequestOf,
   type TxnOperation,
 } from '../../src/history';
-import { differs, type Probe, type ProbeContext } from './probeContext';
+import { assertEqual } from './assertions';
+import type { Probe } from './probe';
+import type { ProbeContext } from './probeContext';
 
 type Request = TxnOperation | RequestOf<'compact'>;
 
@@ -23,37 +25,39 @@ export const readAll = (options?: RangeInput): Request => op.range('', { end: EN
 
 /**
  * `setup` lists writes such as `a=1 b=2`, which are made in any way that the store supports. The
- * first has revision 2. A revision after the last of them is one in the future.
+ * first has revision 2. A revision after the last of them is one in the future. If a request
+ * may write, all keys are read back at the end.
  */
 export function modelProbe(setup: string, ...requests: readonly Request[]): Probe['run'] {
   return async (ctx) => {
+    const names = new Set<string>();
+    const key = (name: string): string => (names.add(name), ctx.key + name);
     const model = new NaiveModel();
     const revisions = [0, 1];
     const steps: Request[] = [];
     for (const [pair, name, value] of setup.matchAll(/(\S+)=(\w)/g)) {
-      model.apply(op.put(ctx.key + name!, value!));
+      model.apply(op.put(key(name!), value!));
       revisions.push(await ctx.write(pair));
       steps.push(op.put(name!, value!));
     }
-    const key = (name: string): string => ctx.key + name;
     const end = (name: string): string =>
-      ({ [FROM_KEY]: name, [END]: ctx.all.end })[name] ?? key(name);
+      ({ [FROM_KEY]: name, [END]: ctx.all.end })[name] ?? ctx.key + name;
     const revision = (at: number): number => revisions[at] ?? revisions.at(-1)! + FAR_AHEAD;
     for (const planned of requests) {
       const request = mapFields(planned, { key, end });
       const expected = model.apply(request);
       // In a plan, an empty key is invalid.
       steps.push(mapFields(planned, { key: (name) => name || '0' }));
-      ctx.plan = { steps, isInvalid: expected instanceof OracleRejection };
+      ctx.plan = steps;
       const pending = ctx.client.send(mapFields(request, { revision }), ctx.options);
       const view = (output: OutputOf | EtcdOutput): string => viewOf(ctx, request, output);
-      const difference =
-        expected instanceof OracleRejection
-          ? await ctx.rejects(expected.message.replace(/^.*: /, ''), pending)
-          : differs(view((await ctx.served(pending)).value), view(expected));
-      if (difference !== undefined) return difference;
+      if (expected instanceof OracleRejection)
+        await ctx.rejects(expected.message.replace('etcdserver: ', ''), pending);
+      else assertEqual(view((await ctx.served(pending)).value), view(expected));
     }
-    return undefined;
+    if (requests.every(({ f }) => f === 'range')) return;
+    const contents = await ctx.contentsOf(...[...names].sort());
+    assertEqual(contents, ctx.formatKvs(model.current), 'the keys afterwards');
   };
 }
 
@@ -77,12 +81,13 @@ function viewOf(
     case 'range':
       if (value.countOnly) return `${kvs.length} keys, count ${count}`;
       // An open range also counts the keys of other probes.
-      if (!value.limit || !value.end || value.end === FROM_KEY) return ctx.formatKvs(kvs);
+      if (!value.limit || !value.end || value.end === FROM_KEY || value.sortOrder)
+        return ctx.formatKvs(kvs);
       return `${ctx.formatKvs(kvs)}, more ${more}, count ${count}`;
     case 'put':
       return value.prevKv && prevKv ? ctx.formatKvs([prevKv]) : '';
     case 'delete':
-      return `${deleted} deleted${value.prevKv ? ` (${ctx.formatKvs(prevKvs)})` : ''}`;
+      return value.prevKv ? ctx.formatKvs(prevKvs) : `${deleted} deleted`;
     case 'txn': {
       const isUnconditional = value.compare.length === 0 && value.success.length > 0;
       const branch = succeeded || isUnconditional ? value.success : value.failure;

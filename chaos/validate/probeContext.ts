@@ -1,8 +1,5 @@
-/**
- * The context of an API probe: a client, its own keys, and helpers to describe responses. A probe
- * returns how the store differs from etcd, or undefined. A failed call ends it with that error.
- */
-import type { Category } from '../../models/check';
+/** The context of an API probe: a client, its own keys, and helpers to write and read them. */
+import type { Dependent } from '../../reports/apiRows';
 import type { ResponseHeader } from '../../src/api';
 import {
   prefixEnd,
@@ -10,7 +7,6 @@ import {
   type RequestOutcome,
   type Method,
   type RequestOptions,
-  type WatchEnd,
   isUnsupported,
 } from '../../src/client';
 import { etcdErrors } from '../../src/client/etcdErrors';
@@ -22,59 +18,13 @@ import {
   type RequestOf,
 } from '../../src/history';
 import type { Step } from '../plans/format/plan';
-import { noResponseCodes } from '../stage/session';
-import type { Capability } from '../target';
+import { COMPACTED, isAmong } from '../plans/run/expectedErrors';
+import { assertThat, ifSupported, isRejection, RequestFailed } from './assertions';
 
-/** Text that says how the store's response differs from etcd's; undefined if it does not. */
-export type ProbeResult = string | undefined;
-
-export interface Probe {
-  /** Where the behaviour is documented, in one of the forms that `sources.ts` lists. */
-  readonly source: string;
-  /** Capability that the probe requires. Default: none; the probe is safe on a live cluster. */
-  readonly needs?: Capability;
-  /**
-   * What this probe takes from others: a compaction takes the revisions that they are reading, and
-   * a faulty store may lose its whole past or its members. Such probes run last, one at a time.
-   */
-  readonly mayDestroy?: 'recent revisions' | 'the past' | 'the members';
-  /** How severe a wrong result is. Default: as for the other rows of its area. */
-  readonly category?: Category;
-  /** Whether the profile's clients work without this behaviour. Default false. */
-  readonly isOptional?: true;
-  readonly run: (ctx: ProbeContext) => Promise<ProbeResult>;
-}
-
-/** Probes by their short title. */
-export type Probes = Readonly<Record<string, Probe>>;
-
-/** The requests of a probe as the steps of a plan. The last one is that in question. */
-export interface ProbePlan {
-  readonly steps: readonly Step[];
-  /** Whether etcd rejects the last step. Default false. */
-  readonly isInvalid?: boolean;
-}
-
-/** A request that the store rejected, or that got no response. */
-export class RequestFailed extends Error {
-  readonly code: WatchEnd['code'];
-  readonly isRejection: boolean;
-  readonly reason: WatchEnd['reason'];
-
-  constructor(failure: WatchEnd, prefix = '') {
-    // The text of a timeout has times and ports, which would make two tables differ.
-    const { code, error } = failure;
-    const text = code === 'deadlineExceeded' ? 'timed out' : `${code}: ${error || 'no message'}`;
-    super(prefix + (isRejection(failure) ? text : `no response (${text})`));
-    this.reason = failure.reason;
-    this.code = failure.code;
-    this.isRejection = isRejection(failure);
-  }
-}
-
-/** Whether the store rejected a request; etcd uses `unavailable` for some rejections too. */
-function isRejection({ code, error }: WatchEnd): boolean {
-  return etcdErrors.get(error)?.isRejection === true || !noResponseCodes.has(code);
+/** A behaviour that is not etcd's, although it violates no document. */
+export interface Deviation {
+  readonly how: string;
+  readonly dependents: readonly Dependent[];
 }
 
 /** How probes write their setup keys: with puts or, failing that, Kubernetes-style transactions. */
@@ -84,6 +34,10 @@ export const TIMEOUT_MS = 5_000;
 /** Flow control lets a large value or a snapshot take this many round trips. */
 const TRANSFER_ROUND_TRIPS = 40;
 const TRIES_MAX = 3;
+export const LONG_SECONDS = 300;
+/** The ids of a probe's leases are this far apart, which leaves those between to other probes. */
+const LEASE_STRIDE = 10_000n;
+export const FUTURE_ERROR = 'mvcc: required revision is a future revision';
 
 export interface ProbeSettings {
   /** Default `puts`. With `kubernetes`, deletions are conditional transactions too. */
@@ -92,15 +46,25 @@ export interface ProbeSettings {
   readonly latencyMs?: number;
   /** Whether other clients use the store. Default false. */
   readonly isLive?: boolean;
+  /** The source of the row. Unless that names an error, it allows any. Default none. */
+  readonly source?: string | undefined;
+  /** Whether the run's clients log in. Default false. */
+  readonly hasLogin?: boolean;
+  /** The calls, of all rows so far, whose header lacked an id or the term. Default none. */
+  readonly headerless?: ReadonlySet<string>;
 }
+
+/** The TTL is the one that the store chose. It has begun no earlier than `sentMs`. */
+export type Grant = OutputOf<'leaseGrant'> & { readonly sentMs: number };
 
 export class ProbeContext {
   readonly options: RequestOptions;
   readonly latencyMs: number;
-  readonly isLive: boolean;
   /** Set by a probe that a plan can express, so that `verify` can search from there. */
-  plan: ProbePlan | undefined;
+  plan: readonly Step[] | undefined;
+  deviation: Deviation | undefined;
   private readonly writeMode: WriteMode;
+  private leaseCount = 0n;
 
   constructor(
     readonly client: EtcdClient,
@@ -108,11 +72,10 @@ export class ProbeContext {
     readonly key: string,
     /** An unused lease id for this probe. */
     readonly leaseId: string,
-    settings: ProbeSettings = {},
+    readonly settings: ProbeSettings = {},
   ) {
     this.writeMode = settings.writeMode ?? 'puts';
     this.latencyMs = settings.latencyMs ?? 0;
-    this.isLive = settings.isLive ?? false;
     this.options = { timeoutMs: TIMEOUT_MS + TRANSFER_ROUND_TRIPS * this.latencyMs };
   }
 
@@ -147,16 +110,44 @@ export class ProbeContext {
     return (await this.served(this.client.call(method, message, this.options))).value;
   }
 
-  /** Awaits a request that etcd rejects with an error that contains `text`. */
-  async rejects(text: string, pending: Promise<RequestOutcome<unknown>>): Promise<ProbeResult> {
+  /** Makes the row differ from etcd, unless it turns out to be wrong. */
+  differs(how: string, ...dependents: readonly Dependent[]): void {
+    this.deviation ??= { how, dependents };
+  }
+
+  /** Awaits a request that etcd rejects with `etcdserver: ` and this text. */
+  async rejects(text: string, pending: Promise<RequestOutcome<unknown>>): Promise<void> {
     const outcome = await pending;
-    if (outcome.type === 'ok') return `succeeds; etcd rejects it (${text})`;
-    if (outcome.error.includes(text)) return undefined;
-    const wasBlocked = outcome.reason === 'blocked';
+    assertThat(outcome.type !== 'ok', `succeeds; etcd rejects it (${text})`);
+    const { error, code, reason } = outcome;
+    const expected = `etcdserver: ${text}`;
+    const etcdCode = etcdErrors.get(expected)?.code;
+    if (error === expected && code === etcdCode) return;
     // An error without a message does not show that the store understood the request.
-    if (wasBlocked || isUnsupported(outcome) || !isRejection(outcome) || outcome.error === '')
+    if (reason === 'blocked' || isUnsupported(outcome) || !isRejection(outcome) || error === '')
       throw new RequestFailed(outcome);
-    return `rejected with "${outcome.error}"; etcd returns "${text}"`;
+    const how = `rejected with "${error}" (${code}); etcd returns "${expected}" (${etcdCode})`;
+    const isSpecified = this.settings.source?.startsWith('Err') || text === COMPACTED;
+    assertThat(
+      this.isKubernetes ? error === expected : !isSpecified || isAmong([expected], outcome),
+      how,
+    );
+    const isOfRevision = text === FUTURE_ERROR || text === COMPACTED;
+    this.differs(how, "etcd's client", ...(isOfRevision ? (['Kubernetes'] as const) : []));
+  }
+
+  /** Kubernetes lets the store choose the id. A live cluster accepts only those of the run. */
+  async grant(ttlSeconds = LONG_SECONDS): Promise<Grant> {
+    const lease = String(BigInt(this.leaseId) + LEASE_STRIDE * this.leaseCount++);
+    const value = { ttlSeconds, ...((this.settings.isLive || !this.isKubernetes) && { lease }) };
+    const sentMs = performance.now();
+    return { ...(await this.send({ f: 'leaseGrant', value })), sentMs };
+  }
+
+  /** Returns the option that attaches a key to a new lease, if the store has leases. */
+  async anyLease(): Promise<{ readonly lease: string } | undefined> {
+    const grant = await ifSupported(this.grant());
+    return grant && { lease: grant.lease };
   }
 
   /** Writes pairs such as `a=1 b=2` under the probe's prefix, and returns the last revision. */
@@ -192,9 +183,14 @@ export class ProbeContext {
     throw new Error('no conditional write succeeded, although the key was unchanged');
   }
 
-  /** Reads the key that has no name after the probe's prefix. */
-  async get(): Promise<EtcdKeyValue | undefined> {
-    return (await this.read({ key: this.key }))[0];
+  async get(name = ''): Promise<EtcdKeyValue | undefined> {
+    return (await this.read({ key: this.key + name, ...(this.isKubernetes && { limit: 1 }) }))[0];
+  }
+
+  /** Returns these keys as `a=1 b=2`. Each is read alone, so that no row depends on ranges. */
+  async contentsOf(...names: readonly string[]): Promise<string> {
+    const kvs = await Promise.all(names.map((name) => this.get(name)));
+    return this.formatKvs(kvs.filter((kv) => kv !== undefined));
   }
 
   async read(init: Parameters<EtcdClient['range']>[0]): Promise<readonly EtcdKeyValue[]> {
@@ -205,21 +201,4 @@ export class ProbeContext {
   formatKvs(kvs: readonly EtcdKeyValue[]): string {
     return kvs.map(({ key, value }) => `${key.slice(this.key.length) || 'key'}=${value}`).join(' ');
   }
-}
-
-/** Returns `difference` unless the condition is true. */
-export function unless(condition: boolean, difference: string): ProbeResult {
-  return condition ? undefined : difference;
-}
-
-/** Describes the difference between two values, compared in printed form; undefined if equal. */
-export function differs(actual: unknown, expected: unknown): ProbeResult {
-  const [got, want] = [actual, expected].map((value) =>
-    typeof value === 'string' ? value : JSON.stringify(value, withBigInt),
-  );
-  return got === want ? undefined : `got ${got || 'nothing'}; etcd returns ${want || 'nothing'}`;
-}
-
-function withBigInt(_: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? Number(value) : value;
 }

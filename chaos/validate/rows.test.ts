@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { packageDirectory } from '../../src/runtime/packageDirectory';
 import { profileNames } from '../profile';
+import { effectsOfRows } from './effects';
 import { rowsOf } from './rows';
 import { sourceOf } from './sources';
 
@@ -25,4 +26,13 @@ it('each source that names a field or a call is in the protobuf files', () => {
     return type !== undefined && !new RegExp(`\\b${member}\\b`).test(body ?? '');
   });
   expect(missing.map(({ source }) => source)).toEqual([]);
+});
+
+it('each basis is a row of the same profile, and each list of effects belongs to a row', () => {
+  for (const rows of profileNames.map(rowsOf))
+    expect(rows.map(({ title }) => title)).toEqual(
+      expect.arrayContaining(rows.flatMap(({ basis }) => basis ?? [])),
+    );
+  const titles = profileNames.flatMap(rowsOf).map(({ title }) => title);
+  expect(Object.keys(effectsOfRows).filter((title) => !titles.includes(title))).toEqual([]);
 });

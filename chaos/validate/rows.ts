@@ -1,14 +1,17 @@
 /** The rows of the conformance table of each profile, in display order. */
 import type { Category } from '../../models/check';
 import type { ProfileName } from '../profile';
-import { clusterProbes } from './clusterProbes';
+import { eventProbes } from './eventProbes';
 import { compactionProbes, listProbes, objectProbes } from './kubernetesProbes';
 import { informerProbes } from './kubernetesWatchProbes';
 import { kvProbes } from './kvProbes';
 import { leaseProbes } from './leaseProbes';
-import type { Probe, Probes } from './probeContext';
+import { maintenanceProbes } from './maintenanceProbes';
+import { memberProbes } from './memberProbes';
+import type { Probe, Probes } from './probe';
 import { probeIds } from './probeIds';
 import { txnProbes } from './txnProbes';
+import { userProbes } from './userProbes';
 import { watchProbes } from './watchProbes';
 
 export interface Row extends Probe {
@@ -26,9 +29,9 @@ const areas: Readonly<Record<ProfileName, readonly Area[]>> = {
   etcd: [
     ['keys and values', kvProbes],
     ['transactions', txnProbes],
-    ['watches', watchProbes],
+    ['watches', { ...watchProbes, ...eventProbes }],
     ['leases', leaseProbes],
-    ['members, maintenance, users', clusterProbes],
+    ['members, maintenance, users', { ...memberProbes, ...maintenanceProbes, ...userProbes }],
   ],
   kubernetes: [
     ['objects', objectProbes, 'reads'],
@@ -37,9 +40,6 @@ const areas: Readonly<Record<ProfileName, readonly Area[]>> = {
     ['compaction and status', compactionProbes],
   ],
 };
-
-/** The areas about keys and transactions, whose rows come first. */
-export const keyAreas = areas.etcd.slice(0, 2).map(([name]) => name);
 
 export function rowsOf(profile: ProfileName): readonly Row[] {
   return areas[profile].flatMap(([area, probes, category = 'api']) =>

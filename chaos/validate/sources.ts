@@ -12,6 +12,8 @@ const MANUAL = 'https://etcd.io/docs/v3.6';
 const STORAGE = 'https://github.com/kubernetes/apiserver/tree/v0.37.4/pkg/storage';
 const pages: Readonly<Record<string, string>> = {
   guarantees: 'learning/api_guarantees',
+  api: 'learning/api',
+  maintenance: 'op-guide/maintenance',
   limits: 'dev-guide/limit',
 };
 

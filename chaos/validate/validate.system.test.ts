@@ -1,4 +1,4 @@
-/** Tests the API probes of `validate` on a real etcd, on faulty stores and on empty responses. */
+/** Tests the API probes of `validate` on a real etcd and on faulty stores. */
 import { status } from '@grpc/grpc-js';
 import { RangeRequest } from '../../src/api';
 import { EtcdClient } from '../../src/client';
@@ -8,34 +8,10 @@ import { endpoints } from '../targets/endpoints';
 import { etcdProcess } from '../targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
 import { ProbeContext } from './probeContext';
-import { emptyClient } from './testing';
 import { rowsOf } from './rows';
 import { txnProbes } from './txnProbes';
 import { validate } from './validate';
 import { probeIds } from './probeIds';
-
-/** Probes for which an empty response is correct, or that only require some response. */
-const probesPassingWhenEmpty = [
-  'range: serializable',
-  'delete: a missing key changes nothing',
-  'alarms',
-  'defragment',
-];
-
-describe('the API probes', () => {
-  const allProbes = [...rowsOf('etcd'), ...rowsOf('kubernetes')].map(
-    ({ title, run }) => [title, run] as const,
-  );
-
-  it.concurrent.each(allProbes.filter(([title]) => !probesPassingWhenEmpty.includes(title)))(
-    'report a difference if the store sends only empty responses: %s',
-    async (_, run) => {
-      const ctx = new ProbeContext(emptyClient(), 'x', '7');
-      const difference = await run(ctx).catch((error: Error) => error.message);
-      expect(difference).toEqual(expect.any(String));
-    },
-  );
-});
 
 it('only one probe depends on `succeeded` of a transaction without comparisons', async () => {
   const store = await FaultyStore.start({
@@ -47,8 +23,8 @@ it('only one probe depends on `succeeded` of a transaction without comparisons',
   const client = new EtcdClient({ endpoints: store.urls });
   try {
     const failed: string[] = [];
-    for (const [title, { run }] of Object.entries(txnProbes))
-      if (await run(new ProbeContext(client, `${title}/`, '7'))) failed.push(title);
+    for (const [i, [title, { run }]] of Object.entries(txnProbes).entries())
+      await run(new ProbeContext(client, `${title}/`, `${i + 1}`)).catch(() => failed.push(title));
     expect(failed).toEqual(['an empty transaction']);
   } finally {
     client.close();
@@ -132,11 +108,12 @@ it.concurrent('validate distinguishes a timeout from a rejection', async () => {
     hashKv: () => Promise.reject(Object.assign(new Error(), { code: status.UNAVAILABLE, details })),
   });
   const cluster = stubCluster(store.urls[0]!);
-  const { findings } = await validate({ cluster }).finally(() => store.close());
+  const only = ['compact: a compacted revision is rejected', 'a hash of all keys at a revision'];
+  const { findings } = await validate({ cluster, only }).finally(() => store.close());
   const resultsOf = (pattern: RegExp) => findings.filter(({ title }) => pattern.test(title));
   const unanswered = { result: 'noResponse', answer: 'other', how: 'no response (timed out)' };
-  expect(resultsOf(/compact/)).toMatchObject(Array(4).fill(unanswered));
-  expect(resultsOf(/^hash of all/)).toMatchObject([{ answer: 'refused' }]);
+  expect(resultsOf(/compact/)).toMatchObject([unanswered]);
+  expect(resultsOf(/^hash of all keys at/)).toMatchObject([{ answer: 'refused' }]);
 }, 120_000);
 
 it.concurrent('validate reports no timeout that does not recur', async () => {

@@ -7,12 +7,11 @@ import type { Cluster } from '../target';
 import { Attempts } from './attempts';
 import { kvProbes } from './kvProbes';
 import { TIMEOUT_MS } from './probeContext';
-import { rowsOf } from './rows';
+import { rowsOf, type Row } from './rows';
 import { sourceOf } from './sources';
-import { Validation, type ValidationListener } from './validation';
+import { Validation, type Outcome } from './validation';
 
-export interface ValidateOptions
-  extends Pick<RunTestOptions, 'signal' | 'directory' | 'onTarget'>, ValidationListener {
+export interface ValidateOptions extends Pick<RunTestOptions, 'signal' | 'directory' | 'onTarget'> {
   readonly cluster: Cluster;
   /** Default `etcd`. */
   readonly profile?: ProfileName;
@@ -21,8 +20,11 @@ export interface ValidateOptions
   readonly onProgress?: (done: number, total: number, what: string) => void;
 }
 
+export type Outcomes = ReadonlyMap<Row, Outcome>;
+
 export interface Validated {
   readonly table: ApiTable;
+  readonly outcomes: Outcomes;
   /** The hangs and crashes that no single row causes. */
   readonly incidents: readonly Incident[];
 }
@@ -56,27 +58,33 @@ export async function validateFully(options: ValidateOptions): Promise<Validated
 }
 
 async function probeAll(stage: Stage, options: ValidateOptions): Promise<Validated> {
-  const { profile = 'etcd', only, onProgress, onOutcome } = options;
+  const { profile = 'etcd', only, onProgress } = options;
   const rows = rowsOf(profile).filter(({ what }) => only?.includes(what) ?? true);
   const status = await stage.client.status();
   const attempts = new Attempts(stage, profile === 'kubernetes' ? profile : 'puts');
   // A store may reject puts, or accept and ignore them.
   if (profile === 'etcd' && (await attempts.run(kvProbes['put and get']!)).result !== 'works')
     attempts.writeMode = 'transactions';
-  const validation: Validation = new Validation(stage, attempts, {
-    ...options,
-    onOutcome: (row, outcome) => {
-      onProgress?.(validation.outcomes.size, rows.length, row.title);
-      onOutcome?.(row, outcome);
-    },
-  });
+  const validation = new Validation(stage, attempts, (row, count) =>
+    onProgress?.(count, rows.length, row.title),
+  );
   await validation.run(rows);
-  const { outcomes, otherIncidents: incidents } = validation;
+  const outcomes = withoutConsequences(
+    [...validation.outcomes].sort(([a], [b]) => rows.indexOf(a) - rows.indexOf(b)),
+  );
+  const incidents = validation.otherIncidents;
   const stopReason = validation.stopReason ?? validation.busyReason ?? '';
   const findings = rows.map((row): ApiTableRow => {
     const { area, what, title, isOptional, source } = row;
-    const { result, how } = outcomes.get(row) ?? { result: 'notTested', how: stopReason };
-    const notes = { ...(how !== undefined && { how }), ...(isOptional && { isOptional }) };
+    const { result, how, dependents }: Outcome = outcomes.get(row) ?? {
+      result: 'notTested',
+      how: stopReason,
+    };
+    const notes = {
+      ...(how !== undefined && { how }),
+      ...(dependents && { dependents }),
+      ...(isOptional && { isOptional }),
+    };
     return {
       area,
       what,
@@ -99,5 +107,21 @@ async function probeAll(stage: Stage, options: ValidateOptions): Promise<Validat
     })),
     ...(outcomes.size < rows.length && { stopReason }),
   };
-  return { table, incidents };
+  return { table, outcomes, incidents };
+}
+
+/** A row cannot show its own behaviour if a row that it builds on is wrong. */
+function withoutConsequences(outcomes: readonly [Row, Outcome][]): Outcomes {
+  const wrongBasisOf = ({ basis }: Row): Row | undefined => {
+    const [row, outcome] = outcomes.find(([{ title }]) => title === basis) ?? [];
+    return row && (wrongBasisOf(row) ?? (outcome!.result === 'wrong' ? row : undefined));
+  };
+  return new Map(
+    outcomes.map(([row, outcome]): [Row, Outcome] => {
+      if (outcome.result !== 'wrong' || outcome.incident) return [row, outcome];
+      const wrongRow = wrongBasisOf(row) ?? row;
+      const how = `it builds on the wrong row "${wrongRow.title}", and fails too: ${outcome.how}`;
+      return [row, { ...outcome, wrongRow, ...(wrongRow !== row && { result: 'notTested', how }) }];
+    }),
+  );
 }

@@ -13,21 +13,17 @@ import { Supervisor, type Incident } from '../stage/supervisor';
 import { SETTLE_MS } from '../targets/survivedPanics';
 import { pause } from '../wait';
 import type { Attempt, Attempts } from './attempts';
+import { risks } from './probe';
 import { TIMEOUT_MS } from './probeContext';
 import type { Row } from './rows';
 
 export interface Outcome extends Attempt {
   /** The hang or crash that this row causes. */
   readonly incident?: Incident;
+  /** If the row's check failed: the row itself, or the wrong one that it builds on. */
+  readonly wrongRow?: Row;
   /** Set if the row was waiting when the store hung, and could not be tried again. */
   readonly isUnproven?: true;
-}
-
-export interface ValidationListener {
-  /** Called when a row is decided. */
-  readonly onOutcome?: (row: Row, outcome: Outcome) => void;
-  /** Called when a member has stopped responding or has crashed. */
-  readonly onIncident?: () => void;
 }
 
 /** The next row starts when the last one has ended, or has taken this long. */
@@ -38,7 +34,6 @@ const UNANSWERED_MAX = 4;
 /** A panic may be noticed this long after the request that caused it. */
 const PANIC_DELAY_MS = 500;
 const supervision = { silenceMs: 10_000, restartsMax: 30 };
-const runOrder = ['recent revisions', 'the past', 'the members'];
 
 export class Validation {
   readonly outcomes = new Map<Row, Outcome>();
@@ -56,7 +51,7 @@ export class Validation {
   constructor(
     private readonly stage: Stage,
     private readonly attempts: Attempts,
-    private readonly listener: ValidationListener,
+    private readonly onDecided?: (row: Row, count: number) => void,
   ) {
     this.supervisor = new Supervisor(stage, supervision);
   }
@@ -76,11 +71,14 @@ export class Validation {
   }
 
   async run(rows: readonly Row[]): Promise<void> {
-    const queue = rows.filter(({ mayDestroy }) => mayDestroy === undefined);
+    const queue = rows
+      .filter(({ mayDestroy, isSummary }) => !mayDestroy && !isSummary)
+      .sort((a, b) => Number(b.isSlow ?? false) - Number(a.isSlow ?? false));
     while (queue.length > 0 && this.stopReason === undefined)
       for (const row of await this.runOverlapping(queue)) await this.runAlone(row);
-    for (const risk of runOrder)
+    for (const risk of risks)
       for (const row of rows) if (row.mayDestroy === risk) await this.runAlone(row);
+    for (const row of rows) if (row.isSummary) await this.runAlone(row);
   }
 
   /** Runs queued rows until a member fails, and returns the rows that this leaves in doubt. */
@@ -111,7 +109,7 @@ export class Validation {
         attempts.run(row).then((attempt) => {
           running.delete(ended!);
           if (attempt.result === 'noResponse') this.timeouts.set(row, []);
-          if (['works', 'unsupported'].includes(attempt.result))
+          if (['works', 'differs', 'unsupported'].includes(attempt.result))
             aliveMs = Math.max(aliveMs, startMs);
           recent.set(row, { ...attempt, endMs: performance.now() });
         });
@@ -181,7 +179,6 @@ export class Validation {
     });
     const [first] = incidents;
     if (first === undefined) return [];
-    this.listener.onIncident?.();
     for (const incident of incidents)
       if (!this.incidents.has(incident.finding.signature))
         this.incidents.set(incident.finding.signature, incident);
@@ -199,6 +196,6 @@ export class Validation {
       return;
     }
     this.outcomes.set(row, outcome);
-    this.listener.onOutcome?.(row, outcome);
+    this.onDecided?.(row, this.outcomes.size);
   }
 }

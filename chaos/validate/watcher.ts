@@ -1,20 +1,26 @@
 /** The watch stream of a probe, with all its responses so far. */
-import { Event_EventType, type WatchResponse } from '../../src/api';
+import { Event_EventType, KeyValue, type WatchResponse } from '../../src/api';
+import { counted } from '../../src/basics/words';
 import { fromWire, type WatchEnd, type WatchInit, type WatchStream } from '../../src/client';
+import type { EtcdKeyValue } from '../../src/history';
 import { untilIdle } from '../stage/untilIdle';
 import { pause } from '../wait';
-import {
-  differs,
-  RequestFailed,
-  type Probe,
-  type ProbeContext,
-  type ProbeResult,
-} from './probeContext';
+import { assertEqual, assertThat, RequestFailed } from './assertions';
+import type { Probe } from './probe';
+import type { ProbeContext } from './probeContext';
+
+export interface SeenEvent {
+  readonly isPut: boolean;
+  readonly kv: EtcdKeyValue;
+  readonly prevKv: EtcdKeyValue | undefined;
+  readonly watchId: bigint;
+}
 
 /** Time limit for responses from a busy member; an idle member gets only 2.5 s. */
 const LIMIT_MS = 15_000;
 /** How long to wait to confirm that no event arrives. */
 export const QUIET_MS = 200;
+const PROGRESS_REQUESTS_MAX = 15;
 
 export class Watcher implements Disposable {
   readonly responses: WatchResponse[] = [];
@@ -31,8 +37,15 @@ export class Watcher implements Disposable {
     );
   }
 
-  get events(): WatchResponse['events'] {
-    return this.responses.flatMap(({ events }) => events);
+  get events(): readonly SeenEvent[] {
+    return this.responses.flatMap(({ events, watchId }) =>
+      events.map(({ type, kv = KeyValue.create(), prevKv }) => ({
+        isPut: type === Event_EventType.PUT,
+        kv: fromWire.kv(kv),
+        prevKv: prevKv && fromWire.kv(prevKv),
+        watchId,
+      })),
+    );
   }
 
   get cancellations(): readonly WatchResponse[] {
@@ -68,39 +81,53 @@ export class Watcher implements Disposable {
     );
   }
 
-  /** Requests progress after a write, and expects a notification that covers it. */
-  async expectProgress(revision: number): Promise<ProbeResult> {
-    await this.eventsAfter(1);
-    const isProgress = ({ created, events, header }: WatchResponse): boolean =>
-      !created && events.length === 0 && Number(header?.revision ?? 0) >= revision;
-    this.stream.requestProgress();
-    if (await this.reaches('a progress notification', () => this.responses.some(isProgress)))
-      return undefined;
-    return 'ignores progress requests, unlike etcd';
+  /** Writes a watched key and another one, and expects a progress notification for both. */
+  async expectProgress(): Promise<void> {
+    await this.ctx.write('watched/a=1');
+    await this.first(1);
+    const revision = await this.ctx.write('unwatched=1');
+    const progress = () => this.responses.filter((one) => !one.created && one.events.length === 0);
+    const isCurrent = (): boolean =>
+      progress().some(({ header }) => (header?.revision ?? 0) >= revision);
+    // A store may ignore a request while the watch is behind, so Kubernetes repeats it too.
+    for (let count = 0; count < PROGRESS_REQUESTS_MAX && !isCurrent(); count++) {
+      this.stream.requestProgress();
+      await pause(QUIET_MS);
+    }
+    await this.until('a progress notification with the latest revision', isCurrent);
+    const next = await this.ctx.write('watched/a=2');
+    assertThat(
+      (progress()[0]!.header?.revision ?? 0) < next,
+      'reports progress beyond a later write',
+    );
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
-    if (await this.reaches(what, condition)) return;
-    throw new Error(`waited in vain for ${what}, while the member served reads`);
+    const isReached = await this.reaches(what, condition);
+    assertThat(isReached, `waited in vain for ${what}, while the member served reads`);
   }
 
-  /** Waits for `count` events and for any excess ones. Returns them as `put a=1 delete b`. */
+  async first(count: number): Promise<readonly SeenEvent[]> {
+    await this.until(counted(count, 'event'), () => this.events.length >= count);
+    return this.events.slice(0, count);
+  }
+
+  /** Waits for `count` events and for any excess ones. Returns them as `put a=1, delete b`. */
   async eventsAfter(count: number): Promise<string> {
-    await this.reaches(`${count} events`, () => this.events.length >= count);
+    await this.reaches(counted(count, 'event'), () => this.events.length >= count);
     await pause(QUIET_MS);
-    const texts = this.events.map(({ type, kv }) => {
-      const pair = kv === undefined ? '?' : this.ctx.formatKvs([fromWire.kv(kv)]);
-      return type === Event_EventType.PUT ? `put ${pair}` : `delete ${pair.replace(/=$/, '')}`;
-    });
-    return texts.join(' ');
+    const { ctx } = this;
+    const textOf = ({ isPut, kv }: SeenEvent): string =>
+      isPut ? `put ${ctx.formatKvs([kv])}` : `delete ${kv.key.slice(ctx.key.length)}`;
+    return this.events.map(textOf).join(', ');
   }
 
   /** Expects exactly these events, and no cancellation. */
-  async expect(...expected: readonly string[]): Promise<ProbeResult> {
+  async expect(...expected: readonly string[]): Promise<void> {
     const events = await this.eventsAfter(expected.length);
     const [end] = this.cancellations;
     const suffix = end ? `, then canceled (${end.cancelReason || 'no reason'})` : '';
-    return differs(`${events || 'no event'}${suffix}`, expected.join(' ') || 'no event');
+    assertEqual(`${events || 'no event'}${suffix}`, expected.join(', ') || 'no event');
   }
 
   [Symbol.dispose](): void {
@@ -109,7 +136,7 @@ export class Watcher implements Disposable {
 }
 
 export function watching(
-  run: (ctx: ProbeContext, watcher: Watcher) => Promise<ProbeResult>,
+  run: (ctx: ProbeContext, watcher: Watcher) => Promise<void>,
 ): Probe['run'] {
   return async (ctx) => {
     using watcher = new Watcher(ctx);

@@ -8,7 +8,8 @@ import { runTest, stoppedResult } from '../stage';
 import { EXPLORE, exploreTest } from '../searches/explore/explore';
 import { casesCheck } from '../plans/search/results';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
-import type { Leads } from './leads';
+import type { ApiJob } from './apiJob';
+import { flawsIn } from './leads';
 import type { PartOptions } from './options';
 
 /** The usual time of a case, with several of them side by side. */
@@ -23,7 +24,7 @@ export class ExploreJob {
   constructor(
     private readonly scheduler: Scheduler,
     private readonly options: PartOptions,
-    private readonly leads: Leads,
+    private readonly api: ApiJob,
     after?: Job,
   ) {
     const { cases } = options.amounts;
@@ -50,10 +51,9 @@ export class ExploreJob {
   private async run({ signal, report, secondsLeft, turn }: Slot): Promise<void> {
     const { amounts, progress, seed, profile = 'etcd', memberCount, onTarget } = this.options;
     const target = withoutUsers(this.options.target);
-    await this.leads.ready;
     const test = exploreTest({
       cases: amounts.cases,
-      flaws: this.leads.flaws,
+      flaws: flawsIn(this.api.outcomes),
       turn,
       hasTime: () => secondsLeft() > FINISH_SECONDS,
     });

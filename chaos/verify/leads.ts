@@ -3,32 +3,17 @@
  * otherwise be met in a long plan, cost minutes of shrinking, and end the plans that meet it later.
  */
 import type { Sequence } from '../plans/draw/sequences';
-import type { Plan } from '../plans/format/plan';
-import { isUsual } from '../plans/format/requestTraits';
-import { traitsOfStep } from '../plans/format/traits';
-import type { Attempt } from '../validate/attempts';
+import { effectsOfRows } from '../validate/effects';
+import type { Outcomes } from '../validate/validate';
 
-/** On a slow store, the lists go on growing while the searches run. */
-export interface Leads {
-  /** Resolves when the searches should begin. */
-  readonly ready: Promise<unknown>;
-  /** The requests of the wrong rows. `requests` runs them first, and has little to shrink. */
-  readonly sequences: () => readonly Sequence[];
-  /** The requests that most cases of `explore` leave out. */
-  readonly flaws: () => readonly Plan[];
+/** Returns the requests of the wrong rows. `requests` runs them first, and has little to shrink. */
+export function sequencesIn(outcomes: Outcomes): readonly Sequence[] {
+  return [...outcomes.values()].flatMap(({ wrongRow, plan }) => (wrongRow && plan ? [plan] : []));
 }
 
-export function sequencesIn(attempts: readonly Attempt[]): readonly Sequence[] {
-  return attempts.flatMap(({ result, plan }) => (result === 'wrong' && plan ? [plan.steps] : []));
-}
-
-export function flawsIn(attempts: readonly Attempt[]): readonly Plan[] {
-  return attempts.flatMap(({ result, plan }): Plan | [] => {
-    const step = plan?.steps.at(-1);
-    if (step === undefined || plan!.isInvalid || result === 'noResponse') return [];
-    // Without plain requests, or without all transactions, a case could find nothing.
-    const traits = traitsOfStep(step).map((trait) => trait.replace(/^txn(?:: |$)/, ''));
-    const isPlain = isUsual(new Set(traits.filter(Boolean)));
-    return isPlain ? [] : { cluster: { members: 1 }, steps: [step] };
-  });
+/** Returns the options that the store gets wrong or rejects. Most generated cases omit them. */
+export function flawsIn(outcomes: Outcomes): readonly string[] {
+  return [...outcomes].flatMap(([{ title }, { wrongRow, result }]) =>
+    wrongRow || result === 'unsupported' ? (effectsOfRows[title]?.options ?? []) : [],
+  );
 }

@@ -3,7 +3,7 @@ import type { PropertyResult } from '../../reports';
 import { checkNameOf, placeOf, splitCheckName } from '../../reports/checkNames';
 import { situations } from '../suite';
 import { nothing } from './amounts';
-import { API } from './apiJob';
+import { API } from '../validate/results';
 import type { VerifyOptions } from './options';
 import { quickSteps } from './quick';
 

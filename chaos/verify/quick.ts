@@ -30,10 +30,12 @@ import { underFaults } from '../runners/underFaults';
 import { TargetError } from '../target';
 import { makeTarget } from '../targets/makeTarget';
 import { workloads } from '../workloads';
-import { API, ApiJob } from './apiJob';
+import { API } from '../validate/results';
+import { ApiJob } from './apiJob';
+import { withExplanations } from './explanations';
 import { ExploreJob } from './exploreJob';
 import type { PartOptions } from './options';
-import { hasRequests, RequestsJob } from './requestsJob';
+import { RequestsJob } from './requestsJob';
 import { describeWork } from './workloadJobs';
 
 export const quickSteps = ['requests', 'kill', 'lag', 'memory', EXPLORE, API];
@@ -68,14 +70,13 @@ export async function quickReport(
   command: string,
 ): Promise<RunReport> {
   const { target, signal, progress, steps = quickSteps } = options;
-  const isSearched = steps.includes('requests') && hasRequests(options);
-  const api = new ApiJob(scheduler, { ...options, hasTable: steps.includes(API) }, isSearched);
+  const api = new ApiJob(scheduler, { ...options, hasTable: steps.includes(API) });
   const requests = steps.includes('requests')
-    ? new RequestsJob(scheduler, options, api.leads)
+    ? new RequestsJob(scheduler, options, api)
     : undefined;
   const amounts = { ...options.amounts, cases: SHORT_CASES };
   const cases = steps.includes(EXPLORE)
-    ? new ExploreJob(scheduler, { ...options, amounts }, api.leads)
+    ? new ExploreJob(scheduler, { ...options, amounts }, api)
     : undefined;
   const all = Object.entries({ memory: quickMemory, kill: killScenario(options), lag: quickLag });
   const selected = all.filter(([name]) => steps.includes(name));
@@ -119,7 +120,12 @@ export async function quickReport(
     cases && stepNote('generated cases with faults', generated, { cases: 'cases' }),
   ].flatMap((note, i) => (note ? `step ${i + 1}, ${note}` : []));
   const allNotes = [...report.notes, ...notes, fullRunNote(options)];
-  return { ...report, ...(api.table && { api: api.table }), properties, notes: allNotes };
+  return {
+    ...report,
+    ...(api.table && { api: api.table }),
+    properties: withExplanations(properties, api.outcomes),
+    notes: allNotes,
+  };
 }
 
 /** Describes a step by its verdict and by the counts of its evidence that have a label. */

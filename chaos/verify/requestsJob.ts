@@ -9,17 +9,14 @@ import { checkRequests } from '../searches/requests/requests';
 import { inconclusiveResults, skippedResults } from '../searches/requests/results';
 import { withoutUsers } from '../targets/makeTarget';
 import { isNothing } from './amounts';
-import type { Leads } from './leads';
+import type { ApiJob } from './apiJob';
+import { flawsIn, sequencesIn } from './leads';
 import type { PartOptions } from './options';
 
 /** The usual time of all searches, for each sequence that is compared with the model. */
 const SEQUENCE_SECONDS = 0.5;
 /** Restarts and shrinking roughly double a time that the user gave. */
 const TIME_FACTOR = 2;
-
-export function hasRequests({ amounts, profile = 'etcd' }: PartOptions): boolean {
-  return profiles[profile].usesFullApi && !isNothing(amounts.requests);
-}
 
 export class RequestsJob {
   /** The job; undefined if there is nothing to run. */
@@ -29,7 +26,7 @@ export class RequestsJob {
   constructor(
     private readonly scheduler: Scheduler,
     private readonly options: PartOptions,
-    private readonly leads: Leads,
+    private readonly api: ApiJob,
     after?: Job,
   ) {
     const { amounts, profile = 'etcd' } = options;
@@ -66,13 +63,13 @@ export class RequestsJob {
 
   private async run({ signal, report, turn }: Slot): Promise<void> {
     const { options } = this;
-    await this.leads.ready;
     try {
       this.finished = await checkRequests({
         ...options,
         target: withoutUsers(options.target),
         amount: options.amounts.requests,
-        leads: this.leads.sequences,
+        leads: sequencesIn(this.api.outcomes),
+        flaws: flawsIn(this.api.outcomes),
         turn,
         signal,
         progress: { update: report, line: (text) => options.progress.line(text) },

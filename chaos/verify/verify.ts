@@ -26,11 +26,13 @@ import { SituationWorkers } from '../runners/situationWorkers';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import { EXPLORE } from '../searches/explore/explore';
 import { isNothing } from './amounts';
-import { API, ApiJob } from './apiJob';
+import { API } from '../validate/results';
+import { ApiJob } from './apiJob';
+import { withExplanations } from './explanations';
 import { ExploreJob } from './exploreJob';
 import type { PartOptions, VerifyOptions } from './options';
 import { quickParts, quickReport } from './quick';
-import { hasRequests, RequestsJob } from './requestsJob';
+import { RequestsJob } from './requestsJob';
 import { WorkloadJobs } from './workloadJobs';
 
 const SEED_SECONDS = 0.2;
@@ -64,12 +66,12 @@ async function fullReport(
   options: PartOptions,
   command: string,
 ): Promise<RunReport> {
+  const api = new ApiJob(scheduler, options);
   const simulation = queueSimulation(scheduler, options);
   // The simulator blocks this process, so the tests whose clients run here wait for it.
-  const api = new ApiJob(scheduler, options, hasRequests(options), simulation.job);
-  const requests = new RequestsJob(scheduler, options, api.leads, simulation.job);
+  const requests = new RequestsJob(scheduler, options, api, simulation.job);
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
-  const cases = new ExploreJob(scheduler, options, api.leads, simulation.job);
+  const cases = new ExploreJob(scheduler, options, api, simulation.job);
   await using workers = new SituationWorkers(withoutUsers(options.target));
   const early = new EarlyScripts(scheduler);
   const situationJobs = queueSituations(scheduler, options, workers, early);
@@ -98,7 +100,10 @@ async function fullReport(
     ...report,
     ...(api.table && { api: api.table }),
     notes: [...report.notes, ...divergenceNotes, ...cases.notes, ...scripts.notes],
-    properties: rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),
+    properties: withExplanations(
+      rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),
+      api.outcomes,
+    ),
     histories: results.flatMap(({ name, history: { file, ...history } }) =>
       file === undefined ? [] : [{ ...history, file: join(workloads.subdirectoryOf(name), file) }],
     ),

@@ -15,7 +15,7 @@ import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
 import { describeCrashed, describeEffect, describeTrigger } from './measuredText';
 import { hasTargets } from './overview';
 import { reproduceCommand } from './reproduceCommand';
-import { withOneRestartLoss } from './restartLoss';
+import { joinedCauses } from './joinedCauses';
 import type { RootCause } from './rootCause';
 import { issueWithId, type Upstream } from './upstream';
 import { publicTitle, vulnerabilityOf } from './vulnerability';
@@ -206,7 +206,7 @@ export function separateCauses(run: DiagnosisInput): readonly RootCause[] {
 
 /** Returns the root causes of all failed checks: most severe first, known failures last. */
 export function diagnose(run: DiagnosisInput): readonly RootCause[] {
-  const causes = withOneRestartLoss(separateCauses(run)).map(withOwnTitle);
+  const causes = joinedCauses(separateCauses(run)).map(withOwnTitle);
   if (!hasTargets(run.properties)) return causes;
   return causes.map((cause) => ({ ...cause, target: cause.witness.target }));
 }

@@ -1,4 +1,5 @@
 /** Formats findings. The terminal, Markdown, chat and HTML outputs all use these texts. */
+import { placeOf } from '../checkNames';
 import { capitalized, counted } from '../../src/basics/words';
 import {
   notRunSentences,
@@ -39,9 +40,11 @@ export function upgradeLines(causes: readonly RootCause[], target: TestedStore):
 function describeOccurrence({ places, when, properties, symptoms }: RootCause): string {
   const [firstPlace, ...otherPlaces] = places;
   const count = properties.length + symptoms.length;
+  const row = symptoms.find((one) => placeOf(one) === 'api')?.finding?.row;
   return [
     [firstPlace, when].filter(Boolean).join(' '),
     otherPlaces.length > 0 && `also in ${otherPlaces.join(', ')}`,
+    row && `the table shows it in the row "${row}"`,
     count > 1 && `explains ${count} failed checks`,
   ]
     .filter(Boolean)

@@ -207,7 +207,10 @@ const issues: readonly UpstreamIssue[] = [
   {
     id: 'etcd-io/etcd#22209',
     title: 'A keys-only read omits the leases of the keys',
-    checks: [{ check: 'requests', traits: ['lease of a keys-only range'] }],
+    checks: [
+      { check: 'requests', traits: ['lease of a keys-only range'] },
+      { check: 'behaviours', signature: 'api:leases-a-keys-only-read-shows-the-lease' },
+    ],
     trigger: 'client',
     introducedIn: ['3.7.0'],
     fixedIn: [],

@@ -102,8 +102,8 @@ function rpcsOf(service: Record<string, ServiceMethod>, own: Fields): Record<str
   return Object.fromEntries(entries);
 }
 
-/** Edge-case member ids; none is negative, since member ids are unsigned. */
-const memberIds = fc.constantFrom(0n, 1n, 2n, 2n ** 64n - 1n);
+/** Unsigned edge cases that name no member. A store may number its members from 1. */
+const memberIds = fc.constantFrom(0n, 2n ** 31n, 2n ** 63n, 2n ** 64n - 1n);
 /** Invalid peer URLs, so that no member is ever added. */
 const peerURLs = fc.constantFrom([], [''], ['no url'], ['http://']);
 const version = fc.constantFrom('', 'x', '3', '-1.0.0', '9.9.9');

@@ -30,7 +30,7 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
   const client = stage.connect({ isRecorded: false });
   const all =
     isLive || isKubernetes ? undefined : await client.range({ key: '\0', end: '\0', limit: 1 });
-  const hasOwnKeys = all?.type !== 'ok' || all.value.kvs.length > 0;
+  const hasOwnKeys = all?.type !== 'ok' || all.value.kvs.length > 0 || all.revision > 1;
   const sender = new Sender(client, stage.storeKey('survey/'), 0n);
   const isSupported = async (name: FeatureName): Promise<boolean> => {
     if (!suits(name, { flags, isKubernetes, isLive })) return false;

@@ -2,10 +2,13 @@ import fc from 'fast-check';
 import { op } from '../../../src/history';
 import { plans, suits, type Scope } from '../draw/drawPlan';
 import { featureNames, features } from '../draw/features';
-import { onFewerMembers } from '../shrink/shrinkPlan';
-import { fitted, fittedOrReason } from './fit';
+import { onFewerMembers, shrinkPlan } from '../shrink/shrinkPlan';
+import { forLiveCluster, sequences } from '../draw/sequences';
+import { conditionsOf, withoutCondition } from '../triage/conditions';
+import { fitted, fittedOrReason, withRejectedFeatures } from './fit';
 import { offeredFlags } from './flags';
-import type { Step } from './plan';
+import type { Plan, Step } from './plan';
+import { parsePlan, planText } from './planFile';
 
 const live = { features: new Map([[3, ['leases', 'watches']]]), isLive: true } as unknown as Scope;
 const fit = (step: object) => fitted({ cluster: { members: 3 }, steps: [step as Step] }, live);
@@ -42,6 +45,56 @@ describe.each([
       for (const one of [plan, ...onFewerMembers(plan, [1, 3])]) fitted(one, scope);
     });
     fc.assert(fits, { numRuns: 150, endOnFailure: true });
+  });
+
+  it('replays every plan that shrinking or an experiment makes, whatever it lacks', async () => {
+    const limits = { sizes: [1, 3], keepsRequests: kind.isKubernetes };
+    // Every target that can stop a member or cut its power can also kill it.
+    const optional = all.filter(
+      (name) => name !== 'kill' && (features[name].needs ?? features[name].sample),
+    );
+    const targets = fc
+      .subarray(optional, { maxLength: Math.min(4, optional.length) })
+      .map((lacking) => {
+        const has = (name: (typeof all)[number]) => !lacking.includes(name);
+        return {
+          ...scope,
+          features: new Map([...scope.features].map(([n, own]) => [n, own.filter(has)])),
+        };
+      });
+    const ofRequests = sequences.map((steps) => ({
+      cluster: { members: 3 },
+      steps: kind.isLive ? steps.map(forLiveCluster) : steps,
+    }));
+    const cases = targets.chain((target) =>
+      fc.tuple(
+        fc.constant(target),
+        fc.oneof(plans(target, false), ...(kind.isKubernetes ? [] : [ofRequests])),
+      ),
+    );
+    const replays = fc.asyncProperty(
+      cases,
+      fc.integer({ min: 2, max: 9 }),
+      async ([target, plan], period) => {
+        const replay = (one: Plan) =>
+          fitted(parsePlan(planText(one)).plan, withRejectedFeatures(target));
+        let count = 0;
+        replay(plan);
+        for (const condition of conditionsOf(plan)
+          .filter((_, i) => i % period === 0)
+          .slice(0, 5))
+          replay(withoutCondition(plan, condition, limits) ?? plan);
+        await shrinkPlan(
+          plan,
+          (one) =>
+            Promise.resolve(
+              ++count > 30 || (replay(one) && count % period === 0) ? one : undefined,
+            ),
+          limits,
+        );
+      },
+    );
+    await fc.assert(replays, { numRuns: 15, endOnFailure: true });
   });
 
   it('runs a transaction without a guard unless it has the Kubernetes profile', () => {

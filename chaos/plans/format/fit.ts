@@ -2,8 +2,8 @@
 import { isSentByKubernetes } from '../../../models';
 import { counted } from '../../../src/basics/words';
 import { Unsupported } from '../../stage';
-import { harmless, type Scope } from '../draw/drawPlan';
-import type { FeatureName } from '../draw/features';
+import { harmless, suits, type Scope } from '../draw/drawPlan';
+import { featureNames, features as allFeatures, type FeatureName } from '../draw/features';
 import { respelled } from './flags';
 import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan';
 import { featuresOfCluster, featuresOfStep, leasesIn } from './traits';
@@ -61,4 +61,19 @@ export function fittedOrReason(plan: Plan, scope: Scope): Plan | string {
     if (error instanceof Unsupported) return error.message;
     throw error;
   }
+}
+
+/**
+ * Adds the features whose sample request the store has rejected. It may serve other requests of
+ * such a feature, as `requests` and the runner's own checks find out, and those plans must replay.
+ */
+export function withRejectedFeatures(scope: Scope): Scope {
+  const rejected = featureNames.filter((name) => {
+    const { sample, needs } = allFeatures[name];
+    return sample !== undefined && !sample.via && needs === undefined && suits(name, scope);
+  });
+  const bySize = [...scope.features].map(
+    ([size, names]) => [size, [...names, ...rejected]] as const,
+  );
+  return { ...scope, features: new Map(bySize) };
 }

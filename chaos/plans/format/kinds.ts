@@ -54,7 +54,7 @@ export const kinds = {
   },
   wrongResponse: {
     kind: 'wrong-response',
-    failureTitle: 'A response differed from what etcd documents',
+    failureTitle: 'A request got a wrong response',
     category: 'api',
   },
   accepted: {

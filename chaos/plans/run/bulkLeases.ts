@@ -5,6 +5,7 @@ import { FIRST_BULK_LEASE, LONG_TTL_SECONDS } from '../format/plan';
 import type { Scene } from './scene';
 
 const CLIENTS = 8;
+const SHORT_SECONDS_MAX = 5;
 /** The TTLs differ, so that the order of expiry is not that of the grants. */
 const ttlsSeconds = [LONG_TTL_SECONDS, 3, 2 * LONG_TTL_SECONDS, 1, LONG_TTL_SECONDS, 2];
 
@@ -18,13 +19,16 @@ export class BulkLeases {
   async grant(count: number, members: readonly number[]): Promise<void> {
     const end = this.count + count;
     this.scene.lines.push(`${CLIENTS} other clients ask for ${count} leases`);
+    this.scene.sender.leases.noteGrant(LONG_TTL_SECONDS, performance.now());
     const grantAt = async (member: number): Promise<void> => {
       while (this.count < end) {
         const TTL = BigInt(ttlsSeconds[this.count % ttlsSeconds.length]!);
         const ID = FIRST_BULK_LEASE + BigInt(this.count++);
         const reply = await this.scene.call(member, LeaseService.leaseGrant, { ID, TTL });
         if (reply.type !== 'served') return;
-        this.granted.set(ID, TTL >= LONG_TTL_SECONDS);
+        // The store chooses the TTL, and a case does not wait for one that it has made longer.
+        const lasts = reply.value.TTL >= LONG_TTL_SECONDS;
+        if (lasts || reply.value.TTL <= SHORT_SECONDS_MAX) this.granted.set(ID, lasts);
       }
     };
     await Promise.all(

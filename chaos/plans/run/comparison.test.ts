@@ -46,7 +46,9 @@ it('a grant must return the requested id and, if it is alone, the newest revisio
   expect(symptom(grant, grant, served({ ...grant.value, lease: '5' }))).toBe(
     'wrong-response:leaseGrant',
   );
-  expect(symptom(grant, grant, served(grant.value, 0))).toBe('no-revision');
+  // The API leaves the revision unset for a call that does not touch the keys.
+  expect(symptom(grant, grant, served(grant.value, 0))).toBeUndefined();
+  expect(symptom(grant, grant, served(grant.value, 2))).toBe('wrong-revision');
   expect(symptom(grant, grant, served(grant.value, 2), [], false)).toBeUndefined();
 });
 

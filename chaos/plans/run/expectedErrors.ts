@@ -64,7 +64,7 @@ export function errorsOfChanges({ change }: RuleChange): readonly string[] {
  */
 export function isAmong(
   errors: readonly string[],
-  { error, code }: Extract<Reply, { type: 'rejected' }>,
+  { error, code }: Pick<Extract<Reply, { type: 'rejected' }>, 'error' | 'code'>,
 ): boolean {
   const fits = (expected: string): boolean => {
     if (error.includes(expected.replace(/^.*: /, ''))) return true;

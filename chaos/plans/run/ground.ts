@@ -141,7 +141,7 @@ export class Ground implements AsyncDisposable {
     try {
       const result = await this.runOn(own.cluster, plan, options, prefix);
       const isHarmless = result.failure === undefined || result.failure.reply !== undefined;
-      isFit = isHarmless && result.doubt === undefined && (await revokeLeases(own.cluster));
+      isFit = isHarmless && result.doubt === undefined && (await revokeLeases(own.cluster, result));
       return { ...result, isReused: used !== undefined };
     } finally {
       await (isFit ? this.pool.give(key, own) : own[Symbol.asyncDispose]());
@@ -199,11 +199,11 @@ function failedStart({ cluster }: Plan, error: Error, logDirectory: string): Cas
 }
 
 /** Returns whether no lease is left, whose expiry would disturb a later case. */
-async function revokeLeases(cluster: RunningCluster): Promise<boolean> {
+async function revokeLeases(cluster: RunningCluster, { used }: CaseResult): Promise<boolean> {
   const client = clientOf(cluster);
   try {
     const list = await client.send({ f: 'leaseLeases', value: {} });
-    if (list.type !== 'ok') return hasResponse(list);
+    if (list.type !== 'ok') return hasResponse(list) && !used.has('leases');
     const revoke = (lease: string) => client.send({ f: 'leaseRevoke', value: { lease } });
     return (await Promise.all(list.value.leases.map(revoke))).every(hasResponse);
   } finally {

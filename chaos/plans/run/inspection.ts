@@ -125,7 +125,9 @@ export class Inspection {
       ...hashedOffsets.map((offset) => calm.revision - offset),
       this.lastRevision,
     ]);
-    for (const revision of [...revisions].filter((one) => one > first && one > 0n)) {
+    // A store need not have any revision before the one that it started with.
+    const start = this.scene.sender.namespace.toStore.revision!(1);
+    for (const revision of [...revisions].filter((one) => one > first && one >= start)) {
       const response = await checked('hashKv', { revision });
       if (response) failures.push(...this.ofHash(member, response, revision));
     }

@@ -10,6 +10,7 @@ import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
 import { describePlanned } from '../format/traits';
+import { isAmong } from './expectedErrors';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
 import { describeReply } from './responses';
@@ -20,6 +21,7 @@ import type { Watches } from './watches';
 /** A new leader gives each lease its whole TTL again, and stores look for expiry periodically. */
 const EXPIRY_SHARE = 0.5;
 const TOKEN_EXPIRY_MS = 2_500;
+const noLease = ['etcdserver: requested lease not found', 'lease not found'] as const;
 
 /** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
 const leaseFeatures = ['leases', 'expiry'] as const;
@@ -119,11 +121,11 @@ export class Probes {
     const { lease, ttlSeconds } = grant;
     const key = this.newKey();
     // On a busy machine, the lease may expire before it gets its key.
-    await this.send(create(key, '1', lease), serving[0]!, /lease not found/);
+    await this.send(create(key, '1', lease), serving[0]!, ...noLease);
     const { used, sender } = this.scene;
     for (const member of used.has('leases') && !sender.isKubernetes ? serving : []) {
-      await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, /lease not found/);
-      await this.send({ f: 'leaseTimeToLive', value: { lease } }, member, /lease not found/);
+      await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, ...noLease);
+      await this.send({ f: 'leaseTimeToLive', value: { lease } }, member, ...noLease);
     }
     return { key, ttlSeconds };
   }
@@ -179,7 +181,11 @@ export class Probes {
 
   private async probeLogin(member: number): Promise<void> {
     const login = { name: ROOT_ROLE, password: passwords[0] };
-    await this.send({ f: 'login', value: login }, member, /authentication is not enabled/);
+    await this.send(
+      { f: 'login', value: login },
+      member,
+      'etcdserver: authentication is not enabled',
+    );
   }
 
   private async probeTokenExpiry(): Promise<void> {
@@ -201,11 +207,11 @@ export class Probes {
     return `objects/probe-${++this.keyCount}`;
   }
 
-  /** Sends a request until it is served. Returns nothing if it is unsupported or `mayFail`. */
+  /** Sends a request until it is served. Returns nothing if it is unsupported or may fail. */
   private async send<F extends 'range' | 'leaseGrant'>(
     request: Request,
     member: number,
-    mayFail?: RegExp,
+    ...allowedErrors: readonly string[]
   ): Promise<OutputOf<F> | undefined> {
     const { scene } = this;
     let output: OutputOf<F> | undefined;
@@ -225,7 +231,8 @@ export class Probes {
         return undefined;
       }
       if (reply.type === 'full' && this.limits.hasSmallQuota) throw new StillFull();
-      if ('isUnsupported' in reply || mayFail?.test(reply.error)) return undefined;
+      const isAllowed = reply.type === 'rejected' && isAmong(allowedErrors, reply);
+      if ('isUnsupported' in reply || isAllowed) return undefined;
       return `${scene.names[member]}: ${describePlanned(request)} fails (${reply.error})`;
     });
     return output;

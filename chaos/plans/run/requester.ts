@@ -1,7 +1,7 @@
 /** Sends the requests of a case after their preconditions, and gives the replies to the model. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
-import { op, type RangeOutput } from '../../../src/history';
+import { op, type OutputOf } from '../../../src/history';
 import { MachineBusy, ResponsiveTime } from '../../clock';
 import { Undecided } from '../../stage';
 import { blockingRpcs } from '../calls/rpcs';
@@ -21,6 +21,7 @@ import { describePlanned } from '../format/traits';
 import { Contention } from './contention';
 import { inspectionsOf, isAnsweredLocally, mayWrite } from './expected';
 import { CaseFailure, type KnownFailures } from './failure';
+import { waitForKey } from './keyWait';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
 import {
@@ -47,6 +48,7 @@ const DOUBTFUL_MS = 300;
 const DOUBTFUL_REQUESTS_MAX = 2;
 const FILL_PUTS_MAX = 80;
 const TTL_SECONDS_MAX = 9e9;
+const EXTRA_TTL_MS_MAX = 60_000;
 
 export class Requester {
   /** The requests that got a response, and those of them that were denied. */
@@ -57,6 +59,8 @@ export class Requester {
   unsupported: string | undefined;
   /** Why a step did not reach the state that it is for. */
   shortfall: string | undefined;
+  /** How much longer than requested the newest lease lasts, since the store chooses the TTL. */
+  private extraTtlMs = 0;
   /** The users and leases that have been created for a step. */
   readonly created = new Set<string>();
   /** The members that have no reason to lose a request: they wrote since the last disturbance. */
@@ -286,31 +290,11 @@ export class Requester {
     this.shortfall = `no put was rejected with a quota of ${quotaBytes} bytes`;
   }
 
-  /** Waits until a key exists, or ends the case if it does not disappear. */
   async until(key: string, isGone: boolean): Promise<void> {
-    const { scene } = this;
-    scene.lines.push(`wait until "${key}" ${isGone ? 'is gone' : 'exists'}`);
-    const problemOf = async (): Promise<string | undefined> => {
-      const reply = await scene.sendPlanned(
-        this.members.serving[0] ?? 0,
-        op.range(key),
-        scene.patienceMs,
-      );
-      if (reply.type !== 'served') throw new Undecided(reply.error);
-      const exists = (reply.value as RangeOutput).kvs.length > 0;
-      return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
-    };
-    const failure = {
-      kind: kinds.lingering,
-      symptom: 'lingering-key',
-      expected: 'no such key',
-    } as const;
-    if (isGone)
-      return scene.expect(failure, problemOf, scene.patienceMs / 4, {
-        type: 'response',
-        message: {},
-      });
-    await scene.waitFor(problemOf);
+    const { scene, members, extraTtlMs } = this;
+    if (isGone && extraTtlMs > EXTRA_TTL_MS_MAX)
+      this.unsupported ??= 'the store grants no short TTL';
+    else await waitForKey(scene, members.serving[0] ?? 0, { key, isGone }, Math.max(0, extraTtlMs));
   }
 
   private async settle(): Promise<void> {
@@ -344,6 +328,10 @@ export class Requester {
     if (step.expect === 'either' && request.f === 'leaseGrant' && reply.type === 'served') {
       const ttlSeconds = Math.min(request.value.ttlSeconds, TTL_SECONDS_MAX);
       request = { ...request, value: { ...request.value, ttlSeconds } };
+    }
+    if (request.f === 'leaseGrant' && reply.type === 'served') {
+      const granted = (reply.value as OutputOf<'leaseGrant'>).ttlSeconds;
+      this.extraTtlMs = (granted - request.value.ttlSeconds) * 1_000;
     }
     if (isAnswer(actual)) this.counts.answered += 1;
     if (isDenial) this.counts.denied += 1;

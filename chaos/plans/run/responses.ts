@@ -60,7 +60,7 @@ const errorTexts: Readonly<Partial<Record<RejectionGround, readonly string[]>>> 
 };
 
 /** These touch the key-value store too, so the revision in their header must not be unset. */
-const otherWrites: readonly Request['f'][] = ['compact', 'leaseGrant', 'leaseRevoke'];
+const otherWrites: readonly Request['f'][] = ['compact', 'leaseRevoke'];
 
 /** Returns the symptom of a reply, or undefined if the outcome explains it. */
 export function symptomOf(

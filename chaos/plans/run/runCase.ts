@@ -5,6 +5,7 @@
  */
 import { judgeRules } from '../../../models';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
+import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { isInternalError } from '../../../src/basics/internalError';
 import { sum } from '../../../src/basics/lists';
 import { HistoryRecorder, op, type RequestOf } from '../../../src/history';
@@ -333,7 +334,7 @@ class Case {
     if (options.isLive) return this.revokeLeases();
     await this.contents.assertAgreement(members.serving);
     await this.background.assertKept(members.serving[0]!);
-    if (!options.isKubernetes) this.checkRules();
+    this.checkRules();
     if (options.lastPhase === 'checks')
       return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
@@ -349,7 +350,13 @@ class Case {
   }
 
   private checkRules(): void {
-    const results = judgeRules(this.recorder.history(), { findsCauses: false });
+    const history = this.recorder.history();
+    const results = [
+      ...(this.model.isOn || this.scene.uses('tampering')
+        ? []
+        : [checkSingleKeys(history.operations)]),
+      ...(this.options.isKubernetes ? [] : judgeRules(history, { findsCauses: false })),
+    ];
     for (const { check, rule, violation } of results) {
       if (violation === undefined) continue;
       const { kind = check, message: actual, expected = check.title, traits = [] } = violation;
@@ -370,7 +377,9 @@ class Case {
     if (error instanceof Declined) return {};
     const own = error instanceof CaseFailure ? error : undefined;
     const ending = (await this.causeOf(own, own?.failure.crash ? 0 : EXIT_DELAY_MS)) ?? own;
-    return ending === undefined ? { doubt: error.message } : this.failedBy(ending);
+    if (ending === undefined) return { doubt: error.message };
+    const doubt = this.scene.sender.leases.doubtAbout(ending.failure);
+    return doubt === undefined ? this.failedBy(ending) : { doubt };
   }
 
   /** A failure must get the same name whether or not the case would go on after it. */

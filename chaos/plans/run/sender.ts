@@ -28,6 +28,7 @@ import { hasResponse } from '../../stage';
 import { rpcs } from '../calls/rpcs';
 import { kinds } from '../format/kinds';
 import { FORGER, isBulkLease, passwords, type Request, type StepOf } from '../format/plan';
+import { LeaseLimits } from './leaseLimits';
 import { nameOfGrant, type Call } from './expected';
 import type { Failure as Deviation } from './failure';
 import type { Reply } from './reply';
@@ -64,6 +65,7 @@ export class Sender {
   term = 0;
   /** What the store got wrong on the way to a reply, and the case has yet to report. */
   readonly deviations: Deviation[] = [];
+  readonly leases = new LeaseLimits();
   /** How many requests that can raise each alarm were sent, and how many have a known outcome. */
   private readonly raises = { NOSPACE: { sent: 0, settled: 0 }, CORRUPT: { sent: 0, settled: 0 } };
   /** Old tokens are kept on purpose: they must not outlive the rights of their users. */
@@ -105,16 +107,20 @@ export class Sender {
 
   /** Makes this revision of the store the first one of the plan. */
   startAt(revision: number): void {
-    this.revisionOffset = revision - 1;
+    this.revisionOffset = Math.max(0, revision - 1);
   }
 
   async send({ request, user, via }: Call, endpoint: number, timeoutMs: number): Promise<Reply> {
     const send: Send<object> = (options) =>
       this.dispatch(request, { ...options, ...(via && deliveries[via]) });
+    if (this.leases.isMisdirected(request))
+      return { type: 'void', error: 'not sent, as the lease got another id', isUnsupported: true };
+    const sentMs = performance.now();
     const alarm = alarmRaisedBy(request);
     if (alarm) this.raises[alarm].sent += 1;
     const reply = await this.sendAs(request.f === 'login' ? '' : user, send, endpoint, timeoutMs);
     if (alarm && reply.type !== 'lost') this.raises[alarm].settled += 1;
+    this.leases.observe(request, reply, sentMs);
     return reply;
   }
 
@@ -168,7 +174,10 @@ export class Sender {
     for (const password of [...passwords, passwords[0]]) {
       const outcome = await this.client.authenticate({ name, password }, { endpoint, timeoutMs });
       if (outcome.type === 'ok') return void this.tokens.set(name, outcome.value);
-      if (outcome.reason === 'authDisabled') return undefined;
+      const isOff = outcome.reason
+        ? outcome.reason === 'authDisabled'
+        : outcome.code === 'failedPrecondition';
+      if (isOff) return undefined;
       reply = replyOf(outcome);
       if (reply.type !== 'rejected') return { type: 'void', error: `login: ${outcome.error}` };
     }

@@ -96,7 +96,15 @@ export class Watches implements Disposable {
         : this.all.findLast(({ stream }) => stream.name === name);
     if (chosen === undefined) return;
     const watchId = BigInt(id ?? chosen.id);
-    chosen.stream.call.cancel(watchId);
+    const { stream } = chosen;
+    const isLast = this.all.every(
+      (one) => one === chosen || one.stream !== stream || one.isUnwatched,
+    );
+    // etcd's client, which Kubernetes uses, closes a stream with its last watch.
+    if (isLast && id === undefined && this.scene.sender.isKubernetes) {
+      stream.hasEnded = true;
+      stream.call.close();
+    } else stream.call.cancel(watchId);
     const watch = this.all.findLast((one) => one.stream === chosen.stream && one.id === watchId);
     if (watch === undefined) return;
     watch.isUnwatched = true;

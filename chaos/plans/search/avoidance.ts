@@ -4,6 +4,7 @@ import type { Plan } from '../format/plan';
 import { isUsual } from '../format/requestTraits';
 import { isSelfExplaining, type Symptom } from '../format/symptoms';
 import { traitsOfStep } from '../format/traits';
+import { conditionsOfStep } from '../triage/conditions';
 import type { Result } from '../triage/investigation';
 import { alwaysFails } from '../triage/rates';
 
@@ -48,4 +49,12 @@ export function avoiding(defects: readonly Result[], plan: Plan): Plan {
   const ignores = [...new Set(certain.filter(isIgnorable).map(({ failure }) => failure.symptom))];
   const avoided = certain.filter((defect) => !isIgnorable(defect)).map(withFailingRead);
   return { ...withoutPlans(avoided, plan), ...(ignores.length > 0 && { ignores }) };
+}
+
+/** Removes the steps that meet one of these conditions. */
+export function withoutFlaws(flaws: readonly string[], plan: Plan): Plan {
+  const steps = plan.steps.filter(
+    (step) => !flaws.some((one) => conditionsOfStep(step).includes(one)),
+  );
+  return { ...plan, steps };
 }

@@ -33,6 +33,7 @@ import {
   traitsOfSteps,
 } from '../format/traits';
 import { nameOfRequest } from '../run/responses';
+import { marksOf } from '../triage/conditions';
 import { signsOf, type Counterexample, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';
 import { needsOf } from './needs';
@@ -149,8 +150,8 @@ export function controlsOf(
 
 /** Adds the names that the triage has given a defect, and the plan that later runs replay. */
 export function withPlan(finding: Finding, defect: Defect): Finding {
-  const { plan, names, knownBy, storedText } = defect;
-  const named = { ...finding, ...names };
+  const { plan, failure, names, knownBy, storedText } = defect;
+  const named = { ...finding, ...names, ...(!failure.crash && { marks: marksOf(failure) }) };
   if (knownBy === 'name') return named;
   return { ...named, plan: storedText ?? planText(plan, shownBy(defect, named)) };
 }

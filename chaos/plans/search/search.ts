@@ -8,7 +8,6 @@ import type { Random } from '../../random';
 import { SAMPLE_MS } from '../../schedule/admission';
 import type { Turn } from '../../schedule/job';
 import { pause } from '../../wait';
-import { withoutPlans } from '../format/patterns';
 import { hasFault, type Plan } from '../format/plan';
 import { isOfEnvelope } from '../format/symptoms';
 import type { CaseResult } from '../run/caseResult';
@@ -17,7 +16,7 @@ import type { Counterexample, Defect } from '../triage/defects';
 import { replayCounts, type Budget, type Result } from '../triage/investigation';
 import type { StoredDefect } from '../triage/stored';
 import { Triage, type TriageOptions } from '../triage/triage';
-import { avoiding } from './avoidance';
+import { avoiding, withoutFlaws } from './avoidance';
 import { Coverage } from './coverage';
 
 /** One case to run. */
@@ -66,12 +65,12 @@ const SHRINK_MS_MIN = 3_000;
 
 /**
  * Draws each case from its number and the seed, whatever the machine and the earlier cases. Most
- * cases also avoid the plans of `flaws`, which another test has found.
+ * cases also avoid the conditions in `flaws`, which another test has found to fail.
  */
 export function drawing(
   plans: fc.Arbitrary<Plan>,
   random: Random,
-  flaws: () => readonly Plan[] = () => [],
+  flaws: readonly string[] = [],
   derived?: fc.Arbitrary<Plan>,
 ): Choose {
   return (number, known) => {
@@ -79,7 +78,7 @@ export function drawing(
     const source = (number % DERIVED_EVERY === 0 && derived) || plans;
     const plan = fc.sample(source, { seed, numRuns: 1 })[0]!;
     if (number % UNFILTERED_EVERY === 0) return { plan };
-    return { plan: avoiding(known, withoutPlans(flaws(), plan)) };
+    return { plan: avoiding(known, withoutFlaws(flaws, plan)) };
   };
 }
 

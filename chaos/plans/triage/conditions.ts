@@ -125,6 +125,11 @@ export function pastConditionsOf({ failure: { step } }: Counterexample): readonl
   return step && conditionsOfStep(step).includes(PAST_READ) ? [AT + PAST_READ] : [];
 }
 
+/** Returns what is the same in two failures with one cause, whichever plans they come from. */
+export function marksOf({ symptom, kind, sent }: Counterexample['failure']): readonly string[] {
+  return [...new Set([symptom, kind.kind, ...(sent ? conditionsOfStep(sent).toSorted() : [])])];
+}
+
 /** Whether nearly every plan meets a condition, so that needing it proves little. */
 export function isCommonplace(condition: string): boolean {
   return /^(?:at \w+|write(?: twice)?)$/.test(condition);
@@ -196,7 +201,12 @@ function limited(
   const countIn = (one: Step): number =>
     conditionsOfStep(one).filter((name) => name === condition).length;
   if (countIn(step) <= countMax) return [step];
-  if (condition === 'txn' && step.f === 'txn' && !limits.keepsRequests) {
+  if (
+    condition === 'txn' &&
+    step.f === 'txn' &&
+    !limits.keepsRequests &&
+    leavesOf(step).length > 0
+  ) {
     const delivery = Object.entries(step).filter(([name]) => deliveryFields.includes(name));
     return leavesOf(step).map((leaf) => ({ ...leaf, ...Object.fromEntries(delivery) }));
   }

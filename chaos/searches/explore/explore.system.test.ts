@@ -359,13 +359,17 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     /^wrong-leases$/,
     1,
     [{ f: 'manyLeases', count: 6 }],
-    applying(
-      "if (command.kind === 'leaseGrant' && command.id === 1000001n) command.ttlSeconds = 600;",
-    ),
+    applying("if (command.kind === 'leaseRevoke' && command.id === 1000001n) command.id = 7n;"),
   ],
 ])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {
   const { failure, doubt } = await run({ cluster: { members }, steps }, plantedWith(defect), 8_000);
   expect(failure?.symptom ?? doubt).toMatch(symptom);
+});
+
+it('a case that outlasts a lease does not fail for its expiry', async () => {
+  const grant = { f: 'leaseGrant', value: { lease: '7', ttlSeconds: 2 } } as const;
+  const steps = [grant, { f: 'wait', ms: 5_000 }, op.put('a', '1', { lease: '7' })] as const;
+  expect((await run({ cluster: { members: 1 }, steps }, reference)).failure).toBeUndefined();
 });
 
 it('a loss is reported as one, even if the wrong response that shows it is known', async () => {

@@ -15,7 +15,7 @@ import type { Stage, TestContext } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { derivedPlans } from '../../plans/draw/derive';
 import { plans } from '../../plans/draw/drawPlan';
-import { fitted, fittedOrReason } from '../../plans/format/fit';
+import { fitted, fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
 import type { Plan } from '../../plans/format/plan';
 import { readPlan } from '../../plans/format/planFile';
 import { isAccepted } from '../../plans/search/controls';
@@ -42,8 +42,8 @@ export interface ExploreWork {
   readonly cases?: number;
   /** Whether there is time for more. Default: until the test's seconds are up. */
   readonly hasTime?: () => boolean;
-  /** Requests that are known to get wrong responses, and would end many cases. Default none. */
-  readonly flaws?: () => readonly Plan[];
+  /** Options that are known to get wrong responses, and would end many cases. Default none. */
+  readonly flaws?: readonly string[];
   /** Makes the search breadth first. Default: it is not. */
   readonly turn?: Turn | undefined;
 }
@@ -86,7 +86,7 @@ export async function explore(
   const search: Search = new Search({
     ground,
     earlier,
-    fit: (plan) => fittedOrReason(plan, scope),
+    fit: (plan) => fittedOrReason(plan, withRejectedFeatures(scope)),
     replaysStored: true,
     findingOf: findingOfDefect,
     choose: (...given) => choose(...given),
@@ -114,7 +114,7 @@ export async function explore(
   const stored = search.replayed.map(({ plan }) => plan);
   const derived = isBlind ? undefined : derivedPlans(stored, scope);
   const choose = drawing(opened.drawn, stage.random, work.flaws, derived);
-  if (planFile !== undefined) await search.replay(fitted(readPlan(planFile), scope), planFile);
+  if (planFile !== undefined) await replay(search, planFile, scope);
   else {
     await search.run();
     onReplays?.(search.replayed.map(({ replay }) => replay));
@@ -130,6 +130,13 @@ export async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
+}
+
+/** @throws Unsupported if the target cannot run the plan, or passes only by rejecting it. */
+async function replay(search: Search, file: string, scope: OpenedGround['scope']): Promise<void> {
+  const plan = readPlan(file);
+  await search.replay(fitted(plan, withRejectedFeatures(scope)), file);
+  if (search.defects.length + search.triage.register.pending.length === 0) fitted(plan, scope);
 }
 
 async function writeRecords(search: Search, directory: string): Promise<void> {

@@ -7,7 +7,7 @@ const keysRead = { operations: 1, 'keys read': 1 };
 export const responsesCheck = defineCheck({
   ...kinds.wrongResponse,
   id: 'requests',
-  title: 'Each request, with all its options, gets a response that etcd documents',
+  title: 'Each request, with all its options, gets the response that the model expects',
   evidence: keysRead,
 });
 

@@ -17,8 +17,6 @@ export interface PartOptions {
   readonly members: number;
   /** The sequences that run first, and to their end even after a failure. */
   readonly fixed: readonly Sequence[];
-  /** Returns further such sequences, which go ahead of them. The list may grow. Default none. */
-  readonly leads?: (() => readonly Sequence[]) | undefined;
   /** Default: the part has only fixed sequences, as `explore` generates such steps. */
   readonly drawn: fc.Arbitrary<Sequence> | undefined;
   /** Why the part must not run. */
@@ -65,7 +63,6 @@ export class Part {
   /** The last failure that ended a plan early. */
   lastFailure: Failure | undefined;
   private readonly queue: Queued[];
-  private readonly leads = new Set<Sequence>();
   private batch: Sequence[] = [];
   private doubtsInARow = 0;
   private endMs: number | undefined;
@@ -84,7 +81,7 @@ export class Part {
 
   /** How many sequences the part must run. */
   get size(): number {
-    return this.options.fixed.length + this.leads.size + this.options.count;
+    return this.options.fixed.length + this.options.count;
   }
 
   get doneShare(): number {
@@ -103,9 +100,6 @@ export class Part {
 
   choose(known: readonly Result[]): Choice {
     const { drawn, random, members, seconds } = this.options;
-    const leads = (this.options.leads?.() ?? []).filter((steps) => !this.leads.has(steps));
-    for (const steps of leads) this.leads.add(steps);
-    this.queue.unshift(...leads.map((steps) => ({ plan: planOf(steps, members), runs: 0 })));
     const [queued] = this.queue;
     this.isBusy = true;
     this.endMs ??= performance.now() + seconds * 1_000;

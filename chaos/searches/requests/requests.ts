@@ -10,9 +10,10 @@ import { join } from 'node:path';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
 import type { Scope } from '../../plans/draw/drawPlan';
-import { fittedOrReason } from '../../plans/format/fit';
+import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
 import { kinds } from '../../plans/format/kinds';
 import type { Ground } from '../../plans/run/ground';
+import { withoutFlaws } from '../../plans/search/avoidance';
 import { earlierOn, openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
@@ -46,8 +47,10 @@ export interface RequestsOptions {
   readonly comparesOnly?: boolean;
   /** How long a member may be silent. Default: that of every plan, or 2,000 ms if live. */
   readonly patienceMs?: number;
-  /** Returns the requests that the conformance table has found wrong so far. Default none. */
-  readonly leads?: () => readonly Sequence[];
+  /** The requests that the conformance table has found wrong. Default none. */
+  readonly leads?: readonly Sequence[];
+  /** The options that the drawn sequences leave out. Default none. */
+  readonly flaws?: readonly string[];
   /** Makes the search breadth first, and runs its parts side by side. Default: in turn. */
   readonly turn?: Turn | undefined;
   readonly seed: string;
@@ -125,7 +128,7 @@ export async function checkRequestsOn(
 }
 
 function partsOf(
-  { amount, comparesOnly, seed, leads, turn }: RequestsOptions,
+  { amount, comparesOnly, seed, leads = [], flaws = [], turn }: RequestsOptions,
   { features, isLive }: Pick<Scope, 'features' | 'isLive'>,
 ): readonly Part[] {
   const sizes = [...features.keys()];
@@ -139,9 +142,12 @@ function partsOf(
     return new Part({
       check,
       members,
-      fixed: [...savedSequences(check), ...(check === rawCallsCheck ? edgeCaseCalls() : [])],
-      leads: check === responsesCheck ? leads : undefined,
-      drawn,
+      fixed: [
+        ...(check === responsesCheck ? leads : []),
+        ...savedSequences(check),
+        ...(check === rawCallsCheck ? edgeCaseCalls() : []),
+      ],
+      drawn: drawn?.map((steps) => withoutFlaws(flaws, { cluster: { members }, steps }).steps),
       count: Math.ceil(count * countShare),
       seconds: 'seconds' in amount ? amount.seconds * timeShare : 0,
       skipReason: check === agreementCheck ? agreementSkipReason(members, isLive) : undefined,
@@ -204,7 +210,8 @@ async function searchRequests(
   const search: Search = new Search({
     ground: runnerOf(ground, scope.isLive, options.patienceMs),
     earlier: earlierOn(stage, options.earlier),
-    fit: (plan) => (plan.cluster.ledger ? 'it needs a ledger' : fittedOrReason(plan, scope)),
+    fit: (plan) =>
+      plan.cluster.ledger ? 'it needs a ledger' : fittedOrReason(plan, withRejectedFeatures(scope)),
     findingOf: requestsFinding,
     choose: (number, known) => {
       const part = free() ?? all.findLast(({ options: own }) => !own.skipReason)!;
@@ -216,7 +223,7 @@ async function searchRequests(
       !hangsWithoutFaults(search) &&
       search.unrepeated.size < UNREPEATED_MAX &&
       // The differences that the table has found must not use up the list.
-      search.triage.register.defects.length < findingsMax + (leads?.().length ?? 0),
+      search.triage.register.defects.length < findingsMax + (leads?.length ?? 0),
     ...(turn && !scope.isLive && { hasRoom }),
     turn,
     sizes: [...scope.features.keys()],

@@ -4,8 +4,8 @@
  * one check: every member has all acknowledged writes, even after the disrupted one restarts.
  */
 import { findingKinds } from '../../../models';
-import type { RequestOutcome } from '../../../src/client';
-import { noVerdict, type TestVerdict, type Stage } from '../../stage';
+import { isUnsupported, type RequestOutcome } from '../../../src/client';
+import { noVerdict, Unsupported, type TestVerdict, type Stage } from '../../stage';
 import { shortLog, type TargetOptions } from '../../targets/makeTarget';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';
@@ -197,6 +197,7 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   const [workOutcome, faultOutcome] = await Promise.all([working, disrupting, writing]);
   for (const outcome of [workOutcome, faultOutcome]) {
     if (outcome?.type !== 'fail' || outcome.code === 'unavailable') continue;
+    if (isUnsupported(outcome)) throw new Unsupported(outcome.error);
     return noVerdict(`the store rejected an operation of the test: ${outcome.error}`);
   }
   await stage.untilHealed();

@@ -6,7 +6,7 @@ import { listedLease } from '../resources/aftermath';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../../runners/situation';
 import { untilServes } from '../snapshots/leftBehind';
-import { grant, valueAt } from './leasedKeys';
+import { grant, valueAt, withRequestedTtl } from './leasedKeys';
 
 /** Kubernetes attaches leases to its events. */
 const PREFIX = '/registry/events/';
@@ -29,7 +29,10 @@ const leaseExpires: Situation = {
     await stage.done(create(client, `${PREFIX}stays`, { value: '1' }));
     const ids: string[] = [];
     for (let i = 0; i < count; i += 1) {
-      const { lease } = (await stage.done(client.leaseGrant({ ttlSeconds }))).value;
+      const { lease } = withRequestedTtl(
+        (await stage.done(client.leaseGrant({ ttlSeconds }))).value,
+        ttlSeconds,
+      );
       await stage.done(create(client, `${PREFIX}leased-${i}`, { value: '1', lease }));
       ids.push(lease);
     }

@@ -1,6 +1,7 @@
 /** Keys with a lease, and the time until which their renewals guarantee them. */
 import type { RequestOptions } from '../../../src/client';
-import type { StepMark, Stage } from '../../stage';
+import type { LeaseGrantOutput } from '../../../src/history';
+import { Unsupported, type StepMark, type Stage } from '../../stage';
 
 export interface LeasedKey {
   readonly id: string;
@@ -11,6 +12,16 @@ export interface LeasedKey {
   early?: { readonly actual: string; readonly step: StepMark };
 }
 
+/** The waits of the tests allow for a TTL that differs from the requested one by this much. */
+const TTL_SLACK_SECONDS = 5;
+
+/** The store chooses the TTL. @throws Unsupported if a test could not time its steps by it. */
+export function withRequestedTtl(granted: LeaseGrantOutput, seconds: number): LeaseGrantOutput {
+  const { ttlSeconds } = granted;
+  if (ttlSeconds <= 0 || Math.abs(ttlSeconds - seconds) <= TTL_SLACK_SECONDS) return granted;
+  throw new Unsupported(`the store grants a TTL of ${ttlSeconds} s instead of ${seconds} s`);
+}
+
 /** Grants a lease and attaches a key. Each request is retried at the next member for `retryMs`. */
 export async function grant(
   stage: Stage,
@@ -19,14 +30,14 @@ export async function grant(
   retryMs = 0,
 ): Promise<LeasedKey> {
   const { client } = stage;
-  let aliveUntilMs = 0;
+  let sentMs = 0;
   const granted = await stage.atAnyMember((options) => {
-    aliveUntilMs = performance.now() + request.ttlSeconds * 1_000;
+    sentMs = performance.now();
     return client.leaseGrant(request, options);
   }, retryMs);
-  const { lease } = granted.value;
+  const { lease, ttlSeconds } = withRequestedTtl(granted.value, request.ttlSeconds);
   await stage.atAnyMember((options) => client.put({ key, value: '1', lease }, options), retryMs);
-  return { id: lease, key, aliveUntilMs };
+  return { id: lease, key, aliveUntilMs: sentMs + ttlSeconds * 1_000 };
 }
 
 export async function renew(stage: Stage, lease: LeasedKey, via: RequestOptions): Promise<void> {

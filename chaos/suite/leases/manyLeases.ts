@@ -132,7 +132,9 @@ async function revoke(stage: Stage, lease: LeasedKey): Promise<void> {
   await stage.until(`lease ${lease.id} to be revoked`, async () => {
     const outcome = await client.leaseRevoke(lease.id, { endpoint: turn++ % names.length });
     // The lease may have expired, or been revoked by an attempt whose response was lost.
-    return outcome.type === 'ok' || outcome.reason === 'leaseNotFound';
+    return (
+      outcome.type === 'ok' || outcome.reason === 'leaseNotFound' || outcome.code === 'notFound'
+    );
   });
 }
 

@@ -53,7 +53,10 @@ async function revokeMany(stage: Stage): Promise<TestVerdict> {
     const { id, key } = await grant(stage, `revoked-${i}`, { ttlSeconds: 60 }, RETRY_LIMIT_MS);
     if ((await valueAt(stage, key, 0)) === 'nothing')
       doubt ??= suspiciousVerdict(`a read missed "${key}" right after its put`);
-    const renewals = names.map((_, endpoint) => client.leaseKeepAlive(id, { endpoint }));
+    // If another lane has ended the test, the client is closed, and nobody awaits these.
+    const renewals = Promise.allSettled(
+      names.map((_, endpoint) => client.leaseKeepAlive(id, { endpoint })),
+    );
     const revoked = await client.leaseRevoke(id, { endpoint: random.integer(names.length) });
     if (revoked.type === 'ok') revokedIds.push(id);
     else if (isUnsupported(revoked)) throw new Unsupported(revoked.error);
@@ -61,7 +64,7 @@ async function revokeMany(stage: Stage): Promise<TestVerdict> {
       await client.leaseKeepAlive(id, { endpoint });
       await valueAt(stage, key, endpoint);
     }
-    await Promise.all(renewals);
+    await renewals;
   });
   if (doubt !== undefined) return doubt;
   await revokeBehindSlowLeader(stage);

@@ -4,6 +4,7 @@ import type { RequestOutcome } from '../../../src/client';
 import { pass, Undecided, violation, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { WORK_LIMIT_MS, stalls, STALL_SECONDS } from '../responsiveWait';
 import { needsThreeMembers, type Situation } from '../../runners/situation';
+import { withRequestedTtl } from '../leases/leasedKeys';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
 import { Listener } from '../watches/listener';
 
@@ -93,7 +94,7 @@ async function runUnderSmallFaults(stage: Stage): Promise<TestVerdict> {
   const { client, cluster, names } = stage;
   const { leader, followers } = await stage.roles();
   const grant = async (ttlSeconds: number) =>
-    (await stage.done(client.leaseGrant({ ttlSeconds }))).value.lease;
+    withRequestedTtl((await stage.done(client.leaseGrant({ ttlSeconds }))).value, ttlSeconds).lease;
   const lease = await grant(600);
   const expiring = { key: 'expiring', value: '1', lease: await grant(SHORT_SECONDS) };
   const { revision } = await stage.done(client.put(expiring));

@@ -6,6 +6,7 @@ import {
   pass,
   suspiciousVerdict,
   noVerdict,
+  Unsupported,
   type StepMark,
   type Stage,
 } from '../../stage';
@@ -33,13 +34,14 @@ const storedPeerUrls: Situation = {
     const { client } = stage;
     const [member] = await listMembers(stage, 0);
     if (member === undefined) return noVerdict('the store lists no member');
-    let refused = 0;
+    let [invalid, refused] = [0, 0];
     for (const peerURLs of [['127.0.0.2:9'], ['http://127.0.0.2'], ['ftp://127.0.0.2:9'], []]) {
       // Add it as a learner, so that the quorum is unaffected if the URL is accepted.
       const added = await stage.responseTo(
         client.memberAdd({ peerUrls: peerURLs, isLearner: true }),
       );
       if (added.type === 'ok' || added.code !== 'invalidArgument') continue;
+      invalid += 1;
       const request = { ID: member.ID, peerURLs };
       const updated = await stage.responseTo(client.call(ClusterService.memberUpdate, request));
       const listedUrls = (await listMembers(stage, 0)).find(({ ID }) => ID === member.ID)?.peerURLs;
@@ -49,6 +51,7 @@ const storedPeerUrls: Situation = {
         return violation(actual, 'a rejection, as when adding a member', { step: updated });
       }
     }
+    if (invalid === 0) throw new Unsupported('MemberAdd rejects none of these URLs as invalid');
     return pass({ refused });
   },
 };

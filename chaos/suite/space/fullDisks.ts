@@ -1,5 +1,5 @@
 /** Test cases in which a member's disk is full during maintenance. */
-import { violation, pass, noVerdict } from '../../stage';
+import { violation, pass, noVerdict, Unsupported } from '../../stage';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';
 
@@ -31,8 +31,8 @@ export const fullDiskDefrag: Situation = {
     if (read.type !== 'ok') return noVerdict(read.error);
     const value = read.value.kvs[0]?.value ?? 'nothing';
     if (value !== '1') return violation(value, '1', { step: read });
-    // Some stores defragment without extra disk space.
-    if (defragmented.type === 'ok') return noVerdict('the defragmentation did not fail');
+    if (defragmented.type === 'ok')
+      throw new Unsupported('the store defragments without more disk space');
     return pass({ 'failed defragmentations': 1, 'values read': 1 });
   },
 };

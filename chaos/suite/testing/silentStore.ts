@@ -2,9 +2,40 @@
 import type { EtcdClient } from '../../../src/client';
 import { stubStatus } from '../../stage/testing';
 import { capabilities, type Cluster, type RunningCluster } from '../../target';
-import { emptyResponse } from '../../validate/testing';
 
 export type ResponseMode = 'served, and says nothing' | 'refused' | 'not answered';
+
+/** An empty response that fits any request. */
+const emptyResponse = {
+  type: 'ok',
+  revision: 1,
+  value: {
+    kvs: [],
+    prevKvs: [],
+    results: [],
+    members: [],
+    alarms: [],
+    leases: [],
+    users: [],
+    perm: [],
+    keys: [],
+    count: 0,
+    deleted: 0,
+    more: true,
+    succeeded: false,
+    version: '',
+    dbSize: 0n,
+    leader: 0n,
+    raftTerm: 0n,
+    hash: 0,
+    bytes: 0,
+    missingBytes: 0,
+    enabled: true,
+    lease: '1',
+    ttlSeconds: -1,
+    grantedTtlSeconds: 0,
+  },
+} as const;
 
 /** Response delay, on the test's fake clock. */
 const RESPONSE_MS = 10;

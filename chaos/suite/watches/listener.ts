@@ -29,6 +29,7 @@ export interface WatchMessage {
 export const wholeKeyspace = { key: '\0', end: FROM_KEY } as const;
 
 const WAIT_LIMIT_MS = 90_000;
+const UNLIKELY_ID = 7_654_321;
 
 /** The audits of all streams of a test, for the check at its end. */
 export const auditsByStage = new WeakMap<Stage, WatchAudit[]>();
@@ -131,10 +132,18 @@ export class Listener implements Disposable {
 
   /** Waits until a requested watch is confirmed. Skips the test on a store that ignores its id. */
   async requireWatch(watchId: number): Promise<void> {
-    if (await this.receives('created', 1, watchId)) return;
+    if ((await this.receives('created', 1, watchId)) && (await this.honoursIds())) return;
     const [end] = this.of('ended');
     if (end !== undefined) throw new Undecided(`the watch stream ${end.text}`);
     throw new Unsupported('the store did not confirm a watch whose id the client chose');
+  }
+
+  /** A store that counts its watches from 1 confirms a small id without having read it. */
+  private async honoursIds(): Promise<boolean> {
+    using other = new Listener(this.stage, this.endpoint);
+    other.stream.create({ key: 'still', watchId: BigInt(UNLIKELY_ID) });
+    await other.receives('created');
+    return other.of('created').every(({ watchId }) => watchId === UNLIKELY_ID);
   }
 
   [Symbol.dispose](): void {

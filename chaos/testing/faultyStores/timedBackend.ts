@@ -5,6 +5,7 @@ import { SoloBackend } from '../../../src/reference/server/services/testing/solo
 
 export class TimedBackend extends SoloBackend {
   private readonly deadlines = new Map<LeaseId, NodeJS.Timeout>();
+  private readonly renewedMs = new Map<LeaseId, number>();
   private lastId = 1000n;
 
   override readonly leases: LeaseBackend = {
@@ -17,7 +18,9 @@ export class TimedBackend extends SoloBackend {
       const lease = this.machine.lease(id);
       if (lease === undefined) return Promise.resolve(undefined);
       const { ttlSeconds } = lease;
-      return Promise.resolve({ grantedSeconds: ttlSeconds, remainingSeconds: ttlSeconds });
+      const ageMs = performance.now() - (this.renewedMs.get(id) ?? performance.now());
+      const remainingSeconds = Math.max(0, ttlSeconds - Math.floor(ageMs / 1_000));
+      return Promise.resolve({ grantedSeconds: ttlSeconds, remainingSeconds });
     },
   };
 
@@ -39,6 +42,7 @@ export class TimedBackend extends SoloBackend {
     const ttlSeconds = this.machine.lease(id)?.ttlSeconds;
     clearTimeout(this.deadlines.get(id));
     if (ttlSeconds === undefined || !this.expiresLeases) return ttlSeconds;
+    this.renewedMs.set(id, performance.now());
     const revoke = (): void => void this.propose({ kind: 'leaseRevoke', id });
     this.deadlines.set(id, setTimeout(revoke, ttlSeconds * 1_000).unref());
     return ttlSeconds;

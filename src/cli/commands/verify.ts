@@ -11,7 +11,7 @@ import {
   workloadNames,
   type Amounts,
 } from '../../../chaos';
-import { API } from '../../../chaos/verify/apiJob';
+import { API } from '../../../chaos/validate/results';
 import { quickSteps } from '../../../chaos/verify/quick';
 import { startTask } from '../../runtime/command/interrupt';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';

@@ -32,7 +32,7 @@ const weathers: fc.Arbitrary<Weather> = fc.record({
   stall: sometimes(5, fc.record({ from: moments, length: fc.integer({ min: 1, max: 4 }) })),
 });
 
-/** These are drawn apart from the story, so that the seeds of regression tests keep their meaning. */
+/** These are drawn apart from the story, so that regression seeds keep their meaning. */
 const endsOfShrinking = fc.noBias(sometimes(4, moments));
 
 const laterRuns = fc.record({

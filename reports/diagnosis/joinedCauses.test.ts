@@ -45,3 +45,8 @@ it('accepting the loss by a kill does not accept the joined findings', () => {
   const { properties } = withKnown(reportWith(byKill, ...consequences), known, '2027-01-01');
   expect(properties.filter((one) => one.known).map(({ id }) => id)).toEqual(['sweep']);
 });
+
+it('findings that are accepted for different reasons stay joined', () => {
+  const accepted = [byKill, ...consequences].map((one) => ({ ...one, known: one.id }));
+  expect(diagnose(reportWith(...accepted))).toHaveLength(1);
+});

@@ -1,0 +1,46 @@
+/** Runs single rows of the conformance table on an altered store, without the other rows. */
+import type { ProfileName } from '../../profile';
+import { Stage } from '../../stage';
+import { stubCluster } from '../../stage/testing';
+import { referenceProcess } from '../../targets/referenceProcess';
+import { Attempts, type Attempt } from '../../validate/attempts';
+import type { Row } from '../../validate/rows';
+import { quickTimings } from '..';
+import { startFront, type Alteration } from './front';
+
+export class RowBench implements AsyncDisposable {
+  private alteration: Alteration = () => ({});
+  private opened: { readonly attempts: Attempts; close(): Promise<void> } | undefined;
+
+  async run(row: Row, profile: ProfileName, alteration: Alteration): Promise<Attempt> {
+    const { attempts } = (this.opened ??= await this.open());
+    attempts.writeMode = profile === 'etcd' ? 'puts' : profile;
+    if (alteration !== this.alteration) attempts.headerless.clear();
+    this.alteration = alteration;
+    let attempt = await attempts.run(row);
+    // A busy machine gives no result, so the row waits for a calm one.
+    while (attempt.isBusy) attempt = await attempts.run(row);
+    const mayBeDamaged = row.mayDestroy !== undefined && row.mayDestroy !== 'recent revisions';
+    if (attempt.result !== 'works' && mayBeDamaged) await this[Symbol.asyncDispose]();
+    return attempt;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.opened?.close();
+    this.opened = undefined;
+  }
+
+  private async open(): Promise<NonNullable<RowBench['opened']>> {
+    this.alteration = () => ({});
+    const store = await referenceProcess({ ...quickTimings, memberCount: 1 }).start();
+    const { host } = new URL(store.members()[0]!.clientUrl);
+    const front = await startFront(host, (rpc) => this.alteration(rpc));
+    const stage = await Stage.open(stubCluster(front.url), { name: 'rows', seed: '' });
+    const close = async (): Promise<void> => {
+      await stage.close();
+      front[Symbol.dispose]();
+      await store[Symbol.asyncDispose]();
+    };
+    return { attempts: new Attempts(stage, 'puts'), close };
+  }
+}

@@ -1,0 +1,73 @@
+/** Turns a conformance table into check results, by which known.yaml can accept its failures. */
+import { defineCheck, findingOf } from '../../models';
+import { failed, inconclusive, passed, withSteps, type CheckResult } from '../../reports';
+import { isFailedRow } from '../../reports/apiRows';
+import { groupBy } from '../../src/basics/lists';
+import { kinds } from '../plans/format/kinds';
+import { numbered } from '../plans/search/results';
+import type { ProfileName } from '../profile';
+import type { ProvenFinding } from '../stage';
+import type { Row } from './rows';
+import type { Validated } from './validate';
+import type { Outcome } from './validation';
+
+export const API = 'api';
+
+export const behavioursCheck = defineCheck({
+  ...kinds.wrongResponse,
+  id: `${API}/behaviours`,
+  title: 'Each documented behaviour of the API works, or is rejected',
+  evidence: { behaviours: 1 },
+});
+
+export function signatureOfRow({ area, what }: Row): string {
+  return `${API}:${`${area} ${what}`.replaceAll(/\W+/g, '-')}`;
+}
+
+export function failureOfRow(
+  row: Row,
+  outcome: Outcome,
+  profile: ProfileName,
+): ProvenFinding | undefined {
+  const { area, title, category, source } = row;
+  const { result, how = '', incident, isUnproven, lines = [] } = outcome;
+  if (incident !== undefined) return incident;
+  if (isUnproven || !isFailedRow({ ...row, result }, profile)) return undefined;
+  const unserved = result === 'unsupported' ? kinds.rejected : kinds.broken;
+  const kind = result === 'wrong' ? { ...kinds.wrongResponse, category } : unserved;
+  const finding = findingOf(kind, {
+    signature: signatureOfRow(row),
+    row: title,
+    title: `${kind.failureTitle} (${area}: ${title})`,
+    observed: `${how}; source: ${source}`,
+    trigger: 'client',
+    ...(profile === 'kubernetes' && { isSentByKubernetes: true }),
+  });
+  return { finding, lines };
+}
+
+export function resultsOfTable({ table, outcomes, incidents }: Validated): readonly CheckResult[] {
+  const { findings, profile, stopReason } = table;
+  const evidence = {
+    counts: { behaviours: findings.filter(({ result }) => result === 'works').length },
+  };
+  const all = [
+    ...incidents,
+    ...[...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []),
+  ];
+  const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
+  const results = distinct.map(([first], i) => {
+    const { finding, lines } = first!;
+    return failed(numbered(behavioursCheck, i + 1), evidence, finding, {
+      title: finding.title,
+      ...withSteps(lines),
+    });
+  });
+  if (stopReason === undefined)
+    return results.length > 0 ? results : [passed(behavioursCheck, evidence)];
+  const reason = `only ${outcomes.size} of ${findings.length} rows were tested; ${stopReason}`;
+  return [
+    ...results,
+    inconclusive(numbered(behavioursCheck, results.length + 1), evidence, reason),
+  ];
+}

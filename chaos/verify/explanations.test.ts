@@ -1,0 +1,70 @@
+/** The failures that a wrong row explains are one finding with it, and no other failure is. */
+import { findingKinds, findingOf } from '../../models';
+import type { PropertyResult } from '../../reports';
+import { diagnose } from '../../reports/diagnosis/diagnose';
+import { legacyFailure, reportWith } from '../../reports/diagnosis/testing';
+import { withKnown } from '../../reports/knownFailures';
+import { op } from '../../src/history';
+import { planText } from '../plans/format/planFile';
+import { failureOfRow, signatureOfRow } from '../validate/results';
+import { rowsOf } from '../validate/rows';
+import { withExplanations } from './explanations';
+import { flawsIn } from './leads';
+
+const row = rowsOf('etcd').find(({ title }) => title === 'range: keys_only')!;
+const wrong = { result: 'wrong', how: 'got values', wrongRow: row } as const;
+const outcomes = new Map([[row, wrong]]);
+const ofRow = legacyFailure('api/behaviours', '', {
+  finding: failureOfRow(row, wrong, 'etcd')!.finding,
+});
+const OPTION = 'range with keysOnly';
+
+function failure(id: string, kind: keyof typeof findingKinds, mark: string, details = {}) {
+  const common = { observed: '', signature: id, trigger: 'client', marks: [mark] } as const;
+  return legacyFailure(id, '', {
+    finding: findingOf(findingKinds[kind], { ...common, ...details }),
+  });
+}
+
+const reportOf = (...others: PropertyResult[]) =>
+  reportWith(...withExplanations([ofRow, ...others], outcomes));
+const causesOf = (...others: PropertyResult[]) =>
+  diagnose(reportOf(...others)).map(({ witness }) => witness.id);
+
+it('a row and its effects are one finding, under the worst effect', () => {
+  const effect = failure('requests', 'incomplete', OPTION);
+  expect(causesOf(effect, failure('explore/a', 'incomplete', OPTION))).toHaveLength(1);
+  expect(causesOf(effect)).toEqual(['requests']);
+});
+
+it('a fault is not blamed for what a row shows without it', () => {
+  const details = { trigger: 'fault', fault: { name: 'kill all', isActive: false } };
+  expect(causesOf(failure('explore/a', 'incomplete', OPTION, details))).toEqual([ofRow.id]);
+});
+
+it.each([
+  ['another option', failure('requests', 'incomplete', 'range with limit')],
+  ['a lost write', failure('requests', 'lost', OPTION)],
+])('a row does not explain %s', (_, other) => {
+  expect(causesOf(other)).toHaveLength(2);
+});
+
+it('a row that works explains nothing, and no search avoids its option', () => {
+  const works = new Map([[row, { result: 'works' } as const]]);
+  const results = [failure('requests', 'incomplete', OPTION)];
+  expect(withExplanations(results, works)).toEqual(results);
+  expect([flawsIn(works), flawsIn(outcomes)]).toEqual([[], [OPTION]]);
+});
+
+it('an accepted row accepts its shrunk effects, except a new one that needs a fault', () => {
+  const plan = planText({ cluster: { members: 1 }, steps: [op.range('a')], isUnfinished: true });
+  const differsFrom = ['a stored plan'];
+  const report = reportOf(
+    failure('explore/shrunk', 'incomplete', OPTION, { differsFrom }),
+    failure('explore/long', 'incomplete', OPTION, { plan }),
+    failure('explore/new', 'incomplete', OPTION, { differsFrom, trigger: 'fault' }),
+  );
+  const known = [{ finding: signatureOfRow(row), reason: 'accepted', until: '2030-01-01' }];
+  const accepted = withKnown(report, known, '2027-01-01').properties.filter((one) => one.known);
+  expect(accepted.map(({ id }) => id)).toEqual([ofRow.id, 'explore/shrunk']);
+});

@@ -1,0 +1,94 @@
+/**
+ * Links the failures that the parts of a run have found for one cause. Reports show them as one
+ * finding, under its worst effect.
+ *
+ * Invariant: a row explains no crash, and a loss or an outage only if it lists that very kind.
+ */
+import type { Finding } from '../../models';
+import { rankOf } from '../../models/check';
+import type { PropertyResult } from '../../reports';
+import { checkIdOf, placeOf } from '../../reports/checkNames';
+import { ownNames } from '../../reports/knownFailures';
+import { parsePlan } from '../plans/format/planFile';
+import { effectsOfRows } from '../validate/effects';
+import { API, signatureOfRow } from '../validate/results';
+import type { Outcomes } from '../validate/validate';
+
+type Failure = PropertyResult & { readonly finding: Finding };
+
+const isUnshrunk = ({ plan }: Finding): boolean =>
+  plan !== undefined && parsePlan(plan).plan.isUnfinished === true;
+
+/** Returns the signature of the wrong row that explains a failure. An option says most. */
+function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
+  const { kind, marks = [], category } = failure.finding;
+  const own = [kind, checkIdOf(failure), ...marks];
+  const isGrave = rankOf(category) < rankOf('reads') && placeOf(failure) !== 'situations';
+  const fits = (effect: string): boolean =>
+    isGrave ? effect === kind : effect.split(' + ').every((mark) => own.includes(mark));
+  const rowsBy = (field: 'options' | 'failures') =>
+    [...outcomes].flatMap(([{ title }, { wrongRow }]) =>
+      wrongRow && effectsOfRows[title]?.[field]?.some(fits) ? signatureOfRow(wrongRow) : [],
+    );
+  return [...rowsBy('options'), ...rowsBy('failures')][0];
+}
+
+/** Without shrinking, nothing shows that a failure needs more than another one with its marks. */
+function twinOf(failure: Failure, all: readonly Failure[]): string | undefined {
+  const needsNoFault = ({ finding }: Failure): boolean => finding.trigger === 'client';
+  const isShrunk = (one: Failure): boolean =>
+    placeOf(one) !== 'situations' && !isUnshrunk(one.finding);
+  const { marks } = failure.finding;
+  const alike = all.filter(
+    (one) => marks && needsNoFault(one) && String(one.finding.marks) === String(marks),
+  );
+  const twin = alike.find(isShrunk) ?? alike[0];
+  // Two searches do not know each other's defects, but the triage has told those of one apart.
+  const isApart =
+    isShrunk(failure) && (!needsNoFault(failure) || placeOf(failure) === placeOf(twin ?? failure));
+  return twin === failure || isApart ? undefined : twin?.finding.signature;
+}
+
+export function withExplanations(
+  results: readonly PropertyResult[],
+  outcomes: Outcomes,
+): readonly PropertyResult[] {
+  const failures = results.filter(
+    (one): one is Failure =>
+      one.finding !== undefined && !one.finding.crash && placeOf(one) !== API,
+  );
+  const rows = new Map<PropertyResult, string | undefined>(
+    failures.map((one) => [one, rowFor(one, outcomes)]),
+  );
+  const unexplained = failures.filter((one) => !rows.get(one));
+  const searched = [...outcomes].flatMap(([row, { plan }]) => (plan ? signatureOfRow(row) : []));
+  return results.map((result) => {
+    const { finding } = result;
+    if (finding === undefined) return result;
+    const explainedBy =
+      rows.get(result) ?? (rows.has(result) ? twinOf(result as Failure, unexplained) : undefined);
+    // Earlier releases reported such a row only through `requests`, and accepted it by that name.
+    const former = failures.filter(
+      (one) =>
+        searched.includes(finding.signature) &&
+        rows.get(one) === finding.signature &&
+        placeOf(one) === 'requests',
+    );
+    // An accepted row accepts its effects, unless a second defect could be among them.
+    const needsMore = finding.differsFrom !== undefined && finding.trigger !== 'client';
+    const row = isUnshrunk(finding) || needsMore ? undefined : rows.get(result);
+    const aliases = [
+      ...(finding.aliases ?? []),
+      ...(row ? [row] : []),
+      ...former.flatMap((one) => ownNames(one.finding)),
+    ];
+    return {
+      ...result,
+      finding: {
+        ...finding,
+        ...(explainedBy && { explainedBy }),
+        ...(aliases.length > 0 && { aliases }),
+      },
+    };
+  });
+}
