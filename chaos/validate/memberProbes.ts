@@ -118,7 +118,10 @@ export const memberProbes: Probes = {
           };
           try {
             await ifSupported(
-              withLearner(ctx, unusedUrls(1), () => updateTo([...own, ...unusedUrls(3)])),
+              withLearner(ctx, unusedUrls(1), async () => {
+                // Only a second response can show that a store repeats parts of the first.
+                for (const port of [3, 7]) await updateTo([...own, ...unusedUrls(port)]);
+              }),
             );
             await updateTo([...own, ...unusedUrls(5)]);
           } finally {

@@ -64,14 +64,16 @@ describe.each([
 
 it.concurrent('validate accepts the rows of --known, and ends with the new ones', async () => {
   const { run } = commandsIn();
-  const accepted = 'KV.Range ignores RangeRequest.keys_only';
   const validate = 'validate --profile kubernetes --known known.yaml';
-  const first = await run(`${validate} --update-known --json`, accepted);
+  const first = await run(`${validate} --update-known --json`, DROPS_COUNT);
   const { findings } = JSON.parse(first.stdout) as ApiTable;
   expect(first.code).toBe(0);
-  expect(findings.filter(({ known }) => known).map(({ title }) => title)).toContain('keys_only');
-  const second = await run(validate, `${accepted},KV.Range ignores RangeRequest.count_only`);
+  expect(findings.filter(({ known }) => known)).toEqual(
+    findings.filter(({ result }) => result === 'wrong'),
+  );
+  expect(findings.some(({ known }) => known)).toBe(true);
+  const second = await run(validate, `${DROPS_COUNT},KV.Range ignores RangeRequest.revision`);
   expect(second.code).toBe(1);
   const ending = second.stdout.slice(second.stdout.lastIndexOf(' works '));
-  expect(ending).toContain('count_only');
+  expect(ending).toContain('get: a past revision');
 });
