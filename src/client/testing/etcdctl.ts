@@ -28,7 +28,9 @@ export class Etcdctl {
   }
 
   start(args: readonly string[]): RunningEtcdctl {
-    const fullArgs = ['--endpoints', this.endpoints.join(','), '--command-timeout', '20s', ...args];
+    // A login counts as part of the dial, whose default of 2 s is too short for a busy machine.
+    const timeouts = ['--dial-timeout', '20s', '--command-timeout', '20s'];
+    const fullArgs = ['--endpoints', this.endpoints.join(','), ...timeouts, ...args];
     const env = programEnvironment({ ETCDCTL_API: '3' });
     return new RunningEtcdctl(spawn('etcdctl', fullArgs, { env }));
   }

@@ -82,7 +82,7 @@ describe('a queue on Redis', () => {
     const recorded = Array.from({ length: 150 }, (_, n) => `b/seeds/${1 + n * 5}-${5 + n * 5}`);
     const jobs = source(recorded);
     await queues.start(order(151));
-    const takenJob = await next(jobs);
+    const takenJob = await jobs.next();
     expect(takenJob && jobId(takenJob.job)).toBe('b/seeds/751-755');
     await takenJob?.done();
   });
