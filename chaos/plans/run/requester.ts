@@ -1,9 +1,8 @@
 /** Sends the requests of a case after their preconditions, and gives the replies to the model. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
-import { op, type OutputOf } from '../../../src/history';
+import type { OutputOf } from '../../../src/history';
 import { MachineBusy, ResponsiveTime } from '../../clock';
-import { Undecided } from '../../stage';
 import { blockingRpcs } from '../calls/rpcs';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
