@@ -68,3 +68,9 @@ it('an accepted row accepts its shrunk effects, except a new one that needs a fa
   const accepted = withKnown(report, known, '2027-01-01').properties.filter((one) => one.known);
   expect(accepted.map(({ id }) => id)).toEqual([ofRow.id, 'explore/shrunk']);
 });
+
+it('a row explains a situation about lost data only if the failure itself is no loss', () => {
+  const failing = (kind: string) => failure('situations/a', 'lost', '', { marks: [kind, OPTION] });
+  expect(causesOf(failing('missing'))).toHaveLength(2);
+  expect(causesOf(failing('wrong-response'))).toHaveLength(1);
+});

@@ -4,11 +4,12 @@
  *
  * Invariant: a row explains no crash, and a loss or an outage only if it lists that very kind.
  */
-import type { Finding } from '../../models';
-import { rankOf } from '../../models/check';
+import { findingKinds, type Finding } from '../../models';
+import { rankOf, type Category } from '../../models/check';
 import type { PropertyResult } from '../../reports';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { ownNames } from '../../reports/knownFailures';
+import { kinds } from '../plans/format/kinds';
 import { parsePlan } from '../plans/format/planFile';
 import { effectsOfRows } from '../validate/effects';
 import { API, signatureOfRow } from '../validate/results';
@@ -19,11 +20,20 @@ type Failure = PropertyResult & { readonly finding: Finding };
 const isUnshrunk = ({ plan }: Finding): boolean =>
   plan !== undefined && parsePlan(plan).plan.isUnfinished === true;
 
-/** Returns the signature of the wrong row that explains a failure. An option says most. */
+const isWorseThanRead = (category: Category): boolean => rankOf(category) < rankOf('reads');
+const graveKinds: readonly string[] = [...Object.values(findingKinds), ...Object.values(kinds)]
+  .filter(({ category }) => isWorseThanRead(category))
+  .map(({ kind }) => kind);
+
+/** Returns the signature of the wrong row that explains a failure, preferably by an option. */
 function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
   const { kind, marks = [], category } = failure.finding;
   const own = [kind, checkIdOf(failure), ...marks];
-  const isGrave = rankOf(category) < rankOf('reads') && placeOf(failure) !== 'situations';
+  // A situation gives its own category to any failure, so only the marks tell the real harm.
+  const isGrave =
+    placeOf(failure) === 'situations'
+      ? marks.some((mark) => graveKinds.includes(mark))
+      : isWorseThanRead(category);
   const fits = (effect: string): boolean =>
     isGrave ? effect === kind : effect.split(' + ').every((mark) => own.includes(mark));
   const rowsBy = (field: 'options' | 'failures') =>
