@@ -13,7 +13,6 @@ const STORAGE = 'https://github.com/kubernetes/apiserver/tree/v0.37.4/pkg/storag
 const pages: Readonly<Record<string, string>> = {
   guarantees: 'learning/api_guarantees',
   api: 'learning/api',
-  maintenance: 'op-guide/maintenance',
   limits: 'dev-guide/limit',
 };
 

@@ -52,9 +52,6 @@ export function avoiding(defects: readonly Result[], plan: Plan): Plan {
 }
 
 /** Removes the steps that meet one of these conditions. */
-export function withoutFlaws(flaws: readonly string[], plan: Plan): Plan {
-  const steps = plan.steps.filter(
-    (step) => !flaws.some((one) => conditionsOfStep(step).includes(one)),
-  );
-  return { ...plan, steps };
+export function withoutFlaws(flaws: readonly string[], steps: Plan['steps']): Plan['steps'] {
+  return steps.filter((step) => !flaws.some((one) => conditionsOfStep(step).includes(one)));
 }

@@ -78,7 +78,7 @@ export function drawing(
     const source = (number % DERIVED_EVERY === 0 && derived) || plans;
     const plan = fc.sample(source, { seed, numRuns: 1 })[0]!;
     if (number % UNFILTERED_EVERY === 0) return { plan };
-    return { plan: avoiding(known, withoutFlaws(flaws, plan)) };
+    return { plan: avoiding(known, { ...plan, steps: withoutFlaws(flaws, plan.steps) }) };
   };
 }
 

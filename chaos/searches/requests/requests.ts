@@ -147,7 +147,7 @@ function partsOf(
         ...savedSequences(check),
         ...(check === rawCallsCheck ? edgeCaseCalls() : []),
       ],
-      drawn: drawn?.map((steps) => withoutFlaws(flaws, { cluster: { members }, steps }).steps),
+      drawn: drawn?.map((steps) => withoutFlaws(flaws, steps)),
       count: Math.ceil(count * countShare),
       seconds: 'seconds' in amount ? amount.seconds * timeShare : 0,
       skipReason: check === agreementCheck ? agreementSkipReason(members, isLive) : undefined,
