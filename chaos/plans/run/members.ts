@@ -4,9 +4,9 @@ import { listed } from '../../../src/basics/words';
 import { ROOT } from '../../../src/kubernetes';
 import { update } from '../../../src/kubernetes/requests';
 import type { BuiltState } from '../../../src/disk/crashState';
-import { ResponsiveTime } from '../../clock';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
+import { pollUntil } from '../../wait';
 import { injectLasting } from '../faults/inject';
 import type { LastingFault } from '../faults/shapes';
 import { kinds } from '../format/kinds';
@@ -135,13 +135,16 @@ export class Members {
 
   private async stop(members: readonly number[]): Promise<void> {
     const { cluster, names } = this.scene;
-    using time = new ResponsiveTime();
-    await this.forEach(members, (name) => cluster.stop(name, STOP_MS));
+    // Only this wait decides, so the cluster must not kill the members before it has ended.
+    const stopping = this.forEach(members, (name) => cluster.stop(name, 2 * STOP_MS));
+    let hasExited = false;
+    void Promise.allSettled([stopping]).then(() => (hasExited = true));
+    if (await pollUntil(() => hasExited, { limitMs: STOP_MS, intervalMs: 10 })) await stopping;
     for (const name of members.map((member) => names[member]!)) {
       const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
       if (failure !== undefined) throw new CaseFailure(failure);
     }
-    if (time.elapsedMs < STOP_MS) return;
+    if (hasExited) return;
     const actual = `${this.list(members)} had not exited after ${STOP_MS / 1_000} s`;
     const failure = {
       kind: kinds.endlessStop,
