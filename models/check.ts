@@ -117,11 +117,26 @@ export interface Attempt {
   readonly memberCount: number;
 }
 
+/** How many runs of a plan or a check reached a verdict, and how many of those had the defect. */
+export interface Tally {
+  readonly runs: number;
+  readonly failures: number;
+}
+
+/** The runs that have decided whether the other build of a comparison has a defect too. */
+export interface BuildRuns {
+  readonly outcome: 'both' | 'only';
+  readonly own: Tally;
+  readonly other: Tally;
+}
+
 export interface FindingDetails {
   /** One sentence that says what the check observed, as evidence for the finding. */
   readonly observed: string;
   readonly step?: OffendingStep;
   readonly fault?: PrecedingFault;
+  /** The faults that remained in its plan, if that was shrunk to the end. */
+  readonly neededFaults?: readonly string[];
   /** Quantities by name, such as `lost` for the number of lost writes. */
   readonly counts?: Readonly<Record<string, number>>;
   readonly expected?: string;
@@ -150,6 +165,8 @@ export interface FindingDetails {
   readonly row?: string;
   /** The signature of the finding that probably explains it, such as that of a wrong row. */
   readonly explainedBy?: string;
+  /** Set if the search has tried it on the other build, before any shrinking. */
+  readonly builds?: BuildRuns;
   /** The failures that the triage has counted as this defect. */
   readonly absorbed?: readonly { readonly title: string; readonly count: number }[];
   /** True if the counterexample has only requests that Kubernetes sends. Otherwise unknown. */
@@ -166,6 +183,11 @@ export interface Finding extends FindingDetails {
   readonly title: string;
   readonly category: Category;
   readonly effect?: string;
+}
+
+/** Whether a defect loses data or stops a member. */
+export function isSevere({ category, crash }: Pick<Finding, 'category' | 'crash'>): boolean {
+  return category === 'data' || (crash !== undefined && !crash.hasSurvived);
 }
 
 /** Builds a finding from its kind and details. A check can be passed as the kind. */

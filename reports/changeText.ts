@@ -1,12 +1,12 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
 import { groupBy, sum } from '../src/basics/lists';
 import { counted } from '../src/basics/words';
-import type { ResponseChange, Tally, Trial } from './changes';
+import type { Reach, ResponseChange, Tally, Trial } from './changes';
 import { targetText } from './checkNames';
 import { planCommand } from './diagnosis/reproduceCommand';
 import { stateOf, type PropertyResult, type RunReport } from './runReport';
 
-export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'invocation'> &
+export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'reach' | 'invocation'> &
   Partial<Pick<RunReport, 'properties'>>;
 
 export interface ChangeItem {
@@ -17,7 +17,7 @@ export interface ChangeItem {
 
 export interface ChangeSection {
   /** `unchanged` lists may be long, so outputs with little room only count them. */
-  readonly kind: 'regressions' | 'changed' | 'unchanged';
+  readonly kind: 'regressions' | 'changed' | 'unchanged' | 'coverage';
   readonly title: string;
   readonly items: readonly ChangeItem[];
 }
@@ -57,9 +57,31 @@ function responseItem(
   return { text: title, lines: [...lines, ...(command ? [`npx ${command}`] : [])] };
 }
 
+/** Returns `3-5, 9` for these ascending numbers. */
+function describeLines(lines: readonly number[]): string {
+  const starts = lines.filter((line, i) => lines[i - 1] !== line - 1);
+  const ends = lines.filter((line, i) => lines[i + 1] !== line + 1);
+  return starts.map((start, i) => (start === ends[i] ? start : `${start}-${ends[i]}`)).join(', ');
+}
+
+function describeReach({ profile, lineCount, files }: Reach): readonly string[] {
+  if (profile === undefined)
+    return [
+      'No coverage was read. That needs Linux processes, built with -cover and not stripped.',
+    ];
+  const all = counted(lineCount, 'changed line');
+  const reachedCount = lineCount - sum(files.map(({ lines = [] }) => lines.length));
+  return [
+    `The tests reached ${reachedCount} of ${all} with code (${profile}).`,
+    ...files.map(({ file, lines }) =>
+      lines ? `Not reached: ${file}:${describeLines(lines)}` : `No counters in this build: ${file}`,
+    ),
+  ];
+}
+
 /** Returns the lists that are not empty, the most urgent first. */
 export function changeSections(report: Changes): readonly ChangeSection[] {
-  const { baseline, replays = [], properties = [] } = report;
+  const { baseline, reach, replays = [], properties = [] } = report;
   const isAccepted = ({ signature }: Trial): boolean =>
     properties.some(
       ({ trial, known }) =>
@@ -81,6 +103,7 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
         return { text: `${title} (${facts.filter(Boolean).join('; ')})` };
       });
   const responses = (baseline?.responses ?? []).map((change) => responseItem(change, report));
+  const coverage = reach ? describeReach(reach).map((text) => ({ text })) : [];
   const sections: readonly ChangeSection[] = [
     { kind: 'regressions', title: 'Regressions', items: tried('regression') },
     { kind: 'changed', title: 'Fixed', items: [...tried('fixed'), ...replayed('fixed')] },
@@ -90,6 +113,7 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
       items: [...tried('untried', 'undecided'), ...replayed('undecided')],
     },
     { kind: 'changed', title: 'Changed responses', items: responses },
+    { kind: 'coverage', title: 'Coverage of the change', items: coverage },
     { kind: 'unchanged', title: 'In both builds', items: tried('both') },
     { kind: 'unchanged', title: 'Still there', items: replayed('present') },
   ];
@@ -99,7 +123,7 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
 /** Counts the lists other than the regressions: `fixed: 2`, `in both builds: 7`. */
 export function changeCounts(report: Changes): readonly string[] {
   return changeSections(report)
-    .filter(({ kind }) => kind !== 'regressions')
+    .filter(({ kind }) => kind === 'changed' || kind === 'unchanged')
     .map(({ title, items }) => `${title.toLowerCase()}: ${items.length}`);
 }
 

@@ -1,10 +1,7 @@
 /** What a run says about change: how it compares with stored plans, and with a baseline. */
+import type { Tally } from '../models/check';
 
-/** How many runs of a plan or a check reached a verdict, and how many of those had the defect. */
-export interface Tally {
-  readonly runs: number;
-  readonly failures: number;
-}
+export type { Tally };
 
 /** The plan of a defect that was accepted, or that an earlier run found. */
 export interface StoredPlan {
@@ -50,4 +47,14 @@ export interface ResponseChange {
   readonly lines: readonly string[];
   /** The plan for `--plan`, if the command stores a run. */
   readonly planFile?: string;
+}
+
+/** Which lines of a diff the tests have reached. It never affects the verdict. */
+export interface Reach {
+  /** The file of the coverage profile; missing if no member had counters that could be read. */
+  readonly profile?: string;
+  /** How many changed lines have counters. */
+  readonly lineCount: number;
+  /** The lines that no test has reached. They are missing if the whole file has no counters. */
+  readonly files: readonly { readonly file: string; readonly lines?: readonly number[] }[];
 }

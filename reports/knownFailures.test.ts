@@ -202,17 +202,22 @@ describe('updating known.yaml', () => {
     },
   );
 
-  it("also adds this etcd release's known upstream bugs that a later run could hit", () => {
-    const idsAfter = (...properties: readonly PropertyResult[]) =>
-      parseKnownFailures(entriesOf(onEtcd(...properties))).map(({ finding }) => finding);
-    const issue = 'etcd-io/etcd#17780';
-    expect(idsAfter()).not.toContain(issue);
-    expect(idsAfter(property('situations/revision-after-a-killed-compaction', 'ok'))).toContain(
-      issue,
-    );
-    const idsAfterSkips = idsAfter(property('situations/left-out', 'skipped'));
-    expect(idsAfterSkips).toContain(issue);
-    expect(idsAfterSkips).not.toContain('etcd-io/etcd#14685');
+  it('also adds all defects that are listed for this etcd release, and no other', () => {
+    const ids = parseKnownFailures(entriesOf(onEtcd())).map(({ finding }) => finding);
+    expect(ids).toEqual(expect.arrayContaining(['etcd-io/etcd#17780', 'etcd:reused-watch-id']));
+    expect(ids).not.toContain('etcd-io/etcd#14685');
+    expect(ids).not.toContain('etcd:rejected-peer-url');
+  });
+
+  it.each([
+    [{ traits: ['snapshot'], neededFaults: ['kill', 'power'] }, true],
+    [{ traits: [], neededFaults: ['power'] }, false],
+    [{ traits: ['snapshot', 'power'] }, false],
+  ])('accepts %j by the name of a listed defect: %s', (details, expected) => {
+    const finding = findingOf(findingKinds.lost, { observed: 'gone', ...details });
+    const report = onEtcd({ ...property('explore/generated-cases', 'fail'), finding });
+    const known = [{ finding: 'etcd:loss-after-snapshot', reason: 'listed' }];
+    expect(withKnown(report, known, TODAY).properties.at(-1)!.known !== undefined).toBe(expected);
   });
 
   it('does not extend or repeat an expired entry', () => {

@@ -8,6 +8,7 @@
 import type { Finding } from '../models/check';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
+import { listedDefects } from './diagnosis/listedDefects';
 import { acceptingNames, currentName } from './diagnosis/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
@@ -149,7 +150,10 @@ export function withKnown<T extends MarkableReport>(
 ): T {
   if (known.length === 0) return report;
   const unmarked = withoutKnownMarks(report);
-  const { names, isCrash } = defectNamesIn(unmarked);
+  const { names, isCrash } = defectNamesIn(unmarked, (cause) => [
+    ...namesOf(cause),
+    ...listedDefects.flatMap(({ id, isShownBy }) => (isShownBy(cause.finding) ? id : [])),
+  ]);
   const notes = new Set<string>();
   const usedEntries = new Set<KnownFailure>();
   const expiries = new Map<PropertyResult, string>();

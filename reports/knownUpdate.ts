@@ -8,8 +8,9 @@
 import { isMap, isSeq, parseDocument, type Document, type Scalar, type YAMLSeq } from 'yaml';
 
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
+import { defectsListedFor } from './diagnosis/listedDefects';
 import { hasTargets } from './diagnosis/overview';
-import { issuesFoundBy, upstreamOf } from './diagnosis/upstream';
+import { upstreamOf } from './diagnosis/upstream';
 import { upstreamIssues } from './diagnosis/upstreamIssues';
 import {
   dependsOnOrder,
@@ -25,7 +26,6 @@ import {
 } from './knownFailures';
 import { readKnownFile, type ParsedEntry } from './knownFile';
 import { knownLine, expiryDateFrom, yamlScalar } from './knownLines';
-import { checkIdOf } from './checkNames';
 
 export interface KnownUpdate {
   readonly text: string;
@@ -81,26 +81,22 @@ export function updateKnown(text: string, run: MarkableReport, today: string): K
   return { text: appendEntries(updatedText, entries.map(knownLine)), messages };
 }
 
-/**
- * Returns the known upstream issues of this etcd release that rerunning the command could find. A
- * rerun can find more than this run did: it may have other timing, or time for more tests.
- */
+/** Returns all defects that we list for this etcd release, since a later run may meet any. */
 function expectedIssues(
   { properties, target }: MarkableReport,
   today: string,
 ): readonly KnownFailure[] {
   if (properties.some(({ origin }) => origin !== undefined) || hasTargets(properties)) return [];
-  const ranCheckIds = properties.filter(({ verdict }) => verdict !== 'skipped').map(checkIdOf);
-  const reachableIssues = new Set(ranCheckIds.flatMap(issuesFoundBy));
-  const hasSkippedTests = properties.some(({ id }) => id.endsWith('situations/left-out'));
-  return upstreamIssues.flatMap(({ id, title, panics }) => {
+  const issues = upstreamIssues.flatMap(({ id, title, panics }) => {
     const upstream = upstreamOf([{ id }], target);
     if (upstream === undefined || upstream.condition !== undefined) return [];
-    if (!hasSkippedTests && !reachableIssues.has(id)) return [];
-    const defect = panics === undefined ? title : 'a crash';
-    const reason = `expected in etcd ${target.version}: ${defect}`;
-    return { finding: id, reason, until: expiryDateFrom(today)! };
+    return { id, title: panics === undefined ? title : 'a crash' };
   });
+  return [...issues, ...defectsListedFor(target)].map(({ id, title }) => ({
+    finding: id,
+    reason: `expected in etcd ${target.version}: ${title}`,
+    until: expiryDateFrom(today)!,
+  }));
 }
 
 /**

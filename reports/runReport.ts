@@ -8,7 +8,7 @@ import { counted, listed, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
 import type { ApiRows } from './apiRows';
-import type { Replay, ResponseChange, Trial } from './changes';
+import type { Reach, Replay, ResponseChange, Trial } from './changes';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
 import type { Shard } from '../src/basics/shard';
@@ -236,6 +236,8 @@ export interface MemberReport {
 
 export interface BaselineComparison {
   readonly target: TargetReport;
+  /** Set if it is the accepted build of a nightly job: how the tested build differs from it. */
+  readonly sinceAccepted?: readonly string[] | undefined;
   readonly findings: readonly Trial[];
   readonly responses: readonly ResponseChange[];
 }
@@ -266,6 +268,7 @@ export interface RunReport {
   readonly replays?: readonly Replay[];
   /** Set by `--baseline`. */
   readonly baseline?: BaselineComparison;
+  readonly reach?: Reach;
   /** Set if the run was one shard of a job. */
   readonly shard?: Shard;
   /** In a merged report: the runs that produced no verdict. */

@@ -66,6 +66,8 @@ export function acceptedPlans(
 
 export function plansOfRun(run: DiagnosisInput): readonly StoredPlan[] {
   return separateCauses(run).flatMap((cause) => {
+    // The baseline excuses such a defect, and a later run would waste time on shrinking it.
+    if (cause.known !== undefined && cause.finding.builds?.outcome === 'both') return [];
     const names = withoutFormer(certainNamesOf(cause), cause.properties);
     return replayableIn(cause).map(({ plan }) => ({ names, text: plan }));
   });

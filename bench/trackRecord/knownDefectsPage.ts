@@ -4,6 +4,7 @@
  * Only an upstream issue can say that a defect is fixed. Most defects depend on timing, so the page
  * infers nothing from a release in which a run did not see one.
  */
+import { listedDefects } from '../../reports/diagnosis/listedDefects';
 import { kineIssues } from '../../reports/diagnosis/kineIssues';
 import { describeIssue } from '../../reports/diagnosis/upstream';
 import {
@@ -72,7 +73,9 @@ function statusWithoutFix({ fixedIn, introducedIn }: UpstreamIssue): string {
 function unreportedTable(store: Store, releases: Releases): string {
   const defects = unreportedDefects.filter((defect) => defect.store === store);
   const sightings = releases.flatMap((release) => release.sightings).filter(({ issue }) => !issue);
-  const missing = sightings.find(({ check }) => !defects.some((one) => one.checks.includes(check)));
+  const missing = sightings.find(
+    ({ check }) => ![...defects, ...listedDefects].some((one) => one.checks.includes(check)),
+  );
   if (missing !== undefined) {
     throw new Error(`describe the ${store} failure of ${missing.check} in unreportedDefects.ts`);
   }
@@ -184,7 +187,18 @@ export function knownDefectsPage(record: Releases): string {
     '### Defects without an upstream issue',
     'A report names the defects of this table, and `known.yaml` accepts them by those names.',
     issueTable(etcdIssues.filter(isUnreported), etcd),
-    'The following defects appear under the signatures of their findings.',
+    'The following defects appear under the signatures of their findings. `known.yaml` also ' +
+      'accepts each by its name, which covers every finding with that symptom or those faults.',
+    table(
+      ['Name', 'Defect', 'Seen in', 'Checks'],
+      listedDefects.map(({ id, title, seenIn: range, checks }) => [
+        codeList([id]),
+        title,
+        distinct(range).join(' to '),
+        codeList(checks),
+      ]),
+    ),
+    'These failures have no single symptom, so each must be accepted when it occurs.',
     unreportedTable('etcd', etcd),
     "### The bugs of etcd's robustness suite",
     "etcd's own robustness suite lists 17 bugs. This table gives the `crucible` command for " +

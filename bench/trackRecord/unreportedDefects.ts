@@ -1,5 +1,5 @@
 /**
- * Defects that no entry of `upstreamIssues` names. The page adds the releases in which the track
+ * Defects that known.yaml cannot accept by a name. The page adds the releases in which the track
  * record has a failure of the check.
  *
  * Never describe how to trigger a crash here before the store's maintainers have published it.
@@ -27,67 +27,8 @@ export const seenOutsideRecord: Readonly<Record<string, readonly string[]>> = {
 export const unreportedDefects: readonly UnreportedDefect[] = [
   {
     store: 'etcd',
-    title: 'Certain requests crash a member (details are withheld until reported upstream)',
-    checks: ['requests-alive'],
-  },
-  {
-    store: 'etcd',
-    title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
-    checks: ['crash-points'],
-    alsoSeenIn: ['3.5.0', '3.5.5', '3.6.17', '3.7.4', '3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A kill during a commit and a power failure during the restart corrupt the database',
-    checks: ['crash-points'],
-    alsoSeenIn: ['3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A partitioned leader reports a newly granted lease as missing',
-    checks: ['lease-alive'],
-    alsoSeenIn: ['3.7.4', '3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A watch receives events of a canceled watch that had the same id',
-    checks: ['watch-ids-used-again'],
-    alsoSeenIn: ['3.7.4'],
-  },
-  {
-    store: 'etcd',
     title: 'A watch delivers the wrong events under faults',
     checks: ['watch-reliable', 'watch-resumable'],
-  },
-  {
-    store: 'etcd',
-    title: 'A member with automatic compaction can panic while it starts',
-    checks: ['generated-cases'],
-    alsoSeenIn: ['3.6.0', '3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A member that restarts applies a change of peer URLs that the cluster had rejected',
-    checks: ['generated-cases'],
-    alsoSeenIn: ['3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'A transaction with comparisons and no operations is served without a quorum',
-    checks: ['generated-cases'],
-    alsoSeenIn: ['3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'Disarming an alarm for member id 0 leaves the alarms of the members',
-    checks: ['generated-cases'],
-    alsoSeenIn: ['3.5.0', '3.7.5'],
-  },
-  {
-    store: 'etcd',
-    title: 'Errors of the Lock and Election services lack their status codes',
-    checks: ['generated-cases'],
-    alsoSeenIn: ['3.5.0', '3.7.5'],
   },
   {
     store: 'etcd',

@@ -1,26 +1,26 @@
 /**
- * Runs the same tests on a baseline and on the target, and says what changed between them.
- *
- * The baseline goes first. The target's search then knows its defects from the start, so they cost
- * no shrinking and hide no regression.
+ * Searches the target, and asks the baseline only about what has failed. The baseline gets a search
+ * of its own in the time that is left, which finds the defects that the target has fixed.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { writeReports, type PropertyResult, type RunReport } from '../../reports';
-import type { Replay } from '../../reports/changes';
-import { plansOfRun } from '../../reports/storedPlans';
+import { placeOf } from '../../reports/checkNames';
 import { isInternalError } from '../../src/basics/internalError';
 import { UsageError } from '../../src/runtime/command/usageError';
+import { readPlan } from '../plans/format/planFile';
+import type { Announce } from '../schedule/announcer';
 import { OutOfTime } from '../stage/errors';
 import type { EarlierDefects } from '../stage/test';
-import { readPlan } from '../plans/format/planFile';
-import type { TargetChoice } from '../targets/makeTarget';
-import { openBuild, type Build, type BuildOptions, type Pair, type Side } from './build';
-import { compareResponses } from './responses';
-import { changeResults, comparedResult, crashesIn, notComparedResult, withTrials } from './results';
+import { withoutUsers, type TargetChoice } from '../targets/makeTarget';
+import { openBuild, otherSide, type Build, type BuildOptions, type Pair, type Side } from './build';
+import { compareResponses, type ComparedResponses } from './responses';
+import { comparedWithItself, notComparedResult, withComparison } from './results';
 import { sequentialPlans } from './sequentialPlans';
-import { tryFindings } from './trials';
+import { Trials } from './trials';
+
+type Results = readonly PropertyResult[];
 
 /** One execution of a command's tests. */
 export interface TestRun {
@@ -30,14 +30,20 @@ export interface TestRun {
   readonly signal: AbortSignal;
   readonly deadlineSeconds: number | undefined;
   readonly earlier: EarlierDefects | undefined;
+  /** Default: each finding is printed. */
+  readonly announce?: Announce;
   /** If set, only the tests in which these checks failed are run. */
-  readonly only?: readonly PropertyResult[];
+  readonly only?: Results;
 }
 
 export interface BaselineOptions extends BuildOptions {
   readonly targets: Pair<TargetChoice>;
+  /** Set if the baseline is the accepted build of a nightly job: how the target differs from it. */
+  readonly sinceAccepted?: readonly string[] | undefined;
   readonly seed: string;
   readonly deadlineSeconds: number | undefined;
+  /** Whether the tests end with long ones, which the baseline may have to repeat. Default false. */
+  readonly hasLongTests?: boolean;
   readonly earlier: EarlierDefects;
   /** How many plans are drawn to compare responses. */
   readonly planCount: number;
@@ -46,12 +52,14 @@ export interface BaselineOptions extends BuildOptions {
   readonly failsOnChange: boolean;
   readonly runTests: (run: TestRun) => Promise<RunReport>;
   /** Marks the known failures, which need no trial. */
-  readonly markKnown: (report: RunReport) => RunReport;
+  readonly markKnown: (report: Pick<RunReport, 'properties' | 'target'>) => Results;
   readonly progress: { update(text: string): void; line(text: string): void };
 }
 
 /** The part of the remaining time that each stage gets under a deadline. */
-const timeShares = { baseline: 0.3, target: 0.5, responses: 0.55, trials: 0.9 };
+const timeShares = { target: 0.9, withLongTests: 0.5, baseline: 0.7, trials: 0.98 };
+/** In less time, a search of the baseline would prove no fix. */
+const BASELINE_SECONDS_MIN = 45;
 
 /** @throws UsageError if the baseline does not start. */
 export async function openBaseline(choice: TargetChoice, options: BuildOptions): Promise<Build> {
@@ -62,108 +70,166 @@ export async function openBaseline(choice: TargetChoice, options: BuildOptions):
 }
 
 export async function runWithBaseline(options: BaselineOptions): Promise<RunReport> {
-  const { targets, directory, signal, earlier, seed, runTests, markKnown, progress } = options;
-  const endMs = performance.now() + (options.deadlineSeconds ?? Infinity) * 1_000;
-  const secondsFor = (stage: keyof typeof timeShares): number | undefined =>
-    endMs === Infinity
-      ? undefined
-      : Math.max(0, (timeShares[stage] * (endMs - performance.now())) / 1_000);
-  const scratch = join(directory, 'trials');
-  const place = (name: string) => ({
-    profile: options.profile,
-    signal,
-    directory: join(scratch, name),
-  });
-  const wholeRun = (side: Side, known: EarlierDefects): Promise<RunReport> =>
-    runTests({
-      side,
-      target: targets[side],
-      directory: side === 'target' ? directory : join(directory, side),
+  const { targets, directory, signal, earlier, deadlineSeconds, profile } = options;
+  const endMs = performance.now() + (deadlineSeconds ?? Infinity) * 1_000;
+  const runAlone = (): Promise<RunReport> =>
+    options.runTests({
+      side: 'target',
+      target: targets.target,
+      directory,
       signal,
-      deadlineSeconds: secondsFor(side),
-      earlier: known,
+      deadlineSeconds,
+      earlier,
     });
+  if (options.sinceAccepted?.length === 0) {
+    const report = await runAlone();
+    return comparedWithItself({ ...report, properties: options.markKnown(report) });
+  }
+  const scratch = join(directory, 'trials');
+  const place = (name: string) => ({ profile, signal, directory: join(scratch, name) });
   try {
     const target = await openBuild(targets.target, place('target')).catch((error: Error) => {
       if (isInternalError(error)) throw error;
     });
     // The usual run says best why the target does not start. Nothing excuses its failures.
     if (target === undefined) {
-      const alone = await wholeRun('target', earlier);
+      const alone = await runAlone();
       return { ...alone, properties: [...alone.properties, notComparedResult] };
     }
     const builds = { target, baseline: await openBaseline(targets.baseline, place('baseline')) };
-    progress.line('Testing the baseline.');
-    const startedAt = new Date().toISOString();
-    const { plans, accepted } = earlier;
-    const old = await wholeRun('baseline', { plans, accepted });
-    writeReports({ ...old, startedAt, seed }, join(directory, 'baseline'));
-    progress.line('Testing the target.');
-    const report = await wholeRun('target', withPlansOf(old, earlier));
-    progress.line('Comparing the two builds.');
-    const results = { target: markKnown(report).properties, baseline: markKnown(old).properties };
-    const compared = await compare(builds, results, scratch, secondsFor, options);
-    return { ...report, ...compared };
+    return await new Comparison(options, builds, scratch, endMs).run();
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
-/** Adds the baseline's plans to the stored ones. Their trials, not their replays, are reported. */
-function withPlansOf(
-  baseline: RunReport,
-  { plans, onReplays, ...rest }: EarlierDefects,
-): EarlierDefects {
-  const storedNames = plans.flatMap(({ names }) => names);
-  const isStored = ({ names }: Replay): boolean => storedNames.includes(names[0]!);
-  return {
-    plans: [...plans, ...plansOfRun(baseline)],
-    ...rest,
-    onReplays: (all) => onReplays?.(all.filter(isStored)),
+class Comparison {
+  /** Ends the trials and the comparison of responses, which run beside the tests. */
+  private readonly stopping = new AbortController();
+  private readonly signal: AbortSignal;
+  private readonly trials: Trials;
+  private rerunCount = 0;
+  private isTesting = false;
+
+  constructor(
+    private readonly options: BaselineOptions,
+    private readonly builds: Pair<Build>,
+    private readonly scratch: string,
+    private readonly endMs: number,
+  ) {
+    this.signal = AbortSignal.any([options.signal, this.stopping.signal]);
+    this.trials = new Trials({
+      builds,
+      rerun: (side, only) => this.rerun(side, only),
+      signal: this.signal,
+      hasDeadline: endMs < Infinity,
+      onRegression: (title) => options.progress.line(`REGRESSION: ${title}`),
+      onProgress: this.onProgress,
+    });
+  }
+
+  async run(): Promise<RunReport> {
+    const { options, trials, stopping } = this;
+    const seconds = this.secondsFor('trials');
+    if (seconds !== undefined)
+      setTimeout(() => stopping.abort(new OutOfTime()), seconds * 1_000).unref();
+    const comparing = this.compareResponses();
+    const compared = Promise.allSettled([comparing]);
+    try {
+      const report = await this.test('target', options.hasLongTests ? 'withLongTests' : 'target');
+      const results = { target: options.markKnown(report), baseline: [] as Results };
+      await trials.decide(results);
+      const responses = await comparing;
+      results.baseline = await this.searchBaseline();
+      return withComparison(
+        { ...report, properties: results.target },
+        {
+          ...options,
+          target: this.builds.baseline.report,
+          responses,
+          trials: await trials.decide(results),
+        },
+      );
+    } finally {
+      stopping.abort();
+      await Promise.all([compared, trials.settled()]);
+    }
+  }
+
+  /** While tests run, the status line is theirs. */
+  private readonly onProgress = (text: string): void => {
+    if (!this.isTesting) this.options.progress.update(text);
   };
-}
 
-function signalAfter(seconds: number | undefined, signal: AbortSignal): AbortSignal {
-  if (seconds === undefined) return signal;
-  const controller = new AbortController();
-  setTimeout(() => controller.abort(new OutOfTime()), seconds * 1_000).unref();
-  return AbortSignal.any([signal, controller.signal]);
-}
+  private secondsFor(stage: keyof typeof timeShares): number | undefined {
+    if (this.endMs === Infinity) return undefined;
+    return Math.max(0, (timeShares[stage] * (this.endMs - performance.now())) / 1_000);
+  }
 
-async function compare(
-  builds: Pair<Build>,
-  results: Pair<readonly PropertyResult[]>,
-  scratch: string,
-  secondsFor: (stage: keyof typeof timeShares) => number | undefined,
-  options: BaselineOptions,
-): Promise<Pick<RunReport, 'properties' | 'baseline'>> {
-  const { targets, planFile, seed, planCount, runTests, progress } = options;
-  const onProgress = (text: string): void => progress.update(text);
-  const given =
-    planFile === undefined ? sequentialPlans(builds, seed, planCount) : [readPlan(planFile)];
-  // The clients of a ledger work concurrently, so their responses differ from run to run.
-  const plans = given.filter(({ cluster }) => cluster.ledger === undefined);
-  const directory = join(options.directory, 'responses');
-  const responses = await compareResponses({
-    builds,
-    plans,
-    directory,
-    onProgress,
-    signal: signalAfter(secondsFor('responses'), options.signal),
-  });
-  const signal = signalAfter(secondsFor('trials'), options.signal);
-  let runCount = 0;
-  const rerun = async (
-    side: Side,
-    only: readonly PropertyResult[],
-  ): Promise<readonly PropertyResult[]> => {
-    const run = {
+  private test(side: Side, stage: keyof typeof timeShares): Promise<RunReport> {
+    const { targets, directory, signal, earlier, runTests, sinceAccepted } = this.options;
+    const [other, isTarget] = [otherSide(side), side === 'target'];
+    const { scope, fixedFlags = [] } = this.builds[other];
+    const isAccepted = isTarget && sinceAccepted !== undefined;
+    const otherBuild = {
+      side: other,
+      choice: withoutUsers(targets[other]),
+      scope,
+      fixedFlags,
+      isAccepted,
+    };
+    this.isTesting = true;
+    return runTests({
       side,
       target: targets[side],
-      directory: join(scratch, `run-${++runCount}`),
+      directory: isTarget ? directory : join(directory, side),
       signal,
-      only,
-    };
+      deadlineSeconds: this.secondsFor(stage),
+      // The target's run has reported which of the stored plans are fixed.
+      earlier: { ...(isTarget ? earlier : { plans: [] }), otherBuild },
+      announce: (test, results) => {
+        if (isTarget && stage === 'target') this.beginTrials(test, results);
+      },
+    }).finally(() => (this.isTesting = false));
+  }
+
+  private beginTrials(test: string, results: Results): void {
+    const properties = results.map((one) =>
+      placeOf(one) ? one : { ...one, promise: `${test}/${one.id}` },
+    );
+    const marked = this.options.markKnown({ properties, target: this.builds.target.report });
+    this.trials.begin('target', marked);
+  }
+
+  private async searchBaseline(): Promise<Results> {
+    const { directory, seed, progress, markKnown } = this.options;
+    if (this.signal.aborted || (this.secondsFor('baseline') ?? Infinity) < BASELINE_SECONDS_MIN)
+      return [];
+    progress.line('Searching the baseline for defects that were fixed.');
+    const startedAt = new Date().toISOString();
+    const report = await this.test('baseline', 'baseline');
+    writeReports({ ...report, startedAt, seed }, join(directory, 'baseline'));
+    return markKnown(report);
+  }
+
+  private compareResponses(): Promise<ComparedResponses> {
+    const { builds, signal, onProgress } = this;
+    const { planFile, seed, planCount, directory, progress } = this.options;
+    return compareResponses({
+      builds,
+      plans:
+        planFile === undefined ? sequentialPlans(builds, seed, planCount) : [readPlan(planFile)],
+      directory: join(directory, 'responses'),
+      signal,
+      onProgress,
+      onChange: (field) => progress.line(`CHANGED: ${field}`),
+    });
+  }
+
+  private async rerun(side: Side, only: Results): Promise<Results> {
+    const { targets, runTests } = this.options;
+    const directory = join(this.scratch, `run-${++this.rerunCount}`);
+    const run = { side, target: targets[side], directory, signal: this.signal, only };
     try {
       return (await runTests({ ...run, deadlineSeconds: undefined, earlier: undefined }))
         .properties;
@@ -171,23 +237,7 @@ async function compare(
       if (isInternalError(error)) throw error;
       return [];
     } finally {
-      await rm(run.directory, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     }
-  };
-  const hasDeadline = options.deadlineSeconds !== undefined;
-  const trials = await tryFindings({ builds, results, rerun, signal, hasDeadline, onProgress });
-  const isListed = (signature: string, outcome: string): boolean =>
-    trials.some((one) => one.signature === signature && one.outcome === outcome);
-  const crashes = crashesIn(responses).filter(
-    ({ trial }) => !isListed(trial.signature, trial.outcome),
-  );
-  const changes = responses.changes.filter(({ crash }) => crash === undefined);
-  const properties = [
-    ...withTrials(results.target, trials),
-    ...crashes.flatMap(({ trial, result }) => (trial.outcome === 'regression' ? [result] : [])),
-    ...(options.failsOnChange ? changeResults(changes) : []),
-    comparedResult(trials, responses, plans.length, plans.length === given.length),
-  ];
-  const findings = [...trials, ...crashes.map(({ trial }) => trial)];
-  return { properties, baseline: { target: builds.baseline.report, findings, responses: changes } };
+  }
 }

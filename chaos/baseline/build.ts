@@ -7,9 +7,8 @@ import { thisMachine } from '../machine';
 import type { ProfileName } from '../profile';
 import { Admission, SAMPLE_MS } from '../schedule/admission';
 import { runTest, type MakeCluster } from '../stage';
-import type { Scope } from '../plans/draw/drawPlan';
 import { Ground } from '../plans/run/ground';
-import { survey } from '../plans/draw/survey';
+import { survey, type Survey } from '../plans/draw/survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
 import { pause, settleAll } from '../wait';
 
@@ -20,9 +19,8 @@ export function otherSide(side: Side): Side {
   return side === 'target' ? 'baseline' : 'target';
 }
 
-export interface Build {
+export interface Build extends Survey {
   readonly report: TargetReport;
-  readonly scope: Scope;
   /** Returns a runner of plans that stops at this signal. It may run a variant of the build. */
   readonly groundUntil: (signal: AbortSignal, variant?: TargetChoice) => Ground;
 }
@@ -66,7 +64,7 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
   let groundCount = 0;
   return {
     report: report ?? { name, how, memberCount },
-    scope,
+    ...run.result,
     groundUntil: (stop, variant = choice) => {
       setMaxListeners(0, stop);
       const place = { directory: join(directory, String(++groundCount)), signal: stop };

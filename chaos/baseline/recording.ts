@@ -1,34 +1,19 @@
 /**
- * Sends the steps of a plan one after the other, and records every call as it was on the wire.
- * No model judges the responses, so nothing is excused, and a call that is retried is recorded too.
+ * Records the calls of a plan as they were on the wire. The plan goes on after every failure, so
+ * the model excuses nothing. A request that overlaps another, or that meets a fault, is left out.
  */
 import { crc32 } from 'node:zlib';
 
 import type { Crash } from '../../models';
 import { ROOT_ROLE } from '../../models/etcd/permissions';
-import { groupBy } from '../../src/basics/lists';
-import { isInternalError } from '../../src/basics/internalError';
+import { addTo, groupBy } from '../../src/basics/lists';
 import { plainMessage, type Failure } from '../../src/client';
 import { rpcOf, type WireTap } from '../../src/client/wireTap';
-import { mapFields, op } from '../../src/history';
-import {
-  isOpaque,
-  isRequest,
-  requestOf,
-  type Plan,
-  type RequestStep,
-  type Step,
-} from '../plans/format/plan';
-import { preconditionsOf } from '../plans/format/preconditions';
-import { isEtcdRequest } from '../plans/format/requestShapes';
-import { describeCluster, describePlanned } from '../plans/format/traits';
-import { Background } from '../plans/run/background';
+import { hasFault, requestOf, type Plan } from '../plans/format/plan';
+import { describePlanned } from '../plans/format/traits';
 import { mayWrite } from '../plans/run/expected';
-import { CaseFailure } from '../plans/run/failure';
 import type { Ground } from '../plans/run/ground';
-import { Members } from '../plans/run/members';
-import type { Scene } from '../plans/run/scene';
-import { Watches } from '../plans/run/watches';
+import type { Observer, Scene } from '../plans/run/scene';
 
 export type Message = Readonly<Record<string, unknown>>;
 
@@ -60,7 +45,6 @@ interface Call extends Omit<Observation, 'outcome' | 'fields'> {
   error?: Failure | undefined;
 }
 
-const REQUEST_MS = 5_000;
 /** A watch is complete once the store has sent nothing for this long. */
 const QUIET_MS = 300;
 const QUIET_TRIES = 10;
@@ -71,9 +55,9 @@ const TEXT_LENGTH_MAX = 200;
 export async function record(ground: Ground, plan: Plan, pauseMs = 0): Promise<Recording> {
   const recorder = new Recorder(plan, pauseMs);
   const { failure, doubt, lines } = await ground.run(plan, {
-    isKnown: () => false,
-    tap: recorder.tap,
-    runner: (_, scene, { limits }) => recorder.run(scene, limits.txnOps),
+    isKnown: () => true,
+    lastPhase: 'steps',
+    observer: recorder,
   });
   const crash = failure?.crash;
   return {
@@ -84,16 +68,12 @@ export async function record(ground: Ground, plan: Plan, pauseMs = 0): Promise<R
   };
 }
 
-class Recorder {
-  readonly observations = new Map<string, Observation>();
-  private readonly calls = new Map<string, Call>();
+class Recorder implements Observer {
+  private readonly calls = new Map<string, Call[]>();
   /** The request that is being sent. The calls between requests only wait for the cluster. */
   private current: (Omit<Call, 'rpc' | 'messages'> & { readonly key: string }) | undefined;
-  private requestCount = 0;
   private messageCount = 0;
   private stepCount = 0;
-  private revision = 1;
-  private readonly created = new Set<string>();
 
   constructor(
     private readonly plan: Plan,
@@ -103,10 +83,9 @@ class Recorder {
   readonly tap: WireTap = ({ path }) => {
     if (this.current === undefined) return undefined;
     const rpc = rpcOf(path);
-    let key = `${this.current.key} ${rpc}`;
-    while (this.calls.has(key)) key += ' again';
+    const key = `${this.current.key} ${rpc}`;
     const call: Call = { ...this.current, rpc, messages: [] };
-    this.calls.set(key, call);
+    addTo(this.calls, key, call);
     return {
       onRequest: () => undefined,
       onResponse: (message) => {
@@ -118,83 +97,41 @@ class Recorder {
     };
   };
 
-  async run(scene: Scene, txnOps: number): ReturnType<Ground['run']> {
-    using watches = new Watches(scene);
-    const { lines, used } = scene;
-    const result = {
-      stepCount: 0,
-      phase: 'steps',
-      lines,
-      used,
-      counts: { answered: 0, compared: 0, denied: 0 },
-    } as const;
-    lines.push(describeCluster(this.plan.cluster));
-    try {
-      await this.runSteps(scene, watches, txnOps);
-      return result;
-    } catch (error) {
-      if (isInternalError(error)) throw error;
-      return error instanceof CaseFailure
-        ? { ...result, failure: error.failure }
-        : { ...result, doubt: (error as Error).message };
-    } finally {
-      for (const [key, call] of this.calls)
-        for (const [part, observation] of observationsOf(call, this.stepCount))
-          this.observations.set(`${key} ${part}`, observation);
-    }
-  }
-
-  private async runSteps(scene: Scene, watches: Watches, txnOps: number): Promise<void> {
-    const { cluster, steps } = this.plan;
-    const members = new Members(scene);
-    await members.begin();
-    await new Background(scene).fill(cluster.keys ?? 0, txnOps);
-    const first = await scene.send(0, op.range(scene.sender.client.healthKey), scene.patienceMs);
-    if (first.type !== 'served') throw new Error(`the first read failed: ${first.error}`);
-    scene.sender.startAt(first.revision);
-    const member = await members.chosen();
-    for (const step of steps) {
-      if (++this.stepCount === steps.length) await scene.sleep(this.pauseMs);
-      if (isRequest(step)) await this.request(step, member, scene, watches);
-      else await act(step, members, watches);
-      // A watch from the past catches up in the background, and must not race with later steps.
-      if (step.f === 'watch' && step.value.revision) await this.untilQuiet(scene);
-    }
-    if (watches.all.length > 0) await this.untilQuiet(scene);
-  }
-
-  private async request(
-    step: RequestStep,
-    member: number,
-    scene: Scene,
-    watches: Watches,
-  ): Promise<void> {
-    const missing = preconditionsOf(step).filter(
-      ([name]) => !this.created.has(name) && this.created.add(name),
+  get observations(): Recording['observations'] {
+    const entries = [...this.calls].flatMap(([key, calls]) =>
+      calls.flatMap((call, i) =>
+        observationsOf(call, this.stepCount).map(
+          ([part, one]) => [`${key} ${i} ${part}`, one] as const,
+        ),
+      ),
     );
-    const all: readonly RequestStep[] = [...missing.flatMap(([, requests]) => requests), step];
-    for (const one of all) {
-      const { user = ROOT_ROLE } = one;
-      const planned = requestOf(one);
-      const revision = (at: number): number => (at > 0 ? at : Math.max(1, this.revision + 1 + at));
-      const request =
-        isEtcdRequest(planned) || planned.f === 'watch'
-          ? mapFields(planned, { revision })
-          : planned;
-      const who = user === ROOT_ROLE ? '' : user === '' ? 'without a login: ' : `as ${user}: `;
-      const text = `${who}${describePlanned(request)}`;
-      scene.lines.push(text);
-      const key = String(++this.requestCount);
-      this.current = { key, request: text, stepCount: this.stepCount, mayWrite: mayWrite(request) };
-      const reply = await watches.send({ request, user }, member, REQUEST_MS);
-      this.current = undefined;
-      if (reply.type === 'served' && isEtcdRequest(request))
-        this.revision = Math.max(this.revision, reply.revision);
-      // The exit of a member is noticed a little after its connections end.
-      await scene.sleep(reply.type === 'lost' ? QUIET_MS : 0);
-      if (reply.type === 'lost' && !isOpaque(request))
-        throw new Error(`no response: ${reply.error}`);
-    }
+    return new Map(entries);
+  }
+
+  readonly around: Observer['around'] = (step, request, send) => {
+    const { stepCount } = this;
+    const { user = ROOT_ROLE } = step;
+    const who = user === ROOT_ROLE ? '' : user === '' ? 'without a login: ' : `as ${user}: `;
+    const key = `${stepCount} ${who}${describePlanned(requestOf(step))}`;
+    this.current = {
+      key,
+      request: who + describePlanned(request),
+      stepCount,
+      mayWrite: mayWrite(request),
+    };
+    return send().finally(() => (this.current = undefined));
+  };
+
+  async beforeStep(index: number, scene: Scene): Promise<void> {
+    const { steps } = this.plan;
+    const [last, next] = [steps[index - 1], steps[index]];
+    // Events arrive in the background, and must not race with a fault or with the end of the plan.
+    const hasWatch = steps.slice(0, index).some(({ f }) => f === 'watch');
+    const isCatchingUp = last?.f === 'watch' && last.value.revision;
+    if (isCatchingUp || (hasWatch && (next === undefined || hasFault(next))))
+      await this.untilQuiet(scene);
+    if (index === steps.length - 1) await scene.sleep(this.pauseMs);
+    this.stepCount = Math.min(index + 1, steps.length);
   }
 
   private async untilQuiet(scene: Scene): Promise<void> {
@@ -203,15 +140,6 @@ class Recorder {
       await scene.sleep(QUIET_MS);
     }
   }
-}
-
-/** A restart is the only fault after which a store's responses do not depend on timing. */
-async function act(step: Step, members: Members, watches: Watches): Promise<void> {
-  if (step.f === 'unwatch') return watches.unwatch(step);
-  if (step.f !== 'kill' && step.f !== 'stop') return;
-  watches.close();
-  await members.inject({ f: step.f }, members.withRole('voter'));
-  await members.recover();
 }
 
 function observationsOf(

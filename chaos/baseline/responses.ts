@@ -3,13 +3,14 @@ import { join } from 'node:path';
 
 import type { Crash } from '../../models';
 import type { ResponseChange } from '../../reports/changes';
-import { addTo } from '../../src/basics/lists';
+import { usableCores } from '../machine';
 import { fittedOrReason } from '../plans/format/fit';
 import type { Plan } from '../plans/format/plan';
 import { planText, writePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
 import { shrinkPlan } from '../plans/shrink/shrinkPlan';
-import { allSettled, Turns, type Build, type Pair, type Side } from './build';
+import { beside } from '../quiet';
+import { allSettled, type Build, type Pair, type Side } from './build';
 import { differencesOf, type Difference } from './differences';
 import { record, type Recording } from './recording';
 
@@ -20,6 +21,8 @@ export interface ResponseOptions {
   readonly directory?: string;
   readonly signal: AbortSignal;
   readonly onProgress: (text: string) => void;
+  /** Gets the name of each field as soon as its change is confirmed. */
+  readonly onChange?: (signature: string) => void;
 }
 
 /** A difference that was seen in every run of a plan, with the crash that causes it, if any. */
@@ -29,6 +32,7 @@ export interface Confirmed extends ResponseChange {
 
 export interface ComparedResponses {
   readonly changes: readonly Confirmed[];
+  readonly planCount: number;
   /** The plans and the calls that were compared. */
   readonly counts: { readonly plans: number; readonly responses: number };
   /** Why a plan was not compared, or a difference was not followed up. */
@@ -72,12 +76,15 @@ const CHANGES_MAX = 40;
 const RUN_TRIES = 2;
 
 export function compareResponses(options: ResponseOptions): Promise<ComparedResponses> {
-  return new Comparison(options).run();
+  // The clients of a ledger work concurrently, so their responses differ from run to run.
+  const plans = options.plans.filter(({ cluster }) => cluster.ledger === undefined);
+  return new Comparison({ ...options, plans }).run();
 }
 
 class Comparison {
   private readonly grounds: Pair<Ground>;
-  private readonly turns = new Turns();
+  /** How often each field was followed up in vain; infinite while it is, or once it is listed. */
+  private readonly leadCounts = new Map<string, number>();
   private readonly counts = { plans: 0, responses: 0 };
   private readonly confirmed: Shrunk[] = [];
   /** The fields in which a difference has disappeared again when its plan was repeated. */
@@ -94,27 +101,38 @@ class Comparison {
 
   async run(): Promise<ComparedResponses> {
     const { plans, signal } = this.options;
-    const { turns, counts } = this;
-    const scanned = plans.map((plan) => ({ plan, differences: [] as readonly Difference[] }));
-    const scans = scanned.map(
-      async (one) => (one.differences = await turns.take(() => this.scan(one.plan))),
-    );
-    await allSettled(scans, signal);
-    const groups = leadsIn(scanned);
-    if (groups.length > CHANGES_MAX)
-      this.doubt = `only ${CHANGES_MAX} of ${groups.length} differences were followed up`;
-    const followed = groups.slice(0, CHANGES_MAX);
-    let endedCount = 0;
-    const follow = async (leads: readonly Lead[]): Promise<void> => {
-      await turns.take(() => this.follow(leads));
-      this.options.onProgress(`${++endedCount} of ${followed.length} differences were examined`);
+    const queue = [...plans];
+    const lane = async (): Promise<void> => {
+      for (let plan = queue.shift(); plan !== undefined; plan = queue.shift())
+        for (const difference of await this.scan(plan)) await this.examine(plan, difference);
     };
-    await allSettled(followed.map(follow), signal);
+    await allSettled(Array.from({ length: usableCores() }, lane), signal);
     return {
       changes: this.changes(),
-      counts,
+      planCount: plans.length,
+      counts: this.counts,
       doubt: signal.aborted ? 'the run ended first' : this.doubt,
     };
+  }
+
+  /** Follows a difference up, unless it is known. Fields that differ together count once. */
+  private async examine(plan: Plan, difference: Difference): Promise<void> {
+    const { leadCounts, confirmed } = this;
+    const fresh = namesIn([difference])
+      .map((name) => [name, leadCounts.get(name) ?? 0] as const)
+      .filter(([, count]) => count < LEADS_MAX);
+    if (fresh.length === 0) return;
+    if (confirmed.length >= CHANGES_MAX) {
+      this.doubt = `only ${CHANGES_MAX} differences were followed up`;
+      return;
+    }
+    for (const [name] of fresh) leadCounts.set(name, Infinity);
+    const change = await this.follow({ plan: upTo(plan, difference), signature: fresh[0]![0] });
+    if (change === undefined) for (const [name, count] of fresh) leadCounts.set(name, count + 1);
+    else {
+      confirmed.push(change);
+      this.options.onChange?.(change.signature);
+    }
   }
 
   /** Lists each field once, with the shortest plan that shows it, and stores that plan. */
@@ -147,7 +165,7 @@ class Comparison {
     if (typeof fitted === 'string') return { observations: new Map(), lines: [], doubt: fitted };
     for (let tries = 1; ; tries++) {
       signal.throwIfAborted();
-      const recording = await record(this.grounds[side], fitted, pauseMs);
+      const recording = await beside(() => record(this.grounds[side], fitted, pauseMs));
       if (recording.doubt === undefined || tries === RUN_TRIES) return recording;
     }
   }
@@ -185,30 +203,27 @@ class Comparison {
     return differences;
   }
 
-  /** Shrinks the first of these plans whose difference recurs, and confirms it with new runs. */
-  private async follow(leads: readonly Lead[]): Promise<void> {
-    for (const { plan, signature } of leads) {
-      // Most differences that are noise end here, before any time goes to shrinking.
-      const early = await this.repeat(plan, repetitions.beforeShrinking, signature);
-      if (early.differences.length === 0) continue;
-      const shrunk = await this.shrink({ plan, signature });
-      const confirming = repetitions[this.unsteady.has(signature) ? 'unsteady' : 'confirming'];
-      const { runs, differences } = await this.repeat(shrunk, confirming, signature);
-      const [difference] = differences;
-      if (difference === undefined) continue;
-      const side = (['target', 'baseline'] as const).find((one) =>
-        runs[one].every(({ crash }) => crash),
-      );
-      const crash = side && { crash: { side, crash: runs[side][0]!.crash! } };
-      this.confirmed.push({
-        plan: shrunk,
-        signature,
-        difference,
-        lines: runs[side ?? 'target'][0]!.lines,
-        ...crash,
-      });
-      return;
-    }
+  /** Shrinks a plan whose difference recurs, and confirms it with new runs. */
+  private async follow({ plan, signature }: Lead): Promise<Shrunk | undefined> {
+    // Most differences that are noise end here, before any time goes to shrinking.
+    const early = await this.repeat(plan, repetitions.beforeShrinking, signature);
+    if (early.differences.length === 0) return undefined;
+    const shrunk = await this.shrink({ plan, signature });
+    const confirming = repetitions[this.unsteady.has(signature) ? 'unsteady' : 'confirming'];
+    const { runs, differences } = await this.repeat(shrunk, confirming, signature);
+    const [difference] = differences;
+    if (difference === undefined) return undefined;
+    const side = (['target', 'baseline'] as const).find((one) =>
+      runs[one].every(({ crash }) => crash),
+    );
+    const crash = side && { crash: { side, crash: runs[side][0]!.crash! } };
+    return {
+      plan: shrunk,
+      signature,
+      difference,
+      lines: runs[side ?? 'target'][0]!.lines,
+      ...crash,
+    };
   }
 
   private shrink({ plan, signature }: Lead): Promise<Plan> {
@@ -229,26 +244,4 @@ function namesIn(differences: readonly Difference[]): readonly string[] {
 
 function upTo(plan: Plan, { stepCount }: Difference): Plan {
   return { ...plan, steps: plan.steps.slice(0, stepCount) };
-}
-
-/** Groups the plans by difference, the shortest first. Fields that differ together count once. */
-function leadsIn(
-  scanned: readonly { readonly plan: Plan; readonly differences: readonly Difference[] }[],
-): readonly (readonly Lead[])[] {
-  const all = scanned.flatMap(({ plan, differences }) =>
-    differences.map((difference) => ({ plan, difference })),
-  );
-  const groups = new Map<string, Lead[]>();
-  const seen = new Set<string>();
-  for (const { plan, difference } of all.sort(
-    (a, b) => a.difference.stepCount - b.difference.stepCount,
-  )) {
-    const names = [...difference.fields.keys()];
-    const signature =
-      names.find((name) => !seen.has(name)) ?? names.find((name) => groups.has(name));
-    for (const name of names) seen.add(name);
-    if (signature === undefined || groups.get(signature)?.length === LEADS_MAX) continue;
-    addTo(groups, signature, { plan: upTo(plan, difference), signature });
-  }
-  return [...groups.values()];
 }

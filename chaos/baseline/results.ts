@@ -1,5 +1,6 @@
 /** Turns a comparison with a baseline into the checks that decide the exit code. */
-import { defineCheck, findingKinds, findingOf } from '../../models';
+import { defineCheck, findingKinds, findingOf, type Finding } from '../../models';
+import { isSevere } from '../../models/check';
 import {
   failed,
   inconclusive,
@@ -8,12 +9,16 @@ import {
   withSteps,
   type CheckResult,
   type PropertyResult,
+  type RunReport,
 } from '../../reports';
 import type { ResponseChange, Trial } from '../../reports/changes';
 import { describeTrial } from '../../reports/changeText';
+import type { BaselineComparison } from '../../reports/runReport';
+import { groupBy } from '../../src/basics/lists';
 import { counted } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
 import { numbered } from '../plans/search/results';
+import { noRuns } from '../plans/triage/rates';
 import { CONFIRMING_RUNS, type ComparedResponses } from './responses';
 import { needsTrial } from './trials';
 
@@ -49,34 +54,91 @@ export const notComparedResult: CheckResult = inconclusive(
   'the builds were not compared, because the first start of the target failed',
 );
 
-/** Gives each failure its trial. Only a regression still fails the run. */
-export function withTrials(
+/** Of several trials with one signature, the first in this order stands for all. */
+const outcomes: readonly Trial['outcome'][] = [
+  'regression',
+  'untried',
+  'both',
+  'fixed',
+  'undecided',
+];
+
+interface Compared extends Pick<BaselineComparison, 'target' | 'sinceAccepted'> {
+  readonly trials: readonly Trial[];
+  readonly responses: ComparedResponses;
+  readonly failsOnChange: boolean;
+}
+
+/** Adds a comparison to the report on the target. */
+export function withComparison(report: RunReport, compared: Compared): RunReport {
+  const { target, sinceAccepted, responses } = compared;
+  const crashes = crashesIn(responses);
+  const findings = distinct([...compared.trials, ...crashes.map(({ trial }) => trial)]);
+  const changes = responses.changes.filter(({ crash }) => crash === undefined);
+  const isNew = (trial: Trial): boolean =>
+    trial.outcome === 'regression' && findings.includes(trial);
+  const properties = [
+    ...withTrials(report.properties, findings, sinceAccepted !== undefined),
+    ...crashes.flatMap(({ trial, result }) => (isNew(trial) ? result : [])),
+    ...(compared.failsOnChange ? changeResults(changes) : []),
+    comparedResult(findings, responses),
+  ];
+  return {
+    ...report,
+    properties,
+    baseline: { target, sinceAccepted, findings, responses: changes },
+  };
+}
+
+/** If the target is the accepted build, all of its defects are old, and none needs a run. */
+export function comparedWithItself(report: RunReport): RunReport {
+  const findings = distinct(
+    report.properties.filter(needsTrial).map(({ finding }) => {
+      const { signature, title } = finding!;
+      return { signature, title, outcome: 'both', target: noRuns, baseline: noRuns };
+    }),
+  );
+  return {
+    ...report,
+    properties: withTrials(report.properties, findings, true),
+    baseline: { target: report.target, sinceAccepted: [], findings, responses: [] },
+  };
+}
+
+function distinct(trials: readonly Trial[]): readonly Trial[] {
+  const sorted = trials.toSorted(
+    (a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome),
+  );
+  return [...groupBy(sorted, ({ signature }) => signature).values()].map(([first]) => first!);
+}
+
+/** Gives each failure its trial. A regression still fails the run, and at night a severe defect. */
+function withTrials(
   results: readonly PropertyResult[],
   trials: readonly Trial[],
+  isNightly: boolean,
 ): readonly PropertyResult[] {
-  const trialOf = (result: PropertyResult, path: readonly PropertyResult[]): Trial | undefined => {
-    if (needsTrial(result))
-      return trials.find(({ signature }) => signature === result.finding!.signature);
+  const causeOf = (
+    result: PropertyResult,
+    path: readonly PropertyResult[],
+  ): Finding | undefined => {
+    if (needsTrial(result)) return result.finding;
     const cause = results.find(({ id }) => id === result.symptomOf);
-    return cause && !path.includes(cause) ? trialOf(cause, [...path, cause]) : undefined;
+    return cause && !path.includes(cause) ? causeOf(cause, [...path, cause]) : undefined;
   };
   return results.map((result) => {
-    const trial = trialOf(result, []);
+    const cause = causeOf(result, []);
+    const trial = trials.find(({ signature }) => signature === cause?.signature);
     if (trial === undefined) return result;
-    return {
-      ...result,
-      trial,
-      ...(trial.outcome !== 'regression' && { known: describeTrial(trial) }),
-    };
+    const fails = trial.outcome === 'regression' || (isNightly && isSevere(cause!));
+    return { ...result, trial, ...(!fails && { known: describeTrial(trial) }) };
   });
 }
 
 /** Says whether the comparison did its work. Without that, "no regression" would prove nothing. */
-export function comparedResult(
+function comparedResult(
   trials: readonly Trial[],
-  { counts, doubt }: ComparedResponses,
-  planCount: number,
-  needsResponses = true,
+  { counts, doubt, planCount }: ComparedResponses,
 ): CheckResult {
   const evidence = { counts: { ...counts, findings: trials.length } };
   const untried = trials.filter(({ outcome }) => outcome === 'untried');
@@ -87,7 +149,7 @@ export function comparedResult(
       `the responses to ${counts.plans} of ${counted(planCount, 'plan')} were compared: ${doubt}`,
   ].filter(Boolean);
   if (reasons.length > 0) return inconclusive(comparedCheck, evidence, reasons.join('; '));
-  const needed = { plans: planCount, responses: Number(needsResponses) };
+  const needed = { plans: planCount, responses: Math.min(1, planCount) };
   return passed(needing(comparedCheck, needed), evidence);
 }
 
@@ -122,7 +184,7 @@ export function crashesIn({
 }
 
 /** Returns a failure for each changed response, for users who want any change to fail the run. */
-export function changeResults(changes: readonly ResponseChange[]): readonly CheckResult[] {
+function changeResults(changes: readonly ResponseChange[]): readonly CheckResult[] {
   return changes.map(({ signature, title, lines }, i) => {
     const details = { signature: `changed:${signature}`, observed: title };
     const finding = findingOf(responsesCheck, {

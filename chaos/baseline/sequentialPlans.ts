@@ -54,6 +54,7 @@ export function sequentialPlans(
       cluster,
       steps: [
         ...steps.filter((step) => !isLeftOut(step)),
+        { f: 'recover' },
         ...(scope.isKubernetes ? [objectList] : lastReads(steps)),
       ],
     };
@@ -63,6 +64,7 @@ export function sequentialPlans(
 /** Whether a step is slow, or ends at a time limit that a slower build would exceed more often. */
 function isLeftOut(step: Step): boolean {
   if (step.f === 'call') return step.rpc === 'watch' || blockingRpcs.includes(step.rpc);
+  if (step.f === 'inspect' || step.f === 'wait') return true;
   return isRequest(step) && (step.padding ?? 0) > MIB;
 }
 

@@ -5,8 +5,8 @@ import { op } from '../../src/history';
 import { crashFinding } from '../checks/crash';
 import { planText } from '../plans/format/planFile';
 import type { Build, Side } from './build';
-import { comparedResult, withTrials } from './results';
-import { tryFindings } from './trials';
+import { withComparison } from './results';
+import { Trials } from './trials';
 
 /** `x` is a run with the defect, `.` one without it, and `?` one without a verdict. */
 type Patterns = Record<Side, string>;
@@ -41,23 +41,25 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
     };
     const run = () => Promise.resolve(outcomes[next(side) as 'x']);
     return {
-      scope: { features: new Map([[1, []]]) },
+      scope: { features: new Map([[1, []]]), flags: [] },
+      report: { name: 'etcd', version: '3.7.5' },
       groundUntil: () => ({ run }),
     } as unknown as Build;
   };
   const results = { target: resultsOf('target'), baseline: resultsOf('baseline') };
-  const trials = await tryFindings({
+  const trials = await new Trials({
     builds: { target: buildOf('target'), baseline: buildOf('baseline') },
-    results,
+    onRegression: () => undefined,
     rerun: (side) => Promise.resolve(resultsOf(side)),
     signal: new AbortController().signal,
     onProgress: () => undefined,
-  });
-  const responses = { changes: [], counts: { plans: 1, responses: 1 }, doubt: undefined };
-  const verdict = overallVerdict([
-    ...withTrials(results.target, trials),
-    comparedResult(trials, responses, 1),
-  ]);
+  }).decide(results);
+  const responses = { changes: [], planCount: 1, counts: { plans: 1, responses: 1 } };
+  const report = withComparison(
+    { properties: results.target } as never,
+    { trials, responses } as never,
+  );
+  const verdict = overallVerdict(report.properties);
   return [...trials.map(({ outcome }) => outcome), verdict];
 }
 
@@ -71,7 +73,7 @@ describe.each([
     ['.', 'x', 'fixed', 'ok'],
     ['x', 'x', 'both', 'ok'],
     ['x.', '..x', 'both', 'ok'],
-    ['x', `${'.'.repeat(2)}x${'.'.repeat(30)}`, 'regression', 'fail'],
+    ['x', `${'.'.repeat(3)}x${'.'.repeat(30)}`, 'regression', 'fail'],
     [`x${'.'.repeat(200)}`, '.', 'untried', 'unknown'],
     ['x', '?', 'untried', 'unknown'],
   ])(
@@ -95,4 +97,10 @@ it('a crash is the same on both builds if a patch has only moved its line', asyn
   ]);
   const [outcome] = await trialsOf(always, crashAt('put', 1, 'no bucket'), crashAt('put', 2));
   expect(outcome).toBe('regression');
+});
+
+it("a defect that is listed for the baseline's release is old only if it is rare", async () => {
+  const listed = { ...lost, signature: 'watch-ids-used-again' };
+  expect(await trialsOf({ target: 'x...', baseline: '.' }, listed)).toEqual(['both', 'ok']);
+  expect(await trialsOf({ target: 'x', baseline: '.' }, listed)).toEqual(['regression', 'fail']);
 });

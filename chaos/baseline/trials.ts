@@ -1,29 +1,34 @@
 /**
- * Tries each finding of one build on the other: by its plan, or else by its check and seed. Both
- * builds get the same runs, in turn, so that a busy machine favours neither.
+ * Tries the findings that no search has decided on the other build: by their plan, or else by their
+ * check and seed. Both builds get the same runs, in turn, so that a busy machine favours neither.
  */
 import type { Finding } from '../../models';
+import { bySeverity } from '../../models/findingKinds';
 import type { PropertyResult } from '../../reports';
 import type { Tally, Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
+import { defectsListedFor } from '../../reports/diagnosis/listedDefects';
+import { candidateIssues, upstreamOf } from '../../reports/diagnosis/upstream';
 import { groupBy } from '../../src/basics/lists';
-import { fittedOrReason } from '../plans/format/fit';
+import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
+import type { Ground } from '../plans/run/ground';
 import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
+import { beside } from '../quiet';
+import { pause } from '../wait';
 import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
 
 type Results = readonly PropertyResult[];
 
 export interface TrialOptions {
   readonly builds: Pair<Build>;
-  /** The results of the whole run on each build. */
-  readonly results: Pair<Results>;
   /** Runs the tests of these failed checks again, with the same seed. */
   readonly rerun: (side: Side, failures: Results) => Promise<Results>;
   readonly signal: AbortSignal;
   /** Whether the signal ends the trials at a deadline. Default false. */
   readonly hasDeadline?: boolean;
+  readonly onRegression: (title: string) => void;
   readonly onProgress: (text: string) => void;
 }
 
@@ -37,39 +42,151 @@ interface Suspect {
   /** Why a run had no verdict, and how many had none. */
   reason?: string;
   doubts: number;
-  isInBoth?: boolean;
+  /** The issue that it matches, if the baseline's release is known to have that. */
+  readonly issue: string | undefined;
 }
 
 /** A failure that only the target has shown gets `patient` runs, or all the time that is left. */
-const planRuns = { atOnce: 3, usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
+const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
 
 type RunLimits = typeof checkRuns;
 
-/** Returns a trial for each signature of the target's failures, and for the baseline's own. */
-export async function tryFindings(options: TrialOptions): Promise<readonly Trial[]> {
-  const { results, signal, onProgress } = options;
-  const isOnTarget = ({ finding }: Suspect): boolean =>
-    results.target.some((one) => isSame(one, finding));
-  const suspects = [
-    ...suspectsOf('target', results.target),
-    ...suspectsOf('baseline', results.baseline).filter((suspect) => !isOnTarget(suspect)),
-  ];
-  const report = (): void => {
-    const count = suspects.filter(({ outcome }) => outcome !== undefined).length;
-    onProgress(`${count} of ${suspects.length} findings were tried on both builds`);
-  };
-  const byPlan = planTrials(options);
-  const byCheck: Suspect[] = [];
-  await allSettled(
-    suspects.map(async (suspect) => {
-      if (!(await byPlan(suspect))) byCheck.push(suspect);
-      report();
-    }),
-    signal,
-  );
-  await tryChecks(byCheck, options, report);
-  return suspects.map(trialOf);
+/** The reruns of these parts are short, and must not wait for those of workloads and scenarios. */
+const quickPlaces = ['api', 'situations'];
+
+export class Trials {
+  private readonly suspects = new Map<string, Suspect>();
+  /** The suspects whose checks are being run again, by the lane in which that happens. */
+  private readonly lanes = new Map<string | undefined, Suspect[]>();
+  private readonly work: Promise<void>[] = [];
+  private readonly turns = new Turns();
+  private readonly grounds: Pair<Ground>;
+
+  constructor(private readonly options: TrialOptions) {
+    const { builds, signal } = options;
+    this.grounds = {
+      target: builds.target.groundUntil(signal),
+      baseline: builds.baseline.groundUntil(signal),
+    };
+  }
+
+  /** Begins the trials that these results still need, the most severe first. */
+  begin(finder: Side, results: Results): readonly Suspect[] {
+    const keyOf = ({ finding }: PropertyResult): string =>
+      [finder, finding!.signature, finding!.builds?.outcome].join();
+    const failures = results.filter(needsTrial).sort((a, b) => bySeverity(a.finding!, b.finding!));
+    return [...groupBy(failures, keyOf)].map(([key, same]) => {
+      const failure = same.find(({ finding }) => finding!.plan) ?? same[0]!;
+      if (!this.suspects.has(key)) this.suspects.set(key, this.open(finder, failure));
+      return this.suspects.get(key)!;
+    });
+  }
+
+  /** Returns a trial for each of the target's failures, and for the baseline's own. */
+  async decide(results: Pair<Results>): Promise<readonly Trial[]> {
+    const has = (side: Side, finding: Finding): boolean =>
+      results[side].some((one) => isSame(one, finding));
+    const old = results.baseline.filter(({ finding }) => finding && !has('target', finding));
+    const suspects = [...this.begin('target', results.target), ...this.begin('baseline', old)];
+    // A later finding of the search may have replaced one whose trial had begun.
+    for (const one of this.suspects.values()) if (!suspects.includes(one)) one.doubts = Infinity;
+    await allSettled(this.work, this.options.signal);
+    return suspects.map((one) =>
+      trialOf(one, one.finder === 'target' && has('baseline', one.finding)),
+    );
+  }
+
+  settled(): Promise<unknown> {
+    return Promise.allSettled(this.work);
+  }
+
+  private open(finder: Side, failure: PropertyResult): Suspect {
+    const finding = failure.finding!;
+    const { outcome, own = noRuns, other = noRuns } = finding.builds ?? {};
+    const tallies = { target: other, baseline: other, [finder]: own };
+    const issue = finder === 'target' ? listedIn(this.options.builds.baseline, failure) : undefined;
+    const suspect = { finder, failure, finding, tallies, outcome, issue, doubts: 0 };
+    if (outcome !== undefined) return suspect;
+    const trying = this.tryPlan(suspect).then((isDone) =>
+      isDone ? undefined : this.tryCheck(suspect),
+    );
+    this.work.push(trying);
+    // `decide` reports the error.
+    trying.catch(() => undefined);
+    return suspect;
+  }
+
+  /** Weighs the runs so far, and returns whether the finding needs more. */
+  private isOpen(suspect: Suspect, limits: RunLimits): boolean {
+    const { hasDeadline, signal, onRegression, onProgress } = this.options;
+    const { finder, finding, tallies, doubts } = suspect;
+    if (suspect.outcome !== undefined) return false;
+    const [own, other] = [tallies[finder], tallies[otherSide(finder)]];
+    const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
+    suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
+    if (suspect.outcome === 'only' && finder === 'target') onRegression(finding.title);
+    if (suspect.outcome === undefined && suspect.issue && isRare(own)) {
+      suspect.outcome = 'both';
+      suspect.reason = `it is rare, and the baseline's release has ${suspect.issue}`;
+    }
+    onProgress(`${other.runs} runs on each build: ${finding.title}`);
+    const patientMax = hasDeadline ? Infinity : limits.patient;
+    const runsMax = finder === 'target' && other.failures === 0 ? patientMax : limits.usual;
+    const hasRunsLeft = doubts < limits.doubtsMax && other.runs < runsMax && !signal.aborted;
+    return suspect.outcome === undefined && hasRunsLeft;
+  }
+
+  /** Tries a finding by its plan, and returns whether that was possible. */
+  private async tryPlan(suspect: Suspect): Promise<boolean> {
+    const { builds, signal } = this.options;
+    const { finder, finding, tallies } = suspect;
+    const other = otherSide(finder);
+    const { plan, shows } = finding.plan === undefined ? {} : parsePlan(finding.plan);
+    if (plan === undefined || shows === undefined) return false;
+    const replay = async (side: Side): Promise<Replayed> => {
+      signal.throwIfAborted();
+      const fitted = fittedOrReason(plan, withRejectedFeatures(builds[side].scope));
+      if (typeof fitted === 'string') return { doubt: fitted };
+      return beside(() => replayOnce(this.grounds[side], fitted, shows));
+    };
+    const run = async (side: Side): Promise<void> => {
+      const result = await this.turns.take(() => replay(side));
+      addRun(suspect, side, hasFailed(result), result.doubt);
+    };
+    for (let count = 0; count < planRuns.failuresMin; count++) await run(other);
+    const isOfOtherRunner = shows.symptom === undefined || shows.situation !== undefined;
+    while (this.isOpen(suspect, planRuns)) {
+      await allSettled([run(other), run(finder)], signal);
+      // Another runner has found this defect, and the checks of a plan may not see it.
+      if (isOfOtherRunner && tallies.target.failures + tallies.baseline.failures === 0)
+        return false;
+    }
+    return true;
+  }
+
+  /** Runs the checks of all open findings of a lane together, round after round. */
+  private async tryCheck(suspect: Suspect): Promise<void> {
+    const { finder, failure } = suspect;
+    const tallies = { target: noRuns, baseline: noRuns, [finder]: withRun(noRuns, true) };
+    Object.assign(suspect, { tallies, doubts: 0, reason: undefined });
+    const name = quickPlaces.find((place) => place === placeOf(failure));
+    const lane = this.lanes.get(name) ?? [];
+    this.lanes.set(name, lane);
+    if (lane.push(suspect) > 1) return;
+    // The other findings of the same results join the first round.
+    await pause(1);
+    for (let side = otherSide(finder); ; side = otherSide(side)) {
+      const open = lane.filter((one) => this.isOpen(one, checkRuns));
+      if (open.length === 0) break;
+      const due = open.filter((one) => one.tallies[side].runs <= one.tallies[otherSide(side)].runs);
+      const failures = due.map((one) => one.failure);
+      const found = due.length === 0 ? [] : await this.options.rerun(side, failures);
+      for (const one of due)
+        addRun(one, side, verdictIn(found, one, side), 'its check gave no verdict');
+    }
+    this.lanes.delete(name);
+  }
 }
 
 /** Whether a failure needs a trial of its own. A crash does, even if another failure led to it. */
@@ -77,116 +194,32 @@ export function needsTrial({ verdict, known, symptomOf, finding }: PropertyResul
   return verdict === 'fail' && !known && (symptomOf === undefined || finding?.crash !== undefined);
 }
 
-function suspectsOf(finder: Side, results: Results): readonly Suspect[] {
-  const bySignature = groupBy(results.filter(needsTrial), ({ finding }) => finding!.signature);
-  return [...bySignature.values()].map((same) => {
-    const failure = same.find(({ finding }) => finding!.plan) ?? same[0]!;
-    const tallies = { target: noRuns, baseline: noRuns };
-    return { finder, failure, finding: failure.finding!, tallies, doubts: 0 };
-  });
-}
-
 /** The triage has given a failure the names of the defect that it repeats. */
 function isSame({ finding }: PropertyResult, { signature }: Finding): boolean {
   return finding?.signature === signature || finding?.aliases?.includes(signature) === true;
 }
 
-/** Weighs the runs so far, and returns whether the finding needs more. */
-function isOpen(suspect: Suspect, limits: RunLimits, hasDeadline = false): boolean {
-  const { finder, tallies, doubts, isInBoth } = suspect;
-  const [own, other] = [tallies[finder], tallies[otherSide(finder)]];
-  const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
-  suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
-  const patientMax = hasDeadline ? Infinity : limits.patient;
-  const runsMax =
-    finder === 'target' && other.failures === 0 && !isInBoth ? patientMax : limits.usual;
-  return suspect.outcome === undefined && doubts < limits.doubtsMax && other.runs < runsMax;
+/** Returns the name under which we list a failure's defect for the release of a build. */
+function listedIn({ report }: Build, failure: PropertyResult): string | undefined {
+  const upstream = upstreamOf(candidateIssues(checkIdOf(failure), failure.finding!), report);
+  if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
+  return defectsListedFor(report).find(({ isShownBy }) => isShownBy(failure.finding!))?.id;
 }
 
-/** Returns a function that tries a finding by its plan, and says whether that was possible. */
-function planTrials({
-  builds,
-  results,
-  signal,
-  hasDeadline,
-}: TrialOptions): (suspect: Suspect) => Promise<boolean> {
-  const grounds = {
-    target: builds.target.groundUntil(signal),
-    baseline: builds.baseline.groundUntil(signal),
-  };
-  const turns = new Turns();
-  return async (suspect) => {
-    const { finder, finding, tallies } = suspect;
-    const other = otherSide(finder);
-    const { plan, shows } = finding.plan === undefined ? {} : parsePlan(finding.plan);
-    if (plan === undefined || shows === undefined) return false;
-    // A race may not recur, but it is in both builds if the other one's own run has shown it.
-    suspect.isInBoth = results[other].some((result) => isSame(result, finding));
-    const isOfOtherRunner = shows.symptom === undefined || shows.situation !== undefined;
-    if (suspect.isInBoth && isOfOtherRunner) return false;
-    const replay = (side: Side): Promise<Replayed> =>
-      turns.take(async () => {
-        signal.throwIfAborted();
-        const fitted = fittedOrReason(plan, builds[side].scope);
-        return typeof fitted === 'string'
-          ? { doubt: fitted }
-          : replayOnce(grounds[side], fitted, shows);
-      });
-    const run = async (side: Side): Promise<void> => {
-      const result = await replay(side);
-      tallies[side] = withRun(tallies[side], hasFailed(result));
-      if (result.doubt !== undefined) addDoubt(suspect, side, result.doubt);
-    };
-    // Another runner found this defect, and the checks of a plan may not see it.
-    if (isOfOtherRunner && (await replay(finder)).found === undefined) return false;
-    // A plan that seldom fails on the target cannot have become far more frequent.
-    if (suspect.isInBoth && 2 * shows.failures <= shows.runs) return true;
-    await allSettled(
-      Array.from({ length: planRuns.failuresMin }, () => run(other)),
-      signal,
-    );
-    while (isOpen(suspect, planRuns, hasDeadline) && !signal.aborted) {
-      const pairs = Array.from({ length: planRuns.atOnce }, () => [run(other), run(finder)]);
-      await allSettled(pairs.flat(), signal);
-    }
-    return true;
-  };
+function isRare({ runs, failures }: Tally): boolean {
+  return runs > 1 && 2 * failures <= runs;
 }
 
-function addDoubt(suspect: Suspect, side: Side, reason: string): void {
+function addRun(
+  suspect: Suspect,
+  side: Side,
+  hasDefect: boolean | undefined,
+  doubt?: string,
+): void {
+  suspect.tallies[side] = withRun(suspect.tallies[side], hasDefect);
+  if (hasDefect !== undefined) return;
   suspect.doubts += 1;
-  suspect.reason = `on the ${side}, ${reason}`;
-}
-
-/** Runs the checks of all open findings together, round after round. */
-async function tryChecks(
-  suspects: readonly Suspect[],
-  options: TrialOptions,
-  report: () => void,
-): Promise<void> {
-  const { results, rerun, signal, hasDeadline } = options;
-  const observe = (some: readonly Suspect[], side: Side, found: Results): void => {
-    for (const suspect of some) {
-      const isThere = verdictIn(found, suspect, side);
-      suspect.tallies[side] = withRun(suspect.tallies[side], isThere);
-      if (isThere === undefined) addDoubt(suspect, side, 'its check gave no verdict');
-    }
-    report();
-  };
-  observe(suspects, 'target', results.target);
-  observe(suspects, 'baseline', results.baseline);
-  for (let side: Side = 'baseline'; ; side = otherSide(side)) {
-    const open = suspects.filter((suspect) => isOpen(suspect, checkRuns, hasDeadline));
-    if (open.length === 0 || signal.aborted) return;
-    observe(
-      open,
-      side,
-      await rerun(
-        side,
-        open.map(({ failure }) => failure),
-      ),
-    );
-  }
+  suspect.reason = `on the ${side}, ${doubt}`;
 }
 
 /** Returns whether these results have the defect; undefined if its check has no verdict there. */
@@ -208,11 +241,13 @@ function verdictIn(
   return hasVerdict ? false : undefined;
 }
 
-function trialOf({ finder, finding, tallies, outcome, reason, isInBoth }: Suspect): Trial {
+/** A race may not recur, but it `isInBoth` builds if the other one's own search has shown it. */
+function trialOf({ finder, finding, tallies, outcome, reason }: Suspect, isInBoth: boolean): Trial {
   const trial = { signature: finding.signature, title: finding.title, ...tallies };
   if (outcome === 'only')
     return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
   if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
+  if (outcome === 'both') return { ...trial, outcome, reason: reason! };
   const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
   const why =
     reason ?? (isRace ? 'it fails too seldom to tell the builds apart' : 'the run ended first');

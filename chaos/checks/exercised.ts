@@ -62,8 +62,8 @@ export function unimplementedError(
   const attempts = operations.filter((op) => op.f === f);
   if (attempts.some(({ outcome }) => outcome === 'ok')) return undefined;
   // Only the store's own word proves a missing feature; other errors can be caused by faults.
-  return attempts.find(({ outcome, error = '' }) => {
-    const isLacking = error.startsWith('unimplemented') || reasonIn(error).reason === 'unsupported';
-    return outcome === 'fail' && isLacking;
-  })?.error;
+  return attempts.find(
+    ({ error = '' }) =>
+      error.startsWith('unimplemented') || reasonIn(error).reason === 'unsupported',
+  )?.error;
 }

@@ -36,9 +36,19 @@ const SHORT_RUN_SHARE = 0.375;
 const FIXED_SHARE_MAX = 0.6;
 /** The share of a timed test's slot that is kept for reading back and checking a long history. */
 const CHECK_SHARE = 0.05;
+/** A timed scenario may need this long for its minimum of work. */
+const TIMED_SECONDS_MIN = 60;
 
 function isTimed({ tests }: Scenario): boolean {
   return hasTag(tests[0]!, 'timed');
+}
+
+/** The heaviest scenario gets the time that the others leave, but goes first if they leave none. */
+function orderOf(scenarios: readonly Scenario[], deadlineSeconds: number): readonly string[] {
+  const timed = scenarios.filter(isTimed);
+  const isTight = deadlineSeconds < TIMED_SECONDS_MIN * timed.length;
+  if (isTight) timed.sort(({ weight: a = 1 }, { weight: b = 1 }) => b - a);
+  return [...new Set([...timed, ...scenarios])].map(({ name }) => name);
 }
 
 /** Runs the scenarios, one at a time, and returns the results of all their tests. */
@@ -46,7 +56,8 @@ export async function runScenarioList(
   options: RunScenariosOptions,
 ): Promise<readonly ChaosResult[]> {
   const { scenarios, deadlineSeconds = Infinity } = options;
-  const scheduler = new Scheduler({ ...options, isSerial: true });
+  const parts = deadlineSeconds < Infinity ? orderOf(scenarios, deadlineSeconds) : undefined;
+  const scheduler = new Scheduler({ ...options, parts, isSerial: true });
   const fixed = scenarios.filter((scenario) => !isTimed(scenario));
   const fixedSeconds = sum(fixed.flatMap(({ tests }) => tests.map(({ seconds }) => seconds)));
   const share = fixed.length === scenarios.length ? 1 : FIXED_SHARE_MAX;
@@ -73,12 +84,12 @@ export function queueScenarios(
     const timedSeconds = ((options.seconds ?? 0) * (scenario.weight ?? 1)) / Math.max(1, weights);
     const usualSeconds = sum(scenario.tests.map(({ seconds }) => seconds));
     const fixedSeconds = usualSeconds * (isShort ? SHORT_RUN_SHARE : 1);
-    const run = async ({ signal: stop, secondsLeft, report, deadlineMs }: Slot): Promise<void> => {
+    const run = async ({ signal: stop, secondsLeft, report, ...slot }: Slot): Promise<void> => {
       if (deadReason !== undefined) return;
       const checkShare = hasTag(scenario.tests[0]!, 'search') ? 0 : CHECK_SHARE;
       const spare = Math.max(0, (1 - checkShare) * secondsLeft() - usualSeconds);
       const seconds = hasDeadline ? spare : timedSeconds;
-      const settings = { ...options, seconds, signal: stop, deadlineMs, onProgress: report };
+      const settings = { ...options, ...slot, seconds, signal: stop, onProgress: report };
       results.set(scenario, await runScenario(scenario, settings, (text) => (deadReason = text)));
       options.onScenario?.(scenario, results.get(scenario)!);
     };
@@ -86,7 +97,7 @@ export function queueScenarios(
     const part = { part: name, isFirstSlice: true };
     if (!isTimed(scenario)) return { name, kind: 'fixed', ...part, seconds: fixedSeconds, run };
     const seconds = timedSeconds + usualSeconds;
-    return { name, kind: 'generated', seconds, isElastic: true, weight, run };
+    return { name, kind: 'generated', ...part, seconds, isElastic: true, weight, run };
   };
   scheduler.add(...scenarios.map(jobOf));
   const notRun = ({ name, promise }: Scenario): ChaosResult => {

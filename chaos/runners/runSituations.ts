@@ -10,6 +10,7 @@ import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../r
 import { groupBy } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
 import { beside } from '../quiet';
+import { Random } from '../random';
 import type { Budget, Job, Slot } from '../schedule/job';
 import { Scheduler } from '../schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
@@ -51,9 +52,11 @@ export interface SituationsOutcome {
 const SPARE_RUNS_MAX = 5;
 /** A test that is inconclusive, as on a busy machine, runs up to this many times. */
 const INCONCLUSIVE_TRIES = 3;
+/** In a comparison, a test starts only if this many more runs could decide about its failure. */
+const FOLLOW_UP_RUNS = 3;
 /** No more tests start after this many could not start their cluster, or met a hung member. */
 const BROKEN_TESTS_MAX = 3;
-/** The first slice of a breadth-first run has this many of the shortest tests. */
+/** The first slice of a breadth-first run has this many tests. */
 const FIRST_SLICE_TESTS = 6;
 /** More names than this would bury the findings. The report lists them all. */
 const NAMES_MAX = 6;
@@ -88,12 +91,17 @@ export class SituationJobs {
     const limitSeconds = Math.min(seconds ?? Infinity, scheduler.secondsLeft);
     this.hasTimeLimit = limitSeconds < Infinity;
     const fits = (test: Situation) => !needsMinutes(test) || areNamed || this.hasTimeLimit;
-    // Without a limit, no long test may run on alone at the end. With one, most tests should fit.
-    const rankOf = (test: Situation): number =>
-      needsMinutes(test) || !this.hasTimeLimit ? -test.seconds : test.seconds;
-    const queued = situations.filter(fits).sort((a, b) => rankOf(a) - rankOf(b));
+    // Without a limit, no long test may run on alone at the end. With one, short tests tend to go
+    // first, so that most of them fit, and each seed leaves out other ones.
+    const rankOf = ({ name, seconds: usual }: Situation): number =>
+      this.hasTimeLimit ? usual * new Random(`${options.seed}/${name}`).integer(1_000) : -usual;
+    const queued = situations
+      .filter(fits)
+      .map((test) => ({ test, rank: needsMinutes(test) ? -test.seconds : rankOf(test) }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ test }) => test);
     const firstSlice = queued
-      .filter((test) => !hasTag(test, 'measured'))
+      .filter((test) => !hasTag(test, 'measured') && !needsMinutes(test))
       .slice(0, FIRST_SLICE_TESTS);
     for (const test of queued) {
       if (hasTag(test, 'search')) this.queue(test, 'generated', true);
@@ -140,6 +148,10 @@ export class SituationJobs {
     return this.timeouts.confirmedIn(test, this.history.get(test)!);
   }
 
+  private get isCompared(): boolean {
+    return this.options.earlier?.otherBuild !== undefined;
+  }
+
   private get brokenReason(): string | undefined {
     const { unstarted, hung } = this;
     if (hung.size >= BROKEN_TESTS_MAX) return 'the store hangs even without a fault';
@@ -149,15 +161,21 @@ export class SituationJobs {
   }
 
   private queue(test: Situation, kind: Job['kind'], isFirstSlice = false): void {
+    const isRerun = kind === 'fixed' && this.history.has(test);
+    const needsFollowUp = this.isCompared && !isRerun && !this.options.areNamed;
     const job: Job = {
       name: test.name,
       kind,
-      part: hasTag(test, 'search') ? 'crashes' : 'situations',
+      // A long test mostly waits, and must not keep the short ones from their turn.
+      part: hasTag(test, 'search') ? 'crashes' : needsMinutes(test) ? test.name : 'situations',
       isFirstSlice,
       seconds: test.seconds,
       // A long test that ran again only after all others would leave the machine idle at the end.
       ...(!this.hasTimeLimit && kind === 'fixed' && { priority: test.seconds }),
-      isAlone: hasTag(test, 'measured') || this.isInDoubt(test),
+      ...(this.hasTimeLimit && isRerun && { priority: 1 }),
+      // The baseline is a better control for a timeout than an idle machine is.
+      isAlone: hasTag(test, 'measured') || (this.isInDoubt(test) && !this.isCompared),
+      ...(needsFollowUp && { followUpSeconds: FOLLOW_UP_RUNS * test.seconds }),
       isOptional: kind !== 'generated' || this.budget !== undefined,
       // A search starts long before the fixed tests, so it must not start their budget's clock.
       budget: kind === 'generated' ? this.budget && { ...this.budget } : this.budget,
@@ -211,8 +229,12 @@ export class SituationJobs {
 
   private queueNextRun(test: Situation): void {
     const runs = this.runsOf(test);
-    if (this.isInDoubt(test) || needsAnotherRun(test, runs)) return this.queue(test, 'fixed');
+    const isLeftToTrial = this.isCompared && runs.some(hasFailed);
+    if (this.isInDoubt(test) || (needsAnotherRun(test, runs) && !isLeftToTrial))
+      return this.queue(test, 'fixed');
+    // A comparison finds more with generated cases than with the same tests again.
     const isWorthRepeating =
+      !this.isCompared &&
       runs.length < SPARE_RUNS_MAX &&
       !runs.some(hasFailed) &&
       !hasTag(test, 'measured') &&

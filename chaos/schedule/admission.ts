@@ -25,7 +25,7 @@ const OWN_SHARE_MAX = 0.6;
 
 /** A generated case waits for most of its time, and for all of it while a timeout is shrunk. */
 const casesPerCore = { min: 4, max: 8 };
-/** One process drives all cases, so more cores guarantee no more than this many. */
+/** One process makes all runs of the triage, so more cores guarantee no more than this many. */
 const GUARANTEED_CASES_MAX = 12;
 /** A case sends one request at a time, so a busy client delays it but takes no work from it. */
 const CASES_OWN_SHARE_MAX = 0.85;

@@ -22,6 +22,8 @@ export interface Job {
   readonly weight?: number | undefined;
   /** Whether the job is left out if it would not end in time. Default: it is started anyway. */
   readonly isOptional?: boolean;
+  /** How much time must be left after an optional job. Default 0. */
+  readonly followUpSeconds?: number;
   /** A time limit for starting jobs, which this job shares with others. Default none. */
   readonly budget?: Budget | undefined;
   /** A job that must have ended, or have been left out, before this one starts. */

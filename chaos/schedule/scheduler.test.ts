@@ -232,11 +232,23 @@ describe('a breadth-first run', () => {
   it('starts every part at once and in order, even on a machine with no idle time', async () => {
     const machine = machineWith({ idleShare: 0 });
     const spans = await spansOf(specs, { parts, machine, deadlineSeconds: 100 });
-    expect(spans.map(({ name, start }) => [name, start])).toEqual([
+    const first = spans.filter(({ start }) => start < 30);
+    expect(first.map(({ name, start }) => [name, start])).toEqual([
       ['a0', 0],
       ['b0', 0],
       ['c0', 0],
     ]);
+  });
+
+  it('runs more jobs of a part at once if they would not end in time', async () => {
+    const tests = Array.from({ length: 40 }, (_, i): Spec => {
+      return { name: `b${i}`, part: 'b', kind: 'fixed', seconds: 20, takes: 20, isOptional: true };
+    });
+    const run: Job['run'] = ({ report, signal }) => (report('a', 1), pause(500_000, signal));
+    const search: Spec = { name: 'a', part: 'a', kind: 'generated', run };
+    const options = { parts, machine: machineWith({ idleShare: 0 }), deadlineSeconds: 400 };
+    const names = namesOf(await spansOf([search, ...tests], options));
+    expect(names).toEqual(expect.arrayContaining(tests.map(({ name }) => name)));
   });
 
   it('stops a slow part in time for the others, if they run one at a time', async () => {

@@ -38,6 +38,9 @@ const RESERVE_SHARE = 0.1;
 const RESERVE_SECONDS_MAX = 15;
 /** How many jobs a core runs at a time, on average. */
 const JOBS_PER_CORE = 3;
+/** A part gets more jobs at once if it would need more than this share of the time that is left. */
+const PART_SHARE = 0.6;
+const LANES_PER_CORE = 2;
 /** A job that has run this long has had its first slice, however little the store let it do. */
 const SLICE_SECONDS = 30;
 /** How long a breadth-first run without a deadline shrinks. */
@@ -134,10 +137,21 @@ export class Scheduler {
     return filler && admission.admitsBackfill(this.runningCounts) ? filler : undefined;
   }
 
-  /** Whether a job's part has nothing running. */
-  private isStarved({ part, kind }: Job): boolean {
-    const isRunning = [...this.running.keys()].some((job) => job.part === part);
-    return part !== undefined && kind !== 'repeat' && !isRunning;
+  /** Whether a job's part has nothing running, or too little to finish before the deadline. */
+  private isStarved(waiting: Job): boolean {
+    const { part, kind, isOptional } = waiting;
+    if (part === undefined || kind === 'repeat') return false;
+    const running = [...this.running.keys()].filter((job) => job.part === part);
+    if (running.length === 0) return true;
+    if (this.isFirstRound || this.pace.secondsLeftOf(waiting) > this.secondsLeft) return false;
+    // A pass needs the generated tests, so an optional one must not take their CPU time.
+    const isOwed = (job: Job): boolean =>
+      isGenerated(job) && (this.running.get(job)?.doneShare ?? 0) < 1;
+    if (isOptional && [...this.running.keys(), ...this.queue].some(isOwed)) return false;
+    const queued = this.queue.filter((job) => job.part === part && job.kind === kind);
+    const seconds = sum([...running, ...queued].map((job) => this.pace.secondsLeftOf(job)));
+    const lanes = seconds / (PART_SHARE * this.secondsLeft);
+    return running.length < Math.min(lanes, LANES_PER_CORE * this.machine.cores);
   }
 
   /** If jobs run one at a time, each is stopped when the time left is owed to the other parts. */
@@ -175,7 +189,9 @@ export class Scheduler {
         this.shrinkEndMs ??= performance.now() + SHRINK_SECONDS * 1_000;
         return (this.endMs < Infinity ? this.endMs : this.shrinkEndMs) - performance.now();
       },
-      isContested: () => this.queue.some(({ kind }) => kind !== 'repeat') || this.isFirstRound,
+      isContested: () =>
+        this.queue.some((job) => job.kind !== 'repeat' && !this.isAlone(job)) ||
+        (this.isFirstRound && this.running.size > 1),
     };
   }
 
@@ -211,10 +227,10 @@ export class Scheduler {
   }
 
   /** Whether a job would end in time, even if `reservedSeconds` of other work came after it. */
-  private fits({ seconds, budget }: Job, reservedSeconds = 0): boolean {
+  private fits({ seconds, budget, followUpSeconds = 0 }: Job, reservedSeconds = 0): boolean {
     const nowMs = performance.now();
     const budgetEndMs = budget && (this.budgetEndsMs.get(budget) ?? nowMs + budget.seconds * 1_000);
-    const leftMs = Math.min(this.endMs, budgetEndMs ?? Infinity) - nowMs;
+    const leftMs = Math.min(this.endMs - followUpSeconds * 1_000, budgetEndMs ?? Infinity) - nowMs;
     return (seconds + reservedSeconds) * 1_000 <= leftMs;
   }
 

@@ -12,7 +12,7 @@ import { sweepChecks, sweepOf, sweepOptions, type SweepName } from '../plans/led
 import type { CaseResult } from '../plans/run/caseResult';
 import type { Failure } from '../plans/run/failure';
 import { Ground } from '../plans/run/ground';
-import { earlierOn } from '../plans/search/openGround';
+import { earlierOn, otherBuildOf } from '../plans/search/openGround';
 import {
   findingOfDefect,
   numbered,
@@ -110,6 +110,7 @@ export class Sweep {
     this.search = new Search({
       ground: this.ground,
       earlier: earlierOn(stage, context.earlier),
+      otherBuild: otherBuildOf(this.ground, stage, context.earlier),
       fit: (plan) =>
         plan.cluster.ledger && sweepOf(plan) === options.name ? plan : 'it is of another search',
       findingOf: findingOfDefect,

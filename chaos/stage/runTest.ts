@@ -51,8 +51,9 @@ export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileNam
 
 function settingsOf(options: RunTestOptions): RunSettings {
   const { seed, seconds = 0, isShort = false, profile = 'etcd', memberCount, point } = options;
-  const { planFile, earlier, disk } = options;
-  return { seed, seconds, isShort, profile, memberCount, point, planFile, earlier, disk };
+  const { planFile, earlier, disk, choice, turn } = options;
+  const ofSearches = { point, planFile, earlier, disk, choice, turn };
+  return { seed, seconds, isShort, profile, memberCount, ...ofSearches };
 }
 
 export function clusterOptionsOf(

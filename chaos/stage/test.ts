@@ -4,9 +4,11 @@ import type { TraceLine } from '../../reports';
 import type { Replay, StoredPlan } from '../../reports/changes';
 import type { Script } from '../../reports/runReport';
 import type { DiskModel } from '../../src/disk/crashState';
+import type { Scope } from '../plans/draw/drawPlan';
 import type { ProfileName } from '../profile';
+import type { Turn } from '../schedule/job';
 import type { Capability, Cluster } from '../target';
-import type { TargetOptions } from '../targets/makeTarget';
+import type { TargetChoice, TargetOptions } from '../targets/makeTarget';
 import type { Stage } from './stage';
 import type { StepMark } from './trace';
 
@@ -42,6 +44,10 @@ export interface RunSettings {
   readonly planFile?: string | undefined;
   /** The defects that the searches know from the start. Default none. */
   readonly earlier?: EarlierDefects | undefined;
+  /** Lets workers start the target in a long search. Default: this process runs all cases. */
+  readonly choice?: TargetChoice | undefined;
+  /** Makes `explore` breadth first. Default: it is not. */
+  readonly turn?: Turn | undefined;
 }
 
 export interface EarlierDefects {
@@ -51,7 +57,19 @@ export interface EarlierDefects {
   readonly accepted?: readonly string[] | undefined;
   /** Whether no case is derived from these plans, or from the saved ones. Default false. */
   readonly isBlind?: boolean | undefined;
+  /** The build that is asked about each failure. Default none. */
+  readonly otherBuild?: ComparedBuild | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;
+}
+
+/** It is plain data, since the searches of a worker process need it too. */
+export interface ComparedBuild {
+  readonly scope: Scope;
+  readonly fixedFlags: readonly string[];
+  readonly side: 'target' | 'baseline';
+  readonly choice: TargetChoice;
+  /** Whether it is the accepted build of a nightly job, which excuses no severe defect. */
+  readonly isAccepted: boolean;
 }
 
 export type MakeCluster = (directory: string, clusterOptions: TargetOptions) => Promise<Cluster>;

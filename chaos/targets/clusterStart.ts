@@ -142,6 +142,16 @@ export function afterStart(
   return { ...cluster, start };
 }
 
+export function withOverrides(
+  running: RunningCluster,
+  overrides: Partial<RunningCluster>,
+): RunningCluster {
+  return new Proxy(running, {
+    get: (_, name): unknown =>
+      Reflect.get(Object.hasOwn(overrides, name) ? overrides : running, name),
+  });
+}
+
 const STATUS_MS = 500;
 
 /**

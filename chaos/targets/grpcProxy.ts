@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 
 import { TargetError, type Cluster, type RunningCluster } from '../target';
 import { waitFor } from '../wait';
-import { afterStart, START_ATTEMPTS_MAX } from './clusterStart';
+import { afterStart, withOverrides, START_ATTEMPTS_MAX } from './clusterStart';
 import { freePorts } from './freePorts';
 import { MemberProbe } from './memberProbe';
 import { whyExited } from './exitReason';
@@ -60,7 +60,7 @@ async function startProxy(
 }
 
 function withProxy(running: RunningCluster, unit: MemberProcess, url: string): RunningCluster {
-  const overrides: Partial<RunningCluster> = {
+  return withOverrides(running, {
     members: () => running.members().map((one, i) => (i === 0 ? { ...one, clientUrl: url } : one)),
     unexpectedExits: () => [...running.unexpectedExits(), ...unit.unexpectedExits],
     log: (name) => (name === NAME ? unit.logFile : running.log(name)),
@@ -69,9 +69,5 @@ function withProxy(running: RunningCluster, unit: MemberProcess, url: string): R
       maskLog(unit.logFile);
       await running[Symbol.asyncDispose]();
     },
-  };
-  return new Proxy(running, {
-    get: (_, name): unknown =>
-      Reflect.get(Object.hasOwn(overrides, name) ? overrides : running, name),
   });
 }

@@ -8,6 +8,7 @@ import {
   noteVariables,
 } from '../../src/runtime/secrets';
 import type { TlsOptions } from '../../src/client';
+import { withCoverage, type Collection } from '../reach/sampling';
 import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
@@ -30,6 +31,8 @@ export type MemberRuntime = 'process' | 'container';
 interface StartOptions {
   /** Variables for each member, in addition to those it inherits. Default none. */
   readonly environment?: Environment;
+  /** Where the coverage of a Go store is collected. Default: it is not read. */
+  readonly coverage?: Collection;
 }
 
 /** Settings of the reference store and of etcd. */
@@ -83,6 +86,7 @@ export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions
   readonly quickChanges?: boolean;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
   readonly grpcProxy?: boolean;
+  readonly onReached?: (blocks: readonly string[]) => void;
   /** More flags for each member, from the target's `flagChoices`. Default none. */
   readonly flags?: readonly string[];
 }
@@ -109,6 +113,14 @@ export async function makeTarget(
   signal?: AbortSignal,
 ): Promise<Cluster> {
   noteSecretsOf(choice);
+  if ('coverage' in choice) {
+    const { coverage, ...plain } = choice;
+    return withCoverage(
+      await makeTarget(plain, directory, options, signal),
+      coverage,
+      options.onReached,
+    );
+  }
   const hasUsers = 'auth' in choice && choice.auth === true;
   if (hasUsers)
     return withUsers((access) => buildTarget(choice, directory, { ...options, access }, signal));

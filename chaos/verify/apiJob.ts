@@ -46,7 +46,9 @@ export class ApiJob {
     const { profile = 'etcd', target, onTarget, announce } = this.options;
     const directory = join(this.options.directory, API);
     // A cluster that the run did not start keeps its members, users and past for the other parts.
-    const rows = rowsOf(profile).filter(({ needs }) => target.kind !== 'endpoints' || !needs);
+    const safe = rowsOf(profile).filter(({ needs }) => target.kind !== 'endpoints' || !needs);
+    const named = safe.filter(({ title }) => this.options.rows?.includes(title) ?? true);
+    const rows = named.some(({ isSummary }) => isSummary) ? safe : named;
     try {
       const validated = await validateFully({
         cluster: await makeTarget(withoutUsers(target), directory, { memberCount: 1 }, signal),

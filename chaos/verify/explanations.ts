@@ -25,6 +25,21 @@ const graveKinds: readonly string[] = [...Object.values(findingKinds), ...Object
   .filter(({ category }) => isWorseThanRead(category))
   .map(({ kind }) => kind);
 
+/**
+ * These checks cannot get their evidence from a store with such a defect. Without the link, that
+ * store would stay inconclusive after its defect is accepted.
+ */
+const blockingKinds: Readonly<Record<string, readonly string[]>> = {
+  serializable: ['counting', 'lost', 'rolledBack', 'revisionsBack'],
+  'requests-calls': ['missing'],
+};
+
+function withBlocker(result: PropertyResult, failures: readonly Failure[]): PropertyResult {
+  const own = result.verdict === 'unknown' ? blockingKinds[checkIdOf(result)] : undefined;
+  const blocker = failures.find(({ finding }) => own?.includes(finding.kind));
+  return blocker && result.evidence.operations ? { symptomOf: blocker.id, ...result } : result;
+}
+
 /** Returns the signature of the wrong row that explains a failure, preferably by an option. */
 function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
   const { kind, marks = [], category } = failure.finding;
@@ -41,6 +56,13 @@ function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
       wrongRow && effectsOfRows[title]?.[field]?.some(fits) ? signatureOfRow(wrongRow) : [],
     );
   return [...rowsBy('options'), ...rowsBy('failures')][0];
+}
+
+/** Which operation the model blames for a torn transaction depends on timing. */
+function tornFor(failure: Failure, all: readonly Failure[]): string | undefined {
+  const isUnclassified = ['unordered', 'impossible'].includes(failure.finding.kind);
+  if (!isUnclassified || !['txn', 'compaction'].includes(placeOf(failure)!)) return undefined;
+  return all.find(({ finding }) => finding.kind === 'torn')?.finding.signature;
 }
 
 /** Without shrinking, nothing shows that a failure needs more than another one with its marks. */
@@ -68,13 +90,20 @@ export function withExplanations(
       one.finding !== undefined && !one.finding.crash && placeOf(one) !== API,
   );
   const rows = new Map<PropertyResult, string | undefined>(
-    failures.map((one) => [one, rowFor(one, outcomes)]),
+    failures.map((one) => [one, rowFor(one, outcomes) ?? tornFor(one, failures)]),
   );
+  // A history has shown that such a failure follows from the row, if only in another of its checks.
+  for (const { symptomOf, finding } of failures) {
+    const row = rows.get(failures.find(({ id }) => id === symptomOf)!);
+    const alike = failures.filter((one) => one.finding.signature === finding.signature);
+    if (row && !isWorseThanRead(finding.category))
+      for (const one of alike) rows.set(one, rows.get(one) ?? row);
+  }
   const unexplained = failures.filter((one) => !rows.get(one));
   const searched = [...outcomes].flatMap(([row, { plan }]) => (plan ? signatureOfRow(row) : []));
   return results.map((result) => {
     const { finding } = result;
-    if (finding === undefined) return result;
+    if (finding === undefined) return withBlocker(result, failures);
     const explainedBy =
       rows.get(result) ?? (rows.has(result) ? twinOf(result as Failure, unexplained) : undefined);
     // Earlier releases reported such a row only through `requests`, and accepted it by that name.

@@ -5,7 +5,7 @@ import { skipped, type CheckResult } from '../../reports';
 import type { Job, Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { runTest, stoppedResult } from '../stage';
-import { EXPLORE, exploreTest } from '../searches/explore/explore';
+import { EXPLORE, exploreTest, finishSecondsOf } from '../searches/explore/explore';
 import { casesCheck } from '../plans/search/results';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import type { ApiJob } from './apiJob';
@@ -14,8 +14,6 @@ import type { PartOptions } from './options';
 
 /** The usual time of a case, with several of them side by side. */
 const CASE_SECONDS = 1.5;
-/** The cases that have begun, and their shrinking, should end before the deadline. */
-const FINISH_SECONDS = 15;
 
 export class ExploreJob {
   readonly notes: string[] = [];
@@ -50,12 +48,12 @@ export class ExploreJob {
 
   private async run({ signal, report, secondsLeft, turn }: Slot): Promise<void> {
     const { amounts, progress, seed, profile = 'etcd', memberCount, onTarget } = this.options;
+    const { deadlineSeconds = 0, earlier } = this.options;
     const target = withoutUsers(this.options.target);
     const test = exploreTest({
       cases: amounts.cases,
       flaws: flawsIn(this.api.outcomes),
-      turn,
-      hasTime: () => secondsLeft() > FINISH_SECONDS,
+      hasTime: () => secondsLeft() > finishSecondsOf(deadlineSeconds),
     });
     const run = await runTest(test, {
       makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
@@ -63,7 +61,9 @@ export class ExploreJob {
       seed,
       profile,
       memberCount,
-      earlier: this.options.earlier,
+      earlier,
+      choice: target,
+      turn,
       signal,
       onTarget,
       onProgress: report,

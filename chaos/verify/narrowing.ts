@@ -14,7 +14,10 @@ export function narrowed(
   const places = failures.map(placeOf);
   // A check that all workloads share may not say in which of them it failed.
   const has = (name: string): boolean => places.includes(name) || places.includes(undefined);
-  if (options.isQuick) return { ...options, steps: (options.steps ?? quickSteps).filter(has) };
+  const titles = failures.flatMap(({ finding }) => finding?.row ?? []);
+  const rows = titles.length === failures.length ? titles : undefined;
+  if (options.isQuick)
+    return { ...options, rows, steps: (options.steps ?? quickSteps).filter(has) };
   const rules = failures.map((failure) => splitCheckName(checkNameOf(failure)).rule);
   const scripts = situations.map(({ name }) => name).filter((name) => rules.includes(name));
   const { amounts } = options;
@@ -22,6 +25,7 @@ export function narrowed(
   const hasRequests = places.includes('requests') || places.includes('compaction');
   return {
     ...options,
+    rows,
     hasTable: places.includes(API) || places.includes('requests'),
     workloads: options.workloads.filter(has),
     situations: scripts,

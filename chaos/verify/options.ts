@@ -1,6 +1,7 @@
 /** What `verify` is asked to do, and what its parts share. */
 import type { CheckResult, TargetReport } from '../../reports';
 import type { ProfileName } from '../profile';
+import type { Announce } from '../schedule/announcer';
 import type { Slot } from '../schedule/job';
 import type { EarlierDefects } from '../stage/test';
 import type { TargetChoice } from '../targets/makeTarget';
@@ -14,6 +15,8 @@ export interface VerifyOptions {
   readonly steps?: readonly string[] | undefined;
   /** Whether a full run makes the conformance table. Default true. */
   readonly hasTable?: boolean;
+  /** The titles of the only rows that the table has. Default: all. */
+  readonly rows?: readonly string[] | undefined;
   readonly amounts: Amounts;
   readonly workloads: readonly string[];
   /** Names of the situations to run. Default: all. */
@@ -39,12 +42,13 @@ export interface VerifyOptions {
     /** Prints a permanent line. */
     line(text: string): void;
   };
+  /** Gets the results of a test when it has failed. Default: their findings are printed. */
+  readonly announce?: Announce | undefined;
   readonly onTarget?: (target: TargetReport) => void;
   /** Runs the simulator, which is passed in because black-box tests must not know the store. */
   readonly simulate: (amount: Amount, slot: Slot) => Promise<CheckResult>;
 }
 
 export interface PartOptions extends VerifyOptions {
-  /** Prints the findings among these results that have not been printed yet. */
-  readonly announce: (test: string, results: readonly CheckResult[]) => void;
+  readonly announce: Announce;
 }

@@ -22,7 +22,7 @@ import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
 import { SituationJobs } from '../runners/runSituations';
 import { checkOf, type Situation } from '../runners/situation';
-import { SituationWorkers } from '../runners/situationWorkers';
+import { Workers } from '../runners/workers';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import { EXPLORE } from '../searches/explore/explore';
 import { isNothing } from './amounts';
@@ -42,7 +42,8 @@ const parts = [API, 'requests', 'situations', 'workloads', EXPLORE, 'crashes'];
 /** @throws the error of the first workload, if the store could not be tested at all. */
 export async function verify(request: VerifyOptions, command: string): Promise<RunReport> {
   const { target, progress, signal, deadlineSeconds } = request;
-  const options = { ...request, announce: announcer((line) => progress.line(line)) };
+  const { announce = announcer((line) => progress.line(line)) } = request;
+  const options = { ...request, announce };
   const scheduler = new Scheduler({
     deadlineSeconds,
     ...(request.isQuick ? { parts: quickParts } : deadlineSeconds !== undefined && { parts }),
@@ -72,7 +73,7 @@ async function fullReport(
   const requests = new RequestsJob(scheduler, options, api, simulation.job);
   const workloads = new WorkloadJobs(scheduler, options, requests, simulation.job);
   const cases = new ExploreJob(scheduler, options, api, simulation.job);
-  await using workers = new SituationWorkers(withoutUsers(options.target));
+  await using workers = new Workers(options.target);
   const early = new EarlyScripts(scheduler);
   const situationJobs = queueSituations(scheduler, options, workers, early);
   await scheduler.run();
@@ -137,7 +138,7 @@ function queueSimulation(
 function queueSituations(
   scheduler: Scheduler,
   options: PartOptions,
-  workers: SituationWorkers,
+  workers: Workers,
   early: EarlyScripts,
 ): SituationJobs {
   const { amounts, signal, progress } = options;
@@ -148,7 +149,7 @@ function queueSituations(
     seconds: amounts.situations === 'all' ? undefined : amounts.situations.seconds,
     areNamed: options.situations !== undefined,
     directory: join(options.directory, 'situations'),
-    runOnce: workers.run,
+    runOnce: workers.runSituation,
     makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
     onNotice: (text) => progress.line(text),
     onFailure: (name, results) => {

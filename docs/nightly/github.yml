@@ -1,3 +1,4 @@
+# Run this in a private repository: its cache and its artifact hold the runs.
 name: nightly
 on: { schedule: [{ cron: '17 2 * * *' }], workflow_dispatch: {} }
 permissions: { contents: read }
@@ -22,4 +23,5 @@ jobs:
         with: { path: nights, key: 'nights-${{ github.run_id }}-${{ github.run_attempt }}' }
       - if: always()
         uses: actions/upload-artifact@v6
-        with: { name: 'nights-${{ github.run_attempt }}', path: nights, retention-days: 7 }
+        with:
+          { name: 'nights-${{ github.run_attempt }}', path: "public\nnights", retention-days: 7 }

@@ -4,6 +4,6 @@ nightly:
   rules: [{ if: $CI_PIPELINE_SOURCE == "schedule" }]
   script:
     - npm ci
-    - REPORT_URL="$CI_JOB_URL/artifacts/file/nights/index.html" ./nightly.sh
+    - REPORT_URL="$CI_JOB_URL/artifacts/file/public/index.html" ./nightly.sh
   cache: { key: nights, paths: [nights], when: always }
-  artifacts: { paths: [nights], when: always, expire_in: 7 days }
+  artifacts: { paths: [public, nights], access: developer, when: always, expire_in: 7 days }

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Tests an etcd like yours under faults, and compares the result with earlier nights. Needs WEBHOOK.
-# Standard output gets only the result, as Markdown.
+# Tests an etcd like yours under faults, and compares it with the last accepted build. Needs WEBHOOK.
+# Standard output gets only the result, as Markdown. Publish only the folder `public`: the runs and
+# their logs in `nights` can hold a request that crashes etcd.
 set -eu
 name=prod
 version=v3.6.17
@@ -12,6 +13,7 @@ sha256=
 etcd=etcd-$version-linux-amd64
 from=${RELEASES:-https://github.com/etcd-io/etcd/releases/download}/$version
 night=nights/$(date -u +%F)
+accepted=nights/.accepted
 work=$(mktemp -d nightly.XXXXXX)
 trap 'rm -rf "$work"' EXIT
 
@@ -28,7 +30,12 @@ download() {
   tar -xzf "$work/$etcd.tar.gz" -C "$work" && rm -rf "$etcd" && mv "$work/$etcd" .
 }
 
-report() { npx --no -- crucible report nights --known known.yaml "$@"; }
+report() { npx --no -- crucible report nights --known known.yaml --out public "$@"; }
+
+accept_build() {
+  echo "$flags" >"$accepted/flags"
+  [ -n "$problem" ] || { cp "$etcd/etcd" "$accepted/new" && mv "$accepted/new" "$accepted/etcd"; }
+}
 
 did_not_run() {
   text="Nightly test of a temporary cluster, not of $name itself: did not run: $(echo "$1" | tr -s '\n ' ' ')"
@@ -41,22 +48,25 @@ did_not_run() {
 problem=
 [ -x "$etcd/etcd" ] || output=$(download 2>&1) || problem="the download of etcd $version failed: $output"
 touch known.yaml
+mkdir -p "$accepted" "$night"
+[ -x "$accepted/etcd" ] || accept_build
 earlier=$(readlink "$night/latest" || true)
 # Each night has a new seed, and first replays the plans of the accepted and the earlier findings.
 # Without etcd this still stores a run, so that the report shows the gap. The report sets the exit code.
-npx --no -- crucible chaos explore kill partition rolling membership --minutes "${MINUTES:-20}" \
-  --seed "$(date -u +%FT%T)" --known known.yaml --earlier nights \
-  --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" 2>&1 | tee "$work/log" >&2
-[ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$work/log")}"
+npx --no -- crucible chaos explore crashes kill partition rolling membership --minutes "${MINUTES:-20}" \
+  --seed "$(date -u +%FT%T)" --known known.yaml --earlier nights --baseline "accepted:$accepted" \
+  --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" >"$night/log" 2>&1 || true
+[ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$night/log")}"
 if [ -n "$problem" ]; then
   report >/dev/null 2>&1 || true
   did_not_run "$problem"
 fi
-find nights -mindepth 1 -maxdepth 1 -type d -mtime +30 -exec rm -r {} +
+find nights -mindepth 1 -maxdepth 1 -type d ! -name '.*' -mtime +30 -exec rm -r {} +
 find nights -name history.jsonl -mtime +1 -delete
 status=0
 report --exit-code --only-new --show --webhook "$WEBHOOK" ${REPORT_URL:+--report-url "$REPORT_URL"} \
   2>"$work/log" || status=$?
 cat "$work/log" >&2
 [ "$status" -le 2 ] || did_not_run "its report failed: $(tail -n 5 "$work/log")"
+[ "$status" -ne 0 ] || accept_build
 exit "$status"

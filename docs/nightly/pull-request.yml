@@ -1,31 +1,39 @@
 # Tests a branch of etcd against its base, and fails only on regressions. For another store, change the build and
-# the targets. Run it in a private repository: the log and the report can show a request that crashes the store.
+# the targets. In a public repository, it publishes only the titles of what changed: the log and the report can show
+# a request that crashes the store. Never run it on `pull_request_target`, which gives the branch's code your secrets.
 name: regressions
 on: pull_request
 permissions: { contents: read }
+concurrency: { group: 'regressions-${{ github.ref }}', cancel-in-progress: true }
 jobs:
   compare:
     runs-on: ubuntu-latest
+    timeout-minutes: 40
     steps:
       - uses: actions/checkout@v6
-        with: { path: branch }
-      - uses: actions/checkout@v6
-        with: { path: base, ref: '${{ github.event.pull_request.base.sha }}' }
+        with: { path: branch, fetch-depth: 2, persist-credentials: false }
+      # The checkout is a merge commit, whose first parent is the base.
+      - run: git -C branch worktree add ../base HEAD^ && git -C branch diff HEAD^ >change.diff
       - uses: actions/setup-go@v6
-        with: { go-version-file: branch/go.mod }
+        with: { go-version-file: branch/go.mod, cache-dependency-path: 'branch/**/go.sum' }
       - uses: actions/setup-node@v6
         with: { node-version: 22 }
-      - run: make -C base build && make -C branch build
+      # With -trimpath and equal flags, the two builds share their unchanged packages in Go's cache.
+      - run: |
+          for side in base branch; do
+            go -C $side/server build -trimpath -cover -coverpkg=go.etcd.io/etcd/... -o ../bin/etcd .
+          done
       # This is the tarball of raft-crucible, which the repository has committed.
-      - run: npm install --prefix . ./branch/tools/raft-crucible-*.tgz
-      - run: npx crucible verify etcd:branch/bin/etcd --baseline etcd:base/bin/etcd --minutes 20
+      - run: npm install --ignore-scripts --prefix . ./base/tools/raft-crucible-*.tgz
+      - run: |
+          mkdir reports
+          npx crucible verify etcd:branch/bin/etcd --baseline etcd:base/bin/etcd --diff change.diff \
+            --minutes 20 --seed "$GITHUB_RUN_ID" >reports/log 2>&1
+      # If there is no summary, no test has run, and the log says why.
       - if: always()
-        run: cat reports/runs/latest/summary.md >> "$GITHUB_STEP_SUMMARY"
-      - if: always()
+        run: |
+          sed -E '/^(<details|## Findings|\|)/,$d' reports/runs/latest/summary.md >>"$GITHUB_STEP_SUMMARY" ||
+            cat reports/log
+      - if: always() && github.event.repository.private
         uses: actions/upload-artifact@v6
-        with:
-          {
-            name: 'report-${{ github.run_attempt }}',
-            path: reports/runs/latest/,
-            retention-days: 7,
-          }
+        with: { name: 'report-${{ github.run_attempt }}', path: reports, retention-days: 7 }

@@ -125,7 +125,14 @@ export function verdictSummary(report: Summarized, causes: readonly RootCause[])
   const compared = baselineHeadline(report);
   if (compared !== undefined) {
     const isOpen = overallVerdict(report.properties) === 'unknown';
-    const parts = [`${isOpen ? 'inconclusive: ' : ''}${compared}`, report.caveat].filter(Boolean);
+    const old = causes.filter(
+      ({ known, witness: { trial } }) => !known && trial && trial.outcome !== 'regression',
+    );
+    const start =
+      old.length > 0 ? `${counted(old.length, 'loss or crash', 'losses or crashes')}; ` : '';
+    const parts = [`${isOpen ? 'inconclusive: ' : start}${compared}`, report.caveat].filter(
+      Boolean,
+    );
     return [capitalized(parts.join(', ')), ...notRunSentences(report.properties)].join('. ');
   }
   const count = causes.filter(({ known }) => known === undefined).length;
@@ -140,7 +147,8 @@ export function verdictSummary(report: Summarized, causes: readonly RootCause[])
 export function reportTitle(report: Summarized, causes: readonly RootCause[]): string {
   const mostSevere = causes.find(({ known }) => known === undefined);
   if (mostSevere === undefined) return verdictSummary(report, causes);
-  return `${mostSevere.witness.trial ? 'Regression: ' : ''}${causeTitle(mostSevere)}`;
+  const isRegression = mostSevere.witness.trial?.outcome === 'regression';
+  return `${isRegression ? 'Regression: ' : ''}${causeTitle(mostSevere)}`;
 }
 
 /** Converts a finding for result.json, replacing its check results with their ids. */

@@ -116,13 +116,6 @@ function symptomsOf({ checks }: UpstreamIssue, checkId: string): readonly Sympto
     .filter(({ check }) => check === checkId);
 }
 
-/** Returns the ids of the upstream issues that a check is known to detect. */
-export function issuesFoundBy(checkId: string): readonly string[] {
-  return upstreamIssues
-    .filter((issue) => symptomsOf(issue, checkId).length > 0)
-    .map(({ id }) => id);
-}
-
 function hasTraits({ traits = [] }: Finding, requiredTraits: readonly string[] = []): boolean {
   return requiredTraits.every((trait) => traits.includes(trait));
 }

@@ -1,7 +1,7 @@
 /** Tests the table of upstream defects: affected versions, and matching of findings. */
 import type { Crash, Finding } from '../../models/check';
 import { builtInCheckIds } from '../../src/testing/reference/checksPage';
-import { issuesFoundBy, candidateIssues, issueWithId, upstreamOf } from './upstream';
+import { candidateIssues, issueWithId, upstreamOf } from './upstream';
 import { affects, compareVersions, describeVersions, releaseLineOf } from './upstreamIssue';
 import { upstreamIssues } from './upstreamIssues';
 
@@ -120,10 +120,5 @@ describe('matching a finding to an upstream issue', () => {
     expect(match('linearizable', { kind: 'stale', ...afterFault('pause leader') })).toBe('20418?');
     expect(match('watch-from-compaction', { kind: 'hang' })).toBeUndefined();
     expect(match('requests-alive', {})).toBeUndefined();
-  });
-
-  it('lists the issues that a check detects, regardless of their symptoms', () => {
-    expect(issuesFoundBy('kill-during-defragmentation')).toEqual(['etcd-io/etcd#14685']);
-    expect(issuesFoundBy('no-such-check')).toEqual([]);
   });
 });

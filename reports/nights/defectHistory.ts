@@ -37,7 +37,7 @@ interface NightRecord {
 export class DefectHistory {
   private readonly records = new Map<number, NightRecord>();
   private readonly names = new Map<NightResult, readonly string[]>();
-  private readonly firstSightings = new Set<NightResult>();
+  readonly firstSightings = new Set<NightResult>();
 
   /** `results` begins with the oldest night. */
   constructor(results: readonly NightResult[]) {
@@ -51,9 +51,11 @@ export class DefectHistory {
   }
 
   stateOf(result: NightResult): NightState {
-    const { verdict, known } = result.property;
+    const { verdict, known, trial } = result.property;
     if (verdict !== 'fail') return verdict;
     if (known !== undefined) return 'known';
+    // The job would otherwise pass on the second night, and accept the build with its regression.
+    if (trial?.outcome === 'regression' && result.run.baseline?.sinceAccepted) return 'new';
     return this.firstSightings.has(result) ? 'new' : 'broken';
   }
 

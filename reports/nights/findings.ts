@@ -65,7 +65,7 @@ function mergeCauses(causes: readonly RootCause[]): RootCause | undefined {
   );
 }
 
-/** Returns the latest nightly run's findings in a state, one per root cause, most severe first. */
+/** Returns the latest nightly run's findings in a state: regressions first, then by severity. */
 export function nightlyFindings(
   { nights, targets }: Nights,
   wanted: NightState,
@@ -102,7 +102,13 @@ export function nightlyFindings(
     }));
   });
   const rank = ({ cause }: NightlyFinding): number => rankOf(cause?.harm ?? 'other');
-  return findings.sort((a, b) => rank(a) - rank(b));
+  return findings.sort(
+    (a, b) => Number(isRegression(b)) - Number(isRegression(a)) || rank(a) - rank(b),
+  );
+}
+
+export function isRegression({ tracks }: NightlyFinding): boolean {
+  return tracks.some(({ property }) => property.trial?.outcome === 'regression');
 }
 
 /** How long and how often a defect was seen in the recorded nightly runs. */

@@ -26,6 +26,8 @@ export interface CheckTrack {
   /** The newest result; `run` is the run that produced it. */
   readonly property: PropertyResult;
   readonly run: StoredRun;
+  /** For a failure of the last night: whether no earlier night had its defect. */
+  readonly isFirstSighting?: boolean;
 }
 
 export interface TargetNights {
@@ -132,7 +134,11 @@ function targetNights(
   });
   const failures = results
     .filter(({ night, property }) => night === shown.at(-1) && property.verdict === 'fail')
-    .map((result) => ({ ...result, states: history.statesOf(result, shown) }));
+    .map((result) => ({
+      ...result,
+      states: history.statesOf(result, shown),
+      isFirstSighting: history.firstSightings.has(result),
+    }));
   const isIncomplete = shown.map((i) => nights[i]!.missing.some((run) => run.target === target));
   return { target, tracks, failures, fixed: history.fixedIn(shown.at(-1)!), isIncomplete };
 }

@@ -2,15 +2,13 @@
 import { mkdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 
-import { escapeChat } from '../../src/basics/escapes';
-import { redactCause, causeTitle, expiryLines } from '../diagnosis/findingText';
 import type { Verdict } from '../runReport';
 import { writeAtomically } from '../writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
-import { nightlyFindings } from './findings';
-import { nightsOf, type Nights } from './nights';
-import { environmentChanges, nightHeadline, nightVerdict } from './headline';
+import { messageOf } from './message';
+import { nightsOf } from './nights';
+import { nightHeadline, nightVerdict } from './headline';
 import { storedRuns, type StoredRun } from './storedRuns';
 
 export interface NightsDocuments {
@@ -32,38 +30,6 @@ export interface NightsOptions {
   readonly mark?: (run: StoredRun) => StoredRun;
   /** Whether the job passes in spite of the findings of earlier nights. Default false. */
   readonly isOnlyNew?: boolean | undefined;
-}
-
-/** Maximum number of new findings in the chat message; the HTML page lists all. */
-const FINDINGS_MAX = 5;
-
-/** Says what was tested, so that a finding is not mistaken for an outage of the named cluster. */
-function subjectOf(runs: readonly StoredRun[]): string {
-  // Several clusters may report to one chat channel.
-  const names = [...new Set(runs.flatMap(({ target }) => target.clusterName ?? []))].join(', ');
-  if (runs.some(({ target }) => target.name === 'endpoints'))
-    return names === '' ? 'Nightly test' : `Nightly test of ${names}`;
-  return `Nightly test of a temporary cluster${names && `, not of ${names} itself`}`;
-}
-
-function messageOf(all: Nights): string {
-  const { sentence, details } = nightHeadline(all);
-  const newFindings = nightlyFindings(all, 'new').map(
-    ({ title, cause }) => `• ${cause ? causeTitle(redactCause(cause)) : title}`,
-  );
-  const changes = environmentChanges(all).map(
-    (change) => `Changed since the night before: ${change}`,
-  );
-  const firstLine = `${subjectOf(all.nights.at(-1)?.runs ?? [])}: ${sentence}`;
-  const fixed = all.targets.flatMap((target) =>
-    target.fixed.map(({ title }) => `• fixed: ${title}`),
-  );
-  const findings = [...newFindings, ...fixed].slice(0, FINDINGS_MAX);
-  const expired = expiryLines(
-    all.nights.at(-1)?.runs.flatMap(({ properties }) => properties) ?? [],
-  );
-  const lines = [firstLine, ...findings, ...expired, ...details, ...changes];
-  return lines.map(escapeChat).join('\n');
 }
 
 /** Writes the nightly report. Returns undefined if the folder contains no runs. */

@@ -44,7 +44,8 @@ function rowsOf(entries: readonly MatrixEntry[]): readonly Row[] {
 function dot(entry: MatrixEntry | undefined, column: string): Markup | undefined {
   if (entry === undefined) return undefined;
   const { property, state, label, href } = entry;
-  const { reason } = property;
+  // The page may be public, and the reason for a crash can quote its request.
+  const reason = property.finding?.crash ? property.finding.title : property.reason;
   const reasonSuffix = state === 'ok' || reason === undefined ? '' : `: ${reason}`;
   const evidence = evidencePhrases(property.evidence).join(', ');
   const description = `${column}: ${plainTitle(property)}: ${label}${reasonSuffix}`.slice(0, 400);

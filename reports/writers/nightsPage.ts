@@ -5,7 +5,7 @@
  * Only the copy buttons need a script, so the page opens anywhere and can be printed.
  */
 import { counted } from '../../src/basics/words';
-import { causeTitle } from '../diagnosis/findingText';
+import { causeTitle, redactCause } from '../diagnosis/findingText';
 import { environmentChanges, nightHeadline } from '../nights/headline';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
 import {
@@ -146,7 +146,8 @@ function nightBars({ states }: NightlyFinding): Markup {
 }
 
 function findingCard(nightly: Nights, finding: NightlyFinding, base: string): Markup {
-  const { target, title, parts, tracks, symptoms, state, cause } = finding;
+  const { target, title, parts, tracks, symptoms, state } = finding;
+  const cause = finding.cause && redactCause(finding.cause);
   const { reason = '' } = tracks[0]!.property;
   const titles = symptoms.map(({ property }) => tag('li', property.title));
   const aftermath = `${counted(titles.length, 'more check')} probably failed as a result`;

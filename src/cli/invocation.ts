@@ -17,6 +17,7 @@ const outputFlags = [
   '--known',
   '--update-known',
   '--earlier',
+  '--diff',
 ];
 
 /** Flags not needed to reproduce a run, because it records its scenarios and its `--target`. */

@@ -8,8 +8,8 @@ import { manualPages, readPage } from '../testing/manual';
 import { commands } from './commands/registry';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-manual-'));
-const KNOWN_FILE = join(DIRECTORY, 'known.yaml');
-beforeAll(() => writeFileSync(KNOWN_FILE, ''));
+const EMPTY_FILE = join(DIRECTORY, 'known.yaml');
+beforeAll(() => writeFileSync(EMPTY_FILE, ''));
 afterAll(() => rmSync(DIRECTORY, { recursive: true }));
 
 const examples = manualPages
@@ -28,7 +28,7 @@ async function parse(line: string): Promise<void> {
   const [name, ...words] = line
     .replace('"$WEBHOOK"', 'https://chat.example.com/hook')
     .split(/ +/)
-    .map((word) => (word === 'known.yaml' ? KNOWN_FILE : word));
+    .map((word) => (['known.yaml', 'change.diff'].includes(word) ? EMPTY_FILE : word));
   const command = commands.find((entry) => entry.name === name)!.load();
   await withoutActions(command).parseAsync(words, { from: 'user' });
 }

@@ -35,7 +35,7 @@ export async function runScenarios(run: TestRun, options: ScenarioOptions): Prom
   const { target, only, signal, directory, deadlineSeconds, earlier } = run;
   const { selected, seed, profile, point, disk, context } = options;
   const { update, line } = progressOf(run, options.progress);
-  const announce = announcer(line);
+  const { announce = announcer(line) } = run;
   const places = only?.map(placeOf) ?? [undefined];
   // A check that all scenarios share may not say in which of them it failed.
   const scenarios = selected.filter(({ tests }) =>
@@ -54,6 +54,7 @@ export async function runScenarios(run: TestRun, options: ScenarioOptions): Prom
     disk,
     planFile: options.plan,
     earlier,
+    choice: target,
     signal,
     directory,
     makeCluster: async (place, settings) => makeTarget(target, place, settings, signal),

@@ -43,6 +43,7 @@ it('the triage comes to an end with three accepted forms of one race', async () 
 
 it('a stall while a timeout is examined is no finding, even if a deadline follows', async () => {
   const runs = await runsIn([68_130, 102_263]);
+  expect((await runsIn([302_403], true)).get('alarm for a stall')).toBeUndefined();
   expect(runs.get('alarm for a stall')).toBeUndefined();
   expect(runs.get('runs')!.length).toBeGreaterThan(2);
 });

@@ -49,6 +49,10 @@ export interface CaseResult {
 
 export const noCounts = { answered: 0, compared: 0, denied: 0 };
 
+export function unrunCase(doubt: string): CaseResult {
+  return { doubt, stepCount: 0, phase: 'steps', lines: [], used: new Set(), counts: noCounts };
+}
+
 /** Returns the part of a plan that a run has begun, as it has run it. */
 export function planAsRun(plan: Plan, { steps = plan.steps, stepCount }: CaseResult): Plan {
   return { ...plan, steps: steps.slice(0, stepCount) };

@@ -2,7 +2,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
-import { bothTaps, type WireTap } from '../../../src/client/wireTap';
+import { bothTaps } from '../../../src/client/wireTap';
 import { ROOT } from '../../../src/kubernetes';
 import { clientOf } from '../../storeClient';
 import { hasResponse } from '../../stage';
@@ -18,7 +18,7 @@ import { failureInLog } from './failure';
 import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
 import { Pool } from './pool';
 import { runCase, type CaseOptions } from './runCase';
-import { Scene } from './scene';
+import { Scene, type Observer } from './scene';
 import { Sender } from './sender';
 import { WireAudit } from './wireAudit';
 
@@ -38,8 +38,7 @@ export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'>, 
   readonly patienceMs?: number;
   /** Runs the steps. Default: `runCase`, which judges them. */
   readonly runner?: typeof runCase;
-  /** Sees every call of the case, in place of the cluster's transcript. */
-  readonly tap?: WireTap;
+  readonly observer?: Observer;
 }
 
 export const PATIENCE_MS = 20_000;
@@ -63,7 +62,7 @@ export class Ground implements AsyncDisposable {
   readonly ledgers: LedgerGround;
   private readonly directoriesInUse = new Set<string>();
 
-  constructor(private readonly options: GroundOptions) {
+  constructor(readonly options: GroundOptions) {
     this.ledgers = new LedgerGround(options);
   }
 
@@ -159,18 +158,18 @@ export class Ground implements AsyncDisposable {
     const isLive = live !== undefined;
     const ownLimits = limitsOf([...fixedFlags, ...(plan.cluster.flags ?? [])]);
     const limits = isLive ? { ...ownLimits, compactsItself: true, hasSmallQuota: true } : ownLimits;
-    const { runner = runCase, tap } = options;
+    const { runner = runCase, observer } = options;
     // `requests` names its own findings, Kubernetes reads few fields, and a live cluster may be
     // behind proxies that change the others.
     const isAudited = this.options.search !== 'requests' && !isKubernetes && !isLive;
-    const audit = isAudited ? new WireAudit() : undefined;
-    const ownTap = tap ?? (audit && bothTaps(cluster.access.tap, audit.tap));
+    const audit = isAudited && !observer ? new WireAudit() : undefined;
+    const ownTap = observer?.tap ?? (audit && bothTaps(cluster.access.tap, audit.tap));
     const access = { ...cluster.access, ...(ownTap && { tap: ownTap }) };
     const client = clientOf({ members: () => cluster.members(), access });
     try {
       const patienceMs = (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan);
       const sender = new Sender(client, prefix, leaseOffset, isKubernetes);
-      const scene = new Scene(cluster, sender, signal, patienceMs, audit);
+      const scene = new Scene(cluster, sender, signal, patienceMs, audit, observer);
       const store = { limits, isLive, isKubernetes, hasGaps: isLive || isKubernetes };
       const result = await runner(plan, scene, { ...options, ...store });
       // A case ends with its failure before it notices a stop, so that failure is real.

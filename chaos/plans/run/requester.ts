@@ -311,10 +311,10 @@ export class Requester {
     const isQuiet = isAlone && !this.hasLostWrite && this.model.isSettled;
     const startMs = performance.now();
     using time = new ResponsiveTime();
-    const actual = this.withoutDenial(
-      await this.watches.send({ request, user, via }, member, timeoutMs),
-    );
     const isCalm = isServing && isAlone;
+    const send = (): Promise<Reply> => this.watches.send({ request, user, via }, member, timeoutMs);
+    const observer = isCalm && !step.fault ? this.scene.observer : undefined;
+    const actual = this.withoutDenial(await (observer?.around(step, request, send) ?? send()));
     const isDenial = actual.type === 'rejected' && actual.isDenial;
     let reply = actual;
     if (actual.type === 'rejected' && !actual.isCertain && (!isCalm || step.cancelMs))

@@ -17,7 +17,6 @@ import { RequestLog } from '../../stage/requestLog';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';
 import {
-  hasFault,
   isFault,
   isOpaque,
   isRequest,
@@ -26,7 +25,6 @@ import {
   type ClusterStep,
   type Plan,
   type RebuildStep,
-  type Step,
 } from '../format/plan';
 import { objectList } from '../draw/requests';
 import { isSelfExplaining } from '../format/symptoms';
@@ -39,6 +37,7 @@ import { mayWrite } from './expected';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { FaultSteps } from './faultSteps';
 import { finalReads } from './finalReads';
+import { disturbsCluster, firstGroupOf } from './groups';
 import { Inspection } from './inspection';
 import { Members } from './members';
 import { Membership } from './membership';
@@ -71,8 +70,6 @@ type Deviation = Pick<CaseResult, 'stepCount' | 'phase'> & {
   readonly failure: Failure;
   readonly lineCount: number;
 };
-
-const GROUP_STEPS_MAX = 4;
 
 export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
   using watches = new Watches(scene);
@@ -147,6 +144,7 @@ class Case {
       await using contention = this.requester.contention;
       await this.begin();
       while (this.stepCount < plan.steps.length) await this.runGroup();
+      await scene.observer?.beforeStep(this.stepCount, scene);
       await this.faultSteps.recover({ f: 'recover' });
       await contention.finish();
       await this.checkAll();
@@ -211,6 +209,7 @@ class Case {
   /** Runs the next step, and those that overlap it. */
   private async runGroup(): Promise<void> {
     const { requester, scene } = this;
+    await scene.observer?.beforeStep(this.stepCount, scene);
     const group = firstGroupOf(this.plan.steps.slice(this.stepCount));
     this.stepCount += group.length;
     const features = group.flatMap(featuresOfStep);
@@ -423,26 +422,4 @@ class Case {
       : { sinceMs, logText: failure.logText, correct };
     return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
   }
-}
-
-/** Returns the first step and those that overlap it. At most one of them is not a request. */
-function firstGroupOf(steps: readonly Step[]): readonly Step[] {
-  const group = steps.slice(0, 1);
-  for (const step of steps.slice(1, GROUP_STEPS_MAX)) {
-    const fits = group.every((one) => canOverlap(one) && (isRequest(one) || isRequest(step)));
-    if (step.afterMs === undefined || !canOverlap(step) || !fits) break;
-    group.push(step);
-  }
-  return group;
-}
-
-/** Whether a step can cause an election, or end connections. */
-function disturbsCluster(step: Step): boolean {
-  const changes: readonly string[] = [...membershipChanges, 'lead', 'upgrade', 'force', 'restore'];
-  return hasFault(step) || step.f === 'recover' || changes.includes(step.f);
-}
-
-function canOverlap(step: Step): boolean {
-  if (isRequest(step)) return !step.times && !step.clients && !step.fault;
-  return (isFault(step) && !step.isUnderLoad) || step.f === 'lead';
 }

@@ -2,6 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { ResponseHeader } from '../../../src/api';
 import type { Method } from '../../../src/client';
+import type { WireTap } from '../../../src/client/wireTap';
 import { op, type EtcdRequest } from '../../../src/history';
 import { crashOf } from '../../checks/crash';
 import type { Correct } from '../../reproduce/correct';
@@ -11,7 +12,7 @@ import type { RunningCluster, UnexpectedExit } from '../../target';
 import { hasLostPort } from '../../targets/exitReason';
 import { pause, pollUntil } from '../../wait';
 import type { FeatureName } from '../draw/features';
-import type { Request } from '../format/plan';
+import type { Request, RequestStep } from '../format/plan';
 import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
 import type { Reply } from './reply';
 import type { Send, Sender } from './sender';
@@ -30,6 +31,20 @@ interface Silence {
   readonly member: number;
   readonly reply: Extract<Reply, { type: 'lost' | 'void' }>;
   readonly sentMs: number;
+}
+
+/** Follows a case, without changing its requests. */
+export interface Observer {
+  /** Sees every call, in place of the audit and the cluster's transcript. */
+  readonly tap: WireTap;
+  /** Is also called after the last step. */
+  beforeStep(index: number, scene: Scene): Promise<void>;
+  /** Sends a request that overlaps no other, to a member that should serve it. */
+  readonly around: (
+    step: RequestStep,
+    request: Request,
+    send: () => Promise<Reply>,
+  ) => Promise<Reply>;
 }
 
 export class Scene {
@@ -52,6 +67,7 @@ export class Scene {
     private readonly signal: AbortSignal,
     readonly patienceMs: number,
     readonly audit?: WireAudit,
+    readonly observer?: Observer,
   ) {
     this.names = cluster.members().map(({ name }) => name);
   }

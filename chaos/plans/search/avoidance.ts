@@ -44,7 +44,8 @@ function withFailingRead({ plan, failure: { step } }: Result): Plan {
  */
 export function avoiding(defects: readonly Result[], plan: Plan): Plan {
   const certain = defects.filter(
-    ({ replays, trigger }) => alwaysFails(replays) || trigger !== undefined,
+    ({ replays, trigger, knownBy }) =>
+      alwaysFails(replays) || trigger !== undefined || knownBy === 'build',
   );
   const ignores = [...new Set(certain.filter(isIgnorable).map(({ failure }) => failure.symptom))];
   const avoided = certain.filter((defect) => !isIgnorable(defect)).map(withFailingRead);

@@ -1,9 +1,15 @@
 /** Prepares a search: finds out what its plans may use, and where they run. */
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isSevere } from '../../../models/check';
 import { stopReasonOf, type Stage, type TestContext } from '../../stage';
 import type { EarlierDefects } from '../../stage/test';
+import { makeTarget, type TargetOptions } from '../../targets/makeTarget';
 import type { Scope } from '../draw/drawPlan';
 import { survey } from '../draw/survey';
+import { fittedOrReason, withRejectedFeatures } from '../format/fit';
+import { unrunCase } from '../run/caseResult';
+import type { OtherBuild } from '../triage/otherBuild';
 import type { TriageOptions } from '../triage/triage';
 import { Ground, type GroundOptions } from '../run/ground';
 
@@ -23,6 +29,34 @@ export function earlierOn(
 ): TriageOptions['earlier'] {
   const own = plans.filter(({ target = description.target }) => target === description.target);
   return { plans: own, accepted };
+}
+
+/** Returns the other build of a comparison, which runs plans as this ground does. */
+export function otherBuildOf(
+  { options }: Ground,
+  stage: Stage,
+  { otherBuild }: EarlierDefects = { plans: [] },
+  clusterOptions: TargetOptions = {},
+): OtherBuild | undefined {
+  if (otherBuild === undefined) return undefined;
+  const { side, choice, scope, fixedFlags, isAccepted } = otherBuild;
+  const ground = new Ground({
+    ...options,
+    fixedFlags,
+    directory: join(options.directory, side),
+    makeCluster: (place, own) =>
+      makeTarget(choice, place, { ...own, ...clusterOptions }, options.signal),
+  });
+  return {
+    run: async (plan, settings) => {
+      const fitted = fittedOrReason(plan, withRejectedFeatures(scope));
+      if (typeof fitted !== 'string') return ground.run(fitted, settings);
+      return unrunCase(fitted);
+    },
+    needsPlan: (failure) => isAccepted && isSevere(failure),
+    onDifference: (title) =>
+      stage.options.onNotice?.(`${side === 'baseline' ? 'REGRESSION' : 'FIXED'}: ${title}`),
+  };
 }
 
 /** Closes the stage, unless its cluster is a live one. The caller must dispose of the ground. */

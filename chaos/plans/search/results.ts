@@ -75,7 +75,8 @@ function stepsOf({ lines, failure }: Counterexample): readonly TraceLine[] {
   return proven?.lines ?? [...offendingAt(lines, line), ...comparisonLines(actual, expected)];
 }
 
-function unfinishedNote({ plan }: Defect): readonly string[] {
+function unfinishedNote({ plan, knownBy }: Defect): readonly string[] {
+  if (knownBy === 'build') return ['To shrink this plan, run it with --plan and no --baseline.'];
   return plan.isUnfinished
     ? ['Its shrinking was cut short. To continue that, run it with --plan.']
     : [];
@@ -83,6 +84,7 @@ function unfinishedNote({ plan }: Defect): readonly string[] {
 
 function describeReplays({ replays: { runs, failures }, knownBy }: Defect): string {
   if (knownBy === 'plan') return 'This defect is known from a stored plan.';
+  if (knownBy === 'build') return 'This plan failed on both builds.';
   if (runs > 0) return `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
   if (knownBy === 'name') return 'This crash is accepted, so its plan was not shrunk.';
   return 'No replay of this plan finished, and it may not be fully shrunk.';
@@ -150,8 +152,14 @@ export function controlsOf(
 
 /** Adds the names that the triage has given a defect, and the plan that later runs replay. */
 export function withPlan(finding: Finding, defect: Defect): Finding {
-  const { plan, failure, names, knownBy, storedText } = defect;
-  const named = { ...finding, ...names, ...(!failure.crash && { marks: marksOf(failure) }) };
+  const { plan, failure, names, knownBy, storedText, builds } = defect;
+  const marks = !failure.crash && { marks: marksOf(failure) };
+  const faults = plan.steps
+    .filter(hasFault)
+    .map((step) => (('fault' in step && step.fault) || step).f);
+  const needs = !plan.isUnfinished &&
+    defect.replays.failures > 0 && { neededFaults: [...new Set(faults)] };
+  const named = { ...finding, ...names, ...marks, ...needs, ...(builds && { builds }) };
   if (knownBy === 'name') return named;
   return { ...named, plan: storedText ?? planText(plan, shownBy(defect, named)) };
 }
@@ -178,9 +186,10 @@ export function findingOfDefect(defect: Defect): Finding {
   const details = detailsOf(defect);
   // The faults of a plan that was not shrunk may be irrelevant. Only lost data is blamed on them.
   const { trigger, ...untriggered } = details;
-  // Without a trigger, an accepted crash counts as a vulnerability and stays out of the summaries.
+  // Without a trigger, a crash counts as a vulnerability and stays out of the summaries.
+  const isUnshrunk = knownBy === 'name' || knownBy === 'build';
   if (crash !== undefined)
-    return crashFinding(crash, 'explore', knownBy === 'name' ? untriggered : details);
+    return crashFinding(crash, 'explore', isUnshrunk ? untriggered : details);
   const needs = replays.failures === 0 ? [] : needsOf(defect);
   const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
   const form = sent && isSelfExplaining(symptom) ? [phraseOf(symptom)] : [];

@@ -186,11 +186,12 @@ export class Search {
 
   private nextWork(stored: StoredDefect[]): Promise<void> | undefined {
     const { triage, needsCase } = this;
-    const { turn, signal } = this.options;
+    const { turn, signal, otherBuild } = this.options;
     if (signal.aborted) return undefined;
     if (stored.length > 0) return triage.replay(stored.shift()!);
     this.hasDoneSlice ||= this.totals.cases + this.doubts.length >= SLICE_CASES || !needsCase;
-    const mayShrink = turn?.mayShrink(this.hasDoneSlice) ?? true;
+    // With another build, most failures cost one run, and the others are what the user waits for.
+    const mayShrink = (turn?.mayShrink(this.hasDoneSlice) ?? true) || otherBuild !== undefined;
     const examining = mayShrink && !signal.aborted ? triage.examineNext() : undefined;
     if (examining !== undefined) return examining;
     // Until the waiting failures are shrunk, later cases would end at the same ones.
@@ -213,7 +214,8 @@ export class Search {
     const onOther = (found: Counterexample): void =>
       this.triage.addAside(found, { caseNumber: 0, isProven: true });
     for (const defect of this.defects) {
-      if (measure === undefined || this.controls.has(defect.planFile)) continue;
+      const isDone = defect.knownBy === 'build' || this.controls.has(defect.planFile);
+      if (measure === undefined || isDone) continue;
       if (turn === undefined || (this.triage.waitingCount === 0 && turn.shrinkMsLeft() > 0))
         this.controls.set(defect.planFile, await measure(defect, onOther));
     }
@@ -230,7 +232,8 @@ export class Search {
 
   private async runCase(caseNumber: number): Promise<void> {
     const { triage } = this;
-    const known = [...triage.register.all, ...triage.stored.flatMap(({ forms }) => forms)];
+    // A defect that the cases avoid must be in the report, since it explains what they leave out.
+    const known = [...this.defects, ...triage.stored.flatMap(({ forms }) => forms)];
     const { plan, onResult } = this.options.choose(caseNumber, known);
     const result = await triage.runCase(plan, (found) => triage.add(found, { caseNumber }));
     onResult?.(result);

@@ -43,10 +43,11 @@ export function couldExplain(stored: StoredDefect, found: Counterexample): boole
 
 /** Returns the record of a plan of the defect that has this symptom, and is part of this plan. */
 export function formIn({ defect, forms }: StoredDefect, found: Counterexample): Tally | undefined {
+  // An exit names no step. If the case went on past the defect's steps, they did not cause it.
+  const { step = found.phase === 'steps' ? found.plan.steps.at(-1) : undefined } = found.failure;
   return [...(defect ? [defect] : []), ...forms].find(
     ({ failure, plan }) =>
-      failure.symptom === found.failure.symptom &&
-      containsPlan(found.plan, plan, found.failure.step),
+      failure.symptom === found.failure.symptom && containsPlan(found.plan, plan, step),
   )?.replays;
 }
 

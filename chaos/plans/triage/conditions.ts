@@ -33,6 +33,9 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   power: ['restart', 'power'],
   'with kill': ['restart'],
   'with power': ['restart', 'power'],
+  'with error': ['restart', 'with error'],
+  'with killSender': ['restart', 'with killSender'],
+  'with killReceiver': ['restart', 'with killReceiver'],
   'under load': ['write', 'under load'],
   'by snapshot': ['snapshot'],
   fill: ['alarm', 'NOSPACE'],
@@ -147,6 +150,8 @@ export function meetsAll(found: Counterexample, trigger: readonly string[]): boo
   ];
   // With a short log, any member that was absent may need a snapshot.
   if (used.has('snapshot')) met.push('snapshot');
+  // Whichever request raised a revision that then went back, it was a write in that store.
+  if (failure.kind.kind === 'revisionsBack') met.push('write');
   return trigger.every((condition) => {
     if (condition.startsWith(KEY)) return keyConditionsOf(plan).includes(condition);
     const [earlier, later] = condition.split(BEFORE) as [string, string?];

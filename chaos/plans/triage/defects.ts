@@ -3,7 +3,7 @@
  * plan, it is a `Counterexample`. Once the triage has confirmed it, it is a `Defect`.
  */
 import type { Finding } from '../../../models';
-import type { Tally } from '../../../reports/changes';
+import type { BuildRuns, Tally } from '../../../models/check';
 import type { Script } from '../../../reports/runReport';
 import type { Unsynced } from '../../../src/disk/crashState';
 import { panicFields } from '../../checks/crash';
@@ -35,6 +35,7 @@ export interface Defect extends Counterexample {
   readonly isMinimal: boolean;
   /** For an unfinished plan: hashes of the smaller ones that passed, which need no further run. */
   readonly tried?: readonly string[] | undefined;
+  readonly builds?: BuildRuns | undefined;
   /** The number of the case that showed it first, from 1; 0 if a stored plan did. */
   readonly caseNumber: number;
   readonly seconds: number;
@@ -44,8 +45,8 @@ export interface Defect extends Counterexample {
   readonly names?: Partial<
     Pick<Finding, 'signature' | 'formerSignature' | 'aliases' | 'differsFrom'>
   >;
-  /** Set if the run knew the defect from the start, by a stored plan or only by its name. */
-  readonly knownBy?: 'plan' | 'name';
+  /** Set if the defect needed no shrinking: its plan is stored, or its name or build excuses it. */
+  readonly knownBy?: 'plan' | 'name' | 'build';
   /** The file of its stored plan, unless this run has taken that further. */
   readonly storedText?: string | undefined;
 }

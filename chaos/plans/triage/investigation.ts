@@ -60,6 +60,7 @@ export class Investigation {
   /** The runs of that counterexample's plan. */
   replays = noRuns;
   trigger: readonly string[] | undefined;
+  builds: Result['builds'];
   private confirmed: Pick<Investigation, 'found' | 'replays'> | undefined;
   private isShrunk = false;
   /** The plans that have passed since the last one failed. */
@@ -79,9 +80,10 @@ export class Investigation {
 
   /** What is known so far. The run may be stopped at any moment. */
   get result(): Result {
-    const { found, replays, trigger, isShrunk } = this;
+    const { found, replays, trigger, builds, isShrunk } = this;
     const tried = found.plan.isUnfinished ? [...this.tried, ...this.passed.map(hashOf)] : [];
-    return { ...found, replays, trigger, tried, isMinimal: isShrunk && alwaysFails(replays) };
+    const isMinimal = isShrunk && alwaysFails(replays);
+    return { ...found, replays, trigger, builds, tried, isMinimal };
   }
 
   /** Goes on with a smaller plan that has the same failure. */
@@ -116,7 +118,7 @@ export class Investigation {
   }
 
   /** A smaller failure is not taken if it `slips` into another defect. */
-  async shrink(slips?: (smaller: Counterexample) => boolean): Promise<void> {
+  async shrink(slips?: (smaller: Counterexample) => Promise<boolean>): Promise<void> {
     const { failure, plan } = this.found;
     const { options } = this;
     const isRace = !alwaysFails(this.confirmed?.replays ?? noRuns);
@@ -127,7 +129,7 @@ export class Investigation {
       const isRacy =
         smaller.steps.length <= 4 && features.some((one) => racyFeatures.includes(one));
       const found = await this.failingRun(smaller, isRace ? 3 : isRacy ? 2 : 1);
-      if (found !== undefined && slips?.(found)) return undefined;
+      if (found !== undefined && (await slips?.(found))) return undefined;
       if (found === undefined) this.passed.push(smaller);
       else if (found.plan.steps.length <= this.found.plan.steps.length) this.adopt(found);
       return found && (runs.set(found.plan, found), found.plan);
@@ -168,7 +170,7 @@ export class Investigation {
   /** Shrinking waits for a shorter time, so its plan may only be slow. The first one is proven. */
   keepWhatIsProven(): void {
     const { replays, found, confirmed } = this;
-    const byChance = replays.runs > replayCounts.race ? 1 : 0;
+    const byChance = alwaysFails(replays) ? 0 : 1;
     if (replays.failures > byChance || !needsRepeat(found.failure) || !confirmed) return;
     ({ found: this.found, replays: this.replays } = confirmed);
     [this.isShrunk, this.passed] = [false, []];

@@ -40,6 +40,8 @@ const UNREPEATED_PLANS_MAX = 4;
 export class Register {
   /** The defects that no stored plan shows. */
   readonly defects: Defect[] = [];
+  /** One failure for each symptom that the other build has shown too. None of them is shrunk. */
+  private readonly shared: Defect[] = [];
   /** The pending failures, with the reason that each has no verdict. Any prevents a pass. */
   readonly pending: (Counterexample & { readonly reason: string })[] = [];
   /** For each defect, the titles of the failures that it stands for, once for each failure. */
@@ -53,28 +55,40 @@ export class Register {
     private readonly options: RegisterOptions,
   ) {}
 
-  /** The new defects, and then the stored ones that this build has. */
+  /** The new defects, and then those that the other build has too, or that are stored. */
   get all(): readonly Defect[] {
     const present = this.stored.filter(({ hasWorsened }) => !hasWorsened);
-    return [...this.defects, ...present.flatMap(({ defect }) => defect ?? [])];
+    // Nothing but its symptom is known of a defect whose plan has never failed again.
+    const own = this.defects.filter(
+      ({ replays, failure }) =>
+        replays.runs === 0 || replays.failures > 0 || !this.sharedLike(failure),
+    );
+    return [...own, ...this.shared, ...present.flatMap(({ defect }) => defect ?? [])];
+  }
+
+  get symptoms(): readonly string[] {
+    const results = [this.all, this.forms, ...this.stored.map(({ forms }) => forms)].flat();
+    return [
+      ...results.map(({ failure }) => failure.symptom),
+      ...this.stored.flatMap(({ shows }) => shows.symptom ?? []),
+    ];
   }
 
   sightingsOf(defect: Defect): readonly string[] {
     return this.sightings.get(this.stored.find((one) => one.defect === defect) ?? defect) ?? [];
   }
 
-  hasSymptomOf(failure: Failure): boolean {
-    return (
-      [...this.defects, ...this.forms].some((one) => one.failure.symptom === failure.symptom) ||
-      this.stored.some((one) => one.hasSymptomOf(failure))
-    );
-  }
-
-  /** Counts a failure if it looks like a defect of this run, and returns whether it did. */
-  countsAgain(found: Counterexample, hasTime = false): boolean {
-    const form = this.forms.find((one) => resembles(one, found));
+  /**
+   * Counts a failure if it looks like a defect of this run, and returns whether it did. If it
+   * `mayBeRegression`, only an identical defect or a regression can stand for it.
+   */
+  countsAgain(found: Counterexample, hasTime = false, mayBeRegression = false): boolean {
+    const isSame = (one: Result): boolean => isIdentical(signsOf(one), found.failure, one.failure);
+    const standsFor = (one: Result): boolean =>
+      mayBeRegression && !isRegression(one) ? isSame(one) : resembles(one, found);
+    const form = this.forms.find(standsFor);
     const defect =
-      this.defects.find((one) => resembles(one, found)) ?? (form && this.causeOf(form));
+      this.shared.find(isSame) ?? this.defects.find(standsFor) ?? (form && this.causeOf(form));
     if (defect === undefined) return false;
     if (defect.knownBy === undefined && this.isWorthExamining(defect, found, hasTime)) return false;
     this.count(defect, [titleOf(found.failure)]);
@@ -103,6 +117,15 @@ export class Register {
       ...special.flatMap((one) => this.sightingsOf(one)),
     ]);
     if (defect.knownBy === undefined) this.options.onDefect?.(defect);
+  }
+
+  addShared(result: Result, source: Source): void {
+    let defect = this.sharedLike(result.failure);
+    if (defect === undefined) {
+      const unnamed = this.defectOf({ ...result, replays: noRuns, knownBy: 'build' }, source);
+      this.shared.push((defect = { ...unnamed, names: this.ownNamesOf(unnamed) }));
+    }
+    this.count(defect, [titleOf(result.failure)]);
   }
 
   /** Returns why the failure is pending. */
@@ -154,6 +177,12 @@ export class Register {
     return hasTime && recheckedSightings.includes(length) && !isSettled;
   }
 
+  private sharedLike({ symptom, crash }: Failure): Defect | undefined {
+    return this.shared.find(
+      ({ failure }) => failure.symptom === symptom && failure.crash?.line === crash?.line,
+    );
+  }
+
   private count(defect: Defect | StoredDefect, titles: readonly string[]): void {
     this.sightings.set(defect, [...(this.sightings.get(defect) ?? []), ...titles]);
   }
@@ -185,11 +214,13 @@ export class Register {
     const finding = this.options.findingOf(defect);
     const { signature, formerSignature, crash } = finding;
     const storedNames = this.stored.flatMap(({ names }) => names);
-    const signatures = this.defects.map(
+    const signatures = [...this.defects, ...this.shared].map(
       (one) => one.names?.signature ?? this.options.findingOf(one).signature,
     );
     const { failure, plan, replays, trigger = conditionsOf(plan) } = defect;
-    const causes = replays.runs > 0 && replays.failures === 0 ? [] : trigger.toSorted();
+    const isUnexplained =
+      (replays.runs > 0 && replays.failures === 0) || defect.knownBy === 'build';
+    const causes = isUnexplained ? [] : trigger.toSorted();
     const hash = crc32(failure.crash?.line ?? [failure.symptom, ...causes].join());
     const suffix = `:${hash.toString(16).padStart(8, '0')}`;
     // The plan of a possible vulnerability is not stored, and an exit without a panic has no place
@@ -218,9 +249,13 @@ function savedPlan({ plan }: Counterexample, { given, place }: Source): string {
   return `${place}.json`;
 }
 
-function titleOf({ crash, kind, sent }: Failure): string {
+export function titleOf({ crash, kind, sent }: Failure): string {
   if (crash !== undefined) return crashFinding(crash, 'explore').title;
   return sent === undefined ? kind.failureTitle : `${kind.failureTitle} (${nameOfRequest(sent)})`;
+}
+
+function isRegression({ builds }: Result): boolean {
+  return builds?.outcome === 'only';
 }
 
 function isFinished({ plan, replays }: Result): boolean {
@@ -242,6 +277,7 @@ function resembles(defect: Result, found: Counterexample): boolean {
 /** For another symptom, shrinking was the experiment. A crash is always a finding of its own. */
 function explains(defect: Result, other: Result): boolean {
   const { trigger } = defect;
+  if (!isRegression(defect) && defect.builds?.outcome !== other.builds?.outcome) return false;
   if (resembles(defect, other)) return true;
   if (trigger === undefined || !isFinished(other) || other.failure.crash) return false;
   return hasTriggerOf(signsOf(defect), trigger, other);

@@ -11,7 +11,7 @@ import type { Counterexample, Signs } from './defects';
 /** Real clusters, or a simulated store. The triage reaches a store only through this. */
 export type Runner = Pick<Ground, 'run'>;
 
-export type Sought = Pick<Signs, 'symptom' | 'crash' | 'phase'>;
+export type Sought = Pick<Signs, 'symptom' | 'crash' | 'phase'> & Pick<Failure, 'step'>;
 
 export interface ReplayOptions extends Omit<RunOptions, 'isKnown'> {
   /** Whether the run goes on after another failure, if it can. Default: it always does. */
@@ -87,7 +87,7 @@ export async function replayOnce(
   const isShown = (failure: Failure): boolean =>
     sought.symptom === undefined && sought.crash === undefined && failure.crash === undefined
       ? failure.step === undefined || failure.step === plan.steps.at(-1)
-      : isSought(sought, failure);
+      : isSought(sought, failure) && (sought.step ?? failure.step) === failure.step;
   const result = await observe(runner, plan, {
     lastPhase: sought.phase ?? 'checks',
     ...options,

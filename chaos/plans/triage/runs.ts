@@ -26,6 +26,8 @@ export interface RunsOptions {
   readonly signal: AbortSignal;
   /** Whether the triage has met this failure's symptom, so that it need not end a run. */
   readonly isFamiliar: (failure: Failure) => boolean;
+  /** Whether a run goes past the sought symptom at another step, as an old defect may cause it. */
+  readonly needsSameStep: boolean;
   readonly onOther: (found: Counterexample) => void;
   /** Returns the same text for other failures that are alike, and none if `onOther` ignores one. */
   readonly kindOfOther: (found: Counterexample) => string | undefined;
@@ -107,11 +109,12 @@ export class Runs {
     plan: Plan,
     options: ReplayOptions,
   ): Promise<Replayed> {
-    const { ground, isFamiliar, onOther, onRun } = this.options;
+    const { ground, isFamiliar, needsSameStep, onOther, onRun } = this.options;
     const goesPast = (other: Failure): boolean =>
       isSelfExplaining(other.symptom) || isFamiliar(other);
     onRun();
-    const sought = { symptom: failure.symptom };
+    const step = plan.steps.find((one) => needsSameStep && one === failure.step);
+    const sought = { symptom: failure.symptom, step };
     const { isBlocked, doubt, ...result } = await replayOnce(
       ground,
       without(plan, 'isUnfinished'),

@@ -361,3 +361,18 @@ describe('a timeout', () => {
     expect((await job({ run }, [read])).verdict).toBe('unknown');
   });
 });
+
+it('an exit long after the steps of an accepted one needs a full experiment', async () => {
+  const exit = {
+    ...failureOfCrash({ process: 'm1', exit: 'SIGSEGV', reason: 'SIGSEGV' }),
+    step: undefined,
+  };
+  const isCompaction = ({ f }: Step) => f === 'compact';
+  const old: Planted = [(step, before) => hasLimit(step) && before.length === 0, exit];
+  const accepted = await accept(storeWith([hasLimit, exit]), [read]);
+  let count = 0;
+  const race: Planted = [(step) => isCompaction(step) && count++ % 3 === 0, exit];
+  expect((await job(storeWith(old, race), [put, read, compact], { accepted })).verdict).toBe(
+    'fail',
+  );
+});

@@ -14,13 +14,14 @@ import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
+import { Asides, type Origin } from './asides';
 import { compare, couldExplain, formIn, type Comparison } from './comparison';
-import { conditionsOfStep } from './conditions';
 import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
+import { failsOn, runOnBoth, seenOnBoth, type OtherBuild } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
-import { Register, type RegisterOptions, type Source } from './register';
+import { Register, titleOf, type RegisterOptions, type Source } from './register';
 import { isSought, observe } from './replay';
 import { Runs, type RunsOptions } from './runs';
 import { isAlike, outlineOf } from './sameness';
@@ -30,6 +31,10 @@ export interface TriageOptions
   extends ShrinkLimits, RegisterOptions, Pick<RunsOptions, 'ground' | 'mayReuse' | 'signal'> {
   /** The defects that the run knows from the start. Default none. */
   readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted'> | undefined;
+  /** The build with which this one is compared. Default none. */
+  readonly otherBuild?: OtherBuild | undefined;
+  /** Default: the cases run on `ground`, like all other plans. */
+  readonly runCase?: RunCase | undefined;
   /** Where the plans and logs of defects are kept. */
   readonly directory: string;
   /** Adapts a stored plan to the target, or says why it cannot run there. Default: as it is. */
@@ -47,13 +52,12 @@ export interface TriageOptions
   readonly onDoubt: (reason: string, found: Counterexample, caseNumber: number) => void;
 }
 
-/** The case that a failure comes from. */
-interface Origin extends Omit<Source, 'place'> {
-  /** The plan of a situation is about only some failures. */
-  readonly isSituation?: boolean;
-  /** Whether the failure proves itself, so that no rerun can dismiss it. */
-  readonly isProven?: boolean;
-}
+/** Runs a case, which goes on after failures with the `familiar` symptoms. */
+export type RunCase = (
+  plan: Plan,
+  familiar: readonly string[],
+  onFailure: (found: Counterexample) => void,
+) => Promise<CaseResult>;
 
 const CUT_SHORT = 'because its runs did not finish';
 
@@ -63,8 +67,7 @@ export class Triage {
   private readonly queue: [Counterexample, Origin][] = [];
   /** The symptoms of the failures that are being examined. */
   private readonly examined: string[] = [];
-  /** The kinds of failure that each case has met on the side, while another one was examined. */
-  private readonly asides = new Set<string>();
+  private readonly asides: Asides;
   /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
   private readonly repeats = new Map<string, StoredDefect>();
   private placeCount = 0;
@@ -73,6 +76,8 @@ export class Triage {
     const { earlier, fit = (plan) => plan } = options;
     this.stored = storedDefectsOf(earlier?.plans ?? [], fit);
     this.register = new Register(this.stored, options);
+    const mayPass = this.stored.length > 0 || earlier?.accepted?.length || options.otherBuild;
+    this.asides = new Asides(this.stored, Boolean(mayPass));
   }
 
   /** How many different symptoms wait to be examined. */
@@ -82,13 +87,12 @@ export class Triage {
 
   /** Runs a case, which goes on after the failures that are no surprise. */
   runCase(plan: Plan, onFailure: (found: Counterexample) => void): Promise<CaseResult> {
-    const { ground, mayReuse = false } = this.options;
-    return beside(() =>
-      observe(ground, plan, {
-        mayReuse,
-        goesPast: (failure) => this.isFamiliar(failure),
-        onOther: onFailure,
-      }),
+    const { ground, runCase, mayReuse = false } = this.options;
+    const goesPast = (failure: Failure): boolean => this.isFamiliar(failure);
+    return beside(
+      () =>
+        runCase?.(plan, this.symptoms, onFailure) ??
+        observe(ground, plan, { mayReuse, goesPast, onOther: onFailure }),
     );
   }
 
@@ -103,10 +107,7 @@ export class Triage {
 
   /** Queues a failure that showed in a run for another one. It may never show again. */
   addAside(found: Counterexample, origin: Origin): void {
-    const kind = this.kindOfAside(found, origin);
-    if (kind === undefined) return;
-    this.asides.add(kind);
-    this.add(found, { caseNumber: origin.caseNumber });
+    if (this.asides.admits(found, origin)) this.add(found, { caseNumber: origin.caseNumber });
   }
 
   /** Examines the most severe failure, unless it must wait for another one with its symptom. */
@@ -134,13 +135,13 @@ export class Triage {
       await this.resume(stored, false);
   }
 
+  private get symptoms(): readonly string[] {
+    const waiting = this.queue.map(([{ failure }]) => failure.symptom);
+    return [...this.examined, ...waiting, ...this.register.symptoms];
+  }
+
   private isFamiliar(failure: Failure): boolean {
-    return (
-      this.options.isSought?.(failure) === false ||
-      this.examined.includes(failure.symptom) ||
-      this.queue.some(([found]) => found.failure.symptom === failure.symptom) ||
-      this.register.hasSymptomOf(failure)
-    );
+    return this.options.isSought?.(failure) === false || this.symptoms.includes(failure.symptom);
   }
 
   /** Absorbs a failure that needs no experiment. One in the run's own defects cannot hide. */
@@ -158,7 +159,10 @@ export class Triage {
         (one) => isOwnPlan(one) || (one.isIdenticalTo(failure) && (one.defect || !failure.crash)),
       );
     if (stored !== undefined) this.absorb(stored, found, origin);
-    return stored !== undefined || this.register.countsAgain(found, this.options.hasTime?.());
+    const { hasTime, otherBuild } = this.options;
+    return (
+      stored !== undefined || this.register.countsAgain(found, hasTime?.(), Boolean(otherBuild))
+    );
   }
 
   private absorb(stored: StoredDefect, found: Counterexample, { caseNumber }: Origin): void {
@@ -182,6 +186,7 @@ export class Triage {
 
   private async decide(work: Investigation, source: Source, key: string): Promise<void> {
     const { register } = this;
+    const { ground: own, otherBuild: other } = this.options;
     const { failure, plan } = work.found;
     const repeat = (stored: StoredDefect): void => {
       this.repeats.set(key, stored);
@@ -191,6 +196,8 @@ export class Triage {
       await this.isPresent(stored, false);
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
+    if (other && (await failsOn(other, work.found))) work.builds = seenOnBoth;
+    if (this.isExcusedByBuild(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
     if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
@@ -202,6 +209,10 @@ export class Triage {
     const race = this.stored.find(({ shows }) => shows.failures === 0 && isSought(shows, failure));
     if (!recurs && race !== undefined && race.shows.runs > 0) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
+    if (other) work.builds ??= await runOnBoth(work.found, { own, other });
+    if (this.isExcusedByBuild(work, source)) return;
+    if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
+      other!.onDifference(titleOf(failure));
     work.spend(this.options.budgetOf(failure));
     const mayShrink = recurs && plan.isUnfinished === true;
     if (mayShrink) await this.shrink(work);
@@ -223,16 +234,30 @@ export class Triage {
     register.add(work.result, source);
   }
 
+  /** Records a failure that both builds have, unless it needs more work in spite of that. */
+  private isExcusedByBuild({ builds, found, result }: Investigation, source: Source): boolean {
+    if (builds?.outcome !== 'both') return false;
+    if (this.options.otherBuild!.needsPlan({ ...found.failure, ...found.failure.kind }))
+      return this.register.countsAgain(found);
+    this.register.addShared(result, source);
+    return true;
+  }
+
   /** On a shared cluster without a ledger, an earlier plan may have caused a wrong response. */
   private mayBeLeftover({ found, replays }: Investigation): boolean {
     const isShared = this.options.mayReuse === true && !found.plan.cluster.ledger;
     return isShared && !found.failure.crash && replays.runs > 0 && replays.failures === 0;
   }
 
-  /** A smaller plan must not gain the trigger of a stored defect, or it may show that instead. */
+  /** A smaller plan may show an old defect if it gains a stored trigger, or fails the baseline. */
   private shrink(work: Investigation): Promise<void> {
     const others = this.stored.filter((stored) => !couldExplain(stored, work.found));
-    return work.shrink((smaller) => others.some((stored) => couldExplain(stored, smaller)));
+    const baseline = work.builds?.outcome === 'only' ? this.options.otherBuild : undefined;
+    return work.shrink(
+      async (smaller) =>
+        others.some((stored) => couldExplain(stored, smaller)) ||
+        (baseline !== undefined && (await failsOn(baseline, smaller)) === true),
+    );
   }
 
   /** Records a failure as far as it is known. */
@@ -397,31 +422,11 @@ export class Triage {
   private runsFor(source: Origin): Runs {
     return new Runs({
       ...this.options,
+      needsSameStep: this.options.otherBuild !== undefined,
       isFamiliar: (failure) => this.isFamiliar(failure),
-      kindOfOther: (found) => this.kindOfAside(found, source),
+      kindOfOther: (found) => this.asides.kindOf(found, source),
       onOther: (found) => this.addAside(found, source),
     });
-  }
-
-  /**
-   * Says which failures from the runs for another one are alike, so that only the first of them is
-   * examined. Returns undefined for one that needs no examination.
-   */
-  private kindOfAside(found: Counterexample, origin: Origin): string | undefined {
-    const { caseNumber, isSituation, isProven } = origin;
-    const { failure } = found;
-    const knowsDefects = this.stored.length > 0 || Boolean(this.options.earlier?.accepted?.length);
-    const failsAnyway = isProven === true && !knowsDefects;
-    if (failure.crash === undefined && (failsAnyway || isSituation)) return undefined;
-    const rivals = this.stored.filter((one) => one.defect && couldExplain(one, found));
-    // A failure that a stored defect would have caused anyway says nothing about another one.
-    if (rivals.some((one) => alwaysFails(one.shows) && one.hasSymptomOf(failure))) return undefined;
-    // Shrinking makes countless forms of a transaction, so its position stands for it.
-    const { step } = failure;
-    const place = step?.f === 'txn' ? found.plan.steps.length : step && conditionsOfStep(step);
-    const names = rivals.map(({ shows }) => shows.signature);
-    const kind = [caseNumber, failure.symptom, place, names].join();
-    return this.asides.has(kind) ? undefined : kind;
   }
 }
 

@@ -10,9 +10,9 @@ import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
-import type { Turn } from '../../schedule/job';
 import type { Stage, TestContext } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
+import { Workers } from '../../runners/workers';
 import { derivedPlans } from '../../plans/draw/derive';
 import { plans } from '../../plans/draw/drawPlan';
 import { fitted, fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
@@ -31,7 +31,13 @@ import {
   workResult,
 } from '../../plans/search/results';
 import { drawing, Search, type SearchOptions } from '../../plans/search/search';
-import { earlierOn, openGround, type OpenedGround } from '../../plans/search/openGround';
+import {
+  earlierOn,
+  otherBuildOf,
+  openGround,
+  type OpenedGround,
+} from '../../plans/search/openGround';
+import { Aim } from './aim';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
@@ -44,8 +50,11 @@ export interface ExploreWork {
   readonly hasTime?: () => boolean;
   /** Options that are known to get wrong responses, and would end many cases. Default none. */
   readonly flaws?: readonly string[];
-  /** Makes the search breadth first. Default: it is not. */
-  readonly turn?: Turn | undefined;
+}
+
+/** The last cases need this long to end and to have their failures decided, timeouts included. */
+export function finishSecondsOf(searchSeconds: number): number {
+  return Math.min(120, Math.max(15, 0.12 * searchSeconds));
 }
 
 export function exploreTest(work: ExploreWork = {}): LongTest {
@@ -57,11 +66,13 @@ export function exploreTest(work: ExploreWork = {}): LongTest {
     seconds: 15,
     tags: ['timed', 'kubernetes', 'anySize', 'search'],
     run: async (stage, context) => {
-      const endMs = performance.now() + context.seconds * 1_000;
+      // Only a search with a turn has a deadline, at which it is stopped.
+      const finishSeconds = context.turn ? finishSecondsOf(context.seconds) : 0;
+      const endMs = performance.now() + (context.seconds - finishSeconds) * 1_000;
       const hasTime = (): boolean => performance.now() < endMs;
       const opened = await openGround(stage, context, EXPLORE);
       await using ground = opened.ground;
-      const cases = { drawn: plans(opened.scope), hasRoom: roomFor(work.turn) };
+      const cases = { drawn: plans(opened.scope), hasRoom: roomFor(context) };
       return await explore({ ...opened, ...cases, ground }, stage, context, { hasTime, ...work });
     },
   };
@@ -75,22 +86,28 @@ export async function explore(
   opened: OpenedGround &
     Pick<Required<SearchOptions>, 'hasRoom'> & { readonly drawn: fc.Arbitrary<Plan> },
   stage: Stage,
-  context: Pick<TestContext, 'isShort' | 'planFile' | 'earlier'>,
+  context: Pick<TestContext, 'isShort' | 'planFile' | 'earlier' | 'turn' | 'choice'>,
   work: ExploreWork,
 ): Promise<readonly CheckResult[]> {
   const { cases = context.isShort ? SHORT_CASES : CASES_DEFAULT, hasTime } = work;
   const { scope, ground, directory, signal } = opened;
-  const { planFile } = context;
+  const { planFile, choice } = context;
   const { accepted, isBlind, onReplays } = context.earlier ?? {};
   const earlier = earlierOn(stage, context.earlier);
+  // A worker needs more time to warm up than a few cases would save.
+  const isLong = planFile === undefined && (cases > SHORT_CASES || hasTime?.() === true);
+  await using workers = choice && isLong && !scope.isLive ? new Workers(choice) : undefined;
+  const aim = new Aim(scope, stage.random.stream('aim'));
   const search: Search = new Search({
     ground,
     earlier,
     fit: (plan) => fittedOrReason(plan, withRejectedFeatures(scope)),
     replaysStored: true,
     findingOf: findingOfDefect,
-    choose: (...given) => choose(...given),
-    turn: work.turn,
+    choose: (number, known) => aim.choose(number) ?? choose(number, known),
+    turn: context.turn,
+    otherBuild: otherBuildOf(ground, stage, context.earlier),
+    runCase: workers?.caseRunnerOf(ground, aim.record),
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
     cases,
@@ -147,10 +164,12 @@ async function writeRecords(search: Search, directory: string): Promise<void> {
 }
 
 /** While other parts wait for CPU time, the cases leave most of it to them. */
-function roomFor(turn: Turn | undefined): (runningCount: number) => boolean {
+function roomFor({ turn, earlier }: TestContext): (runningCount: number) => boolean {
   const machine = thisMachine();
   const admission = new Admission(machine);
-  return (count) => (count <= machine.cores || !turn?.isContested()) && admission.admitsCase(count);
+  // In a comparison, some of the room goes to the questions to the other build.
+  const countMax = machine.cores * (earlier?.otherBuild ? 2 : 1);
+  return (count) => (count <= countMax || !turn?.isContested()) && admission.admitsCase(count);
 }
 
 function describeProgress({ totals, triage }: Search): string {

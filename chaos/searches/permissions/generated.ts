@@ -15,7 +15,7 @@ import { checkOf, type Situation } from '../../runners/situation';
 import { hasFault, type Plan } from '../../plans/format/plan';
 import { isAboutPermissions } from '../../plans/run/failure';
 import { Ground } from '../../plans/run/ground';
-import { earlierOn } from '../../plans/search/openGround';
+import { earlierOn, otherBuildOf } from '../../plans/search/openGround';
 import { detailsOf, findingOfDefect, reportedFinding, storyOf } from '../../plans/search/results';
 import { drawing, Search } from '../../plans/search/search';
 import type { Defect } from '../../plans/triage/defects';
@@ -77,6 +77,7 @@ async function searchOn(
   const search = new Search({
     ground,
     ...(hasPlans && { earlier: earlierOn(stage, context.earlier) }),
+    otherBuild: otherBuildOf(ground, stage, context.earlier, { ...situation.clusterOptions }),
     fit: (plan) =>
       plan.cluster.members === 1 && !plan.cluster.flags && !plan.steps.some(hasFault)
         ? plan
@@ -95,7 +96,10 @@ async function searchOn(
   const { defects, triage } = search;
   if (defects[0] === undefined) return verdictWithoutDefect(search, cases);
   const findings = defects.map((defect) => {
-    const own = findingIn(situation, defect);
+    const own = {
+      ...findingIn(situation, defect),
+      ...(defect.builds && { builds: defect.builds }),
+    };
     const finding = hasPlans ? reportedFinding(own, defect, search) : own;
     return { finding, lines: storyOf(defect), script: defect.script };
   });

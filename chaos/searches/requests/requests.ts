@@ -14,7 +14,7 @@ import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
 import { kinds } from '../../plans/format/kinds';
 import type { Ground } from '../../plans/run/ground';
 import { withoutFlaws } from '../../plans/search/avoidance';
-import { earlierOn, openGround } from '../../plans/search/openGround';
+import { earlierOn, otherBuildOf, openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
 import { Random } from '../../random';
@@ -115,6 +115,7 @@ export async function checkRequestsOn(
       makeCluster,
       directory: join(options.directory, 'requests'),
       onTarget,
+      onNotice: (text) => progress.line(`requests: ${text}`),
       seed,
       signal,
     },
@@ -210,6 +211,7 @@ async function searchRequests(
   const search: Search = new Search({
     ground: runnerOf(ground, scope.isLive, options.patienceMs),
     earlier: earlierOn(stage, options.earlier),
+    otherBuild: otherBuildOf(ground, stage, options.earlier),
     fit: (plan) =>
       plan.cluster.ledger ? 'it needs a ledger' : fittedOrReason(plan, withRejectedFeatures(scope)),
     findingOf: requestsFinding,

@@ -129,7 +129,7 @@ export class FileGate {
   }
 
   private receive(socket: Duplex, line: string): void {
-    const [id, name, kind = '', previous, thread, args = '', hex] = line.split(' ');
+    const [id, name, kind = '', previous, thread, args = '', dataEnd, hex] = line.split(' ');
     const paths = hex?.split(',').map((path) => Buffer.from(path, 'hex')) ?? [];
     const file = paths.findLast(({ length }) => length > 0)?.toString();
     // A gate that was killed may have sent half a line.
@@ -140,6 +140,8 @@ export class FileGate {
       file: maskedName(file),
       thread: Number(thread),
       args: args.split(',').map(Number),
+      // A call that has waited may write into the holes after the gate has looked.
+      dataEnd: this.handler ? Infinity : Number(dataEnd),
       paths: paths.map((path) => path.toString('latin1')),
     };
     const respond = (errno: number): void => {

@@ -5,9 +5,9 @@
 # Without a program, it only tests that the filter can be installed. It needs no Perl module.
 #
 # The runner is at the other end of the socket on descriptor 3. It receives "ID CALL KIND PREVIOUS
-# THREAD ARGUMENTS FILES", with the file names in hex, and sends "ID ERRNO", where 0 lets the call
-# proceed. "watch 0" and "watch 1" turn the reports off and on. When the socket closes, the program
-# is killed.
+# THREAD ARGUMENTS DATA_END FILES", with the file names in hex, and sends "ID ERRNO", where 0 lets
+# the call proceed. "watch 0" and "watch 1" turn the reports off and on. When the socket closes, the
+# program is killed.
 use strict;
 
 my ($filterHex, $ownCalls, $gatedCalls, $isWatched, $directory, @program) = @ARGV;
@@ -19,7 +19,8 @@ my %calls = map { my ($number, @rest) = split /:/; ($number, \@rest) } split /,/
 my ($SET_DEATH_SIGNAL, $SET_SUBREAPER, $SET_NO_NEW_PRIVILEGES) = (1, 36, 38);
 my ($AT_FDCWD, $PATH_MAX, $PROT_WRITE) = (-100, 4096, 2);
 my ($O_CREAT, $O_TRUNC, $O_PATH) = (0x40, 0x200, 0x200000);
-my ($EPERM, $EINTR, $EACCES, $ENOSYS) = (1, 4, 13, 38);
+my ($SEEK_DATA, $SEEK_HOLE) = (3, 4);
+my ($EPERM, $EINTR, $ENXIO, $EACCES, $ENOSYS) = (1, 4, 6, 13, 38);
 my ($ERESTARTSYS, $ERESTARTNOINTR) = (512, 513);
 
 # Seccomp: the operation and flags of a filter, and the requests and flags of its listener.
@@ -213,6 +214,17 @@ sub relative {
   return index($path, "$directory/") == 0 ? substr($path, 1 + length $directory) : '';
 }
 
+# Returns the offset from which a file has only holes. Node cannot ask for that, and would read a
+# whole preallocated log before each truncation.
+sub dataEnd {
+  -f $_[0] && open(my $file, '<', $_[0]) or return 'Infinity';
+  my $end = 0;
+  while (my $start = sysseek($file, $end, $SEEK_DATA)) {
+    $end = sysseek($file, $start, $SEEK_HOLE) or return 'Infinity';
+  }
+  return $! == $ENXIO ? 0 + $end : 'Infinity';
+}
+
 my (%previousCall, $failures);
 sub receiveCall {
   my $notification = "\0" x $NOTIFICATION_BYTES;
@@ -239,7 +251,8 @@ sub receiveCall {
   delete $previousCall{ $files[0] } if $kind eq 'rename' || $kind eq 'delete';
   $previousCall{ $files[-1] } = $kind if $kind !~ /delete|map|async|denied/;
   return respond($id, 0) unless $isWatched || $kind =~ /async|denied/;
-  my @lists = (join(',', @arguments), join(',', map { unpack 'H*', $_ } @all));
+  my $end = $name eq 'ftruncate' ? dataEnd("/proc/$thread/fd/$arguments[0]") : 'Infinity';
+  my @lists = (join(',', @arguments), $end, join(',', map { unpack 'H*', $_ } @all));
   send($runner, "$id $name $kind $previous $thread @lists\n", $NO_SIGPIPE);
 }
 

@@ -12,6 +12,8 @@ export interface HeldCall {
   readonly file: string;
   readonly thread: number;
   readonly args: readonly number[];
+  /** The offset from which its file has only holes; infinite if that is not known. */
+  readonly dataEnd: number;
   /** Its paths within the data directory, one character for each byte; empty if outside. */
   readonly paths: readonly string[];
 }

@@ -214,7 +214,7 @@ export class UndoLog implements UnsyncedLog {
     if (inode.isDirectory || inode.linkTarget) return;
     const flags = name === 'creat' ? constants.O_TRUNC : argumentOf(call, 'ch');
     const { size } = fstatSync(inode.descriptor);
-    const pages = (from: number, to: number) => pagesOf(inode, from, to);
+    const pages = (from: number, to: number) => pagesOf(inode, from, Math.min(to, call.dataEnd));
     const before = { inode, file: call.file, size, pages };
     if (kind === 'map') this.mapped.set(inode.number, call.file);
     else if (kind.startsWith('write')) this.logWrite(call, before);

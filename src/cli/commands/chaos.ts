@@ -14,7 +14,7 @@ import {
 } from '../../../chaos';
 import { planCounts } from '../../../chaos/baseline/sequentialPlans';
 import { startTask } from '../../runtime/command/interrupt';
-import { baselineFlags, baselineFromOptions, runOnBuilds } from '../baselineOptions';
+import { baselineFlags, baselineFromOptions, diffFlag, runOnBuilds } from '../baselineOptions';
 import { earlierFlag } from '../knownPlans';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
@@ -68,6 +68,7 @@ const flags = {
   ...runFlags,
   ...earlierFlag,
   ...baselineFlags,
+  ...diffFlag,
   '--members <n>': {
     help: 'number of members for the timed scenarios (default: set by each scenario)',
     parse: parseMemberCount,
@@ -148,6 +149,8 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
       profile: options.profile,
       planCount: planCounts[options.short ? 'short' : 'usual'],
       planFile: options.plan,
+      diff: options.diff,
+      hasLongTests: selected.some(({ tests }) => !hasTag(tests[0]!, 'timed')),
       directory,
       earlier: context.earlier,
       runTests: (tests) =>

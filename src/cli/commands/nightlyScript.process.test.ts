@@ -16,17 +16,23 @@ const TEMPLATES = join(packageDirectory(), 'docs/nightly');
 const SCRIPT = join(TEMPLATES, 'nightly.sh');
 const ETCD = `etcd-${/^version=(.*)$/m.exec(readFileSync(SCRIPT, 'utf8'))![1]}-linux-amd64`;
 const NPX = `#!/bin/sh
-[ "$4" = chaos ] || { echo '# No new findings'; exit; }
+[ "$4" = chaos ] || { echo '# No new findings'; exit $STATUS; }
 echo 'error: "progress"'
 for out; do :; done
 [ -n "$STORES_NOTHING" ] || { mkdir -p "$out" && ln -s run "$out/latest"; }
 `;
 
-async function runNight(options: { readonly sum?: string; readonly env?: object }) {
+async function runNight(options: { sum?: string; env?: object; acceptedFlags?: string }) {
   const cwd = mkdtempSync(join(tmpdir(), 'crucible-night-'));
   mkdirSync(join(cwd, 'bin', ETCD), { recursive: true });
   writeFileSync(join(cwd, 'bin', ETCD, 'etcd'), '', { mode: 0o755 });
   writeFileSync(join(cwd, 'bin/npx'), NPX, { mode: 0o755 });
+  const accepted = join(cwd, 'nights/.accepted');
+  if (options.acceptedFlags !== undefined) {
+    mkdirSync(accepted, { recursive: true });
+    writeFileSync(join(accepted, 'etcd'), '', { mode: 0o755 });
+    writeFileSync(join(accepted, 'flags'), options.acceptedFlags);
+  }
   const archive = execFileSync('tar', ['-czf', '-', '-C', join(cwd, 'bin'), ETCD]);
   const { sum = createHash('sha256').update(archive).digest('hex') } = options;
   const messages: string[] = [];
@@ -44,10 +50,11 @@ async function runNight(options: { readonly sum?: string; readonly env?: object 
   child.stdout!.on('data', (chunk: string) => (stdout += chunk));
   const [code] = (await once(child, 'close')) as [number];
   const isInstalled = existsSync(join(cwd, ETCD, 'etcd'));
+  const flags = readFileSync(join(accepted, 'flags'), 'utf8');
   server.close();
   rmSync(cwd, { recursive: true });
   const chat = messages.map((body) => (JSON.parse(body) as { text: string }).text).join('\n');
-  return { code, stdout, isInstalled, chat };
+  return { code, stdout, isInstalled, chat, flags };
 }
 
 if (spawnSync('sh', ['-c', 'command -v curl && command -v sha256sum']).status === 0) {
@@ -55,6 +62,15 @@ if (spawnSync('sh', ['-c', 'command -v curl && command -v sha256sum']).status ==
     const expected = { code: 0, stdout: '# No new findings\n', isInstalled: true };
     expect(await runNight({})).toMatchObject(expected);
   }, 60_000);
+
+  it.each([0, 1, 2])(
+    'the nightly script accepts a build only if it passes: %i',
+    async (STATUS) => {
+      const { code, flags } = await runNight({ acceptedFlags: '--old', env: { STATUS } });
+      expect([code, flags !== '--old']).toEqual([STATUS, STATUS === 0]);
+    },
+    60_000,
+  );
 
   it('the nightly script rejects a wrong checksum, and tells the chat', async () => {
     const { chat, ...result } = await runNight({ sum: '0'.repeat(64) });

@@ -14,7 +14,7 @@ import {
 import { API } from '../../../chaos/validate/results';
 import { quickSteps } from '../../../chaos/verify/quick';
 import { startTask } from '../../runtime/command/interrupt';
-import { baselineFlags, baselineFromOptions } from '../baselineOptions';
+import { baselineFlags, baselineFromOptions, diffFlag } from '../baselineOptions';
 import { earlierFlag } from '../knownPlans';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
@@ -77,6 +77,7 @@ const flags = {
   ...runFlags,
   ...earlierFlag,
   ...baselineFlags,
+  ...diffFlag,
   ...rowsFlags,
   '--auth': 'enable authentication; workloads run as an etcd user other than root',
   '--quick': {
@@ -199,6 +200,7 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
     checkTargets: () => checkBinaries(target, baseline?.target, task),
     target,
     baseline,
+    diff: options.diff,
     isQuick: options.quick === true,
     steps: options.step,
     hasTable: isSelected(options, API),

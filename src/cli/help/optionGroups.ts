@@ -7,7 +7,7 @@ export type OptionGroups = Readonly<Record<string, string>>;
 /** The headings of flags that several commands have. */
 const sharedGroups: OptionGroups = {
   Store: '--target --endpoints --profile',
-  'Comparing two builds': '--baseline --fail-on-change',
+  'Comparing two builds': '--baseline --fail-on-change --diff',
   'Members that crucible starts':
     '--members --runtime --etcd-flags --tls --auth --env --entrypoint',
   'Connecting to a live cluster': '--cacert --cert --key --server-name --user --password',

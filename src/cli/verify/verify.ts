@@ -2,6 +2,7 @@
 import { verify, type VerifyOptions } from '../../../chaos';
 import type { TestRun } from '../../../chaos/baseline/baseline';
 import { planCounts } from '../../../chaos/baseline/sequentialPlans';
+import type { Diff } from '../../../chaos/reach/diff';
 import { narrowed } from '../../../chaos/verify/narrowing';
 import { kubernetesCheck } from '../../simulator/sweep/kubernetesCheck';
 import { simulationCheck } from '../../simulator/sweep/simulationCheck';
@@ -10,6 +11,7 @@ import { runWithReport, type FinishedRun, type ReportedRunPlan } from '../runWit
 
 export type VerifyRequest = Omit<VerifyOptions, 'directory' | 'simulate'> &
   Omit<ReportedRunPlan, 'title' | 'target' | 'signal'> & {
+    readonly diff?: Diff | undefined;
     readonly baseline?: Baseline | undefined;
   };
 

@@ -128,8 +128,8 @@ async function searchOn(
     return await explore(
       { ...opened, drawn, hasRoom },
       stage as unknown as Stage,
-      { isShort: false, earlier },
-      { cases: CASES, ...(turn && { turn }) },
+      { isShort: false, earlier, ...(turn && { turn }) },
+      { cases: CASES },
     );
   } finally {
     Reflect.deleteProperty(performance, 'now');

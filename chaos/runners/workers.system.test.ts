@@ -5,10 +5,10 @@ import { join } from 'node:path';
 
 import { situations } from '../suite';
 import { childrenOf, commandLine } from '../targets/processTable';
-import { SituationWorkers } from './situationWorkers';
+import { Workers } from './workers';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-workers-'));
-const workers = new SituationWorkers({ kind: 'reference', runtime: 'process' });
+const workers = new Workers({ kind: 'reference', runtime: 'process' });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 let attempt = 0;
@@ -16,7 +16,7 @@ let attempt = 0;
 /** Runs a situation, and calls `onStarted` once its cluster is up. */
 function run(name: string, onStarted: (controller: AbortController) => void) {
   const controller = new AbortController();
-  return workers.run(
+  return workers.runSituation(
     situations.find((test) => test.name === name)!,
     ++attempt,
     {
@@ -30,7 +30,7 @@ function run(name: string, onStarted: (controller: AbortController) => void) {
 }
 
 const workerPids = () =>
-  childrenOf(process.pid).filter((pid) => commandLine(pid)?.includes('situationWorkerMain'));
+  childrenOf(process.pid).filter((pid) => commandLine(pid)?.includes('workerMain'));
 
 describe('a situation in a worker', () => {
   it('is inconclusive if the worker dies', async () => {

@@ -1,0 +1,89 @@
+/** Tests the verdict, message and page of nights that are compared with an accepted build. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { findingKinds, findingOf, type Finding } from '../../models';
+import { failed, writeNights } from '../../reports';
+import type { Trial } from '../../reports/changes';
+import { writeJson } from '../../reports/writers/json';
+import { crashFinding } from '../checks/crash';
+import { noRuns } from '../plans/triage/rates';
+import { emptyReport } from '../report';
+import { withComparison } from './results';
+
+const lost = findingOf(findingKinds.lost, { observed: 'gone' });
+const missed = findingOf(findingKinds.missed, { observed: 'none', neededFaults: ['pause'] });
+const responses = {
+  changes: [],
+  planCount: 1,
+  counts: { plans: 1, responses: 1 },
+  doubt: undefined,
+};
+const FLAGS = ['flags: none → --a'];
+
+/** Returns the reports of two nights that have the same findings. */
+function twoNights(sinceAccepted: string[] | undefined, ...all: [Finding, Trial['outcome']][]) {
+  const folder = mkdtempSync(join(tmpdir(), 'crucible-nights-'));
+  const properties = all.map(([finding], i) =>
+    failed({ id: `explore/cases-${i}`, title: 'cases' }, { counts: { cases: 70 } }, finding),
+  );
+  const trials = all.map(([{ signature, title }, outcome]) => ({
+    signature,
+    title,
+    outcome,
+    target: noRuns,
+    baseline: noRuns,
+  }));
+  const run = { ...emptyReport({ title: 'chaos', command: '' }, 'etcd', ''), properties };
+  const report = withComparison(run, {
+    ...run,
+    sinceAccepted,
+    trials,
+    responses,
+    failsOnChange: false,
+  });
+  const nights = ['2027-01-01', '2027-01-02'].map((startedAt) => {
+    mkdirSync(join(folder, startedAt));
+    writeFileSync(join(folder, startedAt, 'result.json'), writeJson({ ...report, startedAt }));
+    const { newVerdict, message, paths } = writeNights(folder)!;
+    return { newVerdict, message, page: readFileSync(paths['index.html'], 'utf8') };
+  });
+  rmSync(folder, { recursive: true });
+  return nights;
+}
+
+it.each([
+  ['a regression', FLAGS, missed, 'regression', ['fail', 'fail']],
+  ['an old loss', FLAGS, lost, 'both', ['fail', 'ok']],
+  ['another old defect', FLAGS, missed, 'both', ['ok', 'ok']],
+  ['an old loss and an ordinary baseline', undefined, lost, 'both', ['ok', 'ok']],
+] as const)('nights with %s have the right verdicts', (_, since, finding, outcome, expected) => {
+  expect(twoNights(since, [finding, outcome]).map(({ newVerdict }) => newVerdict)).toEqual(
+    expected,
+  );
+});
+
+it('the message leads with the regression, its fault, the change and the work', () => {
+  const [night] = twoNights(FLAGS, [lost, 'both'], [missed, 'regression']);
+  expect(night!.message.split('\n').slice(1)).toEqual([
+    `• regression: ${missed.title}; needs: pause`,
+    `• old, first seen tonight: ${lost.title}`,
+    'Changed since the accepted build: flags: none → --a',
+    'Ran 70 generated cases.',
+  ]);
+});
+
+it('the message names a mild old defect only once', () => {
+  const nights = twoNights(FLAGS, [missed, 'both']);
+  expect(nights.map(({ message }) => message.includes(missed.title))).toEqual([true, false]);
+});
+
+it('the page withholds a request that crashes the store', () => {
+  const crash = crashFinding({ process: 'm1', exit: '2', isPanic: true, function: 'put' }, '');
+  const request = { observed: 'REQUEST', controls: { crashRequest: 'REQUEST' } };
+  for (const { page } of twoNights(FLAGS, [{ ...crash, ...request }, 'both'])) {
+    expect(page).toContain('possible vulnerability');
+    expect(page).not.toContain('REQUEST');
+  }
+});

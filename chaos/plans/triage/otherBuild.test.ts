@@ -1,0 +1,87 @@
+/** Tests a search that has a baseline, on stubs of both builds. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { op } from '../../../src/history';
+import type { Step } from '../format/plan';
+import { findingOfDefect } from '../search/results';
+import { Search } from '../search/search';
+import { stubGround, type StubDefect } from '../search/testing';
+
+const directory = mkdtempSync(join(tmpdir(), 'crucible-builds-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const put = op.put('a', '1');
+const compact: Step = { f: 'compact', value: { revision: -1 } };
+const status: Step = { f: 'status' };
+/** Every defect has the same symptom, so that only the baseline can tell them apart. */
+const failsAt =
+  (...names: readonly string[]): StubDefect =>
+  ({ f }) =>
+    names.includes(f) ? 'wrong' : undefined;
+
+async function compare(
+  target: StubDefect,
+  baseline: StubDefect,
+  cases: readonly Step[][],
+  needsPlan = false,
+) {
+  const runs = { target: 0, baseline: 0, controls: 0 };
+  const runsAtNotice: number[] = [];
+  const old = stubGround(baseline, {}, undefined, () => runs.baseline++);
+  const search = new Search({
+    findingOf: findingOfDefect,
+    ground: stubGround(target, {}, undefined, () => runs.target++),
+    otherBuild: {
+      run: (plan, options) => old.run(plan, options),
+      needsPlan: () => needsPlan,
+      onDifference: () => runsAtNotice.push(runs.target),
+    },
+    measure: () => Promise.resolve((runs.controls++, {})),
+    choose: (number) => ({ plan: { cluster: { members: 1 }, steps: cases[number - 1]! } }),
+    cases: cases.length,
+    sizes: [1],
+    directory,
+    signal: new AbortController().signal,
+  });
+  await search.run();
+  const found = search.defects.map(({ builds, plan }) =>
+    [builds?.outcome, ...plan.steps.map(({ f }) => f)].join(' '),
+  );
+  return { found, runs, runsAtNotice };
+}
+
+it('a failure that the baseline has too costs one run there, and no shrinking', async () => {
+  const { found, runs } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]]);
+  expect([found, runs]).toEqual([['both put compact'], { target: 1, baseline: 1, controls: 0 }]);
+});
+
+it('a regression is announced before it is shrunk', async () => {
+  const { found, runsAtNotice } = await compare(failsAt('compact'), failsAt(), [[put, compact]]);
+  expect([found, runsAtNotice]).toEqual([['only compact'], [8]]);
+});
+
+it.each([
+  ['in a later case', [put, status]],
+  ['later in the same case', [compact, status]],
+])('an old defect hides no regression with its symptom %s', async (_, steps) => {
+  const { found } = await compare(failsAt('compact', 'status'), failsAt('compact'), [
+    [put, put, compact],
+    steps,
+  ]);
+  expect(found).toEqual(['only status', 'both put put compact']);
+});
+
+it('a race of both builds is no regression, although the baseline passes at first', async () => {
+  const race =
+    (count: number): StubDefect =>
+    () =>
+      count++ % 2 === 0 ? 'wrong' : undefined;
+  expect((await compare(race(0), race(1), [[compact]])).found).toEqual(['both compact']);
+});
+
+it('an old defect is shrunk if a later night must recognize it', async () => {
+  const { found } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]], true);
+  expect(found).toEqual(['both compact']);
+});

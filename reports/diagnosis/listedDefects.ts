@@ -1,0 +1,115 @@
+/**
+ * Defects of etcd without an upstream issue, which known.yaml can accept before a run has met them.
+ * A match changes nothing else, so a crash keeps its label as a possible vulnerability.
+ *
+ * Never describe how to trigger a crash here before etcd's maintainers have published it.
+ */
+import { crc32 } from 'node:zlib';
+
+import type { Finding } from '../../models/check';
+import { isEtcd, releasesOf, type TestedStore } from './upstream';
+import { compareVersions } from './upstreamIssue';
+
+export interface ListedDefect {
+  readonly id: string;
+  readonly title: string;
+  /** The checks that detect it. */
+  readonly checks: readonly string[];
+  /** The oldest and the newest release in which it was seen. */
+  readonly seenIn: readonly [string, string];
+  readonly isShownBy: (finding: Finding) => boolean;
+}
+
+/** These are checksums of signatures without their caller, since a name hints at the request. */
+const withheldCrashes = ['dfc0ef40', 'b3558597'];
+
+const hasAll = (own: readonly string[] = [], ...wanted: readonly string[]): boolean =>
+  wanted.every((one) => own.includes(one));
+
+/** These symptoms name their defect, whatever the plan. */
+const bySymptom = (...symptoms: readonly string[]): Pick<ListedDefect, 'checks' | 'isShownBy'> => ({
+  checks: ['generated-cases'],
+  isShownBy: ({ marks }) => symptoms.some((symptom) => hasAll(marks, symptom)),
+});
+
+export const listedDefects: readonly ListedDefect[] = [
+  {
+    id: 'etcd:crashing-requests',
+    title: 'Certain requests crash a member (details are withheld until reported upstream)',
+    checks: ['requests-alive'],
+    seenIn: ['3.4.23', '3.7.5'],
+    isShownBy: ({ signature }) =>
+      withheldCrashes.includes(crc32(signature.replace(/-\w{8}$/, '')).toString(16)),
+  },
+  {
+    id: 'etcd:loss-after-snapshot',
+    title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
+    checks: ['crash-points'],
+    seenIn: ['3.5.0', '3.7.5'],
+    isShownBy: ({ traits, neededFaults, crash }) =>
+      crash === undefined &&
+      (hasAll(traits, 'catch-up', 'power') ||
+        (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))),
+  },
+  {
+    id: 'etcd:power-failure-in-restart',
+    title: 'A kill during a commit and a power failure during the restart corrupt the database',
+    checks: ['crash-points'],
+    seenIn: ['3.7.5', '3.7.5'],
+    isShownBy: ({ traits, crash }) => crash !== undefined && hasAll(traits, 'recovery', 'power'),
+  },
+  {
+    id: 'etcd:lease-at-partitioned-leader',
+    title: 'A partitioned leader reports a newly granted lease as missing',
+    checks: ['lease-alive'],
+    seenIn: ['3.7.4', '3.7.5'],
+    isShownBy: ({ signature, fault }) =>
+      signature === 'earlyExpiry' && fault?.isActive === true && fault.name === 'partition leader',
+  },
+  {
+    id: 'etcd:reused-watch-id',
+    title: 'A watch receives events of a canceled watch that had the same id',
+    checks: ['watch-ids-used-again'],
+    seenIn: ['3.4.23', '3.7.5'],
+    isShownBy: ({ signature }) => signature === 'watch-ids-used-again',
+  },
+  {
+    id: 'etcd:compactor-at-start',
+    title: 'A member with automatic compaction can panic while it starts',
+    checks: ['generated-cases'],
+    seenIn: ['3.6.0', '3.7.5'],
+    isShownBy: ({ crash }) =>
+      crash !== undefined && [crash.function, crash.caller].join().includes('v3compactor.'),
+  },
+  {
+    id: 'etcd:rejected-peer-url',
+    title: 'A member that restarts applies a change of peer URLs that the cluster had rejected',
+    seenIn: ['3.7.5', '3.7.5'],
+    ...bySymptom('shared-peer-url'),
+  },
+  {
+    id: 'etcd:comparison-without-quorum',
+    title: 'A transaction with comparisons and no operations is served without a quorum',
+    seenIn: ['3.7.5', '3.7.5'],
+    ...bySymptom('stale-comparison'),
+  },
+  {
+    id: 'etcd:disarming-all',
+    title: 'Disarming an alarm for member id 0 leaves the alarms of the members',
+    seenIn: ['3.5.0', '3.7.5'],
+    ...bySymptom('kept-alarms'),
+  },
+  {
+    id: 'etcd:lock-status-codes',
+    title: 'Errors of the Lock and Election services lack their status codes',
+    seenIn: ['3.5.0', '3.7.5'],
+    ...bySymptom('field:Lock.code', 'field:Election.code'),
+  },
+];
+
+export function defectsListedFor(store: TestedStore): readonly ListedDefect[] {
+  const releases = isEtcd(store) === 'yes' ? releasesOf(store) : [];
+  return listedDefects.filter(({ seenIn: [first, last] }) =>
+    releases.some((one) => compareVersions(first, one) <= 0 && compareVersions(one, last) <= 0),
+  );
+}
