@@ -74,3 +74,17 @@ it('a row explains a situation about lost data only if the failure itself is no 
   expect(causesOf(failing('missing'))).toHaveLength(2);
   expect(causesOf(failing('wrong-response'))).toHaveLength(1);
 });
+
+it('a torn transaction explains an unclassified violation only among transactions', () => {
+  const unordered = (place: string) => failure(`${place}/linearizable`, 'unordered', place);
+  const torn = failure('txn/linearizable', 'torn', 'txn');
+  expect(causesOf(torn, unordered('compaction'))).toHaveLength(2);
+  expect(causesOf(torn, unordered('register'))).toHaveLength(3);
+});
+
+it('a check without evidence follows only from a defect that denies it that evidence', () => {
+  const open = { id: 'txn/serializable', title: '', verdict: 'unknown', evidence: {} } as const;
+  const causeAfter = (kind: 'counting' | 'missed') =>
+    reportOf(failure('requests', kind, ''), open).properties.at(-1)!.symptomOf;
+  expect([causeAfter('counting'), causeAfter('missed')]).toEqual(['requests', undefined]);
+});

@@ -37,7 +37,7 @@ const blockingKinds: Readonly<Record<string, readonly string[]>> = {
 function withBlocker(result: PropertyResult, failures: readonly Failure[]): PropertyResult {
   const own = result.verdict === 'unknown' ? blockingKinds[checkIdOf(result)] : undefined;
   const blocker = failures.find(({ finding }) => own?.includes(finding.kind));
-  return blocker && result.evidence.operations ? { symptomOf: blocker.id, ...result } : result;
+  return blocker ? { symptomOf: blocker.id, ...result } : result;
 }
 
 /** Returns the signature of the wrong row that explains a failure, preferably by an option. */

@@ -91,7 +91,10 @@ function leaseResults(subject: RuleInput): readonly RuleResult[] {
   const relevant = operations.filter(
     ({ f, process }) => !/^(?:range|leaseTimeToLive)$/.test(f) || process >= firstFinalProcess,
   );
-  return [...results.slice(0, -1), checkLeases(relevant, options).at(-1)!];
+  // Without the reads, only renewals show that a lease has existed.
+  const hasGrants = operations.some(({ f, outcome }) => f === 'leaseGrant' && outcome === 'ok');
+  const expiry = checkLeases(relevant, options).at(-1)!;
+  return [...results.slice(0, -1), hasGrants ? { ...expiry, needs: 'leaseKeepAlive' } : expiry];
 }
 
 function durabilityResult({ operations, facts }: RuleInput): RuleResult {
