@@ -211,6 +211,7 @@ describe('updating known.yaml', () => {
 
   it.each([
     [{ traits: ['snapshot'], neededFaults: ['kill', 'power'] }, true],
+    [{ traits: ['snapshot'], neededFaults: ['power'], differsFrom: ['stored'] }, false],
     [{ traits: [], neededFaults: ['power'] }, false],
     [{ traits: ['snapshot', 'power'] }, false],
   ])('accepts %j by the name of a listed defect: %s', (details, expected) => {

@@ -8,7 +8,7 @@
 import type { Finding } from '../models/check';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
-import { listedDefects } from './diagnosis/listedDefects';
+import { listedNamesOf } from './diagnosis/listedDefects';
 import { acceptingNames, currentName } from './diagnosis/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
@@ -152,7 +152,7 @@ export function withKnown<T extends MarkableReport>(
   const unmarked = withoutKnownMarks(report);
   const { names, isCrash } = defectNamesIn(unmarked, (cause) => [
     ...namesOf(cause),
-    ...listedDefects.flatMap(({ id, isShownBy }) => (isShownBy(cause.finding) ? id : [])),
+    ...listedNamesOf(cause.finding),
   ]);
   const notes = new Set<string>();
   const usedEntries = new Set<KnownFailure>();

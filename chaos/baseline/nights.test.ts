@@ -22,8 +22,8 @@ const responses = {
 };
 const FLAGS = ['flags: none → --a'];
 
-/** Returns the reports of two nights that have the same findings. */
-function twoNights(sinceAccepted: string[] | undefined, ...all: [Finding, Trial['outcome']][]) {
+/** Returns the reports of two nights that have the same findings, and of a third with none. */
+function threeNights(sinceAccepted: string[] | undefined, ...all: [Finding, Trial['outcome']][]) {
   const folder = mkdtempSync(join(tmpdir(), 'crucible-nights-'));
   const properties = all.map(([finding], i) =>
     failed({ id: `explore/cases-${i}`, title: 'cases' }, { counts: { cases: 70 } }, finding),
@@ -43,9 +43,13 @@ function twoNights(sinceAccepted: string[] | undefined, ...all: [Finding, Trial[
     responses,
     failsOnChange: false,
   });
-  const nights = ['2027-01-01', '2027-01-02'].map((startedAt) => {
+  const nights = ['2027-01-01', '2027-01-02', '2027-01-03'].map((startedAt, i) => {
+    const own = report.properties.filter(({ verdict }) => i < 2 || verdict === 'ok');
     mkdirSync(join(folder, startedAt));
-    writeFileSync(join(folder, startedAt, 'result.json'), writeJson({ ...report, startedAt }));
+    writeFileSync(
+      join(folder, startedAt, 'result.json'),
+      writeJson({ ...report, properties: own, startedAt }),
+    );
     const { newVerdict, message, paths } = writeNights(folder)!;
     return { newVerdict, message, page: readFileSync(paths['index.html'], 'utf8') };
   });
@@ -54,18 +58,18 @@ function twoNights(sinceAccepted: string[] | undefined, ...all: [Finding, Trial[
 }
 
 it.each([
-  ['a regression', FLAGS, missed, 'regression', ['fail', 'fail']],
-  ['an old loss', FLAGS, lost, 'both', ['fail', 'ok']],
-  ['another old defect', FLAGS, missed, 'both', ['ok', 'ok']],
-  ['an old loss and an ordinary baseline', undefined, lost, 'both', ['ok', 'ok']],
+  ['a regression', FLAGS, missed, 'regression', ['fail', 'fail', 'fail']],
+  ['an old loss', FLAGS, lost, 'both', ['fail', 'ok', 'ok']],
+  ['another old defect', FLAGS, missed, 'both', ['ok', 'ok', 'ok']],
+  ['an old loss and an ordinary baseline', undefined, lost, 'both', ['ok', 'ok', 'ok']],
 ] as const)('nights with %s have the right verdicts', (_, since, finding, outcome, expected) => {
-  expect(twoNights(since, [finding, outcome]).map(({ newVerdict }) => newVerdict)).toEqual(
+  expect(threeNights(since, [finding, outcome]).map(({ newVerdict }) => newVerdict)).toEqual(
     expected,
   );
 });
 
 it('the message leads with the regression, its fault, the change and the work', () => {
-  const [night] = twoNights(FLAGS, [lost, 'both'], [missed, 'regression']);
+  const [night] = threeNights(FLAGS, [lost, 'both'], [missed, 'regression']);
   expect(night!.message.split('\n').slice(1)).toEqual([
     `• regression: ${missed.title}; needs: pause`,
     `• old, first seen tonight: ${lost.title}`,
@@ -75,14 +79,14 @@ it('the message leads with the regression, its fault, the change and the work', 
 });
 
 it('the message names a mild old defect only once', () => {
-  const nights = twoNights(FLAGS, [missed, 'both']);
-  expect(nights.map(({ message }) => message.includes(missed.title))).toEqual([true, false]);
+  const nights = threeNights(FLAGS, [missed, 'both']);
+  expect(nights.map(({ message }) => message.includes(missed.title))).toEqual([true, false, false]);
 });
 
 it('the page withholds a request that crashes the store', () => {
   const crash = crashFinding({ process: 'm1', exit: '2', isPanic: true, function: 'put' }, '');
   const request = { observed: 'REQUEST', controls: { crashRequest: 'REQUEST' } };
-  for (const { page } of twoNights(FLAGS, [{ ...crash, ...request }, 'both'])) {
+  for (const { page } of threeNights(FLAGS, [{ ...crash, ...request }, 'both']).slice(0, 2)) {
     expect(page).toContain('possible vulnerability');
     expect(page).not.toContain('REQUEST');
   }

@@ -101,6 +101,6 @@ it('a crash is the same on both builds if a patch has only moved its line', asyn
 
 it("a defect that is listed for the baseline's release is old only if it is rare", async () => {
   const listed = { ...lost, signature: 'watch-ids-used-again' };
-  expect(await trialsOf({ target: 'x...', baseline: '.' }, listed)).toEqual(['both', 'ok']);
+  expect(await trialsOf({ target: 'x.....', baseline: '.' }, listed)).toEqual(['both', 'ok']);
   expect(await trialsOf({ target: 'x', baseline: '.' }, listed)).toEqual(['regression', 'fail']);
 });

@@ -42,6 +42,7 @@ interface Suspect {
   /** Why a run had no verdict, and how many had none. */
   reason?: string;
   doubts: number;
+  isReplaced?: boolean;
   /** The issue that it matches, if the baseline's release is known to have that. */
   readonly issue: string | undefined;
 }
@@ -49,6 +50,8 @@ interface Suspect {
 /** A failure that only the target has shown gets `patient` runs, or all the time that is left. */
 const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
+/** A listed defect is a race of both builds if at most one in this many runs fails. */
+const rareOneIn = { early: 5, atEnd: 2 };
 
 type RunLimits = typeof checkRuns;
 
@@ -90,7 +93,7 @@ export class Trials {
     const old = results.baseline.filter(({ finding }) => finding && !has('target', finding));
     const suspects = [...this.begin('target', results.target), ...this.begin('baseline', old)];
     // A later finding of the search may have replaced one whose trial had begun.
-    for (const one of this.suspects.values()) if (!suspects.includes(one)) one.doubts = Infinity;
+    for (const one of this.suspects.values()) if (!suspects.includes(one)) one.isReplaced = true;
     await allSettled(this.work, this.options.signal);
     return suspects.map((one) =>
       trialOf(one, one.finder === 'target' && has('baseline', one.finding)),
@@ -121,16 +124,13 @@ export class Trials {
   private isOpen(suspect: Suspect, limits: RunLimits): boolean {
     const { hasDeadline, signal, onRegression, onProgress } = this.options;
     const { finder, finding, tallies, doubts } = suspect;
-    if (suspect.outcome !== undefined) return false;
+    if (suspect.outcome !== undefined || suspect.isReplaced) return false;
     const [own, other] = [tallies[finder], tallies[otherSide(finder)]];
     const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
     suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
     if (suspect.outcome === 'only' && finder === 'target') onRegression(finding.title);
-    if (suspect.outcome === undefined && suspect.issue && isRare(own)) {
-      suspect.outcome = 'both';
-      suspect.reason = `it is rare, and the baseline's release has ${suspect.issue}`;
-    }
-    onProgress(`${other.runs} runs on each build: ${finding.title}`);
+    if (isListedRace(suspect, rareOneIn.early)) return false;
+    onProgress(`run ${other.runs + 1} on both builds: ${finding.title}`);
     const patientMax = hasDeadline ? Infinity : limits.patient;
     const runsMax = finder === 'target' && other.failures === 0 ? patientMax : limits.usual;
     const hasRunsLeft = doubts < limits.doubtsMax && other.runs < runsMax && !signal.aborted;
@@ -206,8 +206,8 @@ function listedIn({ report }: Build, failure: PropertyResult): string | undefine
   return defectsListedFor(report).find(({ isShownBy }) => isShownBy(failure.finding!))?.id;
 }
 
-function isRare({ runs, failures }: Tally): boolean {
-  return runs > 1 && 2 * failures <= runs;
+function isListedRace({ issue, tallies: { target } }: Suspect, oneIn: number): boolean {
+  return issue !== undefined && target.runs >= oneIn * Math.max(1, target.failures);
 }
 
 function addRun(
@@ -242,12 +242,14 @@ function verdictIn(
 }
 
 /** A race may not recur, but it `isInBoth` builds if the other one's own search has shown it. */
-function trialOf({ finder, finding, tallies, outcome, reason }: Suspect, isInBoth: boolean): Trial {
+function trialOf(suspect: Suspect, isInBoth: boolean): Trial {
+  const { finder, finding, tallies, outcome, reason, issue } = suspect;
   const trial = { signature: finding.signature, title: finding.title, ...tallies };
   if (outcome === 'only')
     return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
   if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
-  if (outcome === 'both') return { ...trial, outcome, reason: reason! };
+  if (isListedRace(suspect, rareOneIn.atEnd))
+    return { ...trial, outcome: 'both', reason: `the baseline's release has the race ${issue}` };
   const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
   const why =
     reason ?? (isRace ? 'it fails too seldom to tell the builds apart' : 'the run ended first');

@@ -78,6 +78,7 @@ function sampled(
     stop: (name, limitMs) => {
       sample(name);
       const quick = setInterval(sample, intervalsMs.stopping, name);
+      setTimeout(() => clearInterval(quick), intervalsMs.usual).unref();
       return running.stop(name, limitMs).finally(() => clearInterval(quick));
     },
     [Symbol.asyncDispose]: async () => {

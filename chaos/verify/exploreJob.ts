@@ -1,7 +1,7 @@
 /** The generated cases of `verify`, as a job for the scheduler. It gets all spare time. */
 import { join } from 'node:path';
 
-import { skipped, type CheckResult } from '../../reports';
+import { skipped, type CheckResult, type RunReport } from '../../reports';
 import type { Job, Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { runTest, stoppedResult } from '../stage';
@@ -17,6 +17,7 @@ const CASE_SECONDS = 1.5;
 
 export class ExploreJob {
   readonly notes: string[] = [];
+  faults: RunReport['faults'] = [];
   private finished: readonly CheckResult[] | undefined;
 
   constructor(
@@ -70,6 +71,7 @@ export class ExploreJob {
       onNotice: (text) => progress.line(`${EXPLORE}: ${text}`),
     });
     this.notes.push(...(run.stage?.notes ?? []));
+    this.faults = run.stage?.faults.kinds ?? [];
     this.finished = run.stop
       ? [{ ...stoppedResult(run.stop, casesCheck.title), id: casesCheck.id }]
       : run.result;

@@ -100,6 +100,7 @@ async function fullReport(
   return {
     ...report,
     ...(api.table && { api: api.table }),
+    faults: [...report.faults, ...cases.faults],
     notes: [...report.notes, ...divergenceNotes, ...cases.notes, ...scripts.notes],
     properties: withExplanations(
       rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),

@@ -49,7 +49,8 @@ problem=
 [ -x "$etcd/etcd" ] || output=$(download 2>&1) || problem="the download of etcd $version failed: $output"
 touch known.yaml
 mkdir -p "$accepted" "$night"
-[ -x "$accepted/etcd" ] || accept_build
+is_first=
+[ -x "$accepted/etcd" ] || { is_first=1 && echo "There is no accepted build yet, so this one is taken." >&2 && accept_build; }
 earlier=$(readlink "$night/latest" || true)
 # Each night has a new seed, and first replays the plans of the accepted and the earlier findings.
 # Without etcd this still stores a run, so that the report shows the gap. The report sets the exit code.
@@ -57,6 +58,8 @@ npx --no -- crucible chaos explore crashes kill partition rolling membership --m
   --seed "$(date -u +%FT%T)" --known known.yaml --earlier nights --baseline "accepted:$accepted" \
   --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" >"$night/log" 2>&1 || true
 [ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$night/log")}"
+# A first build that gets no verdict, as with a misspelled flag, would block every later night.
+[ -z "$is_first" ] || grep -Eqs '"verdict": ?"(ok|fail)"' "$night/latest/result.json" || rm -f "$accepted/etcd"
 if [ -n "$problem" ]; then
   report >/dev/null 2>&1 || true
   did_not_run "$problem"

@@ -113,3 +113,9 @@ export function defectsListedFor(store: TestedStore): readonly ListedDefect[] {
     releases.some((one) => compareVersions(first, one) <= 0 && compareVersions(one, last) <= 0),
   );
 }
+
+/** A name must not cover what an experiment has told apart from a stored plan or the baseline. */
+export function listedNamesOf(finding: Finding): readonly string[] {
+  if (finding.differsFrom !== undefined || finding.builds?.outcome === 'only') return [];
+  return listedDefects.filter(({ isShownBy }) => isShownBy(finding)).map(({ id }) => id);
+}

@@ -83,13 +83,29 @@ function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
 }
 
 /** Returns the results of a nightly run, each with its target and the name of its check. */
-function resultsOf({ runs }: Night, night: number): readonly NightResult[] {
+function resultsOf({ runs }: Night, night: number): NightResult[] {
   return runs.flatMap((run) =>
     resultsWithTarget(run).map((property) => {
       const { target = run.label } = property;
       return { night, run, property, target, promise: checkNameOf(property) };
     }),
   );
+}
+
+/** A build still has its regressions in a night that misses them, and must not be accepted then. */
+function lastingRegressions(nights: readonly (readonly NightResult[])[]): readonly NightResult[] {
+  const night = nights.length - 1;
+  const buildOf = ({ target, run }: NightResult): string =>
+    [target, run.baseline?.sinceAccepted].join();
+  const builds = new Set(
+    nights[night]!.filter(({ run }) => run.baseline?.sinceAccepted).map(buildOf),
+  );
+  const regressions = nights
+    .flat()
+    .filter((one) => one.property.trial?.outcome === 'regression' && builds.has(buildOf(one)));
+  return [...groupBy(regressions, (one) => buildOf(one) + one.property.trial!.signature).values()]
+    .filter((same) => same.every((one) => one.night < night))
+    .map(([first]) => ({ ...first!, night }));
 }
 
 /** Whether the check was conclusive: it passed or failed. */
@@ -108,6 +124,7 @@ export function nightsOf(
 ): Nights {
   const all = groupByNight(runs, unreadable);
   const results = all.map(resultsOf);
+  results.at(-1)?.push(...lastingRegressions(results));
   const shown = results.slice(-NIGHTS_MAX);
   const names = shown.toReversed().flatMap((night) => night.map(({ target }) => target).sort());
   const byTarget = groupBy(results.flat(), ({ target }) => target);

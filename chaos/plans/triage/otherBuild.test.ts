@@ -52,9 +52,9 @@ async function compare(
   return { found, runs, runsAtNotice };
 }
 
-it('a failure that the baseline has too costs one run there, and no shrinking', async () => {
+it('a failure that the baseline has too costs two runs there, and no shrinking', async () => {
   const { found, runs } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]]);
-  expect([found, runs]).toEqual([['both put compact'], { target: 1, baseline: 1, controls: 0 }]);
+  expect([found, runs]).toEqual([['both put compact'], { target: 1, baseline: 2, controls: 0 }]);
 });
 
 it('a regression is announced before it is shrunk', async () => {
@@ -84,4 +84,10 @@ it('a race of both builds is no regression, although the baseline passes at firs
 it('an old defect is shrunk if a later night must recognize it', async () => {
   const { found } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]], true);
   expect(found).toEqual(['both compact']);
+});
+
+it('a defect that became far more frequent is a regression', async () => {
+  let count = 0;
+  const rare: StubDefect = () => (count++ === 0 ? 'wrong' : undefined);
+  expect((await compare(failsAt('compact'), rare, [[compact]])).found).toEqual(['only compact']);
 });

@@ -2,7 +2,7 @@
  * Asks the other build of a comparison about a failure, before any time goes to shrinking it. Both
  * builds get the same plan and the same question, so that neither is favoured.
  */
-import type { BuildRuns, Finding } from '../../../models/check';
+import type { BuildRuns, Finding, Tally } from '../../../models/check';
 import { beside } from '../../quiet';
 import { settleAll } from '../../wait';
 import type { Recurrence } from './confirmation';
@@ -22,7 +22,6 @@ const PAIRS_AT_ONCE = 3;
 const RUNS_MAX = 12;
 
 const once = withRun(noRuns, true);
-export const seenOnBoth: BuildRuns = { outcome: 'both', own: once, other: once };
 
 /** The same symptom at another step may be an old defect, which must not excuse a new one. */
 export async function failsOn(build: Runner, found: Counterexample): Promise<Recurrence> {
@@ -32,21 +31,32 @@ export async function failsOn(build: Runner, found: Counterexample): Promise<Rec
   return hasFailed(await beside(() => replayOnce(build, plan, sought)));
 }
 
-/** Returns undefined if a few runs on each build do not decide it. */
+/** The first failure with a symptom must show twice there, since one may be a rare one. */
+export async function ask(other: Runner, found: Counterexample, isFirst: boolean): Promise<Tally> {
+  const tally = withRun(noRuns, await failsOn(other, found));
+  return isFirst && tally.failures > 0 ? withRun(tally, await failsOn(other, found)) : tally;
+}
+
+export function seenOnBoth(other: Tally): BuildRuns {
+  return { outcome: 'both', own: once, other };
+}
+
+/** Goes on from the runs that were `asked` for. Returns undefined if a few more do not decide. */
 export async function runOnBoth(
   found: Counterexample,
   builds: { readonly own: Runner; readonly other: Runner },
+  asked: Tally,
 ): Promise<BuildRuns | undefined> {
-  const tallies = { own: noRuns, other: noRuns };
+  const tallies = { own: noRuns, other: asked };
   const run = async (side: keyof typeof builds): Promise<void> => {
     const recurrence = await failsOn(builds[side], found);
     tallies[side] = withRun(tallies[side], recurrence);
   };
   for (let count = 0; count < RUNS_MAX; count += PAIRS_AT_ONCE) {
     await settleAll(Array.from({ length: PAIRS_AT_ONCE }, () => [run('other'), run('own')]).flat());
-    const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression);
+    const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression, 2);
     if (outcome !== undefined) return { outcome, ...tallies };
     if (tallies.own.failures === 0 || tallies.other.runs === 0) break;
   }
-  return undefined;
+  return tallies.other.failures > 0 ? { outcome: 'both', ...tallies } : undefined;
 }

@@ -60,8 +60,11 @@ export class Register {
     const present = this.stored.filter(({ hasWorsened }) => !hasWorsened);
     // Nothing but its symptom is known of a defect whose plan has never failed again.
     const own = this.defects.filter(
-      ({ replays, failure }) =>
-        replays.runs === 0 || replays.failures > 0 || !this.sharedLike(failure),
+      ({ builds, replays, failure }) =>
+        builds !== undefined ||
+        replays.runs === 0 ||
+        replays.failures > 0 ||
+        !this.sharedLike(failure),
     );
     return [...own, ...this.shared, ...present.flatMap(({ defect }) => defect ?? [])];
   }
@@ -88,7 +91,9 @@ export class Register {
       mayBeRegression && !isRegression(one) ? isSame(one) : resembles(one, found);
     const form = this.forms.find(standsFor);
     const defect =
-      this.shared.find(isSame) ?? this.defects.find(standsFor) ?? (form && this.causeOf(form));
+      this.shared.find((one) => !one.failure.crash && isSame(one)) ??
+      this.defects.find(standsFor) ??
+      (form && this.causeOf(form));
     if (defect === undefined) return false;
     if (defect.knownBy === undefined && this.isWorthExamining(defect, found, hasTime)) return false;
     this.count(defect, [titleOf(found.failure)]);
@@ -177,7 +182,7 @@ export class Register {
     return hasTime && recheckedSightings.includes(length) && !isSettled;
   }
 
-  private sharedLike({ symptom, crash }: Failure): Defect | undefined {
+  sharedLike({ symptom, crash }: Failure): Defect | undefined {
     return this.shared.find(
       ({ failure }) => failure.symptom === symptom && failure.crash?.line === crash?.line,
     );

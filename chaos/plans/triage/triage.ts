@@ -19,7 +19,7 @@ import { compare, couldExplain, formIn, type Comparison } from './comparison';
 import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
-import { failsOn, runOnBoth, seenOnBoth, type OtherBuild } from './otherBuild';
+import { ask, failsOn, runOnBoth, seenOnBoth, type OtherBuild } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, titleOf, type RegisterOptions, type Source } from './register';
 import { isSought, observe } from './replay';
@@ -196,7 +196,9 @@ export class Triage {
       await this.isPresent(stored, false);
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
-    if (other && (await failsOn(other, work.found))) work.builds = seenOnBoth;
+    const old = register.sharedLike(failure);
+    const asked = other ? await ask(other, work.found, old === undefined) : noRuns;
+    if (alwaysFails(asked)) work.builds = seenOnBoth(asked);
     if (this.isExcusedByBuild(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
@@ -209,7 +211,9 @@ export class Triage {
     const race = this.stored.find(({ shows }) => shows.failures === 0 && isSought(shows, failure));
     if (!recurs && race !== undefined && race.shows.runs > 0) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
-    if (other) work.builds ??= await runOnBoth(work.found, { own, other });
+    if (other) work.builds ??= await runOnBoth(work.found, { own, other }, asked);
+    // An old panic is a regression only if a new way to reach it is proven.
+    if (failure.crash?.isPanic) work.builds ??= old?.builds;
     if (this.isExcusedByBuild(work, source)) return;
     if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
       other!.onDifference(titleOf(failure));
@@ -273,6 +277,8 @@ export class Triage {
     );
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
+    if (failure.crash?.isPanic) work.builds ??= this.register.sharedLike(failure)?.builds;
+    if (this.isExcusedByBuild(work, source)) return;
     const unmeasured = this.unmeasuredFor(found, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
