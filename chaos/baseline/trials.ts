@@ -16,7 +16,7 @@ import type { Ground } from '../plans/run/ground';
 import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
 import { beside } from '../quiet';
-import { pause } from '../wait';
+import { pause, settleAll } from '../wait';
 import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
 
 type Results = readonly PropertyResult[];
@@ -52,11 +52,12 @@ const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
 /** A listed defect is a race of both builds if at most one in this many runs fails. */
 const rareOneIn = { early: 5, atEnd: 2 };
+const sides = ['baseline', 'target'] as const;
 
 type RunLimits = typeof checkRuns;
 
-/** The reruns of these parts are short, and must not wait for those of workloads and scenarios. */
-const quickPlaces = ['api', 'situations'];
+/** How many reruns of these short tests each build gets at once. All others run one at a time. */
+const rerunsAtOnce: Readonly<Record<string, number>> = { api: 3, situations: 1 };
 
 export class Trials {
   private readonly suspects = new Map<string, Suspect>();
@@ -170,22 +171,33 @@ export class Trials {
     const { finder, failure } = suspect;
     const tallies = { target: noRuns, baseline: noRuns, [finder]: withRun(noRuns, true) };
     Object.assign(suspect, { tallies, doubts: 0, reason: undefined });
-    const name = quickPlaces.find((place) => place === placeOf(failure));
+    const name = Object.keys(rerunsAtOnce).find((place) => place === placeOf(failure));
     const lane = this.lanes.get(name) ?? [];
     this.lanes.set(name, lane);
     if (lane.push(suspect) > 1) return;
     // The other findings of the same results join the first round.
     await pause(1);
-    for (let side = otherSide(finder); ; side = otherSide(side)) {
+    for (;;) {
       const open = lane.filter((one) => this.isOpen(one, checkRuns));
       if (open.length === 0) break;
-      const due = open.filter((one) => one.tallies[side].runs <= one.tallies[otherSide(side)].runs);
-      const failures = due.map((one) => one.failure);
-      const found = due.length === 0 ? [] : await this.options.rerun(side, failures);
-      for (const one of due)
-        addRun(one, side, verdictIn(found, one, side), 'its check gave no verdict');
+      // Most findings are in both builds, which one run on the other shows.
+      const unasked = open.filter((one) => one.tallies[otherSide(finder)].runs === 0);
+      if (unasked.length > 0) await this.rerun(otherSide(finder), unasked);
+      else if (name === undefined) for (const side of sides) await this.rerun(side, open);
+      else {
+        const pairs = Array.from({ length: rerunsAtOnce[name]! }, () => sides);
+        await settleAll(pairs.flat().map((side) => this.rerun(side, open)));
+      }
     }
     this.lanes.delete(name);
+  }
+
+  private async rerun(side: Side, suspects: readonly Suspect[]): Promise<void> {
+    const { rerun, signal } = this.options;
+    const failures = suspects.map(({ failure }) => failure);
+    const found = signal.aborted ? [] : await rerun(side, failures);
+    for (const one of signal.aborted ? [] : suspects)
+      addRun(one, side, verdictIn(found, one, side), 'its check gave no verdict');
   }
 }
 

@@ -9,7 +9,7 @@ const BLOCK = /^(.*):(\d+)\.\d+,(\d+)\.\d+ \d+$/;
 
 /** Git quotes an unusual name, and escapes its bytes. GNU diff adds a tab and a time. */
 function pathIn(header: string): string {
-  const name = header.slice('+++ '.length).replace(/\t.*/, '');
+  const name = header.slice('+++ '.length).replace(/\t.*/, '').trim();
   const unescape = (octals: string): string =>
     Buffer.from(octals.match(/\d+/g)!.map((digits) => Number.parseInt(digits, 8))).toString();
   return name

@@ -56,7 +56,10 @@ export function withCoverage(
 ): Cluster {
   const collector = collectors.get(collection.folder) ?? new Collector(collection);
   collectors.set(collection.folder, collector);
-  return afterStart(cluster, (running) => Promise.resolve(sampled(running, collector, onReached)));
+  return {
+    ...afterStart(cluster, (running) => Promise.resolve(sampled(running, collector, onReached))),
+    ...(cluster.flagChoices && { flagChoices: cluster.flagChoices.bind(cluster) }),
+  };
 }
 
 function sampled(

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 
 import { isBefore } from '../../src/advice';
+import { getOrInsert } from '../../src/basics/lists';
 import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 import { programEnvironment, type Environment } from './programEnvironment';
@@ -18,14 +19,16 @@ export interface VersionedBinary {
 
 export type VersionPair = Readonly<Record<'older' | 'newer', VersionedBinary>>;
 
-/** The version of each file. A search starts thousands of clusters, and asks before each. */
-const versions = new Map<string, string>();
+/** What each file has printed. A search starts thousands of clusters, and asks before each. */
+const outputs = new Map<string, string>();
+
+function keyOf(command: string, ...argv: readonly string[]): string {
+  return [command, statSync(command, { throwIfNoEntry: false })?.mtimeMs, ...argv].join(' ');
+}
 
 /** Runs `--version` and returns the etcd version. @throws TargetError if none is printed. */
 export function versionOf(command: string): string {
-  const key = `${command} ${statSync(command, { throwIfNoEntry: false })?.mtimeMs}`;
-  if (!versions.has(key)) versions.set(key, printedVersionOf(command));
-  return versions.get(key)!;
+  return getOrInsert(outputs, keyOf(command), () => printedVersionOf(command));
 }
 
 /** Runs a program that only prints something about itself. */
@@ -58,8 +61,10 @@ function printedVersionOf(command: string): string {
 
 /** Returns all that a program prints for `--help`. */
 export function helpOf(command: string, argvPrefix: readonly string[]): string {
-  const { stdout, stderr } = query(command, [...argvPrefix, '--help']);
-  return stdout + stderr;
+  return getOrInsert(outputs, keyOf(command, ...argvPrefix, '--help'), () => {
+    const { stdout, stderr } = query(command, [...argvPrefix, '--help']);
+    return stdout + stderr;
+  });
 }
 
 /** Whether each etcd has accepted a flag. */

@@ -114,7 +114,7 @@ export function withExplanations(
         placeOf(one) === 'requests',
     );
     // An accepted row accepts its effects, unless a second defect could be among them.
-    const needsMore = finding.differsFrom !== undefined && finding.trigger !== 'client';
+    const needsMore = finding.differsFrom !== undefined && finding.trigger === 'fault';
     const row = isUnshrunk(finding) || needsMore ? undefined : rows.get(result);
     const aliases = [
       ...(finding.aliases ?? []),

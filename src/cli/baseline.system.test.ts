@@ -1,6 +1,6 @@
 /** Compares etcd with a copy that rejects every transaction of two operations. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { validateWithBaseline } from '../../chaos/baseline/validation';
@@ -68,6 +68,24 @@ describeWithEtcd('a comparison with a baseline', () => {
     },
     600_000,
   );
+
+  it('gives an accepted build its own flags, and says what has changed since', () => {
+    mkdirSync(join(DIRECTORY, 'accepted'));
+    etcdWith('accepted/etcd', '');
+    writeFileSync(join(DIRECTORY, 'accepted/flags'), '--snapshot-count=500\n');
+    const builds = `--target ${good} --etcd-flags=--max-txn-ops=1 --baseline accepted:accepted`;
+    const run = chaos(`--plan txn.json ${builds}`);
+    expect(run.changes).toHaveLength(1);
+    expect(latest('result.json')).toContain('flags: --snapshot-count=500 → --max-txn-ops=1');
+  }, 600_000);
+
+  it('only warns if --diff finds no coverage, and lets plans set their flags', () => {
+    const cluster = { members: 1, flags: ['--max-txn-ops=8'] };
+    writeFileSync(join(DIRECTORY, 'flags.json'), planText({ cluster, steps: [op.put('a', '1')] }));
+    writeFileSync(join(DIRECTORY, 'change.diff'), '+++ b/a.go\n@@ -0,0 +1 @@\n+a()\n');
+    expect(chaos(`--plan flags.json --target ${good} --diff change.diff`).status).toBe(0);
+    expect(latest('summary.md')).toContain('No coverage was read');
+  }, 600_000);
 
   it('is inconclusive if the target fails only its first start', () => {
     const once = 'case "$*" in *--data-dir*) mkdir "$0.started" 2>/dev/null && exit 1;; esac';
