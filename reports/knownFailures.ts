@@ -53,6 +53,12 @@ export function ownNames(finding: Finding): readonly string[] {
   return [storedSignature(signature), ...aliases.map(currentName)].concat(formerSignature);
 }
 
+/** Which operation the model blames for a torn transaction depends on timing. */
+export function mayBeTorn({ kind }: Finding, places: readonly (string | undefined)[]): boolean {
+  const hasTransactions = places.every((place) => place === 'txn' || place === 'compaction');
+  return ['unordered', 'impossible'].includes(kind) && places.length > 0 && hasTransactions;
+}
+
 export function isCurrent({ until }: KnownFailure, today: string): boolean {
   return until === undefined || until >= today;
 }
@@ -153,6 +159,7 @@ export function withKnown<T extends MarkableReport>(
   const { names, isCrash } = defectNamesIn(unmarked, (cause) => [
     ...namesOf(cause),
     ...listedNamesOf(cause.finding),
+    ...(mayBeTorn(cause.finding, cause.places) ? ['torn'] : []),
   ]);
   const notes = new Set<string>();
   const usedEntries = new Set<KnownFailure>();

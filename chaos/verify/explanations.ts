@@ -8,7 +8,7 @@ import { findingKinds, type Finding } from '../../models';
 import { rankOf, type Category } from '../../models/check';
 import type { PropertyResult } from '../../reports';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
-import { ownNames } from '../../reports/knownFailures';
+import { mayBeTorn, ownNames } from '../../reports/knownFailures';
 import { kinds } from '../plans/format/kinds';
 import { parsePlan } from '../plans/format/planFile';
 import { effectsOfRows } from '../validate/effects';
@@ -58,10 +58,8 @@ function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
   return [...rowsBy('options'), ...rowsBy('failures')][0];
 }
 
-/** Which operation the model blames for a torn transaction depends on timing. */
 function tornFor(failure: Failure, all: readonly Failure[]): string | undefined {
-  const isUnclassified = ['unordered', 'impossible'].includes(failure.finding.kind);
-  if (!isUnclassified || !['txn', 'compaction'].includes(placeOf(failure)!)) return undefined;
+  if (!mayBeTorn(failure.finding, [placeOf(failure)])) return undefined;
   return all.find(({ finding }) => finding.kind === 'torn')?.finding.signature;
 }
 

@@ -151,10 +151,11 @@ export function meetsAll(found: Counterexample, trigger: readonly string[]): boo
   // With a short log, any member that was absent may need a snapshot.
   if (used.has('snapshot')) met.push('snapshot');
   // Whichever request raised a revision that then went back, it was a write in that store.
-  if (failure.kind.kind === 'revisionsBack') met.push('write');
+  const hasWritten = failure.kind.kind === 'revisionsBack';
   return trigger.every((condition) => {
     if (condition.startsWith(KEY)) return keyConditionsOf(plan).includes(condition);
     const [earlier, later] = condition.split(BEFORE) as [string, string?];
+    if (earlier === 'write' && hasWritten) return true;
     if (later === undefined) return met.includes(condition);
     const last = byStep.findLastIndex((own) => own.includes(later));
     return last < 0 || byStep.findIndex((own) => own.includes(earlier)) <= last;

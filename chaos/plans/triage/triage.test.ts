@@ -376,3 +376,12 @@ it('an exit long after the steps of an accepted one needs a full experiment', as
     'fail',
   );
 });
+
+it('a revision that goes back repeats an accepted loss, whichever request raised it', async () => {
+  const afterWrite = (name: string) => (step: Step, before: readonly Step[]) =>
+    hasFault(step) && before.some(({ f }) => f === name);
+  const back = { kind: findingKinds.revisionsBack, symptom: 'rule:revisions' } as const;
+  const store = storeWith([afterWrite('put'), lost], [afterWrite('compact'), back]);
+  const accepted = await accept(store, [put, ...restart]);
+  expect((await job(store, [compact, ...restart], { accepted })).verdict).toBe('ok');
+});
